@@ -20,6 +20,11 @@ pub const MAX_CHANGE_BYTES: usize = 768 * 1024;
 /// people give a document.
 pub const MAX_OPERATIONS: usize = 16 * 1024;
 
+/// Most changes that this node names in one delete, or absorbs at once. Tests and the simulator
+/// use a lower limit, because they could not write a history of the real length.
+pub(crate) const NAMED_CHANGES: usize =
+    if cfg!(any(test, feature = "planted")) { 400 } else { MAX_OPERATIONS };
+
 /// Most automerge changes that one change brings. It takes several to begin a history anew: one for
 /// each time at which a value that must be unique was written, and neighbouring times are put
 /// together.

@@ -44,6 +44,14 @@ impl Store {
         })
     }
 
+    /// The last sequence of a database that [`Store::forget`] was told every member has.
+    ///
+    /// # Errors
+    /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
+    pub fn heard_by_all(&self, database: &str) -> Result<u64, Error> {
+        Ok(self.read(|tables| tables.database(database))?.forgotten)
+    }
+
     /// Forgets deleted documents and removed fields, as far as every member has heard of them:
     /// until then they have to be kept, lest somebody who was away brings back what was deleted.
     ///

@@ -13,6 +13,8 @@ pub enum Planted {
     LosesBases,
     /// The history of a document begins anew with each write, whoever has not seen the old one.
     BeginsAnewEarly,
+    /// A delete names only as many changes as fit into one.
+    ShortDeletes,
 }
 
 impl Store {

@@ -28,7 +28,7 @@ impl Schema {
     ) -> impl Iterator<Item = (&'static str, String)> {
         let unique = self.indexes.iter().filter(|index| index.unique.is_some());
         unique.flat_map(move |index| {
-            index.values(fields).into_iter().map(move |value| (index.name, value))
+            index.claims(fields).into_iter().map(move |value| (index.name, value))
         })
     }
 
@@ -38,7 +38,7 @@ impl Schema {
         let unique = self.indexes.iter().filter(|index| index.unique.is_some());
         let paths = unique.flat_map(|index| {
             let path: Vec<String> = index.path.iter().map(|name| (*name).to_owned()).collect();
-            index.values(fields).into_iter().map(move |value| (path.clone(), value))
+            index.claims(fields).into_iter().map(move |value| (path.clone(), value))
         });
         paths.collect()
     }
@@ -63,9 +63,44 @@ pub enum Scope {
     Database,
     /// All that there are.
     Everywhere,
+    /// Those of another set that are of one type, or of none. In documents of other types, a field
+    /// of the same name means something else.
+    OfType {
+        /// The other set.
+        within: &'static Self,
+        /// The field that holds the type of a document.
+        field: &'static str,
+        /// The type.
+        name: &'static str,
+    },
+}
+
+impl Scope {
+    /// Whether it spans all databases.
+    pub fn is_everywhere(self) -> bool {
+        match self {
+            Self::Database => false,
+            Self::Everywhere => true,
+            Self::OfType { within, .. } => within.is_everywhere(),
+        }
+    }
+
+    /// Whether a document with these fields belongs to it.
+    pub(crate) fn contains(self, fields: &Map<String, Value>) -> bool {
+        match self {
+            Self::Database | Self::Everywhere => true,
+            Self::OfType { field, name, .. } => fields.get(field).is_none_or(|kind| kind == name),
+        }
+    }
 }
 
 impl Index {
+    /// The values that a document of these fields keeps from all others.
+    pub(crate) fn claims(&self, fields: &Map<String, Value>) -> Vec<String> {
+        let is_in_scope = self.unique.is_some_and(|scope| scope.contains(fields));
+        if is_in_scope { self.values(fields) } else { Vec::new() }
+    }
+
     /// The values by which a document of these fields is found, each as JSON but texts, which stand
     /// for themselves.
     pub(crate) fn values(&self, fields: &Map<String, Value>) -> Vec<String> {

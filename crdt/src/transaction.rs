@@ -287,29 +287,39 @@ impl<'a> Transaction<'a> {
                     .put(&key(&[&loaded.database, index.name, value, &loaded.name]), &[])?;
             }
             let Some(scope) = index.unique else { continue };
+            let is_in_scope = fields.is_some_and(|fields| scope.contains(fields));
             // A value that stays may have been written anew elsewhere at an earlier time.
             for value in old.union(&new) {
-                let prefix = claim_key(index.name, scope, &loaded.database, value);
-                let claim = [prefix.as_slice(), &loaded.key()].concat();
-                if new.contains(value) {
+                let written_at_ms = (is_in_scope && new.contains(value)).then(|| {
                     let path: Vec<&str> =
                         index.path.iter().copied().chain([value.as_str()]).collect();
-                    let written_at_ms =
-                        loaded.document.written_at_ms(content, &path).unwrap_or(u64::MAX);
-                    self.tables.claims.put_value(&claim, written_at_ms)?;
-                } else {
-                    self.tables.claims.remove(&claim)?;
-                }
-                let claims =
-                    self.tables.claims.range(&prefix, Bound::Included(&prefix))?.take(2).count();
-                if claims > 1 {
-                    self.tables.conflicts.put(&prefix, &[])?;
-                } else {
-                    self.tables.conflicts.remove(&prefix)?;
-                }
+                    loaded.document.written_at_ms(content, &path).unwrap_or(u64::MAX)
+                });
+                let claims = claim_key(index.name, scope, &loaded.database, value);
+                self.keep_claim(&claims, &loaded.key(), written_at_ms)?;
             }
         }
         Ok(())
+    }
+
+    /// Notes since when a document claims a value; none if it does not. `claims` is the
+    /// [`claim_key`] of the value.
+    pub(crate) fn keep_claim(
+        &mut self,
+        claims: &[u8],
+        document_key: &[u8],
+        since_ms: Option<u64>,
+    ) -> Result<(), Error> {
+        let claim = [claims, document_key].concat();
+        match since_ms {
+            Some(since_ms) => self.tables.claims.put_value(&claim, since_ms)?,
+            None => self.tables.claims.remove(&claim)?,
+        }
+        if self.tables.claims.range(claims, Bound::Included(claims))?.take(2).count() > 1 {
+            self.tables.conflicts.put(claims, &[])
+        } else {
+            self.tables.conflicts.remove(claims)
+        }
     }
 }
 
@@ -321,5 +331,5 @@ pub(crate) fn values(index: &Index, fields: &Map<String, Value>) -> BTreeSet<Str
 /// What the keys of all claims to a value begin with.
 pub(crate) fn claim_key(index: &str, scope: Scope, database: &str, value: &str) -> Vec<u8> {
     // No database has an empty name.
-    key(&[index, if scope == Scope::Database { database } else { "" }, value])
+    key(&[index, if scope.is_everywhere() { "" } else { database }, value])
 }

@@ -5,17 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Map, Value};
 
 use crate::change::{Body, Change, SignedChange, document_id, is_name, shorten};
+use crate::deleting::deletes;
 use crate::edit::{check, operations, rewrite};
 use crate::limits::{MAX_CHANGE_BYTES, MAX_COUNTER, MAX_OPERATIONS, REWRITE_BYTES};
-use crate::merging::{self, Wish, absorbed};
-use crate::operation::{Operation, Operations};
+use crate::merging::{self, Wish};
+use crate::operation::Operations;
 use crate::read::read_claimants;
 use crate::transaction::{Loaded, Transaction, claim_key, values};
 use crate::{Edit, Edited, Error, Revision, Signer, Store, Verifier};
-
-/// Why a document cannot be written that has too many changes that some member may not know.
-pub(crate) const TOO_OFTEN: &str = "it was deleted and made anew too often since some member was \
-                                    last heard: remove those that are gone";
 
 /// What somebody wants to be written.
 #[derive(Clone, Debug, PartialEq)]
@@ -57,7 +54,9 @@ pub struct Origin<'a> {
 pub struct Written {
     /// The state of the document after the write.
     pub revision: Revision,
-    /// What to send to the other nodes: nothing if the write left everything as it was.
+    /// What to send to the other nodes: nothing if the write left everything as it was. A delete
+    /// of a very long history takes several changes. This is the first, and the other nodes get
+    /// the rest when they next compare their documents.
     pub change: Option<SignedChange>,
 }
 
@@ -198,29 +197,34 @@ impl Transaction<'_> {
             let (database, document) = names();
             Error::InvalidDocument { database, document, reason }
         };
-        let operations = self.operations(&loaded, edit, origin.time_ms, &invalid)?;
-        if operations.len() == 0 {
-            return Ok(Written { revision, change: None });
-        }
-        if operations.len() > MAX_OPERATIONS {
-            return Err(invalid("it has too many fields"));
-        }
+        let all = self.operations(&loaded, edit, origin.time_ms, &invalid)?;
         let last = loaded.document.changes().last().map_or(0, |change| change.counter);
         let mut counter = self.tables.database(database)?.counter.max(last) + 1;
         if matches!(edit, Edit::Delete) {
             // It says itself what it comes after.
             counter = counter.min(MAX_COUNTER);
         }
-        if counter > MAX_COUNTER {
-            return Err(invalid("its counter is at its end: delete it, and make another"));
+        let mut changes = Vec::new();
+        for operations in all.into_iter().filter(|operations| operations.len() > 0) {
+            if operations.len() > MAX_OPERATIONS {
+                return Err(invalid("it has too many fields"));
+            }
+            if counter > MAX_COUNTER {
+                return Err(invalid("its counter is at its end: delete it, and make another"));
+            }
+            let body = Body { database, document, counter, time_ms: origin.time_ms, operations };
+            let signed = Change::sign(origin.signer, &body);
+            if signed.size_bytes() > MAX_CHANGE_BYTES {
+                return Err(invalid("the change is larger than one may be"));
+            }
+            changes.push(signed.read()?);
+            counter = (counter + 1).min(MAX_COUNTER);
         }
-        let body = Body { database, document, counter, time_ms: origin.time_ms, operations };
-        let signed = Change::sign(origin.signer, &body);
-        if signed.size_bytes() > MAX_CHANGE_BYTES {
-            return Err(invalid("the change is larger than one may be"));
-        }
+        let Some(signed) = changes.first().map(|first| first.signed.clone()) else {
+            return Ok(Written { revision, change: None });
+        };
         let before = if self.announcer.is_some() { loaded.fields.clone() } else { None };
-        let overwritten = loaded.document.merge(vec![signed.clone().read()?]);
+        let overwritten = loaded.document.merge(changes);
         self.publish(&mut loaded, &overwritten)?;
         self.announce(&Edited {
             write,
@@ -232,25 +236,17 @@ impl Transaction<'_> {
         Ok(Written { revision: loaded.revision, change: Some(signed) })
     }
 
-    /// What an edit has to do to a document; nothing if it leaves everything as it is.
+    /// What an edit has to do to a document, change by change.
     fn operations(
         &self,
         loaded: &Loaded,
         edit: &Edit,
         time_ms: Option<u64>,
         invalid: &dyn Fn(&'static str) -> Error,
-    ) -> Result<Operations, Error> {
+    ) -> Result<Vec<Operations>, Error> {
         let document = &loaded.document;
         let present = loaded.fields.clone().unwrap_or_default();
-        let Some(target) = edit.target(&present) else {
-            let all = document.changes().iter().map(Change::id);
-            let absorbed = absorbed(document.changes());
-            let seen: Vec<_> = document.deleted().into_iter().chain(absorbed).chain(all).collect();
-            if seen.len() > MAX_OPERATIONS {
-                return Err(invalid(TOO_OFTEN));
-            }
-            return Ok(Operations::from_iter([Operation::Delete { seen }]));
-        };
+        let Some(target) = edit.target(&present) else { return Ok(deletes(document)) };
         check(&target).map_err(invalid)?;
         self.check_unique(loaded, &present, &target)?;
         let is_new = matches!(edit, Edit::Create(_));
@@ -267,14 +263,14 @@ impl Transaction<'_> {
             let overwritten = &overwritten;
             let wish =
                 Wish { id, target: &target, overwritten, is_new, begins_anew, time_ms, written };
-            return merging::operations(document, &wish, self.schema()).map_err(invalid);
+            return Ok(vec![merging::operations(document, &wish, self.schema()).map_err(invalid)?]);
         }
         let tree = document.tree();
         let size_bytes: usize =
             document.changes().iter().map(|change| change.signed.size_bytes()).sum();
         let operations = operations(&tree, &target, self.schema(), is_new);
         let is_too_much = operations.len() > 0 && size_bytes > REWRITE_BYTES;
-        Ok(if is_too_much { rewrite(&tree, &target, is_new) } else { operations })
+        Ok(vec![if is_too_much { rewrite(&tree, &target, is_new) } else { operations }])
     }
 
     /// Refuses a value that may stand only once if another document has it. Other nodes may give it
@@ -286,8 +282,9 @@ impl Transaction<'_> {
         target: &Map<String, Value>,
     ) -> Result<(), Error> {
         for index in self.schema().indexes {
-            let Some(scope) = index.unique else { continue };
-            let old = values(index, present);
+            let Some(scope) = index.unique.filter(|scope| scope.contains(target)) else { continue };
+            let old =
+                if scope.contains(present) { values(index, present) } else { BTreeSet::new() };
             for value in values(index, target).difference(&old) {
                 let claims = claim_key(index.name, scope, &loaded.database, value);
                 let taken = read_claimants(&self.tables.claims, &claims)?.into_iter().next();

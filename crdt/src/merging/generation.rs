@@ -9,12 +9,33 @@ use serde_json::{Map, Value};
 use super::edit::edit;
 use super::{NOT_MERGED, Wish, absorbed, to_operations};
 use crate::Schema;
-use crate::change::Change;
+use crate::change::{Change, ChangeId};
 use crate::document::Document;
-use crate::limits::{MAX_MERGES, MAX_OPERATIONS};
+use crate::limits::{MAX_MERGES, MAX_OPERATIONS, NAMED_CHANGES};
 use crate::operation::Operations;
 use crate::schema::{identity, text};
-use crate::write::TOO_OFTEN;
+
+/// Why a deleted document with a very long history cannot be created again yet.
+const NOT_FORGOTTEN: &str = "it can be created again once every member has heard that it was \
+                             deleted: start the members that are down, or remove them";
+
+/// The changes to absorb first, if a history is too long to begin anew at once. Later changes build
+/// on all of them, so they stay until the new generation begins.
+pub(super) fn surplus(changes: &[Change]) -> Option<Vec<ChangeId>> {
+    let absorbed = absorbed(changes);
+    let left: Vec<_> = changes.iter().filter(|change| !absorbed.contains(&change.id())).collect();
+    if left.len() <= NAMED_CHANGES {
+        return None;
+    }
+    let merges = left.iter().filter_map(|change| change.merges.as_ref());
+    let bases: BTreeSet<_> =
+        merges.flat_map(|merges| &merges.changes).flat_map(|merge| &merge.deps).collect();
+    let is_base = |change: &&&Change| {
+        let edit = change.merges.as_ref().and_then(|merges| merges.changes.last());
+        edit.is_some_and(|edit| bases.contains(&edit.hash))
+    };
+    Some(left.iter().filter(is_base).map(|change| change.id()).take(NAMED_CHANGES).collect())
+}
 
 /// Nodes that begin a generation with the same state at the same time write the same bytes, so that
 /// automerge recognises them as one.
@@ -55,9 +76,12 @@ pub(super) fn begin(
         known.extend(document.deleted());
         known.extend(absorbed(changes));
         known.extend(wish.overwritten);
+    } else if known.len() > NAMED_CHANGES {
+        // Every member has the changes that absorbed them.
+        known = &known - &absorbed(changes);
     }
     if known.len() > MAX_OPERATIONS {
-        return Err(TOO_OFTEN);
+        return Err(NOT_FORGOTTEN);
     }
     Ok(to_operations(generation, known.into_iter().collect(), &merges))
 }

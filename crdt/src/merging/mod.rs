@@ -32,6 +32,7 @@ use self::read::{Ranks, Reader};
 use crate::Schema;
 use crate::change::{Change, ChangeId};
 use crate::document::Document;
+use crate::limits::MAX_OPERATIONS;
 use crate::operation::{Operation, Operations};
 use crate::schema::{identity, text};
 
@@ -302,8 +303,11 @@ pub(crate) fn operations(
     without_doubles(&mut target, schema);
     catch_unwind(AssertUnwindSafe(|| {
         let merged = document.merged(schema);
-        match merged.filter(|_| !wish.is_new && !wish.begins_anew) {
-            Some(merged) => {
+        let surplus = wish.begins_anew.then(|| generation::surplus(document.changes())).flatten();
+        match merged.filter(|_| !wish.is_new && (!wish.begins_anew || surplus.is_some())) {
+            Some(mut merged) => {
+                merged.late.extend(surplus.into_iter().flatten());
+                merged.late.truncate(MAX_OPERATIONS);
                 edit_operations(merged, &target, wish, document.memory()).ok_or(NOT_MERGED)
             }
             None => generation::begin(document, &target, wish, schema),

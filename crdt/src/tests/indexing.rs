@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::testing::{DATABASE, Member, SCHEMA, VolatileDisk, fields};
-use crate::{Edit, Schema};
+use crate::{Edit, Error, Index, Schema, Scope};
 
 #[test]
 fn documents_are_found_by_an_index_that_is_newer_than_they() {
@@ -21,4 +21,26 @@ fn documents_are_found_by_an_index_that_is_newer_than_they() {
     assert_eq!(lamps(), ["a", "c"]);
     Member::new(1).write(&store, "a", Edit::Delete);
     assert_eq!(lamps(), ["c"]);
+}
+
+#[test]
+fn documents_of_other_types_give_up_a_value_that_belongs_to_one_type() {
+    const FLOWS: Scope = Scope::OfType { within: &Scope::Everywhere, field: "kind", name: "flow" };
+    let indexes = &[Index { name: "number", path: &["numbers"], unique: Some(FLOWS) }];
+    let create = |kind: &str| Edit::Create(fields(json!({ "kind": kind, "numbers": ["100"] })));
+    let (disk, member) = (VolatileDisk::default(), Member::new(1));
+    member.write(&disk.store().unwrap(), "first list", create("list"));
+    let store = disk.store_with(Schema { indexes, ..SCHEMA }).unwrap();
+    store.complete_indexes().unwrap();
+    member.write(&store, "sales", create("flow"));
+    member.write(&store, "second list", create("list"));
+    let claimants = store.claimants("number", DATABASE, "100").unwrap();
+    assert_eq!(claimants.iter().map(|one| &*one.document).collect::<Vec<_>>(), ["sales"]);
+    assert!(store.conflicts().unwrap().is_empty());
+
+    let turned = Edit::Patch(fields(json!({ "kind": "flow" })));
+    for (name, edit) in [("support", create("flow")), ("second list", turned)] {
+        let refused = member.try_write(&store, name, edit).unwrap_err();
+        assert!(matches!(refused, Error::Taken { .. }), "{name}: {refused}");
+    }
 }

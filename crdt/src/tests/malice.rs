@@ -35,7 +35,7 @@ fn a_member_that_counts_too_far_wears_out_its_own_document_only() {
 }
 
 #[test]
-fn a_delete_that_nobody_could_read_is_not_written() {
+fn a_document_can_be_deleted_after_a_delete_of_the_greatest_length() {
     let (store, member) = (store(), Member::new(1));
     let seen: Vec<ChangeId> = (0..MAX_OPERATIONS as u128)
         .map(|id| minicbor::decode(&encode(ByteArray::from(id.to_be_bytes()))).unwrap())
@@ -44,10 +44,11 @@ fn a_delete_that_nobody_could_read_is_not_written() {
     let body = Body { database: DATABASE, document: "d", counter: 1, time_ms: None, operations };
     store.merge(vec![Change::sign(&member, &body)], &Members::new(1)).unwrap();
     member.write(&store, "d", Edit::Create(fields(json!({"a": 1}))));
-    let refused = member.try_write(&store, "d", Edit::Delete).unwrap_err();
-    assert!(refused.to_string().contains("too often"), "{refused}");
-    member.write(&store, "d", Edit::Patch(fields(json!({"a": 2}))));
-    assert_eq!(read(&store, "d"), json!({"a": 2}));
+    let delete = member.write(&store, "d", Edit::Delete);
+    assert_eq!(read(&store, "d"), json!(null));
+    assert!(
+        crate::testing::store().merge(vec![delete], &Members::new(1)).unwrap().refused.is_empty()
+    );
 }
 
 #[test]

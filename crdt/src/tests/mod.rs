@@ -6,6 +6,7 @@ mod durability;
 mod first_release;
 mod forgetting;
 mod indexing;
+mod long_histories;
 mod malice;
 mod merging;
 mod outgoing;

@@ -15,7 +15,7 @@ use minicbor::{Decode, Encode};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
-use super::schema::SCHEMA;
+use super::schema::{SCHEMA, TYPE_INDEX};
 use super::{Documents, Kept, Scope, replication};
 use crate::Error;
 use crate::cluster::{Cluster, Role};
@@ -51,17 +51,18 @@ pub(super) struct Claim {
 pub(super) struct Reservations {
     /// The number of the last question.
     last: u64,
-    /// Who waits for the answers, by the numbers of the questions.
-    waiting: BTreeMap<u64, oneshot::Sender<Option<Claim>>>,
+    /// Who waits for the answers, by the node that was asked and the number of the question.
+    waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Option<Claim>>>,
     /// Values that were promised lately: by index and value, for whom and until when.
     promised: BTreeMap<(String, String), (Claim, Instant)>,
 }
 
 impl Reservations {
-    /// Takes an answer: who has one of the values already, if somebody does.
-    pub(super) fn answered(&mut self, number: u64, taken: Option<Claim>) {
+    /// Takes an answer: who has one of the values already, if somebody does. Only the node that
+    /// was asked counts: a stolen edge could otherwise call everything taken.
+    pub(super) fn answered(&mut self, from: NodeId, number: u64, taken: Option<Claim>) {
         // Whoever asked may have gone on without it.
-        let _too_late = self.waiting.remove(&number).map(|waiting| waiting.send(taken));
+        let _too_late = self.waiting.remove(&(from, number)).map(|waiting| waiting.send(taken));
     }
 
     /// Promises these values, unless one of them is another document's, which is returned. Beside
@@ -111,7 +112,7 @@ impl Claim {
         let indexes = SCHEMA.indexes.iter();
         let unique =
             indexes.filter(|index| index.name == self.index).find_map(|index| index.unique);
-        unique == Some(fipple_crdt::Scope::Everywhere)
+        unique.is_some_and(fipple_crdt::Scope::is_everywhere)
     }
 }
 
@@ -133,7 +134,15 @@ impl Documents {
             return Ok(());
         }
         if let Some(present) = self.get(&write.database, &write.document).await? {
-            let present: BTreeSet<_> = SCHEMA.unique_values(&present.fields()).collect();
+            let present = present.fields();
+            // A patch leaves the type as it is.
+            if let Some(kind) = present.get(TYPE_INDEX).filter(|_| !fields.contains_key(TYPE_INDEX))
+            {
+                let mut typed = fields.clone();
+                typed.insert(TYPE_INDEX.to_owned(), kind.clone());
+                values = SCHEMA.unique_values(&typed).collect();
+            }
+            let present: BTreeSet<_> = SCHEMA.unique_values(&present).collect();
             values.retain(|value| !present.contains(value));
         }
         let (mut homes, scope): (BTreeMap<NodeId, Vec<Claim>>, _) =
@@ -170,12 +179,12 @@ impl Documents {
             let number = reservations.last;
             // Of writes that were given up nobody waits for the answers.
             reservations.waiting.retain(|_, waiting| !waiting.is_closed());
-            reservations.waiting.insert(number, sender);
+            reservations.waiting.insert((home, number), sender);
             number
         };
         replication::send(cluster, home, &replication::Message::Ask { number, claims });
         let answered = timeout(RESERVATION_TIMEOUT, answer).await;
-        self.reservations().waiting.remove(&number);
+        self.reservations().waiting.remove(&(home, number));
         Ok(answered.ok().and_then(Result::ok).flatten())
     }
 
@@ -224,6 +233,18 @@ mod tests {
             ["number", "100", "account.1", "desk"].map(str::to_owned);
         let claim = Claim { index, value, database, document };
         assert_eq!(keys.map(|key| claim.may_come_from(node_id(&key), &scope)), [true, false]);
+    }
+
+    #[test]
+    fn only_the_node_that_was_asked_answers() {
+        let [home, thief] = [[1; 32], [2; 32]].map(|key| node_id(&key));
+        let (mut reservations, (sender, mut answer)) =
+            (Reservations::default(), oneshot::channel());
+        reservations.waiting.insert((home, 1), sender);
+        let [index, value, database, document] = ["realm", "a", "b", "c"].map(str::to_owned);
+        reservations.answered(thief, 1, Some(Claim { index, value, database, document }));
+        reservations.answered(home, 1, None);
+        assert_eq!(answer.try_recv(), Ok(None));
     }
 
     #[tokio::test(start_paused = true)]

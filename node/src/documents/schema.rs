@@ -23,21 +23,29 @@ pub(crate) const NOTIFY_INDEX: &str = "notify";
 /// The field with the recording of a document, which is found by its hash.
 pub(crate) const SOUND_INDEX: &str = "sound";
 
+/// The documents of a type in one database.
+const fn of_type(name: &'static str) -> Option<Scope> {
+    Some(Scope::OfType { within: &Scope::Database, field: TYPE_INDEX, name })
+}
+
+const ACCOUNTS: Scope =
+    Scope::OfType { within: &Scope::Everywhere, field: TYPE_INDEX, name: "account" };
+
 /// How documents merge, by what they are found, and what may stand in one of them only.
 pub(crate) const SCHEMA: Schema = Schema {
     sets: &["numbers", "endpoints", "zones"],
     registers: &["flow"],
     indexes: &[
         Index { name: TYPE_INDEX, path: &["pvt_type"], unique: None },
-        Index { name: "realm", path: &["realm"], unique: Some(Scope::Everywhere) },
-        Index { name: "number", path: &["numbers"], unique: Some(Scope::Database) },
-        Index { name: "sip_username", path: &["sip", "username"], unique: Some(Scope::Database) },
-        Index { name: "mailbox", path: &["mailbox"], unique: Some(Scope::Database) },
+        Index { name: "realm", path: &["realm"], unique: Some(ACCOUNTS) },
+        Index { name: "number", path: &["numbers"], unique: of_type("callflow") },
+        Index { name: "sip_username", path: &["sip", "username"], unique: of_type("device") },
+        Index { name: "mailbox", path: &["mailbox"], unique: of_type("vmbox") },
         Index { name: MAILBOX_INDEX, path: &[MAILBOX_INDEX], unique: None },
         Index { name: NOTIFY_INDEX, path: &[NOTIFY_INDEX], unique: None },
         Index { name: UNCOLLECTED_INDEX, path: &[UNCOLLECTED_INDEX], unique: None },
         Index { name: SOUND_INDEX, path: &[SOUND_INDEX, "hash"], unique: None },
-        Index { name: "username", path: &["username"], unique: Some(Scope::Database) },
+        Index { name: "username", path: &["username"], unique: of_type("user") },
         Index {
             name: "account_name",
             path: &["pvt_account_name"],
