@@ -22,6 +22,7 @@ const BATCH: usize = 200;
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
 /// Who is told.
+#[derive(Clone)]
 pub(crate) struct Changes {
     pub(crate) documents: Documents,
     pub(crate) log: Log,

@@ -68,6 +68,12 @@ pub enum Error {
         .0.phrase()
     )]
     Excluded(crate::cluster::Exclusion),
+    /// A task has panicked without which the node cannot go on.
+    #[error(
+        "the node has stopped because its task {0} failed. This is a bug in fipple: start the \
+         node again, and report the log lines above"
+    )]
+    TaskFailed(&'static str),
     /// An operator's decision about a member was not valid. Nothing changed.
     #[error("the cluster's members are unchanged: {0}")]
     NotDecided(String),

@@ -39,7 +39,6 @@ mod provisioning;
 mod questions;
 mod records;
 mod routing;
-#[allow(dead_code, reason = "logs and REST begin to use it one after the other")]
 mod shares;
 mod sounds;
 mod support;

@@ -16,12 +16,15 @@ pub use crate::accounts::sessions::{ENDED_SESSIONS_KEPT, SESSION_SECONDS};
 pub use crate::api::belonging::TOKEN_TTL_DEFAULT_SECONDS;
 pub use crate::api::body::{API_BODY_MAX_BYTES, API_BODY_READ_TIMEOUT};
 pub use crate::api::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
+pub use crate::api::places::{
+    API_LISTENERS_MAX, API_REQUESTS_MAX, API_REQUESTS_RESERVED, API_TURN_TIMEOUT, API_UPLOADS_MAX,
+    API_WAITING_MAX,
+};
 pub use crate::api::refusal::API_RETRY_AFTER_SECONDS;
 pub use crate::api::server::{
     API_ACCEPT_RETRY, API_CONNECTIONS_MAX, API_CROWDED_HEADER_READ_TIMEOUT, API_HEADER_MAX_BYTES,
     API_HEADER_READ_TIMEOUT, API_STOP_TIMEOUT, API_TLS_HANDSHAKE_TIMEOUT, API_WRITE_STALL_TIMEOUT,
 };
-pub use crate::api::waiting::{API_LISTENERS_MAX, API_WAITING_MAX};
 pub use crate::calls::appoint::{APPOINT_CONCURRENCY, APPOINT_SINGLY_MAX, APPOINT_TIMEOUT_MS};
 pub use crate::calls::attached::EPOCH_RAISED_PAUSE_MS;
 pub use crate::calls::attendance::{OWNED_RETURN_MS, OWNED_UNATTENDED_MS};

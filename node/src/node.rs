@@ -1,5 +1,6 @@
 //! A node, put together.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -16,7 +17,9 @@ use crate::api::{
 use crate::calls::{Calls, CallsConfig};
 use crate::carriers::Carriers;
 use crate::changes::Changes;
-use crate::cluster::{Cluster, ClusterConfig, Exclusion, Handler, Identity, Scrape, Standing};
+use crate::cluster::{
+    Cluster, ClusterConfig, Exclusion, Handler, Identity, Scrape, Standing, Watchdog,
+};
 use crate::config::Config;
 use crate::config::shown::{secrets, shown};
 #[cfg(feature = "webhooks")]
@@ -24,7 +27,7 @@ use crate::delivery::{Couriers, Deliveries};
 use crate::directory::{Absences, Addresses, Directory, Locations};
 use crate::documents::Documents;
 use crate::events::Events;
-use crate::log::Log;
+use crate::log::{Custody, Log};
 use crate::mailboxes::Lamps;
 #[cfg(feature = "email")]
 use crate::mailboxes::Mailer;
@@ -95,7 +98,7 @@ impl Node {
         calls.add_service(Arc::new(carriers.clone()));
         let sounds = Sounds::new(host.clone(), documents.clone());
         calls.add_service(Arc::new(sounds.clone()));
-        let events = Events::new(&host);
+        let events = Events::new(&host, documents.clone());
         let log = Log::new(host.clone(), id, config.record_days, words::of_call);
         let announcer = Announcer::new(documents.clone(), log.clone());
         let router = Router::new(
@@ -158,10 +161,8 @@ impl Node {
         }
         calls.run(cluster.clone());
         documents.run(cluster.clone());
-        let keeping = documents.clone();
-        let keepers = move |account: &str| keeping.keepers(&format!("account.{account}"));
-        log.run(cluster.clone(), Arc::new(keepers));
-        records.run();
+        log.run(cluster.clone(), Arc::new(documents.clone()));
+        records.run(cluster.watchdog());
         sounds.run(cluster.clone());
 
         let mut registry = Registry::default();
@@ -171,15 +172,18 @@ impl Node {
         documents.metrics().register(&mut registry);
         events.metrics().register(&mut registry);
         let (leaving, leaving_receiver) = watch::channel(false);
-        let (hearing, others) = (events.clone(), cluster.clone());
-        until_left(&host, &leaving_receiver, async move { hearing.run(others).await });
+        let chores =
+            Chores { host: &host, leaving: &leaving_receiver, watchdog: cluster.watchdog() };
+        chores.start("events", (events.clone(), cluster.clone()), |(events, cluster)| async move {
+            events.run(cluster).await;
+        });
         let changes = Changes {
             documents: documents.clone(),
             log: log.clone(),
             events: events.clone(),
             announcer,
         };
-        until_left(&host, &leaving_receiver, changes.run());
+        chores.start("changes", changes, Changes::run);
         #[cfg(feature = "webhooks")]
         {
             let outbox = Outbox {
@@ -193,8 +197,10 @@ impl Node {
                 #[cfg(feature = "email")]
                 mail: Arc::new(Mailer::new(outbox.clone(), sounds.clone())),
             };
-            until_left(&host, &leaving_receiver, Deliveries::new(outbox.clone(), couriers).run());
-            until_left(&host, &leaving_receiver, outbox.run());
+            chores.start("deliveries", (outbox.clone(), couriers), |(outbox, couriers)| {
+                Deliveries::new(outbox, couriers).run()
+            });
+            chores.start("outbox", outbox, Outbox::run);
         }
         #[cfg(feature = "planted")]
         let program = crate::planted::Program::new(events.clone());
@@ -336,21 +342,45 @@ impl Handler for Rooms {
             self.documents.receive(from, message);
         }
     }
+
+    fn is_zone_in_use(&self, zone: &str) -> bool {
+        self.documents.is_zone_in_use(zone)
+    }
 }
 
-/// Works on something until the node leaves.
-fn until_left(
-    host: &Host,
-    leaving: &watch::Receiver<bool>,
-    work: impl Future<Output = ()> + Send + 'static,
-) {
-    let mut leaving = leaving.clone();
-    host.store_thread.serve(Box::pin(async move {
-        tokio::select! {
-            _ = leaving.wait_for(|leaving| *leaving) => {}
-            () = work => {}
-        }
-    }));
+impl Custody for Documents {
+    fn keepers(&self, account: &str) -> Option<BTreeSet<NodeId>> {
+        Self::keepers(self, &format!("account.{account}"))
+    }
+
+    fn may_report(&self, member: NodeId, account: &str, switch: &str) -> bool {
+        Self::may_report(self, member, account, switch)
+    }
+}
+
+/// Starts the tasks that calls do not wait for.
+struct Chores<'a> {
+    host: &'a Host,
+    leaving: &'a watch::Receiver<bool>,
+    watchdog: Watchdog,
+}
+
+impl Chores<'_> {
+    /// Runs a task until the node leaves. After a panic it starts again with the same parts.
+    fn start<Parts, Work>(&self, name: &'static str, parts: Parts, run: fn(Parts) -> Work)
+    where
+        Parts: Clone + Send + 'static,
+        Work: Future<Output = ()> + Send + 'static,
+    {
+        let work = self.watchdog.clone().restarting(name, move || run(parts.clone()));
+        let mut leaving = self.leaving.clone();
+        self.host.store_thread.serve(Box::pin(async move {
+            tokio::select! {
+                _ = leaving.wait_for(|leaving| *leaving) => {}
+                () = work => {}
+            }
+        }));
+    }
 }
 
 #[cfg(test)]

@@ -235,9 +235,17 @@ impl Share {
         given
     }
 
-    /// Whether more than half of the places of its kind are taken.
+    /// Whether somebody else waits for a place of its kind.
+    pub(crate) fn is_wanted(&self) -> bool {
+        let mut taken = self.shares.taken();
+        taken.forget_gone();
+        taken.waiting.iter().any(|one| one.who != self.who)
+    }
+
+    /// Whether more than a third of the places of its kind are taken.
+    #[cfg(feature = "websocket")]
     pub(crate) fn is_scarce(&self) -> bool {
-        2 * self.shares.taken().all > self.shares.inner.places
+        3 * self.shares.taken().all > self.shares.inner.places
     }
 }
 

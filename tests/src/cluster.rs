@@ -34,20 +34,7 @@ impl TestCluster {
         for (number, switch) in switches.iter().enumerate() {
             all.extend(["--switch".into(), format!("fs{}={}", number + 1, switch.address)]);
         }
-        let cluster = Self::start_each(count, switches.len(), move |_| all.clone());
-        cluster.upgrade_documents();
-        cluster
-    }
-
-    /// Lets automerge merge documents from now on.
-    fn upgrade_documents(&self) {
-        eventually("the documents are upgraded", || {
-            let answer = self.nodes[0].client.post("/v2/cluster/document-format", Value::Null);
-            match answer.map_err(|error| error.to_string())? {
-                answer if answer.status < 300 => Ok(()),
-                answer => Err(answer.body.to_string()),
-            }
-        });
+        Self::start_each(count, switches.len(), move |_| all.clone())
     }
 
     /// [`TestCluster::start`], each node with arguments of its own, which name this many switches.

@@ -396,7 +396,12 @@ impl Peers {
             (Some(only), _) => Some(only),
             // An edge commands the switches of its zone: it cannot choose another one later.
             (None, wanted) if terms.role == Role::Edge => {
-                Some(wanted.clone().unwrap_or_else(|| DEFAULT_ZONE.into()))
+                let wanted = wanted.clone().unwrap_or_else(|| DEFAULT_ZONE.into());
+                // It would get the accounts and passwords of a site that nobody has given it.
+                if !is_in && wanted != DEFAULT_ZONE && self.inbox.handler.is_zone_in_use(&wanted) {
+                    return Ok(Err(Invalid::ZoneInUse(wanted)));
+                }
+                Some(wanted)
             }
             (None, _) => None,
         };

@@ -55,6 +55,7 @@ mod trust;
 mod upkeep;
 mod versions;
 mod view;
+mod watchdog;
 
 use std::collections::BTreeMap;
 use std::net::{Ipv6Addr, SocketAddr};
@@ -95,6 +96,7 @@ pub use registry::{Enrolled, Exclusion, Registry, Role, Standing};
 pub use scrape::Scrape;
 pub use time::EARLIEST_UNIX_MS;
 pub use token::{InvalidToken, IssuedToken, JoinToken, Terms};
+pub use watchdog::Watchdog;
 
 /// Statements of members that wait to be taken in. What is lost is told again.
 pub const STATEMENT_QUEUE: usize = 64;
@@ -158,6 +160,10 @@ pub trait Handler: Send + Sync + 'static {
     /// Takes a message of the replication of documents. Must not block. A node that keeps none
     /// ignores it.
     fn document(&self, _from: NodeId, _message: &[u8]) {}
+    /// Whether a zone has members or data. An edge joins such a zone only if its token names it.
+    fn is_zone_in_use(&self, _zone: &str) -> bool {
+        false
+    }
 }
 
 /// This node's place in the cluster. Cloning is cheap and yields the same place.
@@ -175,6 +181,7 @@ struct Inner {
     members: watch::Receiver<Arc<Members>>,
     publication: watch::Sender<Publication>,
     tasks: Mutex<JoinSet<()>>,
+    watchdog: Watchdog,
 }
 
 impl Cluster {
@@ -253,11 +260,12 @@ impl Cluster {
             gossip,
         });
 
-        let mut tasks = JoinSet::new();
-        tasks.spawn(peers.clone().accept());
-        tasks.spawn(relay::run(peers.clone(), tunnel_ends, relayed));
-        tasks.spawn(membership.run(probes, signals));
-        tasks.spawn(upkeep::run(peers.clone(), statements));
+        let (mut tasks, watchdog) = (JoinSet::new(), Watchdog::default());
+        let relay = relay::run(peers.clone(), tunnel_ends, relayed);
+        tasks.spawn(watchdog.clone().vital("connections", peers.clone().accept()));
+        tasks.spawn(watchdog.clone().vital("relay", relay));
+        tasks.spawn(watchdog.clone().vital("membership", membership.run(probes, signals)));
+        tasks.spawn(watchdog.clone().vital("registry", upkeep::run(peers.clone(), statements)));
         let mut seeds = config.seeds;
         seeds.extend(seeds::recall(&host)?);
         for seed in seeds {
@@ -265,7 +273,17 @@ impl Cluster {
         }
         tracing::info!(node = %local, %address, "the node listens for other nodes");
         let tasks = Mutex::new(tasks);
-        let inner = Inner { local, address, peers, handler, metrics, members, publication, tasks };
+        let inner = Inner {
+            local,
+            address,
+            peers,
+            handler,
+            metrics,
+            members,
+            publication,
+            tasks,
+            watchdog,
+        };
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -282,6 +300,11 @@ impl Cluster {
     /// What is counted here.
     pub fn metrics(&self) -> &Metrics {
         &self.inner.metrics
+    }
+
+    /// Watches the long tasks of this node.
+    pub fn watchdog(&self) -> Watchdog {
+        self.inner.watchdog.clone()
     }
 
     /// The members, now and whenever they change.

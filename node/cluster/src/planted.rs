@@ -42,6 +42,14 @@ pub enum Planted {
     SettlesEarly,
     /// A node that has been started sends only what is new.
     BeginsAtPresent,
+    /// A node stores an entry of the log that it could not copy, and never tries again.
+    ForgetsUncopied,
+    /// A node always sends for the accounts with the lowest IDs first.
+    OneOrder,
+    /// A node notes that lines are in the index before they are.
+    IndexAhead,
+    /// A node gives its places to whoever comes first, and keeps none for switches.
+    NoReserve,
     /// A node changes what others have signed about themselves before it passes it on, and believes
     /// such facts.
     ForgesFacts,

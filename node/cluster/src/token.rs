@@ -155,6 +155,11 @@ pub(super) enum Invalid {
     OtherRole(Role, Role),
     #[error("the token is only for the zone {0}: join with `--zone {0}`, or create another token")]
     OtherZone(String),
+    #[error(
+        "the zone {0} has nodes or accounts, so the token has to name it. Create one with `fipple \
+         token create --role edge --zone {0}`"
+    )]
+    ZoneInUse(String),
 }
 
 /// What to do where a token is of no use.

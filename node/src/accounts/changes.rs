@@ -1,8 +1,5 @@
 //! The changes in an account as they happen, in the form of CouchDB's `_changes`.
 
-use std::collections::BTreeMap;
-use std::sync::PoisonError;
-
 use serde::Serialize;
 use serde_json::Value;
 use tokio::time::{Instant, timeout_at};
@@ -14,22 +11,20 @@ use super::types::TYPES;
 use super::{Accounts, Reach, Rejection, database_of, text_in};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
+use crate::shares::{Share, Who};
 
-/// How many clients can wait for changes. Each occupies one of `API_CONNECTIONS_MAX`.
-pub const FEEDS_MAX: usize = 128;
+/// How many clients can wait for changes. Each change makes all clients of its account read it.
+pub const FEEDS_MAX: usize = 1_024;
 
-/// How many clients of one account can wait for changes.
-pub const FEEDS_ACCOUNT_MAX: usize = 16;
-
-/// How many clients wait for changes, by account.
-#[derive(Default)]
-pub(super) struct Open(BTreeMap<String, usize>);
+/// How many clients of one account can wait for changes, while no other account has any.
+pub const FEEDS_ACCOUNT_MAX: usize = FEEDS_MAX / 2;
 
 /// A client that waits for the changes of an account.
 pub struct Feed {
     accounts: Accounts,
     account: String,
     with_documents: bool,
+    _place: Share,
 }
 
 /// Some changes. Each document appears once, at its latest change.
@@ -56,31 +51,15 @@ pub struct Changed {
     doc: Option<Value>,
 }
 
-impl Drop for Feed {
-    fn drop(&mut self) {
-        let mut open = self.accounts.inner.feeds.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(count) = open.0.get_mut(&self.account) {
-            *count -= 1;
-            if *count == 0 {
-                open.0.remove(&self.account);
-            }
-        }
-    }
-}
-
 impl Accounts {
     /// Registers a client that waits for the changes of an account.
     ///
     /// # Errors
     /// [`Rejection::TooManyRequests`] if too many clients are waiting.
     pub fn feed(&self, account: &str, with_documents: bool) -> Result<Feed, Rejection> {
-        let mut open = self.inner.feeds.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = open.0.get(account).copied().unwrap_or_default();
-        if open.0.values().sum::<usize>() >= FEEDS_MAX || own >= FEEDS_ACCOUNT_MAX {
-            return Err(Rejection::TooManyRequests);
-        }
-        open.0.insert(account.to_owned(), own + 1);
-        Ok(Feed { accounts: self.clone(), account: account.to_owned(), with_documents })
+        let place = self.inner.feeds.take(Who::Account(account.to_owned()));
+        let _place = place.map_err(|_| Rejection::TooManyRequests)?;
+        Ok(Feed { accounts: self.clone(), account: account.to_owned(), with_documents, _place })
     }
 }
 
@@ -90,10 +69,16 @@ impl Feed {
     /// # Errors
     /// If the disk cannot be read.
     pub async fn next(&self, since: &str, limit: usize, until: Instant) -> Result<Changes, Error> {
-        let mut changed = self.accounts.documents().changed();
+        let (documents, database) = (self.accounts.documents(), database_of(&self.account));
+        let (mut changed, mut seen) = (documents.changed(), None);
         let mut changes = Changes { results: Vec::new(), last_seq: since.to_owned() };
         loop {
-            changes = self.read(&changes.last_seq, limit).await?;
+            let (count, places) = documents.changed_since(seen);
+            seen = Some(count);
+            // What other accounts write costs this client no job of the disk.
+            if places.is_none_or(|places| places.iter().any(|(place, _)| *place == database)) {
+                changes = documents.as_bulk(self.read(&changes.last_seq, limit)).await?;
+            }
             let is_over = !changes.results.is_empty()
                 || !matches!(timeout_at(until, changed.changed()).await, Ok(Ok(())));
             if is_over {

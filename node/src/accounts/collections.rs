@@ -301,6 +301,7 @@ impl Accounts {
         check_claims(place.kind, &Map::new(), &fields)?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
+        self.check_may_permit(&requester.caller, &Map::new(), &fields).await?;
         self.count_large(&requester.caller, &fields)?;
         let at_s = self.now_ms()? / 1_000 + GREGORIAN_S;
         let own = json!({ TYPE_INDEX: place.kind.name, "pvt_created": at_s, "pvt_modified": at_s });
@@ -381,6 +382,7 @@ impl Accounts {
             check(place.kind, &after)?;
             reach.check_change(place.kind.name, &before, &after)?;
             check_from_above(&requester.caller, place, &before, &after)?;
+            self.check_may_permit(&requester.caller, &before, &after).await?;
             check_claims(place.kind, &before, &after)?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
             self.complete(place.account, place.kind.name, Some(&before), &mut after).await?;

@@ -193,7 +193,9 @@ impl Accounts {
         user: &mut Map<String, Value>,
         digests: &[&str],
     ) -> Result<(), Error> {
-        let prints = self.prints(&database_of(account), digests).await?;
+        let mut prints = self.prints(&database_of(account), digests).await?;
+        // Those of the present key: a revoked node could guess the password from the others.
+        prints.truncate(digests.len());
         // Fields called `secret` are encrypted before they are written.
         user.insert(LOGIN.into(), json!({ "secret": digests.join(" ") }));
         user.insert(PRINTS.into(), json!(prints));

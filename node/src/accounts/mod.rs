@@ -43,6 +43,7 @@ use crate::Error;
 use crate::documents::Documents;
 use crate::hex::to_hex;
 use crate::net::Host;
+use crate::shares::Shares;
 
 pub use changes::{Changes, Feed};
 pub use collections::{Edit, Page, Place, Shown};
@@ -76,7 +77,7 @@ struct Inner {
     documents: Documents,
     keys: Mutex<credentials::Keys>,
     rates: Mutex<rates::Rates>,
-    feeds: Mutex<changes::Open>,
+    feeds: Shares,
     family: tokio::sync::Mutex<family::Family>,
     reviews: Mutex<reviews::Reviews>,
     /// Held by who reads what has changed.
@@ -104,7 +105,7 @@ impl Accounts {
             documents,
             keys: Mutex::default(),
             rates: Mutex::default(),
-            feeds: Mutex::default(),
+            feeds: Shares::new("feeds", changes::FEEDS_MAX, 0),
             family: tokio::sync::Mutex::default(),
             reviews: Mutex::default(),
             reviewing: tokio::sync::Mutex::default(),

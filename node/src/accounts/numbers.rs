@@ -4,7 +4,6 @@ use fipple_callflow::number::normalized;
 use serde_json::{Map, Value};
 
 use super::collections::LIST_BATCH_ROWS;
-use super::rights::Standing;
 use super::types::CALLFLOW;
 use super::{Accounts, Caller, DATABASE, Problems, Rejection, database_of, text_in};
 use crate::Error;
@@ -138,18 +137,33 @@ impl Accounts {
         self.check_new_numbers(account, kind, &present, fields).await
     }
 
-    /// Fails unless the caller may add phone numbers. An account at the top may, unless the
-    /// operator forbids it. An account below another needs permission.
+    /// Fails unless the caller may add phone numbers. Every account needs permission: it would get
+    /// the calls of whoever really has the number.
     pub(super) async fn check_may_add_numbers(&self, caller: &Caller) -> Result<(), Error> {
         let Caller::Member(session) = caller else { return Ok(()) };
-        let Some(entry) = self.account(&session.account).await? else { return Ok(()) };
-        let permission = |fields: &Map<String, Value>| fields.get(MAY_ADD).and_then(Value::as_bool);
-        let is_at_top = Standing::of(&entry).pvt_tree.is_empty();
-        match permission(&entry.fields()).unwrap_or(is_at_top) {
+        let entry = self.account(&session.account).await?;
+        match entry.is_some_and(|entry| may_add(&entry.fields())) {
             true => Ok(()),
             false => Err(Rejection::ForAccountAbove.into()),
         }
     }
+
+    /// Fails if the caller gives an account this permission without having it.
+    pub(super) async fn check_may_permit(
+        &self,
+        caller: &Caller,
+        before: &Map<String, Value>,
+        after: &Map<String, Value>,
+    ) -> Result<(), Error> {
+        match may_add(after) && !may_add(before) {
+            true => self.check_may_add_numbers(caller).await,
+            false => Ok(()),
+        }
+    }
+}
+
+fn may_add(account: &Map<String, Value>) -> bool {
+    account.get(MAY_ADD) == Some(&Value::Bool(true))
 }
 
 #[cfg(test)]

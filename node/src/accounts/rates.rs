@@ -50,6 +50,14 @@ pub(super) struct Rates(BTreeMap<String, Left>);
 struct Left {
     count: f64,
     at: Instant,
+    rate: Rate,
+}
+
+impl Left {
+    fn count_at(&self, now: Instant) -> f64 {
+        let grown = now.duration_since(self.at).as_secs_f64() * self.rate.per_second;
+        (self.count + grown).min(self.rate.burst)
+    }
 }
 
 /// How much is allowed at once, and per second in the long run.
@@ -69,20 +77,27 @@ impl Rates {
     /// Takes this many if there is one left. What is missing has to grow back first.
     fn take(&mut self, who: &str, count: f64, rate: Rate, now: Instant) -> bool {
         if self.0.len() >= RATES_KEPT && !self.0.contains_key(who) {
-            // Forgets those that have been quiet for a minute, to make room.
-            self.0.retain(|_, left| now.duration_since(left.at).as_secs() < 60);
+            self.make_room(now);
         }
-        if self.0.len() >= RATES_KEPT && !self.0.contains_key(who) {
-            return true;
-        }
-        let left = self.0.entry(who.to_owned()).or_insert(Left { count: rate.burst, at: now });
-        let grown = now.duration_since(left.at).as_secs_f64() * rate.per_second;
-        *left = Left { count: (left.count + grown).min(rate.burst), at: now };
+        let left =
+            self.0.entry(who.to_owned()).or_insert(Left { count: rate.burst, at: now, rate });
+        *left = Left { count: left.count_at(now), at: now, rate };
         let is_enough = left.count >= 1.0;
         if is_enough {
             left.count -= count;
         }
         is_enough
+    }
+
+    /// Forgets the eighth that has most left. Clients choose the names, so a flood of new ones must
+    /// not free those that have used up their share.
+    fn make_room(&mut self, now: Instant) {
+        let part = |left: &Left| left.count_at(now) / left.rate.burst;
+        let mut all: Vec<_> = self.0.iter().map(|(who, left)| (part(left), who.clone())).collect();
+        all.sort_by(|(one, _), (other, _)| other.total_cmp(one));
+        for (_, who) in all.into_iter().take(RATES_KEPT / 8) {
+            self.0.remove(&who);
+        }
     }
 
     /// Gives one back.
@@ -175,6 +190,20 @@ mod tests {
     fn another_address_in_the_same_network_allows_no_more_guesses() {
         let sources = ["2001:db8::1", "2001:db8::7:1", "2001:db8:0:1::1", "192.0.2.1"].map(source);
         assert!(sources[0] == sources[1] && sources[0] != sources[2] && sources[3] == "192.0.2.1");
+    }
+
+    #[test]
+    fn a_flood_of_new_names_frees_nobody_and_leaves_nobody_unlimited() {
+        let (mut rates, now) = (Rates::default(), Instant::now());
+        let guesses = |rates: &mut Rates, who| {
+            (0..100).filter(|_| rates.take(who, 1.0, FAILURES, now)).count()
+        };
+        assert_eq!(guesses(&mut rates, "before"), 10);
+        for number in 0..2 * RATES_KEPT {
+            rates.take(&number.to_string(), 1.0, FAILURES, now);
+        }
+        assert_eq!([guesses(&mut rates, "before"), guesses(&mut rates, "after")], [0, 10]);
+        assert!(rates.0.len() <= RATES_KEPT);
     }
 
     #[test]

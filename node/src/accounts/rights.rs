@@ -12,6 +12,7 @@ use super::numbers::MAY_ADD;
 use super::types::{ACCOUNT, USER, WHITELABEL};
 use super::{Accounts, Place, Rejection, Session, text_in};
 use crate::Error;
+use crate::shares::Who;
 
 /// Who sends a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +21,16 @@ pub enum Caller {
     Operator,
     /// A user or program that has logged in.
     Member(Session),
+}
+
+impl Caller {
+    /// Whose share of the node its requests use.
+    pub(crate) fn who(&self) -> Who {
+        match self {
+            Self::Operator => Who::Operator,
+            Self::Member(session) => Who::Account(session.account.clone()),
+        }
+    }
 }
 
 /// What a caller can reach in an account.

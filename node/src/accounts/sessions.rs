@@ -214,7 +214,9 @@ impl Accounts {
             }
             self.begin(found.map(|user| (account.to_owned(), user))).await
         };
-        judge(attempt, begun.await).map(|login| Caller::Member(login.session))
+        let login = judge(attempt, begun.await)?;
+        self.count_request(account)?;
+        Ok(Caller::Member(login.session))
     }
 
     /// Finds the user with this digest.

@@ -594,8 +594,12 @@ async fn an_account_can_neither_raise_its_limits_nor_take_any_number() {
         lab.create(by, &Reach::All, &child, numbers, Some(number), Map::new()).await
     };
     assert_eq!(rejection(add(&own, "+14155550100").await), Rejection::ForAccountAbove);
-    add(&above, "+14155550100").await.unwrap();
+    assert_eq!(rejection(add(&above, "+14155550100").await), Rejection::ForAccountAbove);
     let (account, permission) = (Place::of_account(&child), json!({ "wnm_allow_additions": true }));
+    let refused = patch(&above, account, permission.clone()).await;
+    assert_eq!(rejection(refused), Rejection::ForAccountAbove, "it gives only what it has");
+    patch(&by(Caller::Operator), Place::of_account(&parent), permission.clone()).await.unwrap();
+    add(&above, "+14155550100").await.unwrap();
     let refused = patch(&own, account, permission.clone()).await;
     assert_eq!(rejection(refused), Rejection::ForAccountAbove);
     patch(&above, account, permission).await.unwrap();
@@ -615,6 +619,17 @@ async fn a_document_cannot_claim_what_belongs_to_another_kind() {
         let refused = rejection(refused).to_string();
         assert!(refused.contains(&format!("only {owners} have this field")), "{refused}");
     }
+    let sip = json!({ "username": "102", "password": "secret77" });
+    let user = json!({ "first_name": "Eve", "last_name": "Early", "sip": sip });
+    lab.make(&account, "users", user).await.unwrap();
+    lab.make(&account, "devices", json!({ "name": "Desk", "sip": sip })).await.unwrap();
+    for name in ["Sales calls", "Former customers"] {
+        let list = json!({ "name": name, "numbers": { "+14155550100": {} } });
+        lab.make(&account, "blacklists", list).await.unwrap();
+    }
+    let flow = json!({ "numbers": ["+14155550100"], "flow": { "module": "hangup" } });
+    lab.make(&account, "callflows", flow.clone()).await.unwrap();
+    assert!(lab.make(&account, "callflows", flow).await.is_err());
 }
 
 #[tokio::test]

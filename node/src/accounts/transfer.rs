@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use super::audit::AUDIT_DOCUMENT;
 use super::collections::{LIST_BATCH_ROWS, Place};
 use super::credentials::{KEY_PRINTS, LOGIN, PLAIN_USERNAME, PRINTS, set_plain};
-use super::numbers::{emergency_numbers, is_number};
+use super::numbers::{MAY_ADD, emergency_numbers, is_number};
 use super::sessions::SESSIONS;
 use super::types::{ACCOUNT, API_KEY, CALLFLOW, NUMBER, TYPES, USER};
 use super::validation::{correct, validate};
@@ -276,6 +276,9 @@ fn from_couchdb(mut document: Map<String, Value>) -> Vec<(String, Map<String, Va
     if document.remove("pvt_enabled") == Some(Value::Bool(false)) {
         document.insert("enabled".into(), false.into());
     }
+    if let Some(may_add) = document.remove(&format!("{PRIVATE}{MAY_ADD}")) {
+        document.insert(MAY_ADD.into(), may_add);
+    }
     let digests: Vec<_> = ["md5_auth", "sha1_auth"]
         .into_iter()
         .filter_map(|name| take(&mut document, name))
@@ -316,6 +319,8 @@ mod tests {
         assert_eq!(read(user)[0].1[LOGIN]["secret"], "m s");
         let closed = json!({ "_id": "a", "pvt_type": "account", "pvt_enabled": false });
         assert_eq!(read(closed)[0].1["enabled"], false);
+        let trusted = json!({ "_id": "a", "pvt_type": "account", "pvt_wnm_allow_additions": true });
+        assert_eq!(read(trusted)[0].1[MAY_ADD], true);
         assert!(read(json!({ "_id": "_design/x", "views": {} })).is_empty());
         assert!(read(json!("text")).is_empty());
     }

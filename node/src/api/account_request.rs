@@ -20,11 +20,14 @@ use super::admin_key::TOKEN_HEADER;
 use super::body::{self, API_BODY_MAX_BYTES};
 use super::envelope::RequestId;
 use super::outcome::{Failure, Success};
-use super::server::{Peer, Slot};
+use super::places::API_TURN_TIMEOUT;
+use super::server::Peer;
+use super::slot::{Slot, wait};
 use super::state::ApiState;
 use crate::accounts::types::{Naming, Type};
 use crate::accounts::{Caller, Page, Place, Query, Reach, Rejection, Requester, Shown};
 use crate::limits::UNPAGED_ROWS_MAX;
+use crate::shares::Who;
 
 /// The routes that anyone can use, because they check a password or a key.
 const LOGINS: [&str; 2] = ["user_auth", "api_auth"];
@@ -56,7 +59,7 @@ pub(super) struct AccountRequest {
     request_id: String,
     /// The client's IP address.
     pub(super) address: String,
-    pub(super) slot: Option<Slot>,
+    pub(super) slot: Slot,
     /// Who sends the request. `None` until [`AccountRequest::authenticate`] has found out.
     caller: Option<Caller>,
     /// The caller's rights in the account. `None` until [`AccountRequest::authorize`] has run.
@@ -92,6 +95,7 @@ impl AccountRequest {
         let extensions = request.extensions();
         let request_id = extensions.get::<RequestId>().map(|id| id.0.clone()).unwrap_or_default();
         let (peer, slot) = (extensions.get::<Peer>(), extensions.get::<Slot>().cloned());
+        let slot = slot.ok_or_else(|| malformed("it did not come over a connection"))?;
         let address = peer.map(|peer| peer.address.ip().to_string()).unwrap_or_default();
         let max_bytes =
             if LOGINS.contains(&&*first) { LOGIN_MAX_BYTES } else { API_BODY_MAX_BYTES };
@@ -136,21 +140,27 @@ impl AccountRequest {
         })
     }
 
-    /// Finds out who sends the request.
+    /// Finds out who sends the request. From then on it counts for the caller's account.
     pub(super) async fn authenticate(&mut self) -> Result<(), Failure> {
-        if let Some((account, credentials)) = self.basic() {
-            let accounts = &self.state.accounts;
-            let caller = accounts.authenticate_basic(&account, &credentials, &self.address).await;
-            self.caller = Some(caller?);
-            return Ok(());
-        }
-        let token = self.token().ok_or(Rejection::NotAuthenticated)?;
-        self.caller = Some(if self.state.admin_key.matches(token.as_bytes()) {
-            Caller::Operator
-        } else {
-            self.state.accounts.authenticate(token).await?
+        let accounts = &self.state.accounts;
+        self.caller = Some(match (self.basic(), self.token()) {
+            (Some((account, credentials)), _) => {
+                accounts.authenticate_basic(&account, &credentials, &self.address).await?
+            }
+            (None, None) => return Err(Rejection::NotAuthenticated.into()),
+            (None, Some(key)) if self.state.admin_key.matches(key.as_bytes()) => Caller::Operator,
+            (None, Some(token)) => accounts.authenticate(token).await?,
         });
+        if !self.slot.pass_to(self.who()) {
+            self.slot.hold(wait(&self.state.places.requests, self.who(), API_TURN_TIMEOUT).await?);
+        }
         Ok(())
+    }
+
+    /// Whose share of the node the request uses. What visitors of a web site ask for counts for the
+    /// account in the path.
+    pub(super) fn who(&self) -> Who {
+        self.caller.as_ref().map_or_else(|| Who::Account(self.account().to_owned()), Caller::who)
     }
 
     /// Finds out which rights the caller has in the account.
@@ -247,11 +257,16 @@ impl AccountRequest {
         self.upload.lock().unwrap_or_else(PoisonError::into_inner).is_some()
     }
 
-    /// The file that the client sends.
+    /// The file that the client sends. Accounts take turns, also if the operator uploads for them.
     pub(super) async fn upload(&self, max_bytes: usize) -> Result<Vec<u8>, Failure> {
         let request = self.upload.lock().unwrap_or_else(PoisonError::into_inner).take();
         let request = request.ok_or_else(|| malformed("the body must be a file"))?;
-        Ok(body::read_within(UPLOAD_TIMEOUT, max_bytes, request).await?.into())
+        let who = match self.who() {
+            Who::Operator => Who::Account(self.account().to_owned()),
+            who => who,
+        };
+        self.slot.hold(wait(&self.state.places.uploads, who, UPLOAD_TIMEOUT).await?);
+        body::read_file(UPLOAD_TIMEOUT, max_bytes, request, || self.slot.is_wanted()).await
     }
 
     /// The revision that the document must have, from the header `If-Match`.

@@ -98,6 +98,13 @@ pub(super) async fn act(
                 );
                 Failure::new(StatusCode::SERVICE_UNAVAILABLE, "sessions_not_ended", message)
             })?;
+            state.documents.replace_key().await.map_err(|error| {
+                let message = format!(
+                    "The node is revoked, but new passwords are still encrypted with a key that \
+                     it has: {error}. Solve this, and revoke {node} again."
+                );
+                Failure::new(StatusCode::SERVICE_UNAVAILABLE, "key_not_replaced", message)
+            })?;
             revoked
         }
         MemberAction::Remove {} if is_up(&state, node) => {

@@ -1,16 +1,21 @@
 //! Reads the JSON body of a request, `{"data": ...}`, with limits on its size and time.
 
 use std::error::Error as _;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use axum::body::{Bytes, to_bytes};
+use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
+use futures_util::TryStreamExt;
 use http_body_util::LengthLimitError;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::error::Category;
+use tokio::time::sleep;
 
 use super::outcome::Failure;
 use crate::text::decode;
@@ -21,6 +26,12 @@ pub const API_BODY_MAX_BYTES: usize = 1024 * 1024;
 
 /// How long a request's body may take: enough for 1 MiB over a link of 1 Mbit/s.
 pub const API_BODY_READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The fewest bytes a second with which an upload keeps its place while others wait.
+const UPLOAD_PACE_MIN: u64 = 100_000;
+
+/// Over how long that is measured.
+const UPLOAD_PACE_INTERVAL: Duration = Duration::from_secs(3);
 
 /// What a request can have in `data`.
 pub(super) trait RequestData: DeserializeOwned {
@@ -71,8 +82,42 @@ pub(super) async fn read_up_to(max_bytes: usize, request: Request) -> Result<Byt
     read_within(API_BODY_READ_TIMEOUT, max_bytes, request).await
 }
 
+/// Reads a file. While `is_wanted` says that others wait, it has to keep up [`UPLOAD_PACE_MIN`].
+pub(super) async fn read_file(
+    timeout: Duration,
+    max_bytes: usize,
+    request: Request,
+    is_wanted: impl Fn() -> bool,
+) -> Result<Vec<u8>, Failure> {
+    let received = Arc::new(AtomicUsize::new(0));
+    let counter = received.clone();
+    let count = move |bytes: &Bytes| _ = counter.fetch_add(bytes.len(), Relaxed);
+    let request = request.map(|body| Body::from_stream(body.into_data_stream().inspect_ok(count)));
+    let falls_behind = async {
+        loop {
+            sleep(UPLOAD_PACE_INTERVAL).await;
+            let pace = received.swap(0, Relaxed) as u64 / UPLOAD_PACE_INTERVAL.as_secs();
+            if pace < UPLOAD_PACE_MIN && is_wanted() {
+                return;
+            }
+        }
+    };
+    tokio::select! {
+        biased;
+        file = read_within(timeout, max_bytes, request) => Ok(file?.into()),
+        () = falls_behind => {
+            let message = format!(
+                "The file came at less than {} KB/s while other uploads waited. Try again later, \
+                 or over a faster line.",
+                UPLOAD_PACE_MIN / 1_000
+            );
+            Err(Failure::new(StatusCode::REQUEST_TIMEOUT, "body_too_slow", message))
+        }
+    }
+}
+
 /// [`read`], with other limits.
-pub(super) async fn read_within(
+async fn read_within(
     timeout: Duration,
     max_bytes: usize,
     request: Request,
@@ -135,6 +180,23 @@ fn parse<T: RequestData>(body: &[u8]) -> Result<T, Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_upload_loses_its_place_only_if_others_wait() {
+        let upload = async |bytes_a_second: usize, is_wanted: bool| {
+            let pieces = futures_util::stream::unfold(0, move |second| async move {
+                sleep(Duration::from_millis(900)).await;
+                let piece = Ok::<_, std::io::Error>(vec![0; bytes_a_second]);
+                (second < 10).then_some((piece, second + 1))
+            });
+            let request = Request::new(Body::from_stream(pieces));
+            let file = read_file(Duration::from_secs(60), usize::MAX, request, || is_wanted).await;
+            file.map(|file| file.len()).map_err(|failure| failure.code)
+        };
+        assert_eq!(upload(1_000, false).await, Ok(10_000));
+        assert_eq!(upload(1_000, true).await, Err("body_too_slow"));
+        assert_eq!(upload(200_000, true).await, Ok(2_000_000));
+    }
 
     #[test]
     fn the_examples_are_valid() {

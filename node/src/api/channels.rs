@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
+use axum::extract::{Extension, State};
 use axum::http::StatusCode;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
 use serde::Serialize;
@@ -11,9 +11,11 @@ use super::body::Data;
 use super::idempotency::Key;
 use super::outcome::{Failure, Gaps, Success};
 use super::path::Names;
+use super::places::waits_for_people;
+use super::slot::Slot;
 use super::state::ApiState;
-use super::waiting::waits_for_people;
 use crate::calls::Calls;
+use crate::shares::Who;
 
 /// `GET /v2/channels`
 pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
@@ -45,10 +47,13 @@ struct CommandResult<'a> {
 pub(super) async fn command(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
+    Extension(slot): Extension<Slot>,
     Key(key): Key,
     Data(command): Data<ChannelCommand>,
 ) -> Result<Success, Failure> {
-    let _waits = waits_for_people(&command).then(|| state.waiting.begin()).transpose()?;
+    if waits_for_people(&command) {
+        slot.hold(state.places.waiting.take(Who::Operator)?);
+    }
     let channel = uuid.clone();
     let run =
         |calls: Calls| async move { calls.command_once(&channel, command, key.as_ref()).await };
@@ -69,10 +74,11 @@ struct StartedCall {
 /// `POST /v2/channels`
 pub(super) async fn originate(
     State(state): State<Arc<ApiState>>,
+    Extension(slot): Extension<Slot>,
     Key(key): Key,
     Data(command): Data<OriginateCommand>,
 ) -> Result<Success, Failure> {
-    let _waits = state.waiting.begin()?;
+    slot.hold(state.places.waiting.take(Who::Operator)?);
     let start = |calls: Calls| async move { calls.originate_once(command, key.as_ref()).await };
     let started = state.ask_calls(start).await?;
     let status = if started.repeated { StatusCode::OK } else { StatusCode::CREATED };

@@ -19,9 +19,12 @@ use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
 use super::path::Names;
+use super::slot::Slot;
 use super::state::ApiState;
 use crate::accounts::filters::API_PAGE_ROWS_MAX;
 use crate::documents::{FormatState, Pulled, redact};
+use crate::shares::Who;
+use axum::Extension;
 
 /// How many entries a page has by default.
 pub const API_PAGE_ROWS_DEFAULT: usize = 100;
@@ -410,9 +413,12 @@ struct ChangedDocument {
 pub(super) async fn changes(
     State(state): State<Arc<ApiState>>,
     Names(database): Names<String>,
+    Extension(slot): Extension<Slot>,
     Parameters(Since { since, limit, wait_seconds }): Parameters<Since>,
 ) -> Result<Success, Failure> {
-    let _waits = (wait_seconds > 0).then(|| state.waiting.begin()).transpose()?;
+    if wait_seconds > 0 {
+        slot.hold(state.places.waiting.take(Who::Operator)?);
+    }
     let (limit, mut changed) = (limit.clamp(1, API_PAGE_ROWS_MAX), state.documents.changed());
     let end = Instant::now() + Duration::from_secs(wait_seconds.min(API_CHANGES_WAIT_MAX_SECONDS));
     let found = loop {

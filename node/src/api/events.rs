@@ -6,7 +6,7 @@ use axum::body::{Body, Bytes};
 use axum::http::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
-use tokio::sync::{OwnedSemaphorePermit, watch};
+use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::account_request::AccountRequest;
@@ -34,7 +34,6 @@ struct Client {
     /// Also the headers of the switch's own events.
     has_headers: bool,
     leaving: watch::Receiver<bool>,
-    _counted: OwnedSemaphorePermit,
 }
 
 /// Sends events until the client leaves or its session ends.
@@ -72,7 +71,7 @@ pub(super) async fn listen(request: AccountRequest) -> Result<Response, Failure>
         }
     };
     let in_header = request.headers.get(LAST_EVENT).and_then(|id| id.to_str().ok());
-    let counted = request.state.listeners.add()?;
+    request.slot.hold(request.state.places.listeners.take(request.who())?);
     let events = &request.state.events;
     let listening = match request.parameter("after").or(in_header) {
         None => events.listen(filter),
@@ -82,10 +81,6 @@ pub(super) async fn listen(request: AccountRequest) -> Result<Response, Failure>
             events.listen_after(filter, &EventId::read(id).ok_or_else(invalid)?).await
         }
     };
-    // Only now: after an error, the connection can take another request.
-    if let Some(slot) = &request.slot {
-        slot.release();
-    }
     let client = Client {
         listening,
         accounts: request.state.accounts.clone(),
@@ -95,11 +90,9 @@ pub(super) async fn listen(request: AccountRequest) -> Result<Response, Failure>
         has_lines,
         has_headers,
         leaving: request.state.leaving.clone(),
-        _counted: counted,
     };
     let content_type = if has_lines { "application/x-ndjson" } else { "text/event-stream" };
     let body = Body::from_stream(stream::try_unfold(client, Client::next));
-    // It has no slot for another request.
     let headers =
         [(CONTENT_TYPE, content_type), (CACHE_CONTROL, "no-store"), (CONNECTION, "close")];
     Ok((headers, body).into_response())

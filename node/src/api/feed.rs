@@ -35,7 +35,11 @@ pub(super) async fn changes(request: AccountRequest) -> Result<Response, Failure
     let since = request.parameter("since").unwrap_or("0").to_owned();
     let with_documents = request.parameter("include_docs") == Some("true");
     let feed = request.state.accounts.feed(request.account(), with_documents)?;
-    let wait = match request.parameter("feed").unwrap_or("normal") {
+    let form = request.parameter("feed").unwrap_or("normal");
+    if form != "normal" {
+        request.slot.hold(request.state.places.listeners.take(request.who())?);
+    }
+    let wait = match form {
         "normal" => Duration::ZERO,
         "longpoll" => timeout,
         "continuous" => {

@@ -58,6 +58,9 @@ pub(super) async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success,
     if local.state != MemberState::Alive || state.is_leaving() {
         return Err(not_ready("The node is leaving the cluster. Send new work to another node."));
     }
+    if let Some(task) = state.cluster.watchdog().failed() {
+        return Err(not_ready(&format!("The node stops, because its task {task} has failed.")));
+    }
     let unreachable = local.switches.iter().filter(|fact| fact.link == SwitchLink::Unreachable);
     Success::ok(&Ready {
         members_alive: members.all.keys().filter(|id| members.is_alive(**id)).count(),

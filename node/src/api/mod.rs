@@ -1,14 +1,16 @@
 //! The REST API, which every node serves.
 //!
 //! Start with `routes`, the table of all routes. A request passes through `server` (connections),
-//! `envelope` (request IDs and the JSON of responses), `router` and `authentication` to its
-//! handler. Each of the other files has the handlers of one subject, or something they share.
+//! `envelope` (request IDs and the JSON of responses), `admission` (its turn), `router` and
+//! `authentication` to its handler. Each of the other files has the handlers of one subject, or
+//! something they share.
 //!
 //! Files import each other in one direction only, from `mod` down to `outcome`.
 
 mod account_request;
 mod accounts;
 mod admin_key;
+mod admission;
 mod authentication;
 mod backup;
 pub(crate) mod belonging;
@@ -26,12 +28,14 @@ mod feed;
 mod fetch;
 mod health;
 mod idempotency;
+mod idle;
 mod messages;
 mod metrics;
 mod openapi;
 mod outcome;
 mod path;
 mod phones;
+pub(crate) mod places;
 mod provision;
 mod proxies;
 mod published;
@@ -42,6 +46,7 @@ mod route;
 mod router;
 mod routes;
 pub(crate) mod server;
+mod slot;
 #[cfg(feature = "websocket")]
 mod socket;
 mod sounds;
@@ -52,7 +57,6 @@ mod switches;
 mod tests;
 mod tls;
 mod transfer;
-pub(crate) mod waiting;
 mod warnings;
 
 use std::net::{IpAddr, SocketAddr};
@@ -66,12 +70,12 @@ pub use admin_key::{KeyDigest, TOKEN_HEADER, ensure_admin_key, read_admin_key};
 pub(crate) use idempotency::IDEMPOTENCY_KEY;
 use metrics::ApiMetrics;
 pub(crate) use phones::Phones;
+use places::Places;
 pub use published::PublishedApi;
 pub(crate) use server::Listening;
 use server::Server;
 use state::ApiState;
 pub use tls::TlsMaterial;
-use waiting::{Listeners, Waiting};
 
 use crate::Error;
 use crate::accounts::Accounts;
@@ -174,8 +178,7 @@ impl Api {
             log,
             events,
             sounds,
-            waiting: Waiting::default(),
-            listeners: Listeners::default(),
+            places: Places::default(),
             route_list: openapi::list_of(&routes),
             openapi: openapi::document_of(&routes),
         });

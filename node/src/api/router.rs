@@ -18,7 +18,7 @@ use super::route::{Access, AccountHandler, Handler, Route};
 #[cfg(feature = "websocket")]
 use super::socket;
 use super::state::ApiState;
-use super::{authentication, cors, envelope, proxies};
+use super::{admission, authentication, cors, envelope, proxies};
 use crate::accounts::{Caller, Reach, Rejection};
 
 /// Builds the router for all routes.
@@ -38,6 +38,7 @@ pub(super) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
         .merge(account_router(accounts))
         .fallback(unknown_path)
         .method_not_allowed_fallback(wrong_method)
+        .layer(from_fn_with_state(state.clone(), admission::admit))
         .layer(from_fn_with_state(state.clone(), envelope::wrap))
         .layer(from_fn_with_state(state.clone(), cors::allow))
         .layer(from_fn_with_state(state.clone(), proxies::look_behind))

@@ -1,29 +1,33 @@
-//! The HTTP server. It limits the number of connections, and the size and duration of requests.
+//! The HTTP server. It limits idle connections, and the size and duration of requests.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use futures_util::TryFutureExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot, watch};
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 use tracing::Instrument;
 
+use super::idle::{self, Idle};
 use super::metrics::ApiMetrics;
+use super::slot::{PIECE_BYTES, Slot};
 use super::stalled::Stalled;
 use super::tls::{ShownCertificate, TlsMaterial, acceptor};
 use crate::Error;
 use crate::net::{BoxStream, Host, Listener, Stream};
+use crate::shares::Who;
 
-/// How many REST connections can be open, besides those of programs that listen to events. Further
-/// ones wait in the operating system's queue.
-pub const API_CONNECTIONS_MAX: usize = 256;
+/// How many REST connections can be open without a request that has a place, at some 20 KB each.
+/// They never take more than a quarter of the files that the system allows a node.
+pub const API_CONNECTIONS_MAX: usize = if cfg!(target_pointer_width = "64") { 4_096 } else { 256 };
 
 /// The longest request line and headers together, in bytes: twice as much as a key, a path and a
 /// browser's cookies need.
@@ -87,8 +91,10 @@ impl Listening {
         let Self { listener, address, certificate, tls } = self;
         let (stop, stopped) = watch::channel(false);
         let (running, ended) = oneshot::channel();
+        let allowed = host.network.sockets_max().and_then(|max| usize::try_from(max / 4).ok());
+        let idle = Idle::new(allowed.unwrap_or(usize::MAX).min(API_CONNECTIONS_MAX));
         host.store_thread.serve(Box::pin(async move {
-            serve(listener, Connection { router, tls, stopped }, metrics).await;
+            serve(listener, Connection { router, tls, stopped }, idle, metrics).await;
             drop::<oneshot::Sender<()>>(running);
         }));
         Server { address, certificate, stop, ended }
@@ -122,26 +128,30 @@ impl Server {
     }
 }
 
-async fn serve(mut listener: Box<dyn Listener>, connection: Connection, metrics: Arc<ApiMetrics>) {
+async fn serve(
+    mut listener: Box<dyn Listener>,
+    connection: Connection,
+    idle: Idle,
+    metrics: Arc<ApiMetrics>,
+) {
     let mut stopped = connection.stopped.clone();
     let mut connections = JoinSet::new();
-    let slots = Arc::new(Semaphore::new(API_CONNECTIONS_MAX));
     loop {
         metrics.connections.set(connections.len() as u64);
         tokio::select! {
             biased;
             () = stop_asked(&mut stopped) => break,
             Some(_ended) = connections.join_next() => {}
-            (slot, accepted) = async { (Slot::take(&slots).await, listener.accept().await) } => {
+            accepted = listener.accept() => {
                 match accepted {
                     Ok((stream, peer)) => {
-                        let timeout = header_timeout(slots.available_permits());
-                        let serving = connection.clone().run(stream, peer, slot, timeout);
+                        let serving = connection.clone().run(stream, peer, &idle);
                         connections.spawn(serving.instrument(tracing::info_span!("api", %peer)));
                     }
                     Err(error) => {
                         // Usually out of file descriptors, until other connections close.
                         tracing::warn!(%error, "cannot accept a REST connection");
+                        idle.close_one();
                         tokio::time::sleep(API_ACCEPT_RETRY).await;
                     }
                 }
@@ -155,34 +165,9 @@ async fn serve(mut listener: Box<dyn Listener>, connection: Connection, metrics:
     }
 }
 
-/// How long a new connection may take to send its headers. It is short while most slots are taken.
-fn header_timeout(free_slots: usize) -> Duration {
-    if free_slots > API_CONNECTIONS_MAX / 2 {
-        API_HEADER_READ_TIMEOUT
-    } else {
-        API_CROWDED_HEADER_READ_TIMEOUT
-    }
-}
-
 async fn stop_asked(stopped: &mut watch::Receiver<bool>) {
     // An error means that the `Server` was dropped, which also stops it.
     let _dropped = stopped.wait_for(|stopped| *stopped).await;
-}
-
-/// One of the [`API_CONNECTIONS_MAX`] connections. Handlers find it among the request's extensions.
-#[derive(Clone, Debug)]
-pub(super) struct Slot(Arc<Mutex<Option<OwnedSemaphorePermit>>>);
-
-impl Slot {
-    /// Waits until fewer connections are open.
-    async fn take(slots: &Arc<Semaphore>) -> Self {
-        Self(Arc::new(Mutex::new(slots.clone().acquire_owned().await.ok())))
-    }
-
-    /// Lets another connection in, because this one stays open for hours.
-    pub(super) fn release(&self) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-    }
 }
 
 /// The client. Handlers find it among the request's extensions.
@@ -202,13 +187,40 @@ struct Connection {
 }
 
 impl Connection {
-    async fn run(self, stream: BoxStream, peer: SocketAddr, slot: Slot, header_timeout: Duration) {
+    /// Serves a connection until it ends, or has to make room for another one.
+    fn run(
+        self,
+        stream: BoxStream,
+        peer: SocketAddr,
+        idle: &Idle,
+    ) -> impl Future<Output = ()> + use<> {
+        let header_timeout = match idle.is_crowded() {
+            true => API_CROWDED_HEADER_READ_TIMEOUT,
+            false => API_HEADER_READ_TIMEOUT,
+        };
+        let open = Arc::new(idle.open(Who::at(peer.ip())));
+        async move {
+            tokio::select! {
+                biased;
+                () = open.displaced() => tracing::debug!("closed an idle REST connection"),
+                () = self.serve(stream, peer, open.clone(), header_timeout) => {}
+            }
+        }
+    }
+
+    async fn serve(
+        self,
+        stream: BoxStream,
+        peer: SocketAddr,
+        open: Arc<idle::Connection>,
+        header_timeout: Duration,
+    ) {
         let peer = Peer { address: peer, is_encrypted: self.tls.is_some() };
         let ended = match self.tls.clone() {
-            None => self.http(stream, peer, slot, header_timeout).await,
+            None => self.http(stream, peer, open, header_timeout).await,
             Some(tls) => {
                 match tokio::time::timeout(API_TLS_HANDSHAKE_TIMEOUT, tls.accept(stream)).await {
-                    Ok(Ok(stream)) => self.http(stream, peer, slot, header_timeout).await,
+                    Ok(Ok(stream)) => self.http(stream, peer, open, header_timeout).await,
                     Ok(Err(error)) => return tracing::debug!(%error, "TLS handshake failed"),
                     Err(_elapsed) => return tracing::debug!("TLS handshake timed out"),
                 }
@@ -223,20 +235,22 @@ impl Connection {
         mut self,
         stream: impl Stream + 'static,
         peer: Peer,
-        slot: Slot,
+        open: Arc<idle::Connection>,
         header_timeout: Duration,
     ) -> hyper::Result<()> {
         let router = TowerToHyperService::new(self.router);
         let service = service_fn(move |mut request: hyper::Request<Incoming>| {
             request.extensions_mut().insert(peer);
+            let slot = Slot::new(open.clone());
             request.extensions_mut().insert(slot.clone());
-            router.call(request)
+            router.call(request).map_ok(|response| response.map(|body| slot.until_sent(body)))
         });
         let io = TokioIo::new(Stalled::new(stream, API_WRITE_STALL_TIMEOUT));
         let serving = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(header_timeout)
             .max_header_size(API_HEADER_MAX_BYTES)
+            .max_buf_size(PIECE_BYTES)
             .serve_connection(io, service)
             .with_upgrades();
         tokio::pin!(serving);

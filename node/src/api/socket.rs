@@ -19,11 +19,13 @@ use tokio::time::{Instant, interval_at};
 use super::crossbar::control_channel;
 use super::events::group_of;
 use super::outcome::Failure;
+use super::server::Peer;
 use super::state::ApiState;
 use crate::Error;
 use crate::accounts::Reach;
 use crate::calls::Calls;
 use crate::events::{EventId, Filter, LiveEvent, MISSED};
+use crate::shares::{Share, Who};
 
 /// The path that also has server-sent events.
 const PATH: &str = "/v2/events";
@@ -39,6 +41,10 @@ const ACCOUNTS_MAX: usize = 100;
 
 /// How often a client hears something, and its session is checked.
 const HEARTBEAT: Duration = Duration::from_secs(30);
+
+/// How long a client may stay without showing a token while places are scarce. Otherwise it may
+/// wait: web pages connect long before they subscribe.
+const TOKEN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What a client says.
 #[derive(Default, Deserialize)]
@@ -76,6 +82,9 @@ struct Account {
 /// A connected client.
 struct Client {
     state: Arc<ApiState>,
+    place: Share,
+    /// Whether it has shown a token. Its place then counts for its account.
+    is_known: bool,
     accounts: Vec<Account>,
     tasks: JoinSet<()>,
     heard: mpsc::Sender<(String, Arc<LiveEvent>)>,
@@ -95,19 +104,20 @@ pub(super) async fn open(state: Arc<ApiState>, request: Request) -> Response {
         Ok(upgrade) => upgrade,
         Err(rejection) => return rejection.into_response(),
     };
-    let permit = match state.listeners.add() {
-        Ok(permit) => permit,
+    let peer = parts.extensions.get::<Peer>();
+    let who = peer.map_or(Who::Operator, |peer| Who::at(peer.address.ip()));
+    let place = match state.places.listeners.take(who) {
+        Ok(place) => place,
         Err(refusal) => return Failure::from(refusal).into_response(),
     };
-    upgrade.max_message_size(MESSAGE_MAX_BYTES).on_upgrade(async move |socket| {
-        serve(state, socket).await;
-        drop(permit);
-    })
+    upgrade.max_message_size(MESSAGE_MAX_BYTES).on_upgrade(|socket| serve(state, socket, place))
 }
 
-async fn serve(state: Arc<ApiState>, mut socket: WebSocket) {
+async fn serve(state: Arc<ApiState>, mut socket: WebSocket, place: Share) {
     let (sender, mut heard) = mpsc::channel(WAITING_MAX);
-    let mut client = Client { state, accounts: Vec::new(), tasks: JoinSet::new(), heard: sender };
+    let (accounts, tasks) = (Vec::new(), JoinSet::new());
+    let mut client = Client { state, place, is_known: false, accounts, tasks, heard: sender };
+    let mut patience = interval_at(Instant::now() + TOKEN_TIMEOUT, TOKEN_TIMEOUT);
     let mut leaving = client.state.leaving.clone();
     let mut heartbeat = interval_at(Instant::now() + HEARTBEAT, HEARTBEAT);
     loop {
@@ -122,6 +132,10 @@ async fn serve(state: Arc<ApiState>, mut socket: WebSocket) {
             }
             // The client reads too slowly.
             Some(Ok(())) = client.tasks.join_next(), if !client.tasks.is_empty() => return,
+            _ = patience.tick(), if !client.is_known => match client.place.is_scarce() {
+                true => return,
+                false => continue,
+            },
             _ = heartbeat.tick() => {
                 client.check().await;
                 if socket.send(Message::Ping(Vec::new().into())).await.is_err() {
@@ -168,10 +182,7 @@ impl Client {
                 "there is no binding {binding:?}: use call.EVENT.CALL, or call.*.*"
             ));
         }
-        let is_allowed = self.may_listen(&said.auth_token, account).await;
-        if !is_allowed.map_err(|error| error.to_string())? {
-            return Err("the token does not belong to an admin of this account".to_owned());
-        }
+        self.admit(&said.auth_token, account).await?;
         if !self.accounts.iter().any(|known| known.id == *account) {
             if self.accounts.len() >= ACCOUNTS_MAX {
                 return Err(format!("a connection can have {ACCOUNTS_MAX} accounts"));
@@ -210,12 +221,9 @@ impl Client {
 
     /// Runs a command for a channel: any for the operator, and for admins those of
     /// `/v2/accounts/ID/channels/UUID`.
-    async fn command(&self, said: &ClientMessage) -> Result<Value, String> {
+    async fn command(&mut self, said: &ClientMessage) -> Result<Value, String> {
         let (account, uuid) = (&said.data.account_id, said.data.call_id.clone());
-        let is_allowed = self.may_listen(&said.auth_token, account).await;
-        if !is_allowed.map_err(|error| error.to_string())? {
-            return Err("the token does not belong to an admin of this account".to_owned());
-        }
+        self.admit(&said.auth_token, account).await?;
         if account.is_empty() {
             let command = Value::Object(said.data.command.clone());
             let command: ChannelCommand =
@@ -249,18 +257,30 @@ impl Client {
         });
     }
 
-    /// Whether the token belongs to an admin of the account. An error says that the node cannot
-    /// tell at the moment.
-    async fn may_listen(&self, token: &str, account: &str) -> Result<bool, Error> {
+    /// Fails unless the token belongs to an admin of the account, whose share has room.
+    async fn admit(&mut self, token: &str, account: &str) -> Result<(), String> {
+        let admin = self.admin(token, account).await.map_err(|error| error.to_string())?;
+        let admin = admin.ok_or("the token does not belong to an admin of this account")?;
+        self.place.pass_to(admin).map_err(|refusal| refusal.to_string())?;
+        self.is_known = true;
+        Ok(())
+    }
+
+    /// Whom the token belongs to, if that is an admin of the account. An error says that the node
+    /// cannot tell at the moment.
+    async fn admin(&self, token: &str, account: &str) -> Result<Option<Who>, Error> {
         if self.state.admin_key.matches(token.as_bytes()) {
-            return Ok(true);
+            return Ok(Some(Who::Operator));
         }
         let accounts = &self.state.accounts;
-        let reach = async { accounts.reach(&accounts.authenticate(token).await?, account).await };
-        match reach.await {
-            Ok(reach) => Ok(reach == Reach::All),
-            Err(Error::Rejected(_)) => Ok(false),
-            Err(error) => Err(error),
+        let admin = async {
+            let caller = accounts.authenticate(token).await?;
+            let is_admin = accounts.reach(&caller, account).await? == Reach::All;
+            Ok(is_admin.then(|| caller.who()))
+        };
+        match admin.await {
+            Err(Error::Rejected(_)) => Ok(None),
+            admin => admin,
         }
     }
 
@@ -268,7 +288,7 @@ impl Client {
     async fn check(&mut self) {
         for index in 0..self.accounts.len() {
             let Account { id, token, .. } = &self.accounts[index];
-            if matches!(self.may_listen(token, id).await, Ok(false)) {
+            if matches!(self.admin(token, id).await, Ok(None)) {
                 self.accounts[index].bindings.clear();
             }
         }

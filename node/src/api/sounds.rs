@@ -65,7 +65,6 @@ pub(super) async fn upload_media(request: AccountRequest) -> Result<Response, Fa
     let (accounts, sounds) = (&request.state.accounts, &request.state.sounds);
     let (place, reach) = (request.place(kind("media")?), request.reach()?);
     accounts.read(reach, place).await?;
-    let _turn = sounds.turn().await;
     let file = request.upload(UPLOAD_MAX_BYTES).await?;
     let sound = sounds.upload(place.account, file).await.map_err(|refused| match refused {
         Refused::Unreadable(problem) => {

@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep};
 
 /// A stream whose writes time out. Without this, a client that requests a long list and never reads
-/// it would occupy one of the few connections forever.
+/// it would keep its place forever.
 pub(super) struct Stalled<S> {
     stream: S,
     timeout: Duration,

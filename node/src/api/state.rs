@@ -13,7 +13,7 @@ use super::admin_key::{AdminKey, KeyDigest};
 use super::metrics::ApiMetrics;
 use super::outcome::UnansweredNode;
 use super::phones::Phones;
-use super::waiting::{Listeners, Waiting};
+use super::places::Places;
 use crate::accounts::Accounts;
 use crate::calls::Calls;
 use crate::cluster::Cluster;
@@ -45,8 +45,7 @@ pub(super) struct ApiState {
     pub(super) log: Log,
     pub(super) sounds: Sounds,
     pub(super) events: Events,
-    pub(super) waiting: Waiting,
-    pub(super) listeners: Listeners,
+    pub(super) places: Places,
     /// What `GET /v2` returns.
     pub(super) route_list: Value,
     /// What `GET /openapi.json` returns.

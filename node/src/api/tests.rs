@@ -8,7 +8,7 @@ use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
-use super::waiting::API_WAITING_MAX;
+use super::places::{API_REQUESTS_MAX, API_WAITING_MAX};
 use super::{TOKEN_HEADER, openapi, read_admin_key, routes};
 use crate::Node;
 use crate::config::Config;
@@ -102,6 +102,26 @@ async fn requests_that_wait_leave_room_for_others() {
     assert_eq!(refused, 429);
     assert_eq!(status_of(&node, &directory, &request("/v2/channels")).await, 200);
     drop(waiting);
+    node.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_client_with_idle_connections_and_unfinished_requests_leaves_room_for_the_operator() {
+    let (directory, node) = start("crowded").await;
+    let key = read_admin_key(&directory.host()).unwrap().unwrap();
+    let mut held = Vec::new();
+    for _ in 0..API_REQUESTS_MAX + 44 {
+        let unfinished = "PUT /v2/user_auth HTTP/1.1\r\ncontent-length: 9\r\n";
+        held.push(send(&node, &directory, unfinished).await);
+    }
+    for _ in 0..100 {
+        held.push(directory.host().network.connect_tcp(node.api_address()).await.unwrap());
+    }
+    let list = format!("GET /v2/channels HTTP/1.1\r\n{TOKEN_HEADER}: {key}\r\n");
+    // Well before the unfinished requests time out.
+    let answer = timeout(Duration::from_secs(5), status_of(&node, &directory, &list)).await;
+    assert_eq!(answer, Ok(200));
+    drop(held);
     node.shutdown().await;
 }
 

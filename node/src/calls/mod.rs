@@ -183,7 +183,7 @@ impl Calls {
         };
         let owned = Arc::new(owned);
         let links = Arc::new(Links::new(peers.clone()));
-        let mut tasks = lock(&inner.tasks);
+        let (mut tasks, watchdog) = (lock(&inner.tasks), peers.watchdog());
         let mut switches = BTreeMap::new();
         for config in &inner.config.switches {
             let metrics = inner.metrics.switch(&config.name);
@@ -201,11 +201,11 @@ impl Calls {
             switches.insert(config.name.clone(), switch.clone());
             let supervisor =
                 Supervisor::new(switch, links.clone(), inner.intent.subscribe(), started);
-            tasks.spawn(supervisor.run());
+            tasks.spawn(watchdog.clone().vital("switch", supervisor.run()));
         }
-        tasks.spawn(owned.clone().keep_time());
-        tasks.spawn(deaths.watch(peers.clone()));
-        tasks.spawn(load::tell(inner.metrics.clone(), peers.clone()));
+        tasks.spawn(watchdog.clone().vital("call timers", owned.clone().keep_time()));
+        tasks.spawn(watchdog.clone().vital("takeover", deaths.watch(peers.clone())));
+        tasks.spawn(watchdog.vital("load", load::tell(inner.metrics.clone(), peers.clone())));
         *lock(&inner.running) = Some(Arc::new(Running { peers, switches, owned, trace }));
     }
 

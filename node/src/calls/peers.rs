@@ -8,7 +8,7 @@ use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallEvent, Refusal, Request, Response};
 use tokio::sync::watch;
 
-use crate::cluster::{Cluster, Load, Members, SwitchFact};
+use crate::cluster::{Cluster, Load, Members, SwitchFact, Watchdog};
 
 /// What [`Cluster`] does for calls; tests connect nodes without a network.
 #[async_trait]
@@ -29,10 +29,18 @@ pub(crate) trait Peers: Send + Sync {
     fn publish_leaving(&self, leaving: bool);
     /// See [`Cluster::publish_load`].
     fn publish_load(&self, _load: Load) {}
+    /// See [`Cluster::watchdog`].
+    fn watchdog(&self) -> Watchdog {
+        Watchdog::default()
+    }
 }
 
 #[async_trait]
 impl Peers for Cluster {
+    fn watchdog(&self) -> Watchdog {
+        Cluster::watchdog(self)
+    }
+
     fn local(&self) -> NodeId {
         Cluster::local(self)
     }

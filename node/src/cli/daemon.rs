@@ -78,9 +78,12 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     service.ready();
     let reading = || Config::load(settings.clone(), config.as_deref(), data_dir);
     let reloading = service.keep_reloading(reload, loaded, reading, &log_level, &node);
+    let watchdog = node.cluster().watchdog();
     let excluded = tokio::select! {
         biased;
         () = stop.next() => None,
+        // It cannot hand its calls over in order. The other nodes take them as after a crash.
+        task = watchdog.failure() => return Err(Error::TaskFailed(task)),
         reason = node.excluded() => Some(reason),
         never = reloading => match never {},
     };

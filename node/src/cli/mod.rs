@@ -105,7 +105,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
     let Arguments { data_dir, json, command } = arguments;
     let client = || Client::open(&data_dir);
     match command {
-        Command::Init(init) => setup::init(&data_dir, init),
+        Command::Init(init) => setup::init(&data_dir, init).await,
         Command::Token(token) => belonging::token(&data_dir, token, json).await,
         Command::Node(node) => daemon::run(&data_dir, *node).await,
         Command::Members { command: None | Some(Members::List) } => {

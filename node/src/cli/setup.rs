@@ -11,11 +11,12 @@ use crate::Error;
 use crate::api::ensure_admin_key;
 use crate::cluster::{Identity, JoinToken, Joined, Newcomer, Role, found};
 use crate::config::{CONFIG_FILE, Config, Settings};
+use crate::documents::Documents;
 use crate::error::start_command;
 use crate::net::Host;
 
 /// `fipple init`
-pub(super) fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
+pub(super) async fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
     // The configuration checks the name, before anything is created.
     Settings { name: init.name.clone(), ..Settings::default() }.complete()?;
     let host = open(data_dir)?;
@@ -29,7 +30,7 @@ pub(super) fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
             false => Err(Error::AlreadyInitialised { directory, node }),
         };
     }
-    let node = create(&host, &cluster_name, name.as_deref());
+    let node = create(&host, &cluster_name, name.as_deref()).await;
     let node = node.map_err(|error| error.in_directory(data_dir))?;
     print(&format!(
         "created cluster {cluster_name} and its first node, {node}\n\
@@ -41,8 +42,10 @@ pub(super) fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
     ))
 }
 
-fn create(host: &Host, cluster_name: &str, name: Option<&str>) -> Result<NodeId, Error> {
+async fn create(host: &Host, cluster_name: &str, name: Option<&str>) -> Result<NodeId, Error> {
     let identity = found(host, cluster_name, name.unwrap_or_default())?;
+    // A new cluster has no members of releases without automerge.
+    Documents::open(host, &identity)?.upgrade_format().await?;
     ensure_admin_key(host)?;
     write_first_config(host, name, None, &[])?;
     Ok(identity.id())

@@ -16,11 +16,13 @@ impl Documents {
         &self,
         work: impl IntoIterator<Item = F>,
     ) -> Vec<F::Output> {
-        join_all(work.into_iter().map(async |work| {
-            // Nobody closes the semaphore.
-            let _room = self.inner.bulk.acquire().await;
-            work.await
-        }))
-        .await
+        join_all(work.into_iter().map(|work| self.as_bulk(work))).await
+    }
+
+    /// Does one piece of work of which many may come at once.
+    pub(crate) async fn as_bulk<F: Future>(&self, work: F) -> F::Output {
+        // Nobody closes the semaphore.
+        let _room = self.inner.bulk.acquire().await;
+        work.await
     }
 }

@@ -1,5 +1,6 @@
 //! In which format documents are written. Nodes of older releases cannot read those that automerge
-//! merges. So a cluster begins with them only when its operator has confirmed the upgrade.
+//! merges. So a cluster that such a release has created begins with them only when its operator
+//! has confirmed the upgrade.
 
 use fipple_crdt::{Edit, Write};
 use fipple_protocol::NodeId;

@@ -362,9 +362,26 @@ impl Inner {
         let heard = keepers.iter().filter_map(|member| heard.get(member)).max().copied();
         let is_elsewhere = match heard {
             Some(heard) => self.store.changes(database, heard, 1)?.is_empty(),
-            None => !keepers.is_empty(),
+            None => !keepers.is_empty() && !self.may_have_unsent(database)?,
         };
         if is_elsewhere { self.store.discard(database) } else { Ok(()) }
+    }
+
+    /// Whether this node has written something in a database of which the disk does not say that
+    /// all members have it.
+    pub(super) fn may_have_unsent(&self, database: &str) -> Result<bool, fipple_crdt::Error> {
+        let mut since = self.store.heard_by_all(database)?;
+        loop {
+            let page = self.store.changes(database, since, usize::MAX)?;
+            let Some(last) = page.last() else { return Ok(false) };
+            since = last.sequence;
+            for entry in &page {
+                let history = self.store.history(database, &entry.document)?;
+                if history.iter().any(|change| change.author == self.signer.id()) {
+                    return Ok(true);
+                }
+            }
+        }
     }
 }
 

@@ -15,6 +15,14 @@ use super::{CLUSTER_DATABASE, Documents, Scope, document_of};
 use crate::Error;
 use crate::cluster::{Cluster, Role, Standing};
 use crate::hex::{from_hex, to_hex};
+use crate::net::Random;
+
+/// How many keys are drawn for one that replaces the present key. The more, the closer its ID is
+/// to the present one, and the more replacements fit before it.
+const KEY_DRAWS: usize = 4_096;
+
+/// How often that is repeated if no ID is low enough, which happens in one of 4,096 clusters.
+const KEY_ROUNDS: usize = 1_000;
 
 impl Documents {
     /// Opens a secret, as it stands in a field of a document of this database; none if this node
@@ -65,7 +73,7 @@ impl Documents {
 
     async fn keys_of(&self, database: &str) -> Result<BTreeMap<String, Key>, Error> {
         let (inner, database) = (self.inner.clone(), database.to_owned());
-        self.on_store_thread(move |store| inner.keyring.keys_of(store, &database)).await
+        self.on_read_thread(move |store| inner.keyring.keys_of(store, &database)).await
     }
 
     /// Keys for another purpose that follow from those of a database: all members that have it come
@@ -99,6 +107,21 @@ impl Documents {
         self.inner.host.random.fill(&mut key).map_err(Error::io("generate a key"))?;
         self.found_key(&key).await?;
         self.keys_of(database).await
+    }
+
+    /// Seals new secrets with a new key, which only the present members get. Old secrets stay as
+    /// they are: whoever has the old key has them too.
+    ///
+    /// # Errors
+    /// If the key cannot be written.
+    pub(crate) async fn replace_key(&self) -> Result<(), Error> {
+        let present = self.on_store_thread(key_documents).await?;
+        let Some(first) = present.into_iter().map(|(id, _)| id).min() else { return Ok(()) };
+        self.found_key(&key_before(&*self.inner.host.random, &first)?).await?;
+        match self.cluster() {
+            Some(cluster) => self.share_keys(&cluster).await,
+            None => Ok(()),
+        }
     }
 
     /// Seals the secrets in what is to be written.
@@ -175,6 +198,19 @@ impl Documents {
         }
         Ok(())
     }
+}
+
+/// A key whose ID comes before this one. All releases seal with the key that has the lowest ID.
+fn key_before(random: &dyn Random, id: &str) -> Result<Key, Error> {
+    let mut drawn = vec![Key::default(); KEY_DRAWS];
+    for _ in 0..KEY_ROUNDS {
+        random.fill(drawn.as_flattened_mut()).map_err(Error::io("generate a key"))?;
+        let lower = drawn.iter().map(|key| (key_id(key), *key)).filter(|(own, _)| **own < *id);
+        if let Some((_, key)) = lower.max() {
+            return Ok(key);
+        }
+    }
+    Err(Error::Usage("no new key for secrets was found: try again".to_owned()))
 }
 
 /// What has to be written so that every member has the keys that it should. Of those who could, the

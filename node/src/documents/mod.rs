@@ -12,6 +12,7 @@ mod conflicts;
 mod edge_keys;
 pub(crate) mod fetching;
 mod format;
+mod former_zones;
 pub(crate) mod keeping;
 mod keys;
 pub(crate) mod lately;
@@ -19,6 +20,7 @@ mod maintenance;
 mod metrics;
 mod outgoing;
 pub(crate) mod replication;
+mod reporters;
 pub(crate) mod reservations;
 mod schema;
 mod scope;
@@ -186,20 +188,35 @@ impl Documents {
             outgoing_added,
         };
         inner.begin();
-        let said = inner.with_store(Said::read)?;
+        let mut said = inner.with_store(Said::read)?;
+        said.former_zones = former_zones::load(host);
         inner.follow(said);
         Ok(Self { inner: Arc::new(inner) })
     }
 
     /// Begins to replicate with the other members, until [`Documents::shutdown`].
     pub fn run(&self, cluster: Cluster) {
-        let (messages, incoming) = mpsc::channel(REPLICATION_QUEUE_MESSAGES);
-        let (written, outgoing) = mpsc::channel(PUSHED_CHANGES);
-        let tasks = [
-            tokio::spawn(replication::run(self.clone(), cluster.clone(), incoming)).abort_handle(),
-            tokio::spawn(replication::push_written(self.clone(), cluster.clone(), outgoing))
-                .abort_handle(),
-        ];
+        let (messages, mut incoming) = mpsc::channel(REPLICATION_QUEUE_MESSAGES);
+        let (written, mut outgoing) = mpsc::channel(PUSHED_CHANGES);
+        let (documents, others, watchdog) = (self.clone(), cluster.clone(), cluster.watchdog());
+        let comparing = async move {
+            loop {
+                let work = replication::run(documents.clone(), others.clone(), &mut incoming);
+                if !watchdog.needs_restart("replication", work).await {
+                    return;
+                }
+            }
+        };
+        let (documents, others, watchdog) = (self.clone(), cluster.clone(), cluster.watchdog());
+        let pushing = async move {
+            loop {
+                let work = replication::push_written(&documents, &others, &mut outgoing);
+                if !watchdog.needs_restart("replication", work).await {
+                    return;
+                }
+            }
+        };
+        let tasks = [tokio::spawn(comparing).abort_handle(), tokio::spawn(pushing).abort_handle()];
         *self.running() = Some(Running { cluster, messages, written, tasks });
     }
 
@@ -510,7 +527,7 @@ impl Documents {
         value: &str,
     ) -> Result<Vec<Claimant>, Error> {
         let [index, database, value] = [index, database, value].map(str::to_owned);
-        self.on_store_thread(move |store| store.claimants(&index, &database, &value)).await
+        self.on_read_thread(move |store| store.claimants(&index, &database, &value)).await
     }
 
     /// Takes a replication message of another member without waiting. Where too many wait already
@@ -528,7 +545,7 @@ impl Documents {
                     .map_err(|error| error.to_string())
             }
             Ok(Message::Answer { number, taken }) => {
-                return self.reservations().answered(number, taken);
+                return self.reservations().answered(from, number, taken);
             }
             Err(error) => Err(error),
         };
@@ -764,6 +781,12 @@ impl Inner {
                     let fields = entry.map(|entry| entry.fields());
                     let mut said = Said::clone(&*self.said());
                     said.hear(document, fields.as_ref());
+                    if let Some(database) = scope::subject_of(document) {
+                        let zones = said.former_zones.get(database);
+                        if zones != self.said().former_zones.get(database) {
+                            former_zones::save(&self.host, database, zones);
+                        }
+                    }
                     self.follow(said);
                 }
                 Err(error) => {

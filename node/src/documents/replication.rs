@@ -90,7 +90,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Message, minicbor::decode::Error> {
 pub(super) async fn run(
     documents: Documents,
     cluster: Cluster,
-    mut incoming: mpsc::Receiver<(NodeId, Incoming)>,
+    incoming: &mut mpsc::Receiver<(NodeId, Incoming)>,
 ) {
     let mut members = cluster.members();
     let mut rounds = interval(REPLICATION_INTERVAL);
@@ -233,13 +233,13 @@ async fn converse(
 
 /// Sends what was written here to the others, as much at a time as has gathered.
 pub(super) async fn push_written(
-    documents: Documents,
-    cluster: Cluster,
-    mut written: mpsc::Receiver<SignedChange>,
+    documents: &Documents,
+    cluster: &Cluster,
+    written: &mut mpsc::Receiver<SignedChange>,
 ) {
     let mut changes = Vec::new();
     while written.recv_many(&mut changes, PUSHED_CHANGES).await > 0 {
-        push(&documents, &cluster, std::mem::take(&mut changes));
+        push(documents, cluster, std::mem::take(&mut changes));
     }
 }
 

@@ -131,9 +131,9 @@ fn texts(list: &Value) -> BTreeSet<String> {
 pub(super) struct Said {
     /// In which zones a database is needed.
     zones: BTreeMap<String, BTreeSet<String>>,
-    /// In which other zones it was needed since this node was started. Their full members go on
-    /// sharing what they have, because nobody else may have it yet.
-    former_zones: BTreeMap<String, BTreeSet<String>>,
+    /// In which other zones it was needed lately. Their full members go on sharing what they have,
+    /// because nobody else may have it yet.
+    pub(super) former_zones: BTreeMap<String, BTreeSet<String>>,
     /// What members keep that do not keep all.
     kept: BTreeMap<NodeId, Kept>,
     /// The parts of the sessions' salt, by the documents that they are from.
@@ -169,6 +169,11 @@ impl Said {
     /// Whether automerge merges documents from now on.
     pub(super) fn merges(&self) -> bool {
         self.merges
+    }
+
+    /// Whether some database is needed in a zone.
+    pub(super) fn needs_any_in(&self, zone: &str) -> bool {
+        self.zones.values().any(|zones| zones.contains(zone))
     }
 
     /// See [`Documents::session_salt`](super::Documents::session_salt).

@@ -178,3 +178,43 @@ async fn who_leaves_a_secret_as_it_is_does_not_undo_another_change_of_it() {
     let refused = documents.write_sealed(kept).await.unwrap_err();
     assert!(matches!(refused, Error::Documents(fipple_crdt::Error::Changed { .. })), "{refused}");
 }
+
+#[tokio::test]
+async fn after_a_revocation_new_secrets_are_sealed_with_a_key_that_the_thief_lacks() {
+    let directories = ["key-owner", "key-thief"].map(TestDirectory::new);
+    let [documents, thief] = [open(&directories[0]), open(&directories[1])];
+    documents.write(write("account.1", "old", json!({"password": "x"}))).await.unwrap();
+    for round in 0..5 {
+        let stolen: Vec<_> = documents.export_keys().await.unwrap().into_values().collect();
+        thief.import_keys(&stolen).await.unwrap();
+        documents.replace_key().await.unwrap();
+        let name = format!("new{round}");
+        documents.write(write("account.1", &name, json!({"password": "y"}))).await.unwrap();
+        let password = async |reader: &Documents, name: &str| {
+            let entry = documents.get("account.1", name).await.unwrap().unwrap();
+            reader.open_secret("account.1", &entry.fields()["password"]).await.unwrap()
+        };
+        assert_eq!(password(&documents, "old").await, Some(json!("x")));
+        assert_eq!(password(&documents, &name).await, Some(json!("y")));
+        assert_eq!(password(&thief, &name).await, None);
+    }
+}
+
+#[tokio::test]
+async fn a_restart_forgets_neither_unsent_changes_nor_former_zones() {
+    let directory = TestDirectory::new("unsent");
+    let documents = open(&directory);
+    let about = |zone| json!({ "zones": [zone] }).as_object().unwrap().clone();
+    for edit in [Edit::Create(about("west")), Edit::Replace(about("east"))] {
+        documents.write(Write::new(CLUSTER_DATABASE, "database.account.1", edit)).await.unwrap();
+    }
+    documents.write(write("account.1", "desk", json!({"name": "Desk"}))).await.unwrap();
+    create(&documents.inner.store, &signer(2), "account.2", "desk", json!({"name": "Theirs"}));
+    drop(documents);
+    let inner = open(&directory).inner;
+    assert_eq!(inner.said().former_zones["account.1"], BTreeSet::from(["west".to_owned()]));
+    assert!(inner.may_have_unsent("account.1").unwrap());
+    assert!(!inner.may_have_unsent("account.2").unwrap());
+    inner.store.forget("account.1", u64::MAX, 1).unwrap();
+    assert!(!inner.may_have_unsent("account.1").unwrap());
+}

@@ -113,6 +113,14 @@ impl LiveEvent {
         bytes <= TEXT_MAX_BYTES && is_object(text) && headers.as_ref().is_none_or(has_headers)
     }
 
+    /// The switch that the text names, which may be empty. None if the text names another account
+    /// than the one whose programs get it.
+    pub(super) fn switch(&self) -> Option<String> {
+        let text: Value = serde_json::from_str(&self.text).ok()?;
+        let field = |name: &str| text[name].as_str().unwrap_or_default();
+        (field("account_id") == self.account).then(|| field("switch").to_owned())
+    }
+
     /// Adds the switch's own headers.
     pub(super) fn with_headers(self, event: Event<'_>) -> Self {
         let all = event.headers().iter();

@@ -24,6 +24,7 @@ use tokio::sync::{Notify, broadcast};
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::{Cluster, MemberState};
+use crate::documents::Documents;
 use crate::net::{Clock, Host};
 use crate::questions::{self, Questions};
 use crate::switch::service::{SwitchApi, SwitchService};
@@ -74,6 +75,7 @@ struct Inner {
     questions: Mutex<Questions<Page>>,
     asks: Notify,
     cluster: OnceLock<Cluster>,
+    documents: Documents,
     metrics: Metrics,
     #[cfg(feature = "planted")]
     planted: Option<crate::planted::Planted>,
@@ -129,7 +131,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Events {
-    pub(crate) fn new(host: &Host) -> Self {
+    pub(crate) fn new(host: &Host, documents: Documents) -> Self {
         let inner = Inner {
             clock: host.clock.clone(),
             here: broadcast::Sender::new(WAITING_MAX),
@@ -140,6 +142,7 @@ impl Events {
             questions: Mutex::default(),
             asks: Notify::new(),
             cluster: OnceLock::new(),
+            documents,
             metrics: Metrics::default(),
             #[cfg(feature = "planted")]
             planted: host.planted,
@@ -206,7 +209,7 @@ impl Events {
                 break;
             };
             all.has_gap |= page.has_gap;
-            all.events.extend(page.events.into_iter().filter(LiveEvent::is_acceptable));
+            all.events.extend(page.events.into_iter().filter(|event| self.believes(node, event)));
             match all.events.last() {
                 Some(event) if page.has_more => last.clone_from(&event.id),
                 _ => break,
@@ -297,7 +300,7 @@ impl Events {
                 if missed > 0 {
                     self.tell_here(LiveEvent::missed(Some(missed)).into());
                 }
-                if live_event.is_acceptable() {
+                if self.believes(from, &live_event) {
                     self.tell_here(live_event.into());
                 }
             }
@@ -318,6 +321,14 @@ impl Events {
             }
         }
         true
+    }
+
+    /// Whether an event of another node is well-formed, and about something that this node serves.
+    fn believes(&self, from: NodeId, live_event: &LiveEvent) -> bool {
+        let may_report =
+            |switch: String| self.inner.documents.may_report(from, &live_event.account, &switch);
+        let is_full = self.inner.cluster.get().is_some_and(|cluster| cluster.is_full(from));
+        live_event.is_acceptable() && (is_full || live_event.switch().is_some_and(may_report))
     }
 
     /// Tells a node what came after an event. Everything else follows, so that nothing is missing

@@ -34,6 +34,10 @@ pub(super) fn stored_by(node: NodeId, mut fields: Fields) -> Fields {
     fields
 }
 
+pub(super) fn account_of(fields: &Fields) -> &str {
+    fields.get("account").and_then(Value::as_str).unwrap_or_default()
+}
+
 /// Reads the lines that another node has sent.
 pub(super) fn read_fields(lines: &[String]) -> impl Iterator<Item = Fields> {
     lines.iter().filter_map(|line| serde_json::from_str(line).ok())
@@ -88,8 +92,25 @@ impl Log {
         series: Series,
         lines: Vec<String>,
     ) -> Result<(), Error> {
-        let entries = read_fields(&lines).map(|fields| stored_by(from, fields)).collect();
-        self.store(series, entries).await.map(drop)
+        let entries = self.believed(from, &lines).into_iter();
+        self.store(series, entries.map(|fields| stored_by(from, fields)).collect()).await.map(drop)
+    }
+
+    /// Reads the lines of another node, except those that it may not report: an edge can be stolen.
+    pub(super) fn believed(&self, from: NodeId, lines: &[String]) -> Vec<Fields> {
+        let custody = self.custody();
+        let may_report = |fields: &Fields| {
+            let switch = fields.get("switch").or_else(|| fields.get("content")?.get("switch"));
+            let (account, switch) = (account_of(fields), switch.and_then(Value::as_str));
+            let switch = switch.unwrap_or_default();
+            custody.as_ref().is_none_or(|custody| custody.may_report(from, account, switch))
+        };
+        let (believed, refused): (Vec<_>, Vec<_>) = read_fields(lines).partition(may_report);
+        if !refused.is_empty() {
+            let count = refused.len();
+            tracing::warn!(%from, count, "refused entries of accounts that the node does not serve");
+        }
+        believed
     }
 
     /// Stores entries on this node.

@@ -38,6 +38,7 @@ use tokio::task::AbortHandle;
 use crate::Error;
 use crate::cluster::Cluster;
 use crate::net::Host;
+use crate::shares::{Shares, Who};
 use days::Days;
 use follow::{Heard, Listening};
 use nodes::{Answer, Message, Others, Question, Questions, ask};
@@ -50,16 +51,20 @@ pub(crate) use calendar::{read_time, time_text};
 pub(crate) use entry::{Entry, Kind};
 pub(crate) use follow::News;
 pub(crate) use head::DAMAGED;
-pub(crate) use nodes::Leg;
 #[cfg(test)]
 pub(crate) use nodes::examples;
+pub(crate) use nodes::{Custody, Leg};
 pub(crate) use positions::Progress;
-pub(crate) use queue::{Keepers, Position};
+pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
 pub(crate) use terms::{Term, Word};
 
 /// Questions of other nodes that are answered at a time. Each can hold a megabyte.
 const ANSWERING_MAX: usize = 16;
+
+/// Searches that run at a time, one of them for the operator alone. They share one thread with
+/// what is stored, so more would only make that wait.
+const SEARCHES_MAX: usize = 4;
 
 /// The log of the cluster. Cloning is cheap: clones are the same log.
 #[derive(Clone)]
@@ -78,13 +83,13 @@ struct Inner {
     positions: Mutex<Positions>,
     /// None until the node has joined its cluster.
     others: Mutex<Option<Arc<dyn Others>>>,
-    /// Who keeps which account.
-    keepers: Mutex<Option<Keepers>>,
+    custody: Mutex<Option<Arc<dyn Custody>>>,
     /// Accounts that got something to send since somebody asked last.
     waiting: Mutex<BTreeSet<String>>,
     queued: watch::Sender<()>,
     questions: Mutex<Questions>,
     answering: Arc<Semaphore>,
+    searching: Shares,
     tasks: Mutex<Vec<AbortHandle>>,
 }
 
@@ -124,11 +129,12 @@ impl Log {
             queue: days(Series::Queue),
             positions: Mutex::default(),
             others: Mutex::default(),
-            keepers: Mutex::default(),
+            custody: Mutex::default(),
             waiting: Mutex::default(),
             queued: watch::Sender::default(),
             questions: Mutex::default(),
             answering: Arc::new(Semaphore::new(ANSWERING_MAX)),
+            searching: Shares::new("searches", SEARCHES_MAX, 1),
             tasks: Mutex::default(),
             host,
         };
@@ -136,17 +142,16 @@ impl Log {
     }
 
     /// Exchanges entries with the other nodes and deletes old ones, until [`Log::shutdown`].
-    pub(crate) fn run(&self, cluster: Cluster, keepers: Keepers) {
-        *lock(&self.inner.keepers) = Some(keepers);
-        self.run_among(Arc::new(cluster));
-    }
-
-    fn run_among(&self, others: Arc<dyn Others>) {
+    pub(crate) fn run(&self, cluster: Cluster, custody: Arc<dyn Custody>) {
+        *lock(&self.inner.custody) = Some(custody);
+        let watchdog = cluster.watchdog();
+        let others: Arc<dyn Others> = Arc::new(cluster);
         if others.is_full(self.inner.node) {
             self.keep_indexes();
         }
         *lock(&self.inner.others) = Some(others);
-        let keeping_up = tokio::spawn(self.clone().keep_up());
+        let log = self.clone();
+        let keeping_up = tokio::spawn(watchdog.restarting("log", move || log.clone().keep_up()));
         lock(&self.inner.tasks).push(keeping_up.abort_handle());
     }
 
@@ -164,6 +169,10 @@ impl Log {
 
     fn others(&self) -> Option<Arc<dyn Others>> {
         lock(&self.inner.others).clone()
+    }
+
+    fn custody(&self) -> Option<Arc<dyn Custody>> {
+        lock(&self.inner.custody).clone()
     }
 
     /// This node.
@@ -327,6 +336,8 @@ impl Log {
             Question::Keep(lines) => {
                 self.keep_copies(from, Series::Calls, lines).await.map(|()| Answer::Kept)
             }
+            // Copies of the queue come from nodes that send, and edges do not.
+            Question::Store(Series::Queue, _) if !is_full => Ok(Answer::Kept),
             Question::Store(series, lines) => {
                 self.keep_copies(from, series, lines).await.map(|()| Answer::Kept)
             }
@@ -352,6 +363,8 @@ impl Log {
     }
 
     async fn find(&self, search: Search) -> Result<Found, Error> {
+        let who = search.account.clone().map_or(Who::Operator, Who::Account);
+        let _turn = self.inner.searching.turn(who).await;
         let series = search.series();
         let mut scan = Scan::new(search, self.inner.call_terms);
         loop {

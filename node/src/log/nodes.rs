@@ -1,5 +1,6 @@
 //! The other nodes: which of them keep copies, and how they are asked.
 
+use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use fipple_protocol::NodeId;
@@ -9,7 +10,7 @@ use super::follow::{Heard, News};
 use super::positions::Report;
 use super::search::{Found, Search};
 use super::series::Series;
-use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role, SwitchLink};
+use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
 use crate::questions;
 
 /// The first byte of each message about the log. Messages about documents, which use the same
@@ -28,8 +29,14 @@ pub(super) struct Other {
     pub(super) has_log: bool,
     /// Whether it can send webhooks and emails.
     pub(super) is_sender: bool,
-    /// Whether it is attached to a switch.
-    pub(super) is_attached: bool,
+}
+
+/// Knows which members have to do with an account.
+pub(crate) trait Custody: Send + Sync {
+    /// The members that keep the documents of an account; none if all full members do.
+    fn keepers(&self, account: &str) -> Option<BTreeSet<NodeId>>;
+    /// Whether a member is believed about an account. `switch` is empty unless it reports a call.
+    fn may_report(&self, member: NodeId, account: &str, switch: &str) -> bool;
 }
 
 /// The part of the cluster that the log needs.
@@ -71,7 +78,6 @@ impl Others for Cluster {
             is_near: Some(&member.zone) == zone.as_ref(),
             has_log: member.log_format >= LOG_FORMAT,
             is_sender: is_sender(member),
-            is_attached: member.switches.iter().any(|switch| switch.link == SwitchLink::Attached),
         };
         others.map(other).collect()
     }

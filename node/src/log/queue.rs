@@ -5,14 +5,13 @@
 //! if the first one dies.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use fipple_protocol::NodeId;
 use ring::digest::{SHA256, digest};
 use tokio::sync::watch;
 
-use super::copies::{Fields, parts, read_fields, stored_by};
-use super::entry::{Entry, Kind};
+use super::copies::{Fields, account_of, parts, read_fields, stored_by};
+use super::entry::Entry;
 use super::head::Head;
 use super::index::{EVERYBODY, Spot, scope_of};
 use super::nodes::{Answer, Question, ask};
@@ -20,9 +19,6 @@ use super::series::Series;
 use super::terms::{RECEIVING_ACCOUNT, of_sender};
 use super::{Log, day_file, lock};
 use crate::Error;
-
-/// Says which members keep the documents of an account; none if all full members do.
-pub(crate) type Keepers = Arc<dyn Fn(&str) -> Option<BTreeSet<NodeId>> + Send + Sync>;
 
 /// Up to which number of each node a receiver has everything.
 pub(crate) type Position = BTreeMap<String, u64>;
@@ -35,7 +31,7 @@ impl Log {
     /// The members that can send for an account and live: the first one does.
     fn senders(&self, account: &str) -> Vec<NodeId> {
         let Some(others) = self.others() else { return vec![self.inner.node] };
-        let keepers = lock(&self.inner.keepers).as_ref().and_then(|keepers| keepers(account));
+        let keepers = self.custody().and_then(|custody| custody.keepers(account));
         let keeps = |node: &NodeId| keepers.as_ref().is_none_or(|keepers| keepers.contains(node));
         let able = others.alive().into_iter().filter(|other| other.is_sender);
         let own = Some(self.inner.node).filter(|_| others.is_sender());
@@ -150,28 +146,9 @@ impl Log {
 
     /// Takes entries from a node that does not send them itself.
     pub(super) async fn take_over(&self, from: NodeId, lines: Vec<String>) -> Result<(), Error> {
-        let others = self.others().map(|others| others.alive()).unwrap_or_default();
-        let other = others.iter().find(|other| other.node == from);
-        let keepers = lock(&self.inner.keepers).clone();
-        // An edge can be stolen. So it reports the calls of the switch that it is attached to, and
-        // otherwise only what concerns its own accounts.
-        let may_report = |fields: &Fields| {
-            let keeps = || {
-                let keepers = keepers.as_ref().and_then(|keepers| keepers(account_of(fields)));
-                keepers.is_some_and(|keepers| keepers.contains(&from))
-            };
-            let is_call = fields["kind"] == Kind::Event.name()
-                && fields
-                    .get("content")
-                    .is_some_and(|content| content["event"]["call_id"].is_string());
-            other.is_some_and(|other| other.is_full || keeps() || (other.is_attached && is_call))
-        };
-        let (taken, refused): (Vec<_>, Vec<_>) =
-            read_fields(&lines).filter(|fields| fields.contains_key("kind")).partition(may_report);
-        if !refused.is_empty() {
-            tracing::warn!(%from, count = refused.len(), "refused to send what a node may not report");
-        }
-        self.queue(taken).await
+        let mut entries = self.believed(from, &lines);
+        entries.retain(|fields| fields.contains_key("kind"));
+        self.queue(entries).await
     }
 
     /// Tells whenever something new is to be sent by this node.
@@ -244,8 +221,4 @@ impl Log {
         })
         .await
     }
-}
-
-fn account_of(fields: &Fields) -> &str {
-    fields.get("account").and_then(serde_json::Value::as_str).unwrap_or_default()
 }

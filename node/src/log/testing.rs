@@ -46,7 +46,6 @@ impl Others for Place {
             is_near: false,
             has_log: !old.contains(&node),
             is_sender: !old.contains(&node),
-            is_attached: false,
         };
         others.map(other).collect()
     }

@@ -41,6 +41,7 @@ impl Records {
             account: record.account.clone(),
             uuid: record.uuid.clone(),
             call: record.call.clone(),
+            switch: record.switch.clone(),
             event: ended(record),
         };
         accounts.ended(known.map(leg).collect()).await

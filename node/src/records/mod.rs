@@ -28,6 +28,7 @@ use tokio::sync::{Notify, watch};
 use tokio::task::AbortHandle;
 
 use crate::Error;
+use crate::cluster::Watchdog;
 use crate::log::{Key, Log, News, Search};
 use crate::net::Host;
 use crate::sounds::Sounds;
@@ -96,6 +97,7 @@ pub(crate) struct Ended {
     pub(crate) uuid: String,
     /// The ID of the call.
     pub(crate) call: String,
+    pub(crate) switch: String,
     /// What programs are told.
     pub(crate) event: Value,
 }
@@ -139,8 +141,10 @@ impl Records {
 
     /// Writes the records of legs that were lost with their switches, until
     /// [`Records::shutdown`].
-    pub(crate) fn run(&self) {
-        let settling = tokio::spawn(self.clone().settle_all_lost());
+    pub(crate) fn run(&self, watchdog: Watchdog) {
+        let records = self.clone();
+        let settle = move || records.clone().settle_all_lost();
+        let settling = tokio::spawn(watchdog.restarting("lost calls", settle));
         lock(&self.inner.tasks).push(settling.abort_handle());
     }
 

@@ -141,9 +141,11 @@ impl Numbers for Router {
 
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error> {
         let announcement = |leg: Ended| {
-            let Ended { account, uuid, call, event } = leg;
-            self.events.publish("call_record", &account, &uuid, event.clone());
-            Announcement { account, id: uuid, group: call, event }
+            let Ended { account, uuid, call, switch, event } = leg;
+            let mut content = event.clone();
+            content["switch"] = switch.as_str().into();
+            self.events.publish("call_record", &account, &uuid, content);
+            Announcement { account, id: uuid, group: call, switch, event }
         };
         self.announcer.announce(legs.into_iter().map(announcement).collect()).await
     }

@@ -10,7 +10,6 @@ use symphonia::core::formats::probe::Hint;
 use symphonia::core::formats::{FormatOptions, TrackType};
 use symphonia::core::io::MediaSourceStream;
 use symphonia::core::meta::MetadataOptions;
-use tokio::task::yield_now;
 
 use super::{SOUND_MAX_BYTES, wav};
 
@@ -20,9 +19,6 @@ const RATE: u32 = 16_000;
 /// The longest sound, in seconds.
 const LONGEST_S: usize = SOUND_MAX_BYTES / 2 / RATE as usize;
 
-/// Packets that are decoded before other requests get their turn. This many take some milliseconds.
-const PACKETS_IN_A_ROW: usize = 50;
-
 /// The samples that are resampled at a time.
 const CHUNK_FRAMES: usize = 1_024;
 
@@ -30,15 +26,7 @@ const CHUNK_FRAMES: usize = 1_024;
 ///
 /// # Errors
 /// What is wrong with it.
-pub(super) async fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
-    let (sound, rate) = decode(file).await?;
-    let sound = if rate == RATE { sound } else { resample(&sound, rate)? };
-    let samples = sound.iter().map(|sample| (sample * f32::from(i16::MAX)) as i16);
-    Ok(wav::pcm(RATE, samples))
-}
-
-/// The samples of a file, with all channels mixed, and their rate.
-async fn decode(file: Vec<u8>) -> Result<(Vec<f32>, u32), String> {
+pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
     let stream = MediaSourceStream::new(Box::new(Cursor::new(file)), Default::default());
     let (format, metadata) = (FormatOptions::default(), MetadataOptions::default());
     let mut reader = symphonia::default::get_probe()
@@ -50,37 +38,82 @@ async fn decode(file: Vec<u8>) -> Result<(Vec<f32>, u32), String> {
         .make_audio_decoder(codec.ok_or("it contains no sound")?, &AudioDecoderOptions::default());
     let mut decoder = decoder.map_err(|error| error.to_string())?;
     let track = track.id;
-    let (mut sound, mut rate, mut frames) = (Vec::new(), 0, Vec::<f32>::new());
-    let mut packets: usize = 0;
+    let (mut sound, mut frames) = (None, Vec::<f32>::new());
     while let Some(packet) = reader.next_packet().map_err(|error| error.to_string())? {
         if packet.track_id != track {
             continue;
         }
-        packets += 1;
-        if packets.is_multiple_of(PACKETS_IN_A_ROW) {
-            yield_now().await;
-        }
         // Players leave out a damaged packet too.
         let Ok(decoded) = decoder.decode(&packet) else { continue };
-        rate = decoded.spec().rate();
+        let sound = match &mut sound {
+            Some(sound) => sound,
+            None => sound.insert(Sound::new(decoded.spec().rate())?),
+        };
         let channels = decoded.spec().channels().count().max(1);
         decoded.copy_to_vec_interleaved(&mut frames);
         let mixed = frames.chunks_exact(channels);
-        sound.extend(mixed.map(|frame| frame.iter().sum::<f32>() / channels as f32));
-        if sound.len() > LONGEST_S.saturating_mul(rate as usize) {
-            return Err(format!("it is longer than {LONGEST_S} seconds"));
-        }
+        sound.add(mixed.map(|frame| frame.iter().sum::<f32>() / channels as f32))?;
     }
-    if sound.is_empty() { Err("it contains no sound".to_owned()) } else { Ok((sound, rate)) }
+    let sound = sound.filter(|sound| sound.added > 0).ok_or("it contains no sound")?;
+    Ok(wav::pcm(RATE, sound.finish()?))
 }
 
-fn resample(sound: &[f32], rate: u32) -> Result<Vec<f32>, String> {
-    let fixed = FixedSync::Both;
-    let mut resampler = Fft::<f32>::new(rate as usize, RATE as usize, CHUNK_FRAMES, 1, fixed)
-        .map_err(|error| error.to_string())?;
-    let frames = InterleavedSlice::new(sound, 1, sound.len()).map_err(|error| error.to_string())?;
-    let resampled = resampler.process_all(&frames, sound.len(), None);
-    Ok(resampled.map_err(|error| error.to_string())?.take_data())
+/// Sound that is resampled piece by piece: all of a long file at its own rate takes 180 MB.
+struct Sound {
+    rate: usize,
+    /// None if the rate stays.
+    resampler: Option<Fft<f32>>,
+    /// How many samples were added, and those that are not resampled yet.
+    added: usize,
+    pending: Vec<f32>,
+    samples: Vec<i16>,
+}
+
+impl Sound {
+    fn new(rate: u32) -> Result<Self, String> {
+        let new = || Fft::new(rate as usize, RATE as usize, CHUNK_FRAMES, 1, FixedSync::Both);
+        let resampler = (rate != RATE).then(new).transpose().map_err(|error| error.to_string())?;
+        let (pending, samples) = Default::default();
+        Ok(Self { rate: rate as usize, resampler, added: 0, pending, samples })
+    }
+
+    fn add(&mut self, samples: impl ExactSizeIterator<Item = f32>) -> Result<(), String> {
+        self.added += samples.len();
+        if self.added > LONGEST_S.saturating_mul(self.rate) {
+            return Err(format!("it is longer than {LONGEST_S} seconds"));
+        }
+        self.pending.extend(samples);
+        self.resample()
+    }
+
+    fn resample(&mut self) -> Result<(), String> {
+        let as_integer = |sample: f32| (sample * f32::from(i16::MAX)) as i16;
+        let Some(resampler) = &mut self.resampler else {
+            self.samples.extend(self.pending.drain(..).map(as_integer));
+            return Ok(());
+        };
+        let (length, mut done) = (resampler.input_frames_next(), 0);
+        for piece in self.pending.chunks_exact(length) {
+            let piece =
+                InterleavedSlice::new(piece, 1, length).map_err(|error| error.to_string())?;
+            let resampled = resampler.process(&piece, None).map_err(|error| error.to_string())?;
+            self.samples.extend(resampled.take_data().into_iter().map(as_integer));
+            done += length;
+        }
+        self.pending.drain(..done);
+        Ok(())
+    }
+
+    fn finish(mut self) -> Result<impl Iterator<Item = i16>, String> {
+        let length = (self.added as u64 * u64::from(RATE) / self.rate as u64) as usize;
+        let delay = self.resampler.as_ref().map_or(0, Resampler::output_delay);
+        // Silence pushes out what the resampler still holds.
+        while self.samples.len() < delay + length {
+            self.pending.extend([0.0; CHUNK_FRAMES]);
+            self.resample()?;
+        }
+        Ok(self.samples.into_iter().skip(delay).take(length))
+    }
 }
 
 #[cfg(test)]
@@ -96,9 +129,9 @@ mod tests {
         wav::pcm(rate, (0..rate).map(sample))
     }
 
-    #[tokio::test]
-    async fn a_tone_stays_the_same_at_another_rate() {
-        let converted = convert(tone(44_100)).await.unwrap();
+    #[test]
+    fn a_tone_stays_the_same_at_another_rate() {
+        let converted = convert(tone(44_100)).unwrap();
         assert!(wav::is_finished(&converted));
         let samples = converted[converted.len() - 2 * RATE as usize..].chunks_exact(2);
         let samples: Vec<_> = samples.map(|two| i16::from_le_bytes([two[0], two[1]])).collect();
@@ -108,11 +141,11 @@ mod tests {
         assert!((18_000..22_000).contains(loudest), "{loudest}");
     }
 
-    #[tokio::test]
-    async fn what_is_no_sound_is_refused_with_the_reason() {
+    #[test]
+    fn what_is_no_sound_is_refused_with_the_reason() {
         for file in [Vec::new(), b"hello".to_vec(), vec![0; 100_000]] {
-            assert!(convert(file).await.unwrap_err().contains("MP3"));
+            assert!(convert(file).unwrap_err().contains("MP3"));
         }
-        assert!(convert(tone(8_000)[..60].to_vec()).await.is_err());
+        assert!(convert(tone(8_000)[..60].to_vec()).is_err());
     }
 }

@@ -41,6 +41,7 @@ use crate::cluster::Cluster;
 use crate::documents::Documents;
 use crate::net::Host;
 use crate::questions::{self, Questions};
+use crate::shares::Shares;
 use crate::switch::service::SwitchApi;
 
 pub(crate) use self::measuring::Length;
@@ -82,8 +83,8 @@ struct Inner {
     reported: Mutex<BTreeMap<(String, String), Map<String, Value>>>,
     reported_more: Notify,
     upkeep: Mutex<Option<AbortHandle>>,
-    /// Files that are uploaded at a time: each takes up to 100 MB of memory.
-    uploads: Semaphore,
+    /// One file is converted at a time: it takes a processor, and up to 100 MB of memory.
+    converting: Shares,
 }
 
 /// A recording, by the database of its document and its SHA-256 in hex.
@@ -129,15 +130,17 @@ impl Sounds {
             reported: Mutex::default(),
             reported_more: Notify::new(),
             upkeep: Mutex::default(),
-            uploads: Semaphore::new(1),
+            converting: Shares::new("converting sound", 1, 0),
         };
         Self { inner: Arc::new(inner) }
     }
 
     /// Exchanges recordings with the other nodes, until [`Sounds::shutdown`].
     pub(crate) fn run(&self, cluster: Cluster) {
+        let sounds = self.clone();
+        let upkeep = cluster.watchdog().restarting("recordings", move || sounds.clone().keep_up());
         let _ = self.inner.cluster.set(cluster);
-        *lock(&self.inner.upkeep) = Some(tokio::spawn(self.clone().keep_up()).abort_handle());
+        *lock(&self.inner.upkeep) = Some(tokio::spawn(upkeep).abort_handle());
     }
 
     pub(crate) fn shutdown(&self) {

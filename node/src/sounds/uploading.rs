@@ -1,11 +1,12 @@
 //! Takes the sound files that people upload.
 
 use serde_json::{Value, json};
-use tokio::sync::SemaphorePermit;
+use tokio::sync::oneshot;
 
 use super::{ACCOUNT_MAX_MB, Sounds};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
+use crate::shares::Who;
 
 /// The kinds of documents that have recordings.
 const KINDS: [&str; 3] = ["message", "media", "recording"];
@@ -33,15 +34,24 @@ impl From<Error> for Refused {
 }
 
 impl Sounds {
-    /// Waits until this node has memory for another upload.
-    pub(crate) async fn turn(&self) -> Option<SemaphorePermit<'_>> {
-        // It is never closed.
-        self.inner.uploads.acquire().await.ok()
+    /// Converts a file on a thread of its own. Accounts take turns.
+    async fn converted(&self, account: &str, file: Vec<u8>) -> Result<Vec<u8>, Refused> {
+        let turn = self.inner.converting.turn(Who::Account(account.to_owned())).await;
+        let (done, converted) = oneshot::channel();
+        let job = Box::new(move || {
+            // The client may have gone.
+            let _ = done.send(convert(file));
+            drop(turn);
+        });
+        self.inner.host.store_thread.compute(job).map_err(|_| Error::StoreBusy)?;
+        // The decoder may panic at a file that is made for it.
+        let converted = converted.await.unwrap_or_else(|_| Err("it is damaged".to_owned()));
+        converted.map_err(Refused::Unreadable)
     }
 
     /// Converts a file and stores it. Returns the field `sound` of its document.
     pub(crate) async fn upload(&self, account: &str, file: Vec<u8>) -> Result<Value, Refused> {
-        let file = convert(file).await.map_err(Refused::Unreadable)?;
+        let file = self.converted(account, file).await?;
         let database = format!("account.{account}");
         let documents = &self.inner.documents;
         let limit = documents.get(&database, account).await?.map(|entry| entry.fields());
@@ -82,7 +92,7 @@ use super::converting::convert;
 
 /// Takes what needs no conversion.
 #[cfg(not(feature = "media"))]
-async fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
+fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
     if super::wav::is_plain(&file) {
         Ok(file)
     } else {

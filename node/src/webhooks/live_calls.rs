@@ -89,7 +89,7 @@ pub(super) fn content(
     })
 }
 
-fn read(now_ms: u64, event: Event<'_>) -> Option<Announcement> {
+fn read(now_ms: u64, switch: &str, event: Event<'_>) -> Option<Announcement> {
     let name = event.name()?;
     let (_, hook) = EVENTS.into_iter().find(|(own, _)| name.is(own))?;
     let account = event.variable("fipple_account").map(|account| account.text().into_owned());
@@ -100,6 +100,7 @@ fn read(now_ms: u64, event: Event<'_>) -> Option<Announcement> {
     Some(Announcement {
         id: format!("{leg}-{hook}-{}", header(names::EVENT_SEQUENCE)),
         group: if call.is_empty() { leg } else { call },
+        switch: switch.to_owned(),
         event: content(hook, &account, now_ms, header),
         account,
     })
@@ -108,7 +109,7 @@ fn read(now_ms: u64, event: Event<'_>) -> Option<Announcement> {
 #[async_trait]
 impl SwitchService for LiveCalls {
     fn witness(&self, switch: &str, event: Event<'_>) {
-        let Some(heard) = read(self.clock.unix_ms(), event) else { return };
+        let Some(heard) = read(self.clock.unix_ms(), switch, event) else { return };
         let mut waiting = self.waiting();
         let waiting = waiting.entry(switch.to_owned()).or_default();
         if waiting.events.len() < WAITING_MAX {

@@ -73,6 +73,8 @@ pub(crate) struct Announcement {
     pub(crate) id: String,
     /// What has to arrive in order, such as the ID of a call.
     pub(crate) group: String,
+    /// The switch of the call; empty if it is about something else.
+    pub(crate) switch: String,
     /// With the name of its hook in `hook_event`.
     pub(crate) event: Value,
 }
@@ -137,10 +139,10 @@ impl Announcer {
     pub(crate) async fn announce(&self, all: Vec<Announcement>) -> Result<(), Error> {
         let mut entries = Vec::new();
         let now_ms = self.log.now_ms();
-        for Announcement { account, id, group, event } in all {
+        for Announcement { account, id, group, switch, event } in all {
             let hook = event["hook_event"].as_str().unwrap_or_default();
             if self.has_hook(&account, hook).await? {
-                let content = json!({ "group": group, "event": event });
+                let content = json!({ "group": group, "switch": switch, "event": event });
                 let content = content.as_object().cloned().unwrap_or_default();
                 entries.push(Entry::new(&account, Kind::Event, id, now_ms, content));
             }
@@ -228,6 +230,7 @@ pub(crate) fn document_changed(
         account: account.to_owned(),
         id: format!("{document}-{revision}"),
         group: document.to_owned(),
+        switch: String::new(),
         event: changed(account, (kind, document), action, now_ms),
     }
 }

@@ -24,15 +24,9 @@ fn menu(greeting: &str, branches: Value) -> Value {
 #[test]
 fn sites_that_were_cut_off_keep_what_both_have_written() {
     let mut cluster = TestCluster::start_each(2, 0, |_| Vec::new());
-    // Written before the upgrade.
     put(&cluster.nodes[0], "sales", &json!({ "name": "Sales", "endpoints": [{ "id": "anna" }] }));
-    eventually("the node says what to do", || match run(&cluster.nodes[0], &["status"]) {
-        said if said.contains("fipple docs upgrade") => Ok(()),
-        said => Err(said),
-    });
-    run(&cluster.nodes[0], &["docs", "upgrade"]);
     put(&cluster.nodes[0], "main", &menu("welcome", json!({ "1": { "module": "user" } })));
-    eventually("the other node has both, and is upgraded", || {
+    eventually("the other node has both, and merges with automerge", || {
         get(&cluster.nodes[1], "main")?;
         match cluster.nodes[1].data("/v2/cluster/document-format")? {
             format if format["format"] == 2 => get(&cluster.nodes[1], "sales"),

@@ -10,6 +10,8 @@ use std::time::Duration;
 use redb::StorageBackend;
 use redb::backends::FileBackend;
 
+use super::capacity::{self, Room};
+
 /// How often a file is replaced once more after Windows has refused it because somebody reads the
 /// old one: a command of ours does for less than a millisecond, a virus scanner for some ten.
 #[cfg(windows)]
@@ -37,6 +39,11 @@ pub trait Disk: Send + Sync {
     /// Opens a file for the database, which is created empty if there is none. Fails if another
     /// process has it open.
     fn open_storage(&self, name: &str) -> io::Result<Box<dyn StorageBackend>>;
+
+    /// How full the disk is; none if it does not say.
+    fn room(&self) -> Option<Room> {
+        None
+    }
 }
 
 /// A real directory.
@@ -104,6 +111,10 @@ impl DataDirectory {
 
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
 impl Disk for DataDirectory {
+    fn room(&self) -> Option<Room> {
+        capacity::room(&self.path)
+    }
+
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
         match fs::read(self.path.join(name)) {
             Ok(bytes) => Ok(Some(bytes)),

@@ -18,12 +18,14 @@ use tokio::sync::oneshot;
 
 #[cfg(windows)]
 mod access_list;
+mod capacity;
 pub(crate) mod disk;
 pub(crate) mod priority;
 mod service_manager;
 pub(crate) mod system;
 mod udp;
 
+pub use capacity::Room;
 pub use disk::{DataDirectory, Disk};
 pub use service_manager::ServiceManager;
 pub use system::address_towards;
@@ -62,6 +64,11 @@ pub trait Network: Send + Sync {
     /// The addresses of `host:port`, where `host` is a name or an address. An unknown name is an
     /// error.
     async fn resolve(&self, host_and_port: &str) -> io::Result<Vec<SocketAddr>>;
+
+    /// How many sockets and files the node can have open; none if there is no limit.
+    fn sockets_max(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// A listening TCP socket.
@@ -117,6 +124,15 @@ pub trait StoreThread: Send + Sync {
     /// # Errors
     /// As for [`StoreThread::run`].
     fn log(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.run(job)
+    }
+
+    /// Queues a job that keeps a processor busy for seconds, such as converting sound. It gives way
+    /// to everything else.
+    ///
+    /// # Errors
+    /// As for [`StoreThread::run`].
+    fn compute(&self, job: StoreJob) -> Result<(), StoreJob> {
         self.run(job)
     }
 

@@ -7,6 +7,8 @@ pub(super) enum Priority {
     Service = 10,
     /// The thread that writes documents: a quarter.
     Store = 6,
+    /// The thread that converts sound: only what nobody else needs.
+    Computing = 19,
 }
 
 /// How long such a thread runs at a time while others want to, in nanoseconds. Since 6.12, Linux

@@ -73,6 +73,10 @@ struct SystemNetwork;
 #[async_trait]
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
 impl Network for SystemNetwork {
+    fn sockets_max(&self) -> Option<u64> {
+        super::capacity::raise_open_files()
+    }
+
     fn bind_udp(&self, address: SocketAddr) -> io::Result<Arc<dyn quinn::AsyncUdpSocket>> {
         let socket = match bind_udp(address) {
             // A machine without IPv6 still has IPv4.
@@ -199,6 +203,7 @@ struct SystemThreads {
     writing: JobThread,
     reading: JobThread,
     log: JobThread,
+    computing: JobThread,
     service: SecondRuntime,
 }
 
@@ -209,6 +214,7 @@ impl SystemThreads {
             // Steps of calls wait for it.
             reading: JobThread::start("fipple-read", None)?,
             log: JobThread::start("fipple-log", Some(Priority::Store))?,
+            computing: JobThread::start("fipple-compute", Some(Priority::Computing))?,
             service: SecondRuntime::default(),
         })
     }
@@ -225,6 +231,10 @@ impl StoreThread for SystemThreads {
 
     fn log(&self, job: StoreJob) -> Result<(), StoreJob> {
         self.log.run(job)
+    }
+
+    fn compute(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.computing.run(job)
     }
 
     fn serve(&self, work: ServiceWork) {

@@ -255,18 +255,17 @@ pub(super) async fn start_call(
 ) -> Result<Response, Failure> {
     let state = request.state.clone();
     let start = |calls: Calls| async move { calls.originate_once(originate, None).await };
-    let permit = state.waiting.begin()?;
+    let place = state.places.waiting.take(request.who())?;
     if request.method == GET {
-        drop(permit);
-        let ringing = state.clone();
         tokio::spawn(async move {
             // Limits how many phones ring at the same time.
-            let Ok(_permit) = ringing.waiting.begin() else { return };
-            if let Err(error) = ringing.ask_calls(start).await {
+            let _place = place;
+            if let Err(error) = state.ask_calls(start).await {
                 tracing::info!(%error, "nobody answered a call that a program started");
             }
         });
     } else {
+        request.slot.hold(place);
         state.ask_calls(start).await?;
     }
     Ok(Success::ok(&json!({}))?.status(StatusCode::ACCEPTED).into_response())

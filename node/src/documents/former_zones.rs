@@ -1,0 +1,44 @@
+//! The zones from which databases have moved away. Their members may have changes that nobody else
+//! has yet, so a restart must not forget them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::net::Host;
+
+const FILE: &str = "former-zones.json";
+
+/// For how long after a move a node that starts still shares with the former zones, in
+/// milliseconds: as long as it remembers deleted documents.
+const REMEMBERED_MS: u64 = fipple_crdt::limits::FORGOTTEN_MS;
+
+#[derive(Deserialize, Serialize)]
+struct Move {
+    zones: BTreeSet<String>,
+    at_ms: u64,
+}
+
+/// The recent moves, by database.
+fn read(host: &Host) -> BTreeMap<String, Move> {
+    let bytes = host.disk.read(FILE).ok().flatten().unwrap_or_default();
+    let mut moves: BTreeMap<String, Move> = serde_json::from_slice(&bytes).unwrap_or_default();
+    moves.retain(|_, moved| host.clock.unix_ms().saturating_sub(moved.at_ms) < REMEMBERED_MS);
+    moves
+}
+
+/// The former zones, by database.
+pub(super) fn load(host: &Host) -> BTreeMap<String, BTreeSet<String>> {
+    read(host).into_iter().map(|(database, moved)| (database, moved.zones)).collect()
+}
+
+/// Saves the former zones of a database.
+pub(super) fn save(host: &Host, database: &str, zones: Option<&BTreeSet<String>>) {
+    let mut moves = read(host);
+    moves.remove(database);
+    let moved = |zones: &BTreeSet<_>| Move { zones: zones.clone(), at_ms: host.clock.unix_ms() };
+    moves.extend(zones.map(|zones| (database.to_owned(), moved(zones))));
+    if let Err(error) = host.disk.replace(FILE, &serde_json::to_vec(&moves).unwrap_or_default()) {
+        tracing::warn!(%error, database, "cannot save from which zones a database has moved");
+    }
+}

@@ -1,0 +1,35 @@
+//! Whom the cluster believes about an account. Edges stand at customers, and can be stolen.
+
+use fipple_protocol::NodeId;
+
+use super::Documents;
+use crate::cluster::{Member, Members, Role};
+
+impl Documents {
+    /// Whether a member may report an event, a record or a change of an account: it is a full
+    /// member, keeps the account, or reports a call of its own switch. `account` is empty for the
+    /// cluster's own affairs, and `switch` for everything but calls.
+    pub(crate) fn may_report(&self, member: NodeId, account: &str, switch: &str) -> bool {
+        let Some(cluster) = self.cluster() else { return false };
+        cluster.is_full(member)
+            || is_own_switch(&cluster.members().borrow(), member, switch)
+            || account.is_empty() && switch.is_empty()
+            || self.scope(&cluster).keeps(member, &format!("account.{account}"))
+    }
+
+    /// Whether a zone has members or databases, which an edge that joins it would get at.
+    pub(crate) fn is_zone_in_use(&self, zone: &str) -> bool {
+        let has_member = |members: &Members| members.all.values().any(|one| one.zone == zone);
+        self.inner.said().needs_any_in(zone)
+            || self.cluster().is_some_and(|cluster| has_member(&cluster.members().borrow()))
+    }
+}
+
+/// An edge names its switches itself, so it is not believed about one that only full members of
+/// other zones have besides.
+fn is_own_switch(members: &Members, edge: NodeId, switch: &str) -> bool {
+    let has = |member: &&Member| member.switches.iter().any(|fact| fact.name == switch);
+    let Some(edge) = members.all.get(&edge).filter(has) else { return false };
+    let mut full = members.all.values().filter(has).filter(|one| one.role == Role::Full).peekable();
+    full.peek().is_none() || full.any(|one| one.zone == edge.zone)
+}
