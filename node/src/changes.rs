@@ -102,10 +102,13 @@ fn entry(account: &str, action: &str, change: &Change, now_ms: u64) -> Entry {
     });
     let mut content: Map<_, _> = change.requester.clone().unwrap_or_default();
     content.extend(about.as_object().cloned().unwrap_or_default());
-    let by = content.get("by").and_then(|by| by["id"].as_str()).map(|by| format!("u{by}"));
     let at_ms = change.time_ms.unwrap_or(now_ms);
     let mut entry = Entry::new(account, Kind::Change, &*change.id, at_ms, content);
-    entry.terms = vec![format!("d{}", change.document)];
-    entry.terms.extend(by);
+    entry.terms = vec![of_document(&change.document)];
     entry
+}
+
+/// The word by which the changes of a document are found.
+pub(crate) fn of_document(id: &str) -> String {
+    format!("d{id}")
 }

@@ -31,6 +31,7 @@ mod hex;
 mod log;
 mod mailboxes;
 mod node;
+mod notices;
 #[cfg(feature = "webhooks")]
 mod outbox;
 #[cfg(any(feature = "s3", feature = "webhooks"))]
@@ -41,6 +42,7 @@ mod records;
 mod routing;
 mod shares;
 mod sounds;
+mod stories;
 mod support;
 #[cfg(test)]
 mod testing;

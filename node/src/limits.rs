@@ -58,7 +58,6 @@ pub use crate::calls::trace::{
 pub use crate::calls::{APPOINT_RETRY_MS, DRAIN_TIMEOUT_MS, SHUTDOWN_TIMEOUT_MS};
 pub use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
 pub use crate::cli::documents::CLIENT_PULL_TIMEOUT;
-pub use crate::cli::listings::CERTIFICATE_WARNING_BEFORE_END;
 pub use crate::console::client::{
     CLIENT_ANSWER_MAX_BYTES, CLIENT_ANSWER_TIMEOUT, CLIENT_CONNECT_TIMEOUT,
 };
@@ -78,6 +77,7 @@ pub use crate::documents::replication::{
 pub use crate::documents::reservations::{RESERVATION, RESERVATION_TIMEOUT, RESERVATIONS_MAX};
 pub use crate::documents::writing::WAITING_WRITES;
 pub use crate::documents::{PROBED_BYTES, PUSHED_CHANGES, REPLICATION_QUEUE_MESSAGES};
+pub use crate::notices::CERTIFICATE_WARNING_BEFORE_END;
 pub use crate::support::RECENT_LOG_BYTES;
 pub use crate::switch::answers::COMMAND_IDS_KEPT;
 pub use crate::switch::attachment::{

@@ -11,6 +11,7 @@ use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 
 use crate::Error;
+use crate::accounts::Accounts;
 use crate::api::{
     AdminKey, Api, ApiParts, Listening, Phones, PublishedApi, TlsMaterial, read_admin_key,
 };
@@ -32,6 +33,7 @@ use crate::mailboxes::Lamps;
 #[cfg(feature = "email")]
 use crate::mailboxes::Mailer;
 use crate::net::Host;
+use crate::notices::Notices;
 #[cfg(feature = "webhooks")]
 use crate::outbox::Outbox;
 use crate::provisioning::Provisioning;
@@ -181,9 +183,21 @@ impl Node {
             documents: documents.clone(),
             log: log.clone(),
             events: events.clone(),
-            announcer,
+            announcer: announcer.clone(),
         };
         chores.start("changes", changes, Changes::run);
+        let notices = Notices {
+            host: host.clone(),
+            cluster: cluster.clone(),
+            calls: calls.clone(),
+            documents: documents.clone(),
+            accounts: Accounts::new(host.clone(), documents.clone(), id),
+            records: records.clone(),
+            log: log.clone(),
+            events: events.clone(),
+            announcer,
+        };
+        chores.start("notices", notices.clone(), Notices::run);
         #[cfg(feature = "webhooks")]
         {
             let outbox = Outbox {
@@ -221,6 +235,7 @@ impl Node {
             log: log.clone(),
             events,
             sounds: sounds.clone(),
+            notices,
         };
         let api = Api::start(listening, parts);
         Ok(Self {
@@ -284,6 +299,13 @@ impl Node {
         let news = crate::log::News { account: Some(account.to_owned()), after_ms: 0 };
         let records = self.log.own_records(news).await;
         records.iter().filter_map(|line| crate::records::stored(line)).collect()
+    }
+
+    /// The legs of an account that a search finds at this node, by way of its index.
+    #[cfg(feature = "planted")]
+    pub async fn indexed(&self, account: &str) -> Option<Vec<String>> {
+        let lines = self.log.own_found(account).await.ok()?;
+        Some(lines.iter().filter_map(|line| Some(crate::records::stored(line)?.0)).collect())
     }
 
     /// Waits until the node belongs to its cluster no longer: it has to stop then. How it came is

@@ -4,11 +4,14 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
 use fipple_protocol::peer::Refusal;
 
+use super::account_request::AccountRequest;
 use super::outcome::{Failure, Gaps, Success};
 use super::path::Names;
 use super::state::ApiState;
+use crate::stories::Stories;
 
 /// `GET /v2/calls/{uuid}/trace`
 pub(super) async fn trace(
@@ -29,4 +32,33 @@ pub(super) async fn trace(
     })?;
     let gaps = Gaps { unanswered: state.with_names(&trace.unanswered), truncated: trace.truncated };
     Ok(Success::ok(&trace.entries)?.gaps(gaps))
+}
+
+/// `GET /v2/calls/{uuid}/story`
+pub(super) async fn story(
+    State(state): State<Arc<ApiState>>,
+    Names(uuid): Names<String>,
+) -> Result<Success, Failure> {
+    tell(&state, None, &uuid).await
+}
+
+/// `GET /v2/accounts/{account_id}/calls/{uuid}/story`
+pub(super) async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
+    let uuid = request.path.get(3).map_or("", String::as_str);
+    Ok(tell(&request.state, Some(request.account()), uuid).await?.into_response())
+}
+
+async fn tell(state: &ApiState, account: Option<&str>, uuid: &str) -> Result<Success, Failure> {
+    let ApiState { records, log, documents, cluster, .. } = state;
+    let (story, unanswered) =
+        Stories { records, log, documents, cluster }.tell(account, uuid).await?;
+    let story = story.ok_or_else(|| {
+        let message = format!(
+            "There is no record of a call {uuid}. A call has its story a few seconds after it has \
+             ended."
+        );
+        Failure::new(StatusCode::NOT_FOUND, "unknown_call", message)
+    })?;
+    let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
+    Ok(Success::ok(&story)?.gaps(gaps))
 }

@@ -13,9 +13,6 @@ use crate::accounts::types::type_of_collection;
 use crate::accounts::{Place, Problems, Rejection};
 use crate::documents::MAILBOX_INDEX;
 
-/// How many messages a response lists. A mailbox takes 100 unless its owner raises the limit.
-const MESSAGES_MAX: usize = 1_000;
-
 const ACCOUNT_DATABASE: &str = "account.";
 
 type Fields = Map<String, Value>;
@@ -90,7 +87,7 @@ async fn messages_in(
     address: &str,
 ) -> Result<Vec<Value>, Failure> {
     let (documents, database) = (&request.state.documents, database(request));
-    let found = documents.find_entries(&database, MAILBOX_INDEX, mailbox, None, MESSAGES_MAX);
+    let found = documents.find_all(&database, MAILBOX_INDEX, mailbox);
     let found = found.await?;
     Ok(found.iter().map(|entry| shown(&entry.document, &entry.fields(), address)).collect())
 }
@@ -161,7 +158,7 @@ pub(super) async fn file_many(request: AccountRequest) -> Result<Response, Failu
     let folder = folder.ok_or_else(missing)?;
     let mailbox = mailbox(&request).await?;
     let (mut succeeded, mut failed) = (Vec::new(), Vec::new());
-    for id in messages.iter().take(MESSAGES_MAX) {
+    for id in &messages {
         let moved = async {
             let fields = message_in(&request, mailbox.id, id).await?;
             file_message(&request, id, fields, folder).await

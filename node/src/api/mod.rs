@@ -27,13 +27,17 @@ mod events;
 mod feed;
 mod fetch;
 mod health;
+mod history;
 mod idempotency;
 mod idle;
+mod log_pages;
 mod messages;
 mod metrics;
+mod notices;
 mod openapi;
 mod outcome;
 mod path;
+mod phone_states;
 mod phones;
 pub(crate) mod places;
 mod provision;
@@ -57,7 +61,6 @@ mod switches;
 mod tests;
 mod tls;
 mod transfer;
-mod warnings;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -78,13 +81,13 @@ use state::ApiState;
 pub use tls::TlsMaterial;
 
 use crate::Error;
-use crate::accounts::Accounts;
 use crate::calls::Calls;
 use crate::cluster::Cluster;
 use crate::documents::Documents;
 use crate::events::Events;
 use crate::log::Log;
 use crate::net::Host;
+use crate::notices::Notices;
 use crate::records::Records;
 use crate::sounds::Sounds;
 use crate::support::Support;
@@ -120,6 +123,8 @@ pub(crate) struct ApiParts {
     /// What machines have written.
     pub(crate) log: Log,
     pub(crate) sounds: Sounds,
+    /// What needs a hand. It also has the accounts.
+    pub(crate) notices: Notices,
     /// What happens to calls.
     pub(crate) events: Events,
 }
@@ -155,13 +160,15 @@ impl Api {
             log,
             events,
             sounds,
+            notices,
         } = parts;
         let metrics = Arc::new(ApiMetrics::new());
         metrics.register(&mut registry);
         let routes = routes::all();
         let state = Arc::new(ApiState {
             host: host.clone(),
-            accounts: Accounts::new(host.clone(), documents.clone(), cluster.local()),
+            accounts: notices.accounts.clone(),
+            notices,
             cluster,
             calls,
             documents,

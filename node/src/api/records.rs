@@ -10,17 +10,18 @@ use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
 use futures_util::stream;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::account_request::AccountRequest;
-use super::crossbar::devices;
 use super::documents::Parameters;
+use super::log_pages::{invalid, log_page, number, page_size, place};
 use super::outcome::{Failure, Gaps, Success};
 use super::state::ApiState;
 use crate::Error;
 use crate::accounts::filters::LIST_ROWS_DEFAULT;
-use crate::accounts::{Problems, Rejection};
+use crate::accounts::types::type_of_collection;
+use crate::accounts::{Reach, Rejection};
 use crate::log::{Key, News, PAGE_MAX, Search, Term, time_text};
 use crate::records::{Record, Records, csv, words};
 
@@ -81,6 +82,8 @@ pub(super) struct Wanted {
     text: Option<String>,
     /// Only the legs of this call.
     call: Option<String>,
+    /// Only the legs of this user's phones. It needs `account`.
+    user: Option<String>,
     /// Only calls that nobody took.
     #[serde(default)]
     missed: bool,
@@ -118,7 +121,11 @@ pub(super) async fn list(
     Parameters(wanted): Parameters<Wanted>,
 ) -> Result<Success, Failure> {
     let [call, number, text] = [&wanted.call, &wanted.number, &wanted.text];
-    let terms = terms(call.as_deref(), number.as_deref(), text.as_deref(), wanted.missed);
+    let mut terms = terms(call.as_deref(), number.as_deref(), text.as_deref(), wanted.missed);
+    if let Some(user) = &wanted.user {
+        let account = wanted.account.as_ref().ok_or_else(|| invalid("user", "needs `account`"))?;
+        terms.insert(0, of_devices(&owners_in(&state, &Reach::All, account).await?, user));
+    }
     let before = place("after", wanted.after.as_deref())?;
     let Wanted { account, since_ms, limit, calls_only, .. } = wanted;
     let before = wanted.until_ms.map_or(before.clone(), |until_ms| before.min(end_at(until_ms)));
@@ -126,7 +133,18 @@ pub(super) async fn list(
     let page = state.records.page(search).await?;
     let gaps = Gaps { unanswered: state.with_names(&page.unanswered), truncated: false };
     let next = page.next.map(|next| next.to_string());
-    Ok(Success::ok(&page.records)?.gaps(gaps).next(next))
+    Ok(Success::ok(&with_sound(&page.records))?.gaps(gaps).next(next))
+}
+
+/// Records with the word for their sound beside the numbers.
+fn with_sound(records: &[Record]) -> impl Serialize {
+    #[derive(Serialize)]
+    struct Shown<'a> {
+        #[serde(flatten)]
+        record: &'a Record,
+        sound: Option<&'static str>,
+    }
+    records.iter().map(|record| Shown { record, sound: record.sound() }).collect::<Vec<_>>()
 }
 
 /// Selects new records.
@@ -144,7 +162,7 @@ pub(super) async fn follow(
     Parameters(WantedNews { account, after }): Parameters<WantedNews>,
 ) -> Result<Success, Failure> {
     let latest = state.records.follow(News { account, after_ms: after }).await?;
-    Ok(Success::ok(&latest.records)?.next(Some(latest.after_ms.to_string())))
+    Ok(Success::ok(&with_sound(&latest.records))?.next(Some(latest.after_ms.to_string())))
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs`
@@ -158,65 +176,61 @@ pub(super) async fn interactions(request: AccountRequest) -> Result<Response, Fa
 }
 
 async fn respond(request: &AccountRequest, calls_only: bool) -> Result<Response, Failure> {
-    let search = search_of(request, calls_only)?;
+    let (mut search, owners) = (search_of(request, calls_only)?, owners(request).await?);
+    if let Some(user) = request.parameter("user") {
+        search.terms.insert(0, of_devices(&owners, user));
+    }
     let accepted = request.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
     if request.parameter("accept").or(accepted).is_some_and(|accepted| accepted.contains("csv")) {
-        return Ok(as_csv(request.state.records.clone(), search, owners(request).await?));
+        return Ok(as_csv(request.state.records.clone(), search, owners));
     }
-    let owners = owners(request).await?;
+    page(request, search, &owners).await
+}
+
+async fn page(
+    request: &AccountRequest,
+    search: Search,
+    owners: &Owners,
+) -> Result<Response, Failure> {
     let page = request.state.records.page(search).await?;
-    let cdrs: Vec<_> = page.records.iter().map(|record| cdr(record, &owners)).collect();
-    let mut success = Success::ok(&cdrs)?.with("page_size", cdrs.len());
-    if let Some(start) = request.parameter("start_key") {
-        success = success.with("start_key", start);
-    }
-    if let Some(next) = page.next {
-        success = success.with("next_start_key", next.to_string());
-    }
-    Ok(success.into_response())
+    let cdrs: Vec<_> = page.records.iter().map(|record| cdr(record, owners)).collect();
+    log_page(request, &cdrs, page.next, &page.unanswered)
 }
 
 /// `GET /v2/accounts/{account_id}/users/{id}/cdrs`
 pub(super) async fn of_user(request: AccountRequest) -> Result<Response, Failure> {
-    let (user, owners) =
-        (request.path.get(3).cloned().unwrap_or_default(), owners(&request).await?);
-    let own = owners.iter().filter(|(_, owner)| **owner == user);
-    let terms = words::devices(own.map(|(device, _)| device.as_str()));
-    selected(&request, &owners, terms).await
+    let (mut search, owners) = (search_of(&request, false)?, owners(&request).await?);
+    search.terms.insert(0, of_devices(&owners, request.path.get(3).map_or("", String::as_str)));
+    page(&request, search, &owners).await
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/legs/{interaction_id}`
 pub(super) async fn legs(request: AccountRequest) -> Result<Response, Failure> {
-    let call = request.path.get(4).map_or("", String::as_str);
-    selected(&request, &owners(&request).await?, words::call(call)).await
-}
-
-/// Responds with those of the account's records that have one of these words.
-async fn selected(
-    request: &AccountRequest,
-    owners: &Owners,
-    any: Vec<Term>,
-) -> Result<Response, Failure> {
-    let mut search = search_of(request, false)?;
-    search.terms.insert(0, any);
-    let page = request.state.records.page(search).await?;
-    let cdrs: Vec<_> = page.records.iter().map(|record| cdr(record, owners)).collect();
-    let mut success = Success::ok(&cdrs)?.with("page_size", cdrs.len());
-    if let Some(next) = page.next {
-        success = success.with("next_start_key", next.to_string());
-    }
-    Ok(success.into_response())
+    let mut search = search_of(&request, false)?;
+    search.terms.insert(0, words::call(request.path.get(4).map_or("", String::as_str)));
+    page(&request, search, &owners(&request).await?).await
 }
 
 /// The users of an account's devices, by the ID of the device.
 type Owners = BTreeMap<String, String>;
 
 async fn owners(request: &AccountRequest) -> Result<Owners, Failure> {
-    let devices = devices(request).await?.into_iter();
+    owners_in(&request.state, request.reach()?, request.account()).await
+}
+
+async fn owners_in(state: &ApiState, reach: &Reach, account: &str) -> Result<Owners, Failure> {
+    let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
+    let devices = state.accounts.all_of(reach, account, kind).await?.into_iter();
     let owner = |(id, device): (String, Map<String, Value>)| {
         Some((id, device.get("owner_id")?.as_str()?.to_owned()))
     };
     Ok(devices.filter_map(owner).collect())
+}
+
+/// Finds the legs of a user's devices.
+fn of_devices(owners: &Owners, user: &str) -> Vec<Term> {
+    let own = owners.iter().filter(|(_, owner)| *owner == user);
+    words::devices(own.map(|(device, _)| device.as_str()))
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/{id}`
@@ -232,40 +246,21 @@ pub(super) async fn get(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&cdr(record, &owners(&request).await?))?.into_response())
 }
 
-fn invalid(name: &str, problem: &str) -> Failure {
-    Rejection::Invalid(Problems::one(name, "type", problem)).into()
-}
-
-/// The place in the list that a parameter names. The list starts there.
-fn place(name: &str, key: Option<&str>) -> Result<Key, Failure> {
-    let Some(key) = key.filter(|key| !key.is_empty()) else { return Ok(Key::end()) };
-    key.parse().map_err(|()| invalid(name, "must come from the previous page"))
-}
-
 fn search_of(request: &AccountRequest, calls_only: bool) -> Result<Search, Failure> {
-    let number = |name: &str| match request.parameter(name) {
-        None => Ok(None),
-        Some(text) => {
-            text.parse::<u64>().map(Some).map_err(|_| invalid(name, "must be an integer"))
-        }
-    };
     let unix_ms =
         |gregorian_s: u64| gregorian_s.saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000);
     let mut before = place("start_key", request.parameter("start_key"))?;
-    if let Some(last_s) = number("created_to")? {
+    if let Some(last_s) = number(request, "created_to")? {
         before = before.min(end_at(unix_ms(last_s.saturating_add(1))));
     }
-    let rows = number("page_size")?.unwrap_or(LIST_ROWS_DEFAULT as u64);
-    let is_whole = request.parameter("paginate") == Some("false");
-    let limit = if is_whole { PAGE_MAX } else { u32::try_from(rows).unwrap_or(u32::MAX) };
     let is_missed = request.parameter("missed") == Some("true");
     let [call, wanted, text] = ["call", "number", "text"].map(|name| request.parameter(name));
     Ok(Search {
         terms: terms(call, wanted, text, is_missed),
         calls_only,
-        since_ms: number("created_from")?.map_or(0, unix_ms),
+        since_ms: number(request, "created_from")?.map_or(0, unix_ms),
         before,
-        limit,
+        limit: page_size(request)?,
         ..Search::all(Some(request.account().to_owned()))
     })
 }

@@ -24,20 +24,24 @@ pub(super) struct Row {
     pub(super) network_port: String,
 }
 
-/// The account's registrations in the answer of a switch, by device.
-pub(super) fn rows(account: &str, answer: &str) -> Vec<(String, Row)> {
+/// The registrations in the answer of a switch, each with its account and device.
+pub(super) fn all_rows(answer: &str) -> impl Iterator<Item = ((String, String), Row)> {
     #[derive(Default, Deserialize)]
     #[serde(default)]
     struct Answer {
         rows: Vec<Row>,
     }
     let Answer { rows } = serde_json::from_str(answer).unwrap_or_default();
-    let own = |row: Row| {
-        let (owner, device) = device_of_registration(&row.reg_user)?;
-        let device = device.to_owned();
-        (owner == account).then_some((device, row))
-    };
-    rows.into_iter().filter_map(own).collect()
+    rows.into_iter().filter_map(|row| {
+        let (account, device) = device_of_registration(&row.reg_user)?;
+        Some(((account.to_owned(), device.to_owned()), row))
+    })
+}
+
+/// Those of one account, by device.
+fn rows(account: &str, answer: &str) -> Vec<(String, Row)> {
+    let own = all_rows(answer).filter(|((owner, _), _)| owner == account);
+    own.map(|((_, device), row)| (device, row)).collect()
 }
 
 /// The registrations of the account at all switches, by device.

@@ -46,13 +46,15 @@ pub(super) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
 }
 
 /// What comes after `/v2/` in the paths that Kazoo does not have.
-const OWN_PATHS: [&str; 9] = [
+const OWN_PATHS: [&str; 11] = [
     "backup",
     "calls",
     "channels",
     "cluster",
     "databases",
     "events",
+    "notices",
+    "phones",
     "records",
     "restore",
     "support",

@@ -15,7 +15,8 @@ use super::route::Content::{Data, Html, Lines, List, ListWithGaps, Other};
 use super::route::{Route, account_route, route};
 use super::{
     accounts, backup, belonging, calls, channels, cluster, conferences, crossbar, documents,
-    events, feed, fetch, health, messages, openapi, provision, records, sounds, transfer, warnings,
+    events, feed, fetch, health, history, messages, notices, openapi, phone_states, provision,
+    records, sounds, transfer,
 };
 use crate::accounts::types::{Naming, RECORDING, TYPES, Type};
 
@@ -27,6 +28,18 @@ const DELETE: Method = Method::DELETE;
 
 /// The parameters of lists under `/v2/accounts`.
 const LIST: &[&str] = &["PageSize", "StartKey", "HasKey", "CreatedFrom"];
+
+/// Those of lists of call records there.
+const CDRS: &[&str] = &[
+    "PageSize",
+    "StartKey",
+    "CreatedFrom",
+    "RecordNumber",
+    "RecordText",
+    "RecordCall",
+    "RecordUser",
+    "RecordMissed",
+];
 
 /// All routes.
 pub(super) fn all() -> Vec<Route> {
@@ -115,6 +128,7 @@ fn about_the_api() -> Vec<Route> {
                 "RecordNumber",
                 "RecordText",
                 "RecordCall",
+                "RecordUser",
                 "RecordMissed",
                 "RecordCallsOnly",
             ])
@@ -189,11 +203,18 @@ fn of_cluster() -> Vec<Route> {
         route(
             GET,
             "/v2/cluster/warnings",
-            warnings::list,
+            notices::warnings,
             "List what to mend in accounts, carriers and switches",
         )
         .describe("`fipple status` shows the same.")
         .returns(List("Warning")),
+        route(GET, "/v2/notices", notices::list, "List what needs a hand, the most urgent first")
+            .returns(ListWithGaps("Notice")),
+        route(GET, "/v2/phones", phone_states::list, "List the phones of all accounts")
+            .describe("Each also has `account_id`, `account`, `name` and `enabled`.")
+            .parameters(&["RecordAccount", "After"])
+            .returns(List("DeviceStatus"))
+            .errors(&[400, 404]),
         route(
             POST,
             "/v2/cluster/switches/{name}/api",
@@ -242,6 +263,14 @@ fn of_calls() -> Vec<Route> {
         )
         .returns(ListWithGaps("TraceEntry"))
         .errors(&[400, 404, 429]),
+        route(
+            GET,
+            "/v2/calls/{uuid}/story",
+            calls::story,
+            "Get the story of a call that has ended",
+        )
+        .returns(Data("Story"))
+        .errors(&[400, 404]),
     ]
 }
 
@@ -553,7 +582,7 @@ fn of_accounts() -> Vec<Route> {
             "List the account's call records",
         )
         .describe("Sends CSV if the request accepts `text/csv`.")
-        .parameters(LIST)
+        .parameters(CDRS)
         .returns(List("CallRecord")),
         account_route(
             GET,
@@ -562,7 +591,7 @@ fn of_accounts() -> Vec<Route> {
             records::interactions,
             "List the account's calls, each once",
         )
-        .parameters(LIST)
+        .parameters(CDRS)
         .returns(List("CallRecord")),
         account_route(
             GET,
@@ -581,6 +610,32 @@ fn of_accounts() -> Vec<Route> {
         )
         .parameters(LIST)
         .returns(List("CallRecord")),
+        account_route(
+            GET,
+            &below("calls/{uuid}/story"),
+            AccountAdmin,
+            calls::story_in_account,
+            "Get the story of one of the account's calls",
+        )
+        .returns(Data("Story")),
+        account_route(
+            GET,
+            &below("notices"),
+            AccountAdmin,
+            notices::of_account,
+            "List what needs a hand in the account",
+        )
+        .returns(List("Notice")),
+        account_route(
+            GET,
+            &below("history"),
+            AccountAdmin,
+            history::list,
+            "List all changes of the account's documents, the latest first",
+        )
+        .describe("`document=ID` selects those of one document.")
+        .parameters(&["PageSize", "StartKey"])
+        .returns(List("HistoryEntry")),
         account_route(GET, &below("cdrs/{id}"), AccountAdmin, records::get, "Get a call record")
             .returns(Data("CallRecord")),
         account_route(

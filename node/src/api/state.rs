@@ -21,6 +21,7 @@ use crate::documents::Documents;
 use crate::events::Events;
 use crate::log::Log;
 use crate::net::Host;
+use crate::notices::Notices;
 use crate::records::Records;
 use crate::sounds::Sounds;
 use crate::support::Support;
@@ -45,6 +46,7 @@ pub(super) struct ApiState {
     pub(super) log: Log,
     pub(super) sounds: Sounds,
     pub(super) events: Events,
+    pub(super) notices: Notices,
     pub(super) places: Places,
     /// What `GET /v2` returns.
     pub(super) route_list: Value,

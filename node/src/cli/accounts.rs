@@ -1,18 +1,23 @@
 //! `fipple export` and `fipple import`: an account as a file.
 
-use std::io::BufRead;
-use std::path::{Path, PathBuf};
+use std::collections::BTreeMap;
+use std::mem::take;
+use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::{Value, json};
 
+use super::account_file::AccountFile;
 use super::client::{Client, segment};
-use super::files::{Saving, open};
+use super::files::Saving;
 use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::counted;
 use crate::Error;
 use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
+
+/// After how many documents an import says how far it is: every few seconds.
+const PROGRESS_DOCUMENTS: u64 = 20_000;
 
 pub(super) const EXPORT_HELP: &str = "\
 The file contains one line of JSON for each document of the account. Without --secrets it has
@@ -57,7 +62,7 @@ pub(super) async fn export(client: &Client, export: Export, json: bool) -> Resul
         .download(&format!("/v2/accounts/{}/export?secrets={secrets}", segment(&account)), &mut out)
         .await?;
     out.sync_all().map_err(Error::io(format!("write {}", saving.part().display())))?;
-    let documents = read(saving.part())?.documents.len();
+    let documents = AccountFile::read(saving.part())?.count;
     let is_output = saving.is_output();
     saving.finish()?;
     if is_output {
@@ -66,140 +71,75 @@ pub(super) async fn export(client: &Client, export: Export, json: bool) -> Resul
     if json {
         return print_json(&json!({ "documents": documents, "file": file }));
     }
-    print(&format!("saved {} to {}", counted(documents as u64, "document"), file.display()))
+    print(&format!("saved {} to {}", counted(documents, "document"), file.display()))
 }
 
 pub(super) async fn import(client: &Client, import: Import, json: bool) -> Result<(), Error> {
-    let Account { id, mut documents } = read(&import.file)?;
-    // Its country says what its numbers mean.
-    let is_account = |document: &Value| [&document["id"], &document["_id"]].contains(&&json!(id));
-    documents.sort_by_key(|(document, _)| !is_account(document));
+    let file = AccountFile::read(&import.file)?;
+    let (id, total) = (file.id.clone(), file.count);
     let path = format!("/v2/accounts/{}/import", segment(&id));
-    let (mut outcomes, mut part, mut size_bytes) = (Vec::new(), Vec::new(), 0);
-    let mut documents = documents.into_iter().peekable();
-    while let Some((document, bytes)) = documents.next() {
-        part.push(document);
-        size_bytes += bytes;
-        let next = documents.peek().map_or(0, |(_, bytes)| *bytes);
+    let mut report = Report { json, counts: BTreeMap::new(), held: None };
+    let (mut part, mut size_bytes, mut sent) = (Vec::new(), 0, 0);
+    let mut documents = file.documents()?.peekable();
+    while let Some(line) = documents.next() {
+        let line = line?;
+        size_bytes += line.len();
+        part.push(serde_json::from_str::<Value>(&line).unwrap_or_default());
+        let next = documents.peek().and_then(|next| next.as_ref().ok()).map_or(0, String::len);
         if next == 0 || size_bytes + next > RESTORED_BYTES || part.len() == RESTORED_DOCUMENTS {
-            let answer =
-                client.post(&path, json!({ "documents": std::mem::take(&mut part) })).await?;
-            outcomes.extend(list(&answer).cloned());
-            size_bytes = 0;
-        }
-    }
-    let count = |outcome: &str| outcomes.iter().filter(|one| one["outcome"] == outcome).count();
-    let refused = count("refused");
-    if json {
-        print_json(&json!({ "account_id": id, "documents": outcomes }))?;
-    } else {
-        let noted = outcomes.iter().filter(|one| one["note"].is_string());
-        noted
-            .map(|one| format!("{}: {}", text(&one["id"]), text(&one["note"])))
-            .try_for_each(|line| print(&line))?;
-        let [new, changed, same, skipped] = ["new", "changed", "same", "skipped"].map(count);
-        let also_skipped =
-            if skipped > 0 { format!(", skipped: {skipped}") } else { String::new() };
-        print(&format!(
-            "account {id}: documents created: {new}, replaced: {changed}, unchanged: \
-             {same}{also_skipped}"
-        ))?;
-    }
-    if refused == 0 {
-        Ok(())
-    } else {
-        Err(Error::Usage(format!("{} rejected", counted(refused as u64, "document"))))
-    }
-}
-
-/// The content of a file.
-#[derive(Debug)]
-struct Account {
-    id: String,
-    /// Each with its length in bytes.
-    documents: Vec<(Value, usize)>,
-}
-
-/// Reads a whole file: nothing is imported from an incomplete one.
-fn read(path: &Path) -> Result<Account, Error> {
-    let name = path.display().to_string();
-    let damaged = |detail: String| Error::Damaged { file: name.clone(), detail };
-    let file = open(path).map_err(Error::io(format!("read {name}")))?;
-    let mut lines = file.lines();
-    let first =
-        lines.next().transpose().map_err(Error::io(format!("read {name}")))?.unwrap_or_default();
-    let head: Value = serde_json::from_str(&first).unwrap_or_default();
-    if head["fipple_export"] != 1 {
-        let rest: Result<Vec<_>, _> = std::iter::once(Ok(first)).chain(lines).collect();
-        let text = rest.map_err(Error::io(format!("read {name}")))?.join("\n");
-        let all: Value = serde_json::from_str(&text)
-            .map_err(|error| damaged(format!("it is not valid JSON: {error}")))?;
-        return from_couchdb(&all).ok_or_else(|| {
-            damaged(
-                "it is neither from `fipple export`, nor CouchDB's answer to \
-                 _all_docs?include_docs=true"
-                    .into(),
-            )
-        });
-    }
-    let mut documents = Vec::new();
-    for line in lines {
-        let line = line.map_err(Error::io(format!("read {name}")))?;
-        let document: Value = serde_json::from_str(&line)
-            .map_err(|error| damaged(format!("line {}: {error}", documents.len() + 2)))?;
-        match document["documents"].as_u64() {
-            Some(count) if count == documents.len() as u64 => {
-                return Ok(Account { id: text(&head["account_id"]), documents });
+            let before = sent;
+            (sent, size_bytes) = (sent + part.len() as u64, 0);
+            let answer = client.post(&path, json!({ "documents": take(&mut part) })).await?;
+            list(&answer).try_for_each(|outcome| report.add(outcome))?;
+            if before / PROGRESS_DOCUMENTS != sent / PROGRESS_DOCUMENTS {
+                eprintln!("{sent} of {total} documents");
             }
-            Some(_) => return Err(damaged("it is incomplete: some documents are missing".into())),
-            None => documents.push((document, line.len())),
         }
     }
-    Err(damaged("it is incomplete: the end is missing".into()))
+    report.finish(&id)
 }
 
-/// A Kazoo account's database contains a document about the account itself.
-fn from_couchdb(all: &Value) -> Option<Account> {
-    let documents: Vec<_> =
-        list(&all["rows"]).map(|row| &row["doc"]).filter(|one| one.is_object()).collect();
-    let account = documents.iter().find(|one| one["pvt_type"] == "account")?;
-    let id = account["_id"].as_str()?.to_owned();
-    let documents = documents.into_iter().map(|one| (one.clone(), one.to_string().len())).collect();
-    Some(Account { id, documents })
+/// Prints what has become of the documents while they are imported.
+struct Report {
+    json: bool,
+    /// How many documents have had each outcome.
+    counts: BTreeMap<String, u64>,
+    /// The last line of JSON, which needs a comma if another one follows.
+    held: Option<String>,
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::cli::belonging::write_secret;
+impl Report {
+    const START: &str = "{\n  \"documents\": [";
 
-    fn read_text(name: &str, text: &str) -> Result<Account, Error> {
-        let path =
-            std::env::temp_dir().join(format!("fipple-account-{name}-{}", std::process::id()));
-        write_secret(&path, text.as_bytes()).unwrap();
-        let account = read(&path);
-        std::fs::remove_file(path).unwrap();
-        account
+    fn add(&mut self, outcome: &Value) -> Result<(), Error> {
+        *self.counts.entry(text(&outcome["outcome"])).or_default() += 1;
+        if self.json {
+            let before = self.held.replace(format!("    {outcome}"));
+            print(&before.map_or(Self::START.to_owned(), |line| line + ","))
+        } else if let Some(note) = outcome["note"].as_str() {
+            print(&format!("{}: {note}", text(&outcome["id"])))
+        } else {
+            Ok(())
+        }
     }
 
-    #[test]
-    fn both_formats_are_read_and_an_incomplete_file_is_refused() {
-        let line = "{\"id\":\"d\",\"fields\":{}}\n";
-        let head = "{\"fipple_export\":1,\"account_id\":\"a\"}\n";
-        let whole = read_text("whole", &format!("{head}{line}{{\"documents\":1}}\n")).unwrap();
-        assert_eq!((whole.id.as_str(), whole.documents.len()), ("a", 1));
-        let rows = r#"{"rows":[{"id":"x","doc":{"_id":"x"}},
-            {"id":"k","doc":{"_id":"k","pvt_type":"account"}}]}"#;
-        let kazoo = read_text("kazoo", rows).unwrap();
-        assert_eq!((kazoo.id.as_str(), kazoo.documents.len()), ("k", 2));
-        for (name, text, said) in [
-            ("cut", format!("{head}{line}"), "the end is missing"),
-            ("short", format!("{head}{line}{{\"documents\":2}}\n"), "are missing"),
-            ("other", "{\"rows\":[]}".to_owned(), "neither from"),
-            ("empty", String::new(), "not valid JSON"),
-        ] {
-            let error = read_text(name, &text).unwrap_err().to_string();
-            assert!(error.contains(said), "{name}: {error}");
+    fn finish(self, id: &str) -> Result<(), Error> {
+        let count = |outcome: &str| self.counts.get(outcome).copied().unwrap_or_default();
+        if self.json {
+            let last = self.held.as_deref().unwrap_or(Self::START);
+            print(&format!("{last}\n  ],\n  \"account_id\": {}\n}}", json!(id)))?;
+        } else {
+            let [new, changed, same, skipped] = ["new", "changed", "same", "skipped"].map(count);
+            let also_skipped =
+                if skipped > 0 { format!(", skipped: {skipped}") } else { String::new() };
+            print(&format!(
+                "account {id}: documents created: {new}, replaced: {changed}, unchanged: \
+                 {same}{also_skipped}"
+            ))?;
+        }
+        match count("refused") {
+            0 => Ok(()),
+            refused => Err(Error::Usage(format!("{} rejected", counted(refused, "document")))),
         }
     }
 }

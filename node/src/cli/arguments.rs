@@ -166,6 +166,9 @@ pub(super) enum Command {
         #[command(subcommand)]
         command: Option<Calls>,
     },
+    /// List what needs a hand, what people notice of it, and what to do
+    #[command(after_help = super::notices::HELP)]
+    Notices,
     /// Read and write documents, the shared configuration of accounts, devices and call flows
     #[command(subcommand, after_help = super::documents::HELP)]
     Docs(super::documents::Docs),
@@ -463,6 +466,9 @@ pub(super) struct Install {
 pub(super) enum Calls {
     /// List the channels on all switches, like `fipple calls` alone
     List,
+    /// Tell the story of an ended call: what rang, which keys, who hung up, how it sounded
+    #[command(after_help = super::story::HELP)]
+    Story(super::story::Wanted),
     /// Show what happened to a call: its owners, steps, commands and events
     #[command(after_help = TRACE_HELP)]
     Trace {

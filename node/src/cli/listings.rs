@@ -1,7 +1,6 @@
 //! `fipple members`, `switches`, `calls` and `status`.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use axum::body::Bytes;
 use hyper::Method;
@@ -12,10 +11,7 @@ use super::output::{print, print_json};
 use super::table::{Table, moment, or_dash, span};
 use crate::Error;
 use crate::cluster::is_off;
-
-/// How long before a certificate ends `fipple status` warns. By then no full member has renewed it
-/// for eight hours.
-pub const CERTIFICATE_WARNING_BEFORE_END: Duration = Duration::from_secs(48 * 3600);
+use crate::notices::CERTIFICATE_WARNING_BEFORE_END;
 
 /// `fipple members`
 pub(super) async fn members(client: &Client, json: bool) -> Result<(), Error> {
@@ -200,6 +196,9 @@ pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
     if status["recording_copies"] == 1 {
         lines.push("recordings   one copy of each. To keep two, add a node".into());
     }
+    if let Some(count @ 1..) = status["notices"].as_u64() {
+        lines.push(format!("notices      {count}. To read them, run `fipple notices`"));
+    }
     let documents = &status["documents"];
     if documents["format"].as_u64() < documents["newest"].as_u64() {
         lines.push(match list(&documents["behind"]).next() {
@@ -224,6 +223,7 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
     let documents = client.get("/v2/cluster/document-format").await.unwrap_or_default();
     // An older node has no such route.
     let others = client.get("/v2/cluster/warnings").await.unwrap_or_default();
+    let notices = client.get("/v2/notices").await.unwrap_or_default();
     let local = list(&members).find(|member| member["local"] == true).unwrap_or(&Value::Null);
     let reason =
         serde_json::from_slice::<Value>(&readiness.body).unwrap_or_default()["message"].take();
@@ -241,6 +241,7 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
         "documents": documents,
         "recording_copies": recording_copies(&members),
         "warnings": warnings,
+        "notices": list(&notices).count(),
     }))
 }
 

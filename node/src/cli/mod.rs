@@ -1,5 +1,6 @@
 //! The command line: `fipple` and its commands.
 
+mod account_file;
 mod accounts;
 mod arguments;
 pub(crate) mod backup;
@@ -19,6 +20,7 @@ pub(crate) mod listings;
 mod logging;
 #[cfg(feature = "manual")]
 mod manual;
+mod notices;
 mod permissions;
 mod phones;
 mod provision;
@@ -27,6 +29,7 @@ mod rabbitmq;
 mod records;
 mod service;
 mod setup;
+mod story;
 mod support;
 mod trace;
 
@@ -129,6 +132,10 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Calls { command: Some(Calls::Trace { uuid }) } => {
             trace::show(&client()?, &uuid, json).await
         }
+        Command::Calls { command: Some(Calls::Story(wanted)) } => {
+            story::tell(&client()?, wanted, json).await
+        }
+        Command::Notices => notices::show(&client()?, json).await,
         Command::Docs(docs) => documents::run(client()?, docs, json).await,
         Command::Backup(wanted) => backup::back_up(&client()?, wanted, json).await,
         Command::Restore(wanted) => backup::restore(&client()?, wanted, json).await,

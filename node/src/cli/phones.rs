@@ -198,30 +198,29 @@ pub(super) async fn phones(
     account: Option<String>,
     json: bool,
 ) -> Result<(), Error> {
-    let accounts = match account {
-        Some(account) => vec![find_account(client, &account).await?],
-        None => list(&client.get("/v2/accounts?paginate=false").await?).cloned().collect(),
+    let mut query = match account {
+        Some(account) => {
+            let account = find_account(client, &account).await?;
+            Some(format!("?account={}", segment(text(&account, "id"))))
+        }
+        None => Some(String::new()),
     };
     let mut phones = Vec::new();
-    for account in &accounts {
-        let path = format!("/v2/accounts/{}/devices", segment(text(account, "id")));
-        let devices = client.get(&format!("{path}?paginate=false")).await?;
-        let states = client.get(&format!("{path}/status")).await?;
-        for device in list(&devices) {
-            let state = list(&states).find(|state| state["device_id"] == device["id"]);
-            let state = state.cloned().unwrap_or_default();
-            let is_registered = state["registered"] == true;
-            let now = |field: &str| Some(&state[field]).filter(|_| is_registered);
-            phones.push(json!({
-                "account": account["name"],
-                "name": device["name"],
-                "id": device["id"],
+    while let Some(wanted) = query {
+        let page = client.get_envelope(&format!("/v2/phones{wanted}")).await?;
+        query = page["next"].as_str().map(|next| format!("?after={}", segment(next)));
+        phones.extend(list(&page["data"]).map(|phone| {
+            let now = |field: &str| Some(&phone[field]).filter(|_| phone["registered"] == true);
+            json!({
+                "account": phone["account"],
+                "name": phone["name"],
+                "id": phone["device_id"],
                 "switch": now("switch"),
                 "address": now("address"),
-                "enabled": device.get("enabled").is_none_or(|enabled| enabled != false),
-                "problem": problem(&state, client.now_ms()),
-            }));
-        }
+                "enabled": phone["enabled"],
+                "problem": problem(phone, client.now_ms()),
+            })
+        }));
     }
     if json {
         return print_json(&phones.into());

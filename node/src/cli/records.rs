@@ -11,7 +11,8 @@ use tokio::time::sleep;
 use super::client::{Client, segment};
 use super::listings::{list, text};
 use super::output::print_on;
-use super::table::Table;
+use super::phones::find_account;
+use super::table::{Table, or_dash};
 use crate::Error;
 use crate::log::{read_time, time_text};
 use crate::records::csv;
@@ -24,7 +25,8 @@ const REMEMBERED_RECORDS: usize = 100_000;
 
 pub(super) const HELP: &str = "\
 Every leg of a call has one record: a call between two phones has two. The last leg that ended comes
-first. Without --since or --follow, you see the last 50.
+first. Without --since or --follow, you see the last 50. `fipple calls story UUID` tells what
+happened in one of them.
 
 TIME is such as 2026-12-20 or 2026-12-20T10:54, or how long ago it was: 30min, 12h, 7d. Times are in
 UTC unless you name a zone.
@@ -33,7 +35,8 @@ Examples:
   fipple records
   fipple records --since 30d --csv > december.csv
   fipple records --number 4711 --since 7d --timezone Europe/Berlin
-  fipple records --find 'ann lee' --missed
+  fipple records --account Office --user 'Ann Lee' --missed
+  fipple records --find lee
   fipple records --follow --account 5e0c8d3a7b1f4e2d9a6c0b8f7e5d4c3b
   fipple records --since 1h --json | jq .hangup_cause";
 
@@ -73,9 +76,12 @@ pub(super) struct Wanted {
     /// Print CSV instead of a table
     #[arg(long)]
     csv: bool,
-    /// Only the records of this account
-    #[arg(long, value_name = "ID")]
+    /// Only the records of this account, by its name or ID
+    #[arg(long, value_name = "ACCOUNT")]
     account: Option<String>,
+    /// Only the calls of this user's phones, by name, username or ID
+    #[arg(long, value_name = "USER", requires = "account", conflicts_with = "follow")]
+    user: Option<String>,
     /// All records since this time
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
@@ -95,15 +101,44 @@ pub(super) struct Wanted {
     #[arg(long, conflicts_with = "follow")]
     missed: bool,
     /// The time zone of the table and of your times, such as Europe/Berlin
-    #[arg(long, value_name = "ZONE", default_value = "UTC")]
+    #[arg(long, value_name = "ZONE", default_value = "UTC", value_parser = timezone)]
     timezone: String,
 }
 
 impl Wanted {
+    /// Replaces the names of the account and the user with their IDs.
+    async fn resolve(&mut self, client: &Client) -> Result<(), Error> {
+        let Some(account) = &mut self.account else { return Ok(()) };
+        // The records of a deleted account are still found by its ID.
+        if account.len() != 32 || !account.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            match find_account(client, account).await {
+                Ok(found) => *account = text(&found["id"]),
+                Err(_) => eprintln!("warning: no account has the name {account:?}"),
+            }
+        }
+        let Some(user) = &mut self.user else { return Ok(()) };
+        let users = format!("/v2/accounts/{}/users?paginate=false", segment(account));
+        let users = client.get(&users).await?;
+        let is_it = |one: &&Value| {
+            let name = format!("{} {}", text(&one["first_name"]), text(&one["last_name"]));
+            let names = [name, text(&one["username"]), text(&one["id"])];
+            names.iter().any(|name| name.to_lowercase() == user.to_lowercase())
+        };
+        *user = match list(&users).filter(is_it).collect::<Vec<_>>()[..] {
+            [found] => text(&found["id"]),
+            [] => return Err(Error::Usage(format!("--user: the account has no user {user:?}"))),
+            _ => {
+                return Err(Error::Usage(format!("--user: several users are {user:?}: use an ID")));
+            }
+        };
+        Ok(())
+    }
+
     /// The parameters that select records.
     fn query(&self) -> String {
         let texts = [
             ("account", &self.account),
+            ("user", &self.user),
             ("number", &self.number),
             ("text", &self.find),
             ("call", &self.call),
@@ -129,8 +164,13 @@ impl Wanted {
     }
 }
 
+/// Reads the name of a time zone.
+pub(super) fn timezone(name: &str) -> Result<String, &'static str> {
+    is_timezone(name).then(|| name.to_owned()).ok_or("there is no such zone: try Europe/Berlin")
+}
+
 /// A time as clocks in a zone show it: `2026-12-21 14:05`.
-fn shown(unix_ms: u64, timezone: &str) -> String {
+pub(super) fn shown(unix_ms: u64, timezone: &str) -> String {
     local_time(unix_ms / 1_000 + GREGORIAN_1970_S, timezone)
 }
 
@@ -146,11 +186,8 @@ fn from_local(read_ms: u64, timezone: &str) -> u64 {
 }
 
 /// Shows call records.
-pub(super) async fn show(client: &Client, wanted: Wanted, json: bool) -> Result<(), Error> {
-    if !is_timezone(&wanted.timezone) {
-        let zone = &wanted.timezone;
-        return Err(Error::Usage(format!("--timezone: {zone:?} is none: try Europe/Berlin")));
-    }
+pub(super) async fn show(client: &Client, mut wanted: Wanted, json: bool) -> Result<(), Error> {
+    wanted.resolve(client).await?;
     let now_ms = client.now_ms();
     let time = |option, text: &Option<String>| {
         text.as_ref().map(|text| wanted.time(option, text, now_ms)).transpose()
@@ -188,7 +225,7 @@ pub(super) async fn show(client: &Client, wanted: Wanted, json: bool) -> Result<
             Some(next) if is_open && (since_ms.is_some() || printed < limit) => {
                 after = segment(next);
             }
-            Some(_) if is_open && form != Form::Json => {
+            Some(_) if is_open => {
                 eprintln!("There are more: use --since to get all of a time.");
                 return Ok(());
             }
@@ -283,7 +320,8 @@ fn person(record: &Value, whose: &str) -> String {
 
 fn table_of<'a>(records: impl Iterator<Item = &'a Value>, timezone: &str) -> String {
     let mut table = Table::new([
-        "ENDED", "FROM", "TO", "RESULT", "RINGING", "BILLED", "CAUSE", "HUNG UP", "SWITCH", "UUID",
+        "ENDED", "FROM", "TO", "RESULT", "RINGING", "BILLED", "CAUSE", "HUNG UP", "SOUND",
+        "SWITCH", "UUID",
     ]);
     let seconds = |value: &Value| format!("{} s", text(value));
     for record in records {
@@ -300,6 +338,7 @@ fn table_of<'a>(records: impl Iterator<Item = &'a Value>, timezone: &str) -> Str
             format!("{:<7}", seconds(&record["billing_seconds"])),
             format!("{:<17}", text(&record["hangup_cause"])),
             format!("{:<7}", text(&record["hung_up_by"])),
+            format!("{:<9}", or_dash(record["sound"].as_str()).replace('_', " ")),
             text(&record["switch"]),
             text(&record["uuid"]),
         ]);

@@ -18,17 +18,18 @@ use serde_json::json;
 use tokio::time::{Instant, interval, sleep_until};
 
 use crate::cluster::MemberState;
-use crate::log::{Entry, Kind};
+use crate::log::{Entry, Kind, receiver_of};
 use crate::outbox::Outbox;
 use crate::outside::Problem;
 use crate::webhooks::failure_word;
 use receivers::{Next, Receivers};
 use servers::{Server, Servers};
 
-pub(crate) use receivers::{Couriers, receiver_of};
+pub(crate) use receivers::Couriers;
 
-/// How many requests are under way at a time, of all accounts together.
-const PLACES: usize = 64;
+/// How many requests are under way at a time, of all accounts together, at some 40 KB each. A server
+/// that has just begun to hang keeps its places for ten seconds, and hundreds can begin at once.
+const PLACES: usize = if cfg!(target_pointer_width = "64") { 1_024 } else { 64 };
 
 /// How often it is written down how far the receivers are. What was sent since then is sent again if
 /// the node dies.
@@ -185,6 +186,12 @@ impl Deliveries {
         }
         let mut left = self.turns.len();
         while self.sending.len() < PLACES && left > 0 {
+            #[cfg(feature = "planted")]
+            if self.outbox.host.planted == Some(crate::planted::Planted::OneOrder)
+                && !self.sending.is_empty()
+            {
+                return self.turns.make_contiguous().sort();
+            }
             left -= 1;
             let Some(account) = self.turns.pop_front() else { return };
             let mut receivers = self.accounts.remove(&account).unwrap_or_default();

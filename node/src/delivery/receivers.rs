@@ -7,23 +7,17 @@ use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::line::{Line, WINDOW};
-use super::servers::{Permission, Server, Servers};
+use super::line::Line;
+use super::servers::{Permission, Server, Servers, mail_server};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
-use crate::log::{Entry, Kind, Position, Progress};
+use crate::log::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 #[cfg(feature = "email")]
 use crate::mailboxes::Mailer;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
 use crate::webhooks::WebClient;
 use crate::webhooks::{is_enabled, wants};
-
-/// The ID of the receiver for emails.
-const MAIL: &str = "mail";
-
-/// How many webhooks are read at once.
-const PAGE: usize = 100;
 
 /// What sends to each kind of receiver.
 #[derive(Clone)]
@@ -50,11 +44,6 @@ impl Couriers {
         let event = event.ok_or_else(|| Problem::Final("it has no content".to_owned()))?;
         self.web.send(&format!("account.{account}"), webhook, &entry.id, event).await
     }
-}
-
-/// Where the position of a receiver is noted.
-pub(crate) fn receiver_of(account: &str, id: &str) -> String {
-    format!("{account}/{id}")
 }
 
 /// Who gets something.
@@ -92,7 +81,7 @@ impl Addressee {
                 let server = authority.map_or_else(|| self.id.clone(), ToString::to_string);
                 (account.to_owned(), server)
             }
-            None => (String::new(), MAIL.to_owned()),
+            None => mail_server(),
         }
     }
 
@@ -257,22 +246,14 @@ impl Receivers {
     async fn load(&mut self, outbox: &Outbox, account: &str) -> Result<(), Error> {
         let (database, documents) = (format!("account.{account}"), &outbox.documents);
         let mut all = vec![Addressee { id: MAIL.to_owned(), webhook: None }];
-        let mut after = None;
-        loop {
-            let page = documents.find_entries(&database, TYPE_INDEX, "webhook", after, PAGE);
-            let page = match page.await {
-                Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => break,
-                page => page?,
-            };
-            after = page.last().map(|entry| entry.document.clone());
-            all.extend(page.iter().map(|entry| Addressee {
-                id: entry.document.clone(),
-                webhook: Some(Arc::new(entry.fields())),
-            }));
-            if page.len() < PAGE {
-                break;
-            }
-        }
+        let webhooks = match documents.find_all(&database, TYPE_INDEX, "webhook").await {
+            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Vec::new(),
+            found => found?,
+        };
+        all.extend(webhooks.iter().map(|entry| Addressee {
+            id: entry.document.clone(),
+            webhook: Some(Arc::new(entry.fields())),
+        }));
         let mut known = std::mem::take(&mut self.all);
         for to in all {
             let receiver = match known.remove(&to.id) {
@@ -333,5 +314,3 @@ impl Receivers {
         })
     }
 }
-
-const _: () = assert!(WINDOW <= PAGE);

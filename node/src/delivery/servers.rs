@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::log::MAIL;
+
 /// The first pause after a failure, and the longest. Each failure doubles it.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(300);
@@ -16,9 +18,18 @@ const ASKED_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 /// every 20 minutes then, and delay nobody else.
 const TRIALS_MAX: usize = 8;
 
+/// How many emails are under way at a time. All accounts share the operator's server, and mail
+/// servers refuse clients with many connections.
+const EMAILS_MAX: usize = 8;
+
 /// A server of one account. Thousands of accounts share the servers of some services, and one wrong
 /// address there must not stop the others.
 pub(super) type Server = (String, String);
+
+/// The server for all emails.
+pub(super) fn mail_server() -> Server {
+    (String::new(), MAIL.to_owned())
+}
 
 #[derive(Debug)]
 struct Failing {
@@ -31,6 +42,8 @@ struct Failing {
 #[derive(Debug, Default)]
 pub(super) struct Servers {
     failing: BTreeMap<Server, Failing>,
+    /// How many emails are under way.
+    emails: usize,
 }
 
 /// Whether a request may go to a server.
@@ -39,7 +52,7 @@ pub(super) enum Permission {
     Now,
     /// Not before this time.
     At(Instant),
-    /// When a trial has ended.
+    /// When a trial or an email has ended.
     AfterTrial,
 }
 
@@ -47,6 +60,7 @@ impl Servers {
     /// Whether a request may go to a server.
     pub(super) fn ask(&self, server: &Server, now: Instant) -> Permission {
         match self.failing.get(server) {
+            None if self.emails >= EMAILS_MAX && *server == mail_server() => Permission::AfterTrial,
             None => Permission::Now,
             Some(failing) if failing.until > now => Permission::At(failing.until),
             Some(failing) if failing.is_tried => Permission::AfterTrial,
@@ -59,18 +73,25 @@ impl Servers {
 
     /// Notes that a request goes to a server.
     pub(super) fn begin(&mut self, server: &Server) {
+        self.emails += usize::from(*server == mail_server());
         if let Some(failing) = self.failing.get_mut(server) {
             failing.is_tried = true;
         }
     }
 
+    fn end(&mut self, server: &Server) {
+        self.emails = self.emails.saturating_sub(usize::from(*server == mail_server()));
+    }
+
     pub(super) fn succeeded(&mut self, server: &Server) {
+        self.end(server);
         self.failing.remove(server);
     }
 
     /// Pauses a server, for as long as it says, if it says so. Requests that were already on their
     /// way when it failed do not make the pause longer.
     pub(super) fn failed(&mut self, server: &Server, asked: Option<Duration>, now: Instant) {
+        self.end(server);
         let failing = self.failing.entry(server.clone());
         let failing = failing.or_insert(Failing { failures: 0, until: now, is_tried: false });
         if failing.until > now && !failing.is_tried {
@@ -110,6 +131,16 @@ mod tests {
         assert_eq!(servers.ask(&one, now), Permission::Now);
         servers.failed(&one, Some(Duration::from_secs(7)), now);
         assert_eq!(servers.ask(&one, now), Permission::At(now + Duration::from_secs(7)));
+    }
+
+    #[test]
+    fn the_mail_server_gets_few_connections_from_all_accounts_together() {
+        let (mut servers, now, mail) = (Servers::default(), Instant::now(), mail_server());
+        (0..EMAILS_MAX).for_each(|_| servers.begin(&mail));
+        assert_eq!(servers.ask(&mail, now), Permission::AfterTrial);
+        assert_eq!(servers.ask(&server("web"), now), Permission::Now);
+        servers.succeeded(&mail);
+        assert_eq!(servers.ask(&mail, now), Permission::Now);
     }
 
     #[test]

@@ -33,6 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use fipple_crdt::limits::MAX_PAGE_ROWS;
 use fipple_crdt::{
     ChangeId, Claimant, Conflict, Contested, Cursor, Edit, Entry, FeedEntry, Origin, PastChange,
     Received, SignedChange, Store, SyncMessage, Write, Written,
@@ -121,10 +122,9 @@ struct Inner {
     outgoing_added: Arc<Notify>,
 }
 
-/// Databases that are searched at a time, the documents that are found in one of them, and the
-/// pause before the next, which leaves the disk to others.
+/// Databases that are searched at a time, and the pause before the next, which leaves the disk to
+/// others.
 const SEARCHED_DATABASES: usize = 100;
-const SEARCHED_DOCUMENTS: usize = 1_000;
 const SEARCH_PAUSE: Duration = Duration::from_millis(50);
 
 /// Numbers of changes, by database and member.
@@ -353,6 +353,29 @@ impl Documents {
         .await
     }
 
+    /// All documents of a database that have a value: see [`Documents::find_entries`].
+    ///
+    /// # Errors
+    /// As for [`Documents::get`].
+    pub(crate) async fn find_all(
+        &self,
+        database: &str,
+        index: &str,
+        value: &str,
+    ) -> Result<Vec<Arc<Entry>>, Error> {
+        let mut all: Vec<Arc<Entry>> = Vec::new();
+        loop {
+            let after = all.last().map(|last| last.document.clone());
+            let page = self.find_entries(database, index, value, after, MAX_PAGE_ROWS).await?;
+            // A document that is deleted at this moment makes a page a little shorter.
+            let is_last = page.len() < MAX_PAGE_ROWS / 2;
+            all.extend(page);
+            if is_last {
+                return Ok(all);
+            }
+        }
+    }
+
     /// The names of these documents: see [`Documents::find_entries`].
     ///
     /// # Errors
@@ -393,8 +416,16 @@ impl Documents {
             let page = self.on_store_thread(move |store| {
                 let mut page = Vec::new();
                 for database in &databases {
-                    let names = store.find(database, index, &value, None, SEARCHED_DOCUMENTS)?;
-                    page.extend(names.into_iter().map(|name| (database.clone(), name)));
+                    let mut after = None;
+                    loop {
+                        let names =
+                            store.find(database, index, &value, after.as_deref(), MAX_PAGE_ROWS)?;
+                        after = names.last().cloned().filter(|_| names.len() == MAX_PAGE_ROWS);
+                        page.extend(names.into_iter().map(|name| (database.clone(), name)));
+                        if after.is_none() {
+                            break;
+                        }
+                    }
                 }
                 Ok(page)
             });

@@ -218,3 +218,15 @@ async fn a_restart_forgets_neither_unsent_changes_nor_former_zones() {
     inner.store.forget("account.1", u64::MAX, 1).unwrap();
     assert!(!inner.may_have_unsent("account.1").unwrap());
 }
+
+#[tokio::test]
+async fn searches_go_on_beyond_the_first_page() {
+    let directory = TestDirectory::new("many-found");
+    let documents = open(&directory);
+    let waiting = |number| write("account.1", &format!("m{number}"), json!({"notify": "email"}));
+    let written =
+        documents.in_bulk((0..2_100).map(|number| documents.write(waiting(number)))).await;
+    assert!(written.iter().all(Result::is_ok));
+    assert_eq!(documents.find_all("account.1", NOTIFY_INDEX, "email").await.unwrap().len(), 2_100);
+    assert_eq!(documents.find_everywhere(NOTIFY_INDEX, "email").await.unwrap().len(), 2_100);
+}

@@ -79,6 +79,10 @@ impl Log {
 
     /// Notes that entries have no copy yet. The next round of upkeep makes one.
     pub(super) async fn mark_uncopied(&self, series: Series, stored: &Stored) -> Result<(), Error> {
+        #[cfg(feature = "planted")]
+        if self.inner.host.planted == Some(crate::planted::Planted::ForgetsUncopied) {
+            return Ok(());
+        }
         for (day, start) in stored.iter().map(|(day, appended)| (*day, appended.start)) {
             self.on_disk(series, move |days| days.mark_uncopied(day, start)).await?;
         }
@@ -134,7 +138,8 @@ impl Log {
         Ok(stored)
     }
 
-    /// Copies lines to another node, if possible in another zone. Returns whether it has them.
+    /// Copies lines to another node, if possible in another zone. Returns whether that is enough:
+    /// a site that is cut off copies within itself, and to another zone afterwards.
     async fn copy(&self, series: Series, lines: &[String]) -> bool {
         let Some(others) = self.others() else { return false };
         let local = others.local();
@@ -149,7 +154,7 @@ impl Log {
         able.sort_by_key(|other| (!other.has_log, other.is_near, other.node < local, other.node));
         for other in able.iter().take(COPY_ATTEMPTS) {
             if self.copy_to(other.node, series, lines).await {
-                return true;
+                return !other.is_near || !others.has_other_zone();
             }
         }
         false

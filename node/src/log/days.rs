@@ -56,6 +56,8 @@ pub(super) struct Days {
     /// The same for each day that got entries since this node was started.
     newest: BTreeMap<u32, u64>,
     started_ms: u64,
+    #[cfg(feature = "planted")]
+    planted: Option<crate::planted::Planted>,
 }
 
 /// The entries of one day, with the mark of each.
@@ -96,6 +98,8 @@ impl Days {
             last_number: 0,
             newest: BTreeMap::new(),
             started_ms: host.clock.unix_ms(),
+            #[cfg(feature = "planted")]
+            planted: host.planted,
         }
     }
 
@@ -217,6 +221,10 @@ impl Days {
             let words = terms::of(self.series, &head, line, self.call_terms);
             rows.push(Row { place, head, words });
         })?;
+        #[cfg(feature = "planted")]
+        if self.planted == Some(crate::planted::Planted::IndexAhead) {
+            self.with_index(day, |index| index.note_early(next));
+        }
         Ok(self.with_index(day, |index| index.add(&rows, next)).map(|()| next == length))
     }
 

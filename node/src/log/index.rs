@@ -141,6 +141,13 @@ impl DayIndex {
         Ok(())
     }
 
+    /// Puts on the disk that the index covers lines which it does not have yet.
+    #[cfg(feature = "planted")]
+    pub(super) fn note_early(&mut self, done: u64) -> io::Result<()> {
+        self.unsynced = UNSYNCED_MAX;
+        self.add(&[], done)
+    }
+
     /// Where the latest line about something starts, and its mark.
     pub(super) fn latest(&self, identity: &Identity) -> io::Result<Option<(u64, u64)>> {
         let transaction = self.database.begin_read().map_err(failed)?;

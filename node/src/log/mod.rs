@@ -54,10 +54,10 @@ pub(crate) use head::DAMAGED;
 #[cfg(test)]
 pub(crate) use nodes::examples;
 pub(crate) use nodes::{Custody, Leg};
-pub(crate) use positions::Progress;
+pub(crate) use positions::{MAIL, Progress, receiver_of};
 pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
-pub(crate) use terms::{Term, Word};
+pub(crate) use terms::Term;
 
 /// Questions of other nodes that are answered at a time. Each can hold a megabyte.
 const ANSWERING_MAX: usize = 16;
@@ -262,6 +262,18 @@ impl Log {
     #[cfg(feature = "planted")]
     pub(crate) async fn own_records(&self, news: News) -> Vec<String> {
         self.hear(news).await.map(|heard| heard.lines).unwrap_or_default()
+    }
+
+    /// The call records of an account that a search finds on this node's disk.
+    #[cfg(feature = "planted")]
+    pub(crate) async fn own_found(&self, account: &str) -> Result<Vec<String>, Error> {
+        let (mut search, mut lines) = (Search::all(Some(account.to_owned())), Vec::new());
+        loop {
+            let mut found = self.find(search.clone()).await?;
+            lines.append(&mut found.lines);
+            let Some(floor) = found.floor else { return Ok(lines) };
+            search.before = floor;
+        }
     }
 
     /// Which of these legs have records at any node that answers.

@@ -45,6 +45,8 @@ pub(super) trait Others: Send + Sync {
     fn local(&self) -> NodeId;
     /// All other nodes that are alive.
     fn alive(&self) -> Vec<Other>;
+    /// Whether another zone has a full member with a log, alive or not.
+    fn has_other_zone(&self) -> bool;
     /// Whether this node can send webhooks and emails.
     fn is_sender(&self) -> bool;
     /// Whether a node may see the entries of all accounts and switches.
@@ -80,6 +82,13 @@ impl Others for Cluster {
             is_sender: is_sender(member),
         };
         others.map(other).collect()
+    }
+
+    fn has_other_zone(&self) -> bool {
+        let members = self.members().borrow().clone();
+        let zone = members.all.get(&Cluster::local(self)).map(|member| &member.zone);
+        let mut full = members.all.values().filter(|member| member.role == Role::Full);
+        full.any(|member| member.log_format >= LOG_FORMAT && Some(&member.zone) != zone)
     }
 
     fn is_sender(&self) -> bool {

@@ -17,6 +17,14 @@ use super::{Log, lock};
 use crate::Error;
 use crate::net::Disk;
 
+/// The ID of the receiver for the emails of an account. Webhooks have those of their documents.
+pub(crate) const MAIL: &str = "mail";
+
+/// Under which name the position of an account's receiver is noted.
+pub(crate) fn receiver_of(account: &str, id: &str) -> String {
+    format!("{account}/{id}")
+}
+
 const FILE: &str = "positions.redb";
 
 const TABLE: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("positions");
@@ -160,6 +168,21 @@ impl Log {
             let mut positions = lock(&inner.positions);
             positions.load(&disk)?;
             Ok(positions.all.get(&receiver).cloned())
+        })
+        .await
+    }
+
+    /// The receivers at which the last attempt has failed, as `account/ID`.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub(crate) async fn failing(&self) -> Result<Report, Error> {
+        let (disk, inner) = (self.inner.host.disk.clone(), self.inner.clone());
+        self.on_disk(Series::Queue, move |_| {
+            let mut positions = lock(&inner.positions);
+            positions.load(&disk)?;
+            let failing = positions.all.iter().filter(|(_, one)| one.failing_since_ms.is_some());
+            Ok(failing.map(|(receiver, progress)| (receiver.clone(), progress.clone())).collect())
         })
         .await
     }

@@ -43,6 +43,7 @@ impl Log {
     }
 
     /// Whether this node sends for an account.
+    #[cfg(test)]
     pub(crate) fn is_sender(&self, account: &str) -> bool {
         self.senders(account).first() == Some(&self.inner.node)
     }

@@ -232,8 +232,9 @@ impl Scan {
             None if search.calls_only => terms::CALLS.to_owned(),
             None => terms::LEGS.to_owned(),
         };
-        // Only some words are found among the entries of all accounts.
-        let rarest = search.terms.first().filter(|_| search.account.is_some());
+        // Only the words of call records are found among those of all accounts.
+        let rarest =
+            search.terms.first().filter(|_| search.account.is_some() || search.kind.is_none());
         let wanted = rarest.cloned().unwrap_or_else(|| vec![Term::whole(&*everything)]);
         let limit = (search.limit as usize * 2).clamp(100, LINES_PER_STEP);
         let spots = days.with_complete_index(day, |index| {

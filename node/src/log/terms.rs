@@ -51,7 +51,7 @@ impl Word {
 }
 
 /// Finds the words of a call record in its line.
-pub(crate) type CallTerms = fn(&str) -> Vec<Word>;
+pub(crate) type CallTerms = fn(&str) -> Vec<String>;
 
 /// All legs, and the first leg of each call.
 pub(super) const LEGS: &str = "l";
@@ -87,7 +87,7 @@ pub(super) fn of(
         Series::Calls => {
             let calls = head.is_call.then(|| Word::wide(CALLS));
             let own = [Word::wide(LEGS)].into_iter().chain(calls);
-            own.chain(call_terms(line)).collect()
+            own.chain(call_terms(line).into_iter().map(Word::wide)).collect()
         }
         Series::Log => {
             let own = [Word::wide(of_kind(&head.kind)), Word::of_account(of_id(&head.key.id))];

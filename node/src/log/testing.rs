@@ -50,6 +50,10 @@ impl Others for Place {
         others.map(other).collect()
     }
 
+    fn has_other_zone(&self) -> bool {
+        false
+    }
+
     fn is_sender(&self) -> bool {
         true
     }

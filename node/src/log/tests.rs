@@ -8,7 +8,7 @@ use crate::testing::TestDirectory;
 
 const NOW_MS: u64 = 1_797_764_400_000;
 
-fn no_words(_: &str) -> Vec<Word> {
+fn no_words(_: &str) -> Vec<String> {
     Vec::new()
 }
 

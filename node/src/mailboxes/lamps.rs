@@ -36,9 +36,6 @@ const RETRY_PAUSE: Duration = Duration::from_secs(30);
 /// the next message.
 const WAITING_MAX: usize = 100_000;
 
-/// How many mailboxes of an account and messages of a mailbox are counted.
-const COUNTED_MAX: usize = 1_000;
-
 /// A phone that is to be told how many messages there are. The first are told first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Phone {
@@ -242,10 +239,10 @@ impl Lamps {
     async fn count(&self, account: &str, user: &str) -> Result<(usize, usize), Error> {
         let (documents, database) = (&self.documents, format!("{ACCOUNT_DATABASE}{account}"));
         let (mut new, mut saved) = (0, 0);
-        let mailboxes = documents.find_entries(&database, TYPE_INDEX, "vmbox", None, COUNTED_MAX);
+        let mailboxes = documents.find_all(&database, TYPE_INDEX, "vmbox");
         for mailbox in mailboxes.await?.iter().filter(|one| owner(&one.fields()) == Some(user)) {
             let id = &mailbox.document;
-            let messages = documents.find_entries(&database, MAILBOX_INDEX, id, None, COUNTED_MAX);
+            let messages = documents.find_all(&database, MAILBOX_INDEX, id);
             for message in messages.await? {
                 match message.fields().get("folder").and_then(Value::as_str) {
                     Some("deleted") => {}

@@ -1,6 +1,7 @@
-//! Sends the emails that documents ask for.
+//! Sends the emails that documents and notices ask for.
 
 use lettre::Message;
+use lettre::message::Mailbox;
 use serde_json::{Value, json};
 
 use super::smtp::Server;
@@ -41,7 +42,9 @@ impl Mailer {
         // Nobody has set up a server: then nobody expects emails.
         let Some(server) = Server::of_cluster(&self.outbox).await? else { return Ok(()) };
         let place = (&*database, document);
-        let letters = if document.starts_with("recovery-") {
+        let letters = if document.is_empty() {
+            Some(as_written(entry, &server.sender)?)
+        } else if document.starts_with("recovery-") {
             recovery::letters(&self.outbox, place, &server.sender).await?
         } else {
             email::letters(&self.outbox, &self.sounds, place, &server.sender).await?
@@ -90,4 +93,15 @@ impl Mailer {
         rest.content.insert("only".to_owned(), json!(left));
         self.outbox.log.send(&[rest]).await
     }
+}
+
+/// The email of an entry that has its words itself.
+fn as_written(entry: &Entry, sender: &Mailbox) -> Result<Letters, Problem> {
+    let [to, subject, words] = ["to", "subject", "text"].map(|name| text(&entry.content, name));
+    let receiver: Mailbox =
+        to.parse().map_err(|_| Problem::Final(format!("{to:?} is not an email address")))?;
+    let email = Message::builder().from(sender.clone()).to(receiver);
+    let message = email.subject(subject.replace(['\r', '\n'], " ")).body(words.to_owned());
+    let message = message.map_err(|error| Problem::Final(error.to_string()))?;
+    Ok(Letters { letters: vec![Letter { receiver: to.to_owned(), message }], afterwards: None })
 }

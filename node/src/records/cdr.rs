@@ -10,10 +10,12 @@ use crate::cluster::EARLIEST_UNIX_MS;
 /// records would stay at the top of every list.
 const CLOCK_AHEAD_MAX_MS: u64 = 3_600_000;
 
+/// The content of a leg's file, and whether it was whole: see [`source`].
+pub(super) type Parsed = (Value, &'static str);
+
 /// Makes a record of the content of a leg's file. If the file is damaged, the record has what is
 /// left in it.
-pub(super) fn read(uuid: &str, content: &str, switch: &str, now_ms: u64) -> Record {
-    let (cdr, source) = parse(content);
+pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64) -> Record {
     let variables = &cdr["variables"];
     let text = |name: &str| variables[name].as_str().unwrap_or_default().to_owned();
     let first_of =
@@ -31,6 +33,9 @@ pub(super) fn read(uuid: &str, content: &str, switch: &str, now_ms: u64) -> Reco
     let called = first_of(&["dialed_user"]).filter(|_| is_outbound);
     let called = called.unwrap_or_else(|| of(profile, "destination_number"));
     let dialed = Some(of(caller, "destination_number")).filter(|number| !number.is_empty());
+    // The leg of a called phone has the name with which that phone would call others.
+    let is_called_phone = is_outbound && !text("fipple_device").is_empty();
+    let own_name = first_of(&["effective_caller_id_name"]).filter(|_| is_called_phone);
 
     let ended_at_ms = time_ms("end_uepoch").unwrap_or(now_ms);
     let mut record = Record {
@@ -38,6 +43,7 @@ pub(super) fn read(uuid: &str, content: &str, switch: &str, now_ms: u64) -> Reco
         uuid: uuid.to_owned(),
         account: text("fipple_account"),
         device: text("fipple_device"),
+        carrier: first_of(&["fipple_carrier", "sip_gateway_name"]).unwrap_or_default(),
         // When a caller hangs up first, the switch changes `call_uuid` of the other leg.
         call: first_of(&["fipple_call", "originator", "call_uuid"])
             .unwrap_or_else(|| uuid.to_owned()),
@@ -46,7 +52,7 @@ pub(super) fn read(uuid: &str, content: &str, switch: &str, now_ms: u64) -> Reco
         direction: text("direction"),
         caller_id_name: of(profile, "caller_id_name"),
         caller_id_number: of(profile, "caller_id_number"),
-        callee_id_name: first_of(&["effective_callee_id_name"]).unwrap_or_default(),
+        callee_id_name: first_of(&["effective_callee_id_name"]).or(own_name).unwrap_or_default(),
         destination_number: dialed.unwrap_or_else(|| called.clone()),
         callee_id_number: called,
         from: text("sip_from_uri"),
@@ -56,9 +62,13 @@ pub(super) fn read(uuid: &str, content: &str, switch: &str, now_ms: u64) -> Reco
         answered_at_ms: time_ms("answer_uepoch"),
         hangup_cause: text("hangup_cause"),
         hung_up_by: hung_up_by(&text, is_outbound).to_owned(),
-        source: source.to_owned(),
+        source: (*source).to_owned(),
         ..Record::default()
     };
+    record.unattended = record.answered_at_ms.is_some()
+        && !is_outbound
+        && !record.carrier.is_empty()
+        && first_of(&["last_bridge_to", "bridge_uuid", "conference_name"]).is_none();
     read_quality(&mut record, &text);
     record.compute();
     // Other programs that read the switch's records get these numbers too. They count the seconds
@@ -69,12 +79,25 @@ pub(super) fn read(uuid: &str, content: &str, switch: &str, now_ms: u64) -> Reco
     record.clean()
 }
 
+/// The causes with which the switch ends a leg although nobody has hung up.
+const OWN_CAUSES: [&str; 8] = [
+    "ALLOTTED_TIMEOUT",
+    "LOSE_RACE",
+    "MANAGER_REQUEST",
+    "MEDIA_TIMEOUT",
+    "NO_ANSWER",
+    "PICKED_OFF",
+    "RECOVERY_ON_TIMER_EXPIRE",
+    "SYSTEM_SHUTDOWN",
+];
+
 /// Who ended a call, by what its leg has sent or received last.
 fn hung_up_by(text: impl Fn(&str) -> String, is_outbound: bool) -> &'static str {
     let disposition = text("sip_hangup_disposition");
     let (own, other) = if is_outbound { ("callee", "caller") } else { ("caller", "callee") };
     match disposition.split('_').next() {
         Some("recv") => own,
+        _ if OWN_CAUSES.contains(&&*text("hangup_cause")) => "system",
         // The switch ends a leg because the other one has ended, or by itself.
         Some("send") if !text("last_bridge_to").is_empty() || is_outbound => other,
         Some("send") => "system",
@@ -100,15 +123,8 @@ fn read_quality(record: &mut Record, text: impl Fn(&str) -> String) {
     record.mos = number("mos").map(tenths);
 }
 
-/// The carrier from which a leg came, if one did: a gateway or an address.
-pub(super) fn carrier(content: &str) -> Option<String> {
-    let (cdr, _) = parse(content);
-    let carrier = cdr["variables"]["fipple_carrier"].as_str()?;
-    Some(carrier.to_owned()).filter(|carrier| !carrier.is_empty())
-}
-
 /// Parses the content of a leg's file, or what is left of it, and says which it was.
-pub(super) fn parse(content: &str) -> (Value, &'static str) {
+pub(super) fn parse(content: &str) -> Parsed {
     match serde_json::from_str(content) {
         Ok(cdr) => (cdr, source::SWITCH),
         Err(_) => {

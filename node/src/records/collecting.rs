@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content, FILES_PER_COMMAND, LISTED_FILES};
-use super::{Records, cdr};
+use super::{Records, cdr, lock, steps};
 use crate::sounds::Length;
 
 /// How often a node looks for new files, if nobody leaves a message. Starting `ls` on the switch
@@ -54,7 +54,36 @@ pub(super) struct Collector<'a, A> {
     pub(super) unfinished: BTreeMap<String, Instant>,
 }
 
+/// Keeps why a switch's records cannot be collected, for as long as this node tries.
+struct Trouble<'a> {
+    records: &'a Records,
+    switch: &'a str,
+}
+
+impl Trouble<'_> {
+    /// Returns whether the problem is a new one.
+    fn note(&self, problem: &str) -> bool {
+        let mut problems = lock(&self.records.inner.problems);
+        problems.insert(self.switch.to_owned(), problem.to_owned()).as_deref() != Some(problem)
+    }
+
+    fn clear(&self) {
+        lock(&self.records.inner.problems).remove(self.switch);
+    }
+}
+
+impl Drop for Trouble<'_> {
+    fn drop(&mut self) {
+        self.clear();
+    }
+}
+
 impl Records {
+    /// Why this node cannot collect records, by switch.
+    pub(crate) fn problems(&self) -> BTreeMap<String, String> {
+        lock(&self.inner.problems).clone()
+    }
+
     /// Collects the records of a switch until it is canceled, which is possible at any time.
     pub(crate) async fn collect<A, R>(&self, switch: &str, api: A)
     where
@@ -62,25 +91,24 @@ impl Records {
         R: Future<Output = Result<String, Refusal>> + Send,
     {
         let mut collector = Collector { records: self, switch, api, unfinished: BTreeMap::new() };
-        let mut last_problem = None;
+        let trouble = Trouble { records: self, switch };
         let mut recorded = self.inner.recorded.subscribe();
         loop {
             recorded.mark_unchanged();
             let pause = match collector.collect_once().await {
                 Ok(has_more) => {
-                    last_problem = None;
+                    trouble.clear();
                     if has_more { COLLECT_PAUSE } else { COLLECT_INTERVAL }
                 }
                 Err(Problem::NotAttached) => COLLECT_INTERVAL,
                 Err(Problem::NoFolder) => RETRY_INTERVAL,
                 Err(Problem::Other(problem)) => {
-                    if last_problem.as_ref() != Some(&problem) {
+                    if trouble.note(&problem) {
                         tracing::warn!(
                             switch,
                             problem,
                             "cannot collect the call records; they wait on the switch"
                         );
-                        last_problem = Some(problem);
                     }
                     RETRY_INTERVAL
                 }
@@ -133,7 +161,7 @@ where
         let answer = self.command(script::read(names)).await?;
         let now_ms = self.records.inner.host.clock.unix_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
-        let mut voicemail = Vec::new();
+        let (mut voicemail, mut stories) = (Vec::new(), Vec::new());
         for (name, content) in script::lines(&answer)?.filter_map(script::file) {
             answered += 1;
             let content = match content {
@@ -141,8 +169,10 @@ where
                 Content::Part(content) if self.is_damaged(name) => content,
                 Content::Part(_) | Content::Gone => continue,
             };
-            let mut record = cdr::read(&script::uuid_of(name), content, self.switch, now_ms);
-            self.complete(&mut record, content).await;
+            let parsed = cdr::parse(content);
+            let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);
+            self.complete(&mut record).await;
+            stories.extend(steps::entry(&parsed.0, &record));
             for recorded in messages::read(content, &record) {
                 if self.is_kept(&recorded).await? {
                     voicemail.push(recorded.write);
@@ -158,6 +188,7 @@ where
         // The files stay on the switch until programs have been told, so nothing is lost if this node
         // dies. A webhook must not delay the records.
         self.records.keep(records.clone()).await.map_err(|error| error.to_string())?;
+        self.records.inner.log.append(&stories).await.map_err(|error| error.to_string())?;
         self.records.announce(&records).await.map_err(|error| error.to_string())?;
         if !stored.is_empty() {
             let answer = self.command(script::delete(&stored)).await?;
@@ -170,12 +201,13 @@ where
     }
 
     /// Finds the account of a caller who hung up before a node had looked for it.
-    async fn complete(&self, record: &mut Record, content: &str) {
+    async fn complete(&self, record: &mut Record) {
         if record.account.is_empty()
             && let Some(numbers) = self.records.inner.numbers.get()
-            && let Some(carrier) = cdr::carrier(content)
+            && record.direction == "inbound"
+            && !record.carrier.is_empty()
         {
-            match numbers.account_for(&carrier, &record.destination_number).await {
+            match numbers.account_for(&record.carrier, &record.destination_number).await {
                 Ok(account) => record.account = account.unwrap_or_default(),
                 // A record without an account is better than none.
                 Err(error) => {

@@ -3,7 +3,7 @@
 //! The switch writes them, as files, whether or not a node is running. The attached node collects
 //! the files (`collecting`, `script`), makes records of them (`cdr`, `damaged`), stores these in the
 //! log, and only then deletes the files. So a leg can be collected twice, but not lost. `lost` has
-//! the legs that died with their switch.
+//! the legs that died with their switch. `steps` reads from the same files what a call went through.
 
 mod cdr;
 mod collecting;
@@ -15,10 +15,12 @@ mod messages;
 mod record;
 mod script;
 mod service;
+pub(crate) mod steps;
 #[cfg(test)]
 mod tests;
 pub(crate) mod words;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use async_trait::async_trait;
@@ -53,6 +55,8 @@ struct Inner {
     sounds: OnceLock<Sounds>,
     /// Who knows the accounts of calls from carriers.
     numbers: OnceLock<Arc<dyn Numbers>>,
+    /// Why the records of a switch cannot be collected.
+    problems: Mutex<BTreeMap<String, String>>,
     lost: Mutex<Lost>,
     /// A leg was lost with its switch.
     lost_more: Notify,
@@ -120,6 +124,7 @@ impl Records {
             log,
             sounds: OnceLock::new(),
             numbers: OnceLock::new(),
+            problems: Mutex::default(),
             lost: Mutex::default(),
             lost_more: Notify::new(),
             recorded: watch::Sender::default(),

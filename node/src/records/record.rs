@@ -22,6 +22,8 @@ pub(crate) struct Record {
     pub(crate) account: String,
     /// The account's device that made the call, if one did.
     pub(crate) device: String,
+    /// The gateway or the address of the carrier, if the leg came from one or went to one.
+    pub(crate) carrier: String,
     /// The ID of the call: the UUID of its first leg.
     pub(crate) call: String,
     /// The leg that this one talked to last, or that it was to talk to.
@@ -60,6 +62,8 @@ pub(crate) struct Record {
     pub(crate) hangup_cause: String,
     /// What became of it: `answered`, `busy`, `no_answer`, `canceled` or `failed`.
     pub(crate) disposition: String,
+    /// Whether a caller from outside reached only a menu, a queue or a mailbox.
+    pub(crate) unattended: bool,
     /// Who ended the call: `caller`, `callee` or `system`; empty if the switch does not say.
     pub(crate) hung_up_by: String,
     /// How much of the sound from this leg's phone or carrier got lost or came too late; none if too
@@ -107,6 +111,7 @@ impl Record {
             created_at_ms,
             answered_at_ms,
             hangup_cause: "SYSTEM_SHUTDOWN".to_owned(),
+            hung_up_by: "system".to_owned(),
             source: source::NODE.to_owned(),
             ..Self::default()
         };
@@ -137,7 +142,7 @@ impl Record {
     pub(super) fn is_missed(&self) -> bool {
         let is_callers = self.call == self.uuid;
         let is_taken = matches!(self.hangup_cause.as_str(), "LOSE_RACE" | "PICKED_OFF");
-        self.answered_at_ms.is_none()
+        (self.answered_at_ms.is_none() || self.unattended)
             && !is_taken
             && !self.hangup_cause.is_empty()
             && (is_callers || !self.device.is_empty())
@@ -153,12 +158,18 @@ impl Record {
         })
     }
 
+    /// Whether people have heard gaps in what this leg's phone or carrier sent.
+    pub(crate) fn sounds_bad(&self) -> bool {
+        self.sound().is_some_and(|sound| sound != "clear")
+    }
+
     /// Makes all texts short and free of control characters, wherever they come from.
     pub(super) fn clean(mut self) -> Self {
         let texts = [
             &mut self.uuid,
             &mut self.account,
             &mut self.device,
+            &mut self.carrier,
             &mut self.call,
             &mut self.other_leg,
             &mut self.switch,

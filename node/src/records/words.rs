@@ -1,10 +1,11 @@
 //! The words by which people find a call.
 //!
 //! `n` stands before a number, `r` before the end of one in reverse, `d` before a device, `w`
-//! before a part of a name, `i` before a call's ID, and `x` is the word of calls that nobody took.
+//! before a part of a name, `i` before the ID of a call or leg. `x` is the word of calls that nobody
+//! took, and `b` of legs with bad sound.
 
 use super::record::Record;
-use crate::log::{Term, Word};
+use crate::log::Term;
 
 /// How many last digits of a number are indexed: as many as people remember.
 const LAST_DIGITS: usize = 8;
@@ -30,34 +31,38 @@ fn parts(name: &str) -> impl Iterator<Item = String> {
 }
 
 /// The words in the line of a call record.
-pub(crate) fn of_call(line: &str) -> Vec<Word> {
+pub(crate) fn of_call(line: &str) -> Vec<String> {
     let Some(record) = Record::read(line) else { return Vec::new() };
-    let mut words = vec![Word::of_account(format!("i{}", record.call))];
+    let mut words = vec![format!("i{}", record.call), format!("i{}", record.uuid)];
+    words.dedup();
     let mut numbers =
         [&record.caller_id_number, &record.callee_id_number, &record.destination_number]
             .map(|number| digits(number));
     numbers.sort_unstable();
     for (index, number) in numbers.iter().enumerate() {
         if !number.is_empty() && numbers.get(index + 1) != Some(number) {
-            words.push(Word::wide(format!("n{number}")));
-            words.push(Word::wide(format!("r{}", reversed(number))));
+            words.push(format!("n{number}"));
+            words.push(format!("r{}", reversed(number)));
         }
     }
     if !record.device.is_empty() {
-        words.push(Word::of_account(format!("d{}", record.device)));
+        words.push(format!("d{}", record.device));
     }
     let names = [&record.caller_id_name, &record.callee_id_name].map(|name| parts(name));
     let mut names: Vec<_> = names.into_iter().flatten().take(NAME_PARTS_MAX).collect();
     names.sort_unstable();
     names.dedup();
-    words.extend(names.into_iter().map(|name| Word::of_account(format!("w{name}"))));
+    words.extend(names.into_iter().map(|name| format!("w{name}")));
     if record.is_missed() {
-        words.push(Word::of_account("x"));
+        words.push("x".to_owned());
+    }
+    if record.sounds_bad() {
+        words.push("b".to_owned());
     }
     words
 }
 
-/// Finds the legs of a call.
+/// Finds the legs of a call, or one leg by its own UUID.
 pub(crate) fn call(id: &str) -> Vec<Term> {
     vec![Term::whole(format!("i{id}"))]
 }
@@ -70,6 +75,11 @@ pub(crate) fn devices<'a>(devices: impl Iterator<Item = &'a str>) -> Vec<Term> {
 /// Finds calls that nobody took.
 pub(crate) fn missed() -> Vec<Term> {
     vec![Term::whole("x")]
+}
+
+/// Finds legs whose sound had gaps.
+pub(crate) fn bad_sound() -> Vec<Term> {
+    vec![Term::whole("b")]
 }
 
 /// Finds the calls from and to a number, however it is written. Of long numbers the last digits
@@ -112,11 +122,9 @@ mod tests {
         };
         let line = serde_json::to_string(&record).unwrap();
         let words = of_call(&line);
-        assert_eq!(words.iter().filter(|word| word.text == "n101").count(), 1);
+        assert_eq!(words.iter().filter(|word| *word == "n101").count(), 1);
         let finds = |terms: &[Vec<Term>]| {
-            terms
-                .iter()
-                .all(|any| any.iter().any(|term| words.iter().any(|word| term.fits(&word.text))))
+            terms.iter().all(|any| any.iter().any(|term| words.iter().any(|word| term.fits(word))))
         };
         for text in ["4711", "1234 4711", "brien", "ann o", "030/12344711", "01"] {
             assert!(finds(&typed(text)), "{text}");

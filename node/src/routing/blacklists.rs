@@ -7,9 +7,6 @@ use serde_json::Value;
 use super::{ACCOUNT_DATABASE, Router};
 use crate::Error;
 
-/// How many blacklists of an account count.
-const BLACKLISTS_MAX: usize = 20;
-
 /// What switches write for callers who hide their number.
 const ANONYMOUS: [&str; 6] = ["", "0000000000", "anonymous", "private", "restricted", "unknown"];
 
@@ -19,7 +16,7 @@ impl Router {
         let database = format!("{ACCOUNT_DATABASE}{}", account.id);
         let lists =
             account.fields.get("blacklists").and_then(Value::as_array).into_iter().flatten();
-        for id in lists.filter_map(Value::as_str).take(BLACKLISTS_MAX) {
+        for id in lists.filter_map(Value::as_str) {
             let list = self.documents.get(&database, id).await?;
             if list.is_some_and(|list| blocks(&list.fields(), caller, &account.country)) {
                 return Ok(true);

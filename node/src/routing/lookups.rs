@@ -10,10 +10,6 @@ use crate::calls::AccountCall;
 use crate::documents::{MAILBOX_INDEX, TYPE_INDEX};
 use crate::sounds::SoundId;
 
-/// How many documents of one kind a step considers, such as the phones of a user or the messages in
-/// a mailbox. People have a few.
-const FOUND_MAX: usize = 1_000;
-
 impl Router {
     /// Answers one question of the engine about a call.
     pub(super) async fn look(
@@ -54,8 +50,7 @@ impl Router {
             Wanted::MailboxesOf(user) => all("vmbox", "owner_id", user).await?,
             Wanted::Mailbox(number) => all("vmbox", "mailbox", number).await?,
             Wanted::MessagesOf(mailbox) => {
-                let found =
-                    self.documents.find_entries(&database, MAILBOX_INDEX, mailbox, None, FOUND_MAX);
+                let found = self.documents.find_all(&database, MAILBOX_INDEX, mailbox);
                 let found = found.await?;
                 found.iter().map(|entry| (entry.document.clone(), entry.fields())).collect()
             }
@@ -98,7 +93,7 @@ impl Router {
         kind: &str,
         fits: impl Fn(&Fields) -> bool,
     ) -> Result<Vec<(String, Fields)>, Error> {
-        let found = self.documents.find_entries(database, TYPE_INDEX, kind, None, FOUND_MAX);
+        let found = self.documents.find_all(database, TYPE_INDEX, kind);
         let found = found.await?;
         let found = found.iter().map(|entry| (entry.document.clone(), entry.fields()));
         Ok(found.filter(|(_, fields)| fits(fields)).collect())
@@ -110,8 +105,7 @@ impl Router {
         let above = above.into_iter().flatten().rev().filter_map(Value::as_str);
         for id in [account.id.as_str()].into_iter().chain(above) {
             let database = format!("{ACCOUNT_DATABASE}{id}");
-            let found =
-                self.documents.find_entries(&database, TYPE_INDEX, "resource", None, FOUND_MAX);
+            let found = self.documents.find_all(&database, TYPE_INDEX, "resource");
             let found: Vec<_> = found
                 .await?
                 .iter()

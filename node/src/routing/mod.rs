@@ -34,6 +34,7 @@ use crate::carriers::Carriers;
 use crate::documents::Documents;
 use crate::events::Events;
 use crate::net::Host;
+use crate::records::steps::{NOTE_VARIABLE, Note};
 use crate::sounds::Sounds;
 use crate::webhooks::Announcer;
 use expiry::Starts;
@@ -174,6 +175,7 @@ impl Router {
                 self.begin(call, &account, route).await?
             }
         };
+        let result = result_of(&program, &cursor, &outcome);
         let mut facts = self.facts(call, &program, &cursor).await?;
         for _ in 0..LOOKS_MAX {
             let decision = decide(&program, &cursor, &outcome, &facts);
@@ -195,6 +197,8 @@ impl Router {
                     {
                         variables.push(("sound_prefix".to_owned(), folder));
                     }
+                    let note = note_at(&program, &cursor, result).to_string();
+                    variables.push((NOTE_VARIABLE.to_owned(), note));
                     let extras = StepExtras { cursor: cursor.to_string(), variables };
                     let (application, argument) = (application.name, application.argument);
                     return Ok(DecidedStep { application, argument, extras });
@@ -388,6 +392,21 @@ fn decide(
 ) -> Option<Decision> {
     let decision = catch_unwind(AssertUnwindSafe(|| next(program, cursor, outcome, facts)));
     decision.inspect_err(|_| tracing::error!(call = facts.call, "the callflow panicked")).ok()
+}
+
+/// What the story of a call says about the result of its last step.
+fn result_of(program: &Program, cursor: &Cursor, outcome: &Outcome) -> Note {
+    let is_menu = program.nodes.get(cursor.node as usize).is_some_and(|at| at.module == "menu");
+    let keys = if is_menu { outcome.digits.clone() } else { String::new() };
+    let cause = if outcome.was_answered() { String::new() } else { outcome.disposition.clone() };
+    Note { keys, cause, ..Note::default() }
+}
+
+/// Adds where in its callflow the call is.
+fn note_at(program: &Program, cursor: &Cursor, result: Note) -> Note {
+    let Some(at) = program.nodes.get(cursor.node as usize) else { return result };
+    let document = at.data.get("id").and_then(Value::as_str).unwrap_or_default().to_owned();
+    Note { module: at.module.clone(), document, ..result }
 }
 
 fn hang_up(cursor: &Cursor, cause: &str) -> DecidedStep {

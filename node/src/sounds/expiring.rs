@@ -30,9 +30,6 @@ pub(super) enum Need {
     Unnamed,
 }
 
-/// Documents that can have the same recording: a message that was forwarded.
-const SHARED_MAX: usize = 100;
-
 impl Sounds {
     /// Whether no document needs a recording any more. Documents whose time is over are deleted.
     pub(super) async fn is_forgotten(
@@ -60,8 +57,7 @@ impl Sounds {
         {
             return Ok(Need::Needed);
         }
-        let found =
-            documents.find_entries(database, SOUND_INDEX, &sound.hash, None, SHARED_MAX).await?;
+        let found = documents.find_all(database, SOUND_INDEX, &sound.hash).await?;
         let mut need = if found.is_empty() { Need::Unnamed } else { Need::Over };
         for entry in found {
             let fields = entry.fields();

@@ -32,16 +32,20 @@ const OBJECT: &str = "object";
 /// The hook for ended legs.
 const ENDED: &str = "channel_destroy";
 
+/// The hook for what needs a hand.
+pub(crate) const NOTICE: &str = "notice";
+
 /// The hook for everything.
 const ALL: &str = "all";
 
 /// What webhooks can be told: the name in `hook`, the label and the description.
-pub(crate) const HOOKS: [(&str, &str, &str); 6] = [
+pub(crate) const HOOKS: [(&str, &str, &str); 7] = [
     ("channel_create", "Channel Create", "A leg of a call begins"),
     ("channel_answer", "Channel Answer", "A leg is answered"),
     ("channel_bridge", "Channel Bridge", "Two legs are connected"),
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
+    (NOTICE, "Notice", "Something needs a hand, or is in order again"),
     (ALL, "All", "Everything"),
 ];
 
@@ -51,9 +55,6 @@ pub(crate) const FAILURES: &str = "pvt_failures";
 /// Of how many accounts a node remembers which hooks they have. Looking for each event would cost
 /// more than everything else that is done with it.
 const KNOWN_MAX: usize = 10_000;
-
-/// How many webhooks are read at once.
-const PAGE: usize = 100;
 
 /// Finds the failures of a webhook in the log.
 pub(crate) fn failures_of(webhook: &str) -> Term {
@@ -162,22 +163,15 @@ impl Announcer {
             known.count
         };
         let database = format!("account.{account}");
-        let (mut hooks, mut after) = (Vec::new(), None);
-        loop {
-            let page = self.documents.find_entries(&database, TYPE_INDEX, "webhook", after, PAGE);
-            let page = match page.await {
-                // Whoever sends the event keeps the account, and knows.
-                Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(true),
-                page => page?,
-            };
-            hooks.extend(page.iter().filter_map(|webhook| {
-                webhook.fields().get("hook").and_then(Value::as_str).map(str::to_owned)
-            }));
-            if page.len() < PAGE {
-                break;
-            }
-            after = page.last().map(|entry| entry.document.clone());
-        }
+        let webhooks = match self.documents.find_all(&database, TYPE_INDEX, "webhook").await {
+            // Whoever sends the event keeps the account, and knows.
+            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(true),
+            found => found?,
+        };
+        let hooks = webhooks.iter().filter_map(|webhook| {
+            webhook.fields().get("hook").and_then(Value::as_str).map(str::to_owned)
+        });
+        let hooks: Vec<_> = hooks.collect();
         let has_hook = has(&hooks);
         let mut known = self.known();
         if known.hooks.len() >= KNOWN_MAX {
@@ -211,6 +205,16 @@ pub(crate) fn sample(hook: &str, now_ms: u64) -> Option<Value> {
     match hook {
         ENDED => Some(ended(&Record { ended_at_ms: now_ms, ..Record::default() })),
         OBJECT => Some(changed("", ("device", ""), "doc_edited", now_ms)),
+        NOTICE => Some(json!({
+            "hook_event": NOTICE,
+            "key": "node_down/5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
+            "severity": "warning",
+            "title": "Node west-2 does not answer",
+            "effect": "The other nodes have its calls.",
+            "remedy": "Start it.",
+            "since_ms": now_ms,
+            "is_cleared": false,
+        })),
         ALL => None,
         other => {
             let (hook, ..) = HOOKS.iter().find(|(hook, ..)| *hook == other)?;

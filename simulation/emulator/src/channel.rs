@@ -396,6 +396,8 @@ pub(crate) struct Channel {
     /// When `show channels` begins to list it.
     pub(crate) listed_at: Time,
     pub(crate) last_application: Option<Action>,
+    /// All applications that have run, each with its time in Unix microseconds, for the record.
+    pub(crate) applications: Vec<(Action, u64)>,
     /// Nothing ends it any more: see [`Failure`](crate::attempt::Failure).
     pub(crate) is_stranded: bool,
     /// The SIP status with which its far end has refused, and what that means.

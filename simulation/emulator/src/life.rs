@@ -161,6 +161,7 @@ impl Switch {
             taps: Vec::new(),
             listed_at: self.now + lag,
             last_application: None,
+            applications: Vec::new(),
             reported: false,
             shown_application: None,
             is_stranded: false,

@@ -57,9 +57,15 @@ impl Switch {
         );
         let profile = channel.profile.as_ref().map(profile_of);
         let profile = object(profile.into_iter().flatten());
+        let applications = channel.applications.iter().map(|(action, micros)| {
+            let (name, data, stamp) = (&action.application, &action.argument, micros.to_string());
+            object([("app_name", &**name), ("app_data", data), ("app_stamp", &stamp)].into_iter())
+        });
+        let applications = applications.collect::<Vec<_>>().join(",");
         let (core, switch) = (json(&self.core_uuid), json(&self.config.switch_name));
         let record = format!(
             "{{\"core-uuid\":{core},\"switchname\":{switch},\"variables\":{variables},\
+             \"app_log\":{{\"applications\":[{applications}]}},\
              \"callflow\":[{{\"caller_profile\":{profile}}}]}}\n"
         );
         let path = format!("{}/{uuid}.cdr.json", self.records_folder());

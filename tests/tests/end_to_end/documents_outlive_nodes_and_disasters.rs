@@ -31,15 +31,17 @@ fn documents_outlive_nodes_and_disasters() {
         .expect("there is a store");
     assert!(!stored.windows(6).any(|bytes| bytes == b"s3cret"), "a secret is on the disk");
 
-    // What was shown can be written back, and a number belongs to one.
+    // What was shown can be written back, and a number belongs to one callflow.
     let mut changed = shown.clone();
     changed["name"] = json!("Reception");
     run(other, &["docs", "put", "account.1", "desk", &changed.to_string()]);
     run(other, &["docs", "put", "account.1", "desk", "--merge", r#"{"floor":2}"#]);
     let attempt =
         |arguments: &[&str]| NodeProcess::attempt(cluster.nodes[1].data_directory(), arguments);
-    let taken = attempt(&["docs", "put", "account.1", "other", r#"{"numbers":["100"]}"#]);
-    assert!(taken.status == 4 && taken.said.contains("belongs to document desk"), "{taken:?}");
+    let callflow = r#"{"pvt_type":"callflow","numbers":["100"]}"#;
+    run(other, &["docs", "put", "account.1", "reception", callflow]);
+    let taken = attempt(&["docs", "put", "account.1", "other", callflow]);
+    assert!(taken.status == 4 && taken.said.contains("belongs to document reception"), "{taken:?}");
     let late = attempt(&["docs", "put", "account.1", "desk", "{}", "--revision", "0"]);
     assert!(late.status == 4 && late.said.contains("has changed"), "{late:?}");
     assert_eq!(attempt(&["docs", "get", "account.1", "nobody"]).status, 3);

@@ -16,6 +16,7 @@
 
 mod a_bundle_for_support_holds_no_secret;
 mod a_call_goes_on_wherever_its_controller_is_killed;
+mod a_call_has_its_story_after_all_nodes_have_died;
 mod a_call_is_taken_at_another_phone;
 mod a_call_stays_commandable_when_its_nodes_die;
 mod a_callflow_in_circles_leads_to_the_fallback;
@@ -53,3 +54,4 @@ mod programs_learn_what_they_have_missed;
 mod rest_tells_each_failure_apart;
 mod sites_that_were_cut_off_keep_what_both_have_written;
 mod the_examples_of_the_manual_answer_calls;
+mod the_operator_is_told_what_needs_a_hand;

@@ -83,7 +83,7 @@ impl Office {
 }
 
 /// What a node lists of a channel.
-fn channel(cluster: &TestCluster, uuid: &str) -> Value {
+pub(crate) fn channel(cluster: &TestCluster, uuid: &str) -> Value {
     eventually("a node lists the channel", || {
         let channels = cluster.nodes[0].data("/v2/channels")?;
         let mut all = channels.as_array().into_iter().flatten();

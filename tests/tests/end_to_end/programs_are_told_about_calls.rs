@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
 
 /// Takes one request, answers with this status, and returns what came.
-fn take(server: &TcpListener, status: &str) -> (String, Value) {
+pub(crate) fn take(server: &TcpListener, status: &str) -> (String, Value) {
     let (mut stream, _) = server.accept().unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
     let mut received = Vec::new();
@@ -67,27 +67,26 @@ fn programs_are_told_about_calls() {
         call
     };
 
-    call();
+    let first = call();
     eventually("the webhook says why it gets nothing", || {
         let hook = ask("GET", &format!("{hooks}/{id}"), Value::Null);
         let problem = hook["last_problem"].as_str().unwrap_or_default();
-        let is_refused = problem.contains("not a public address") && hook["lost_events"] == 1;
+        let is_refused = problem.contains("not a public address");
         if is_refused { Ok(()) } else { Err(hook.to_string()) }
     });
 
     let allowed = json!({ "allow": ["127.0.0.0/8"] });
     ask("PUT", "/v2/databases/cluster/documents/webhooks", allowed);
-    let second = call();
     let (head, event) = take(&server, "200 OK");
     assert!(head.starts_with("POST /calls HTTP/1.1") && head.contains("sha256="), "{head}");
-    assert_eq!(event["call_id"], *second);
+    assert_eq!(event["call_id"], *first, "the event has waited");
     assert_eq!(
         (&event["caller_id_number"], &event["account_id"]),
         (&json!("101"), &json!(account))
     );
     eventually("the webhook works again", || {
         let hook = ask("GET", &format!("{hooks}/{id}"), Value::Null);
-        if hook["lost_events"].is_null() { Ok(()) } else { Err(hook.to_string()) }
+        if hook["last_problem"].is_null() { Ok(()) } else { Err(hook.to_string()) }
     });
 }
 

@@ -15,7 +15,7 @@ static APP_PERMISSION: Kind = Kind::Object(&[
 ]);
 static APP_USER: Kind = Kind::Object(&[text_of("id", "The ID of the user", 1, 64)]);
 const EMAIL_WORDS: &[Field] = &[text("subject", "The subject"), text("text", "The text")];
-static ACCOUNT_FIELDS: [Field; 22] = [
+static ACCOUNT_FIELDS: [Field; 23] = [
     name("The name, unique in the cluster"),
     formed("realm", "The SIP realm of its phones, unique in the cluster", 4, 253, Form::Realm),
     ENABLED,
@@ -28,6 +28,7 @@ static ACCOUNT_FIELDS: [Field; 22] = [
     DO_NOT_DISTURB,
     object("voicemail_email", "The subject and text of emails about new messages", EMAIL_WORDS),
     object("recovery_email", "The subject and text of emails for new passwords", EMAIL_WORDS),
+    text("notice_email", "The address that gets the notices about the account"),
     CALL_RECORDING,
     METAFLOWS,
     ACCESS_LISTS,

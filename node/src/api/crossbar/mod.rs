@@ -37,7 +37,6 @@ use crate::accounts::types::{Type, type_of_collection};
 
 #[cfg(feature = "websocket")]
 pub(super) use channels::control_channel;
-pub(super) use registrations::devices;
 
 /// All routes of these resources.
 pub(super) fn routes() -> Vec<Route> {

@@ -11,12 +11,13 @@ use super::{below, kind, text};
 use crate::accounts::Rejection;
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
-use crate::api::registered::{REGISTRATIONS, Row, registered, rows};
+use crate::api::phone_states::Registrations;
+use crate::api::registered::{Row, registered};
 use crate::api::route::Access::{AccountAdmin, AccountUser};
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
-use crate::api::switches::{ask_all, ask_attached};
-use crate::directory::{log_out, notes_command, read_configuration, read_notes};
+use crate::api::switches::ask_attached;
+use crate::directory::{log_out, read_configuration};
 
 pub(in crate::api) type Devices = BTreeMap<String, Map<String, Value>>;
 
@@ -165,45 +166,7 @@ async fn sync(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/devices/status`
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
-    let account = request.account();
-    let devices = devices(&request).await?;
-    let registered = ask_all(&request.state, REGISTRATIONS).await;
-    let notes = ask_all(&request.state, &notes_command(account)).await;
-    let mut found = BTreeMap::new();
-    for (switch, answer) in &registered {
-        let rows = answer.iter().flatten().flat_map(|answer| rows(account, answer));
-        found.extend(rows.map(|(id, row)| (id, (switch, row))));
-    }
-    let notes = notes.into_values().flatten().flatten();
-    let notes: Vec<_> = notes.map(|answer| read_notes(account, &answer)).collect();
-    let is_silent = |switch: &str| !matches!(registered.get(switch), Some(Some(Ok(_))));
-    let shown = |(id, device): (&String, &Map<String, Value>)| {
-        let Some((switch, row)) = found.get(id) else {
-            let last = notes.iter().filter_map(|notes| notes.get(id)).max_by_key(|note| note.at_ms);
-            let there = text(device, "pvt_switch");
-            let is_enabled = device.get("enabled") != Some(&Value::Bool(false));
-            let reason = match last {
-                _ if !is_enabled => "disabled",
-                _ if !there.is_empty() && is_silent(there) => "switch_unreachable",
-                Some(note) => note.reason.word(),
-                None => "never_registered",
-            };
-            return json!({
-                "device_id": id,
-                "registered": false,
-                "reason": reason,
-                "since_ms": last.map(|note| note.at_ms),
-                "address": last.map(|note| &note.address),
-                "switch": Some(there).filter(|switch| !switch.is_empty()),
-            });
-        };
-        json!({
-            "device_id": id,
-            "registered": true,
-            "switch": switch,
-            "address": format!("{}:{}", row.network_ip, row.network_port),
-        })
-    };
-    let shown: Vec<_> = devices.iter().map(shown).collect();
-    Ok(Success::ok(&shown)?.into_response())
+    let (state, devices) = (&request.state, devices(&request).await?);
+    let states = Registrations::ask(state).await.states(state, request.account(), &devices).await;
+    Ok(Success::ok(&states)?.into_response())
 }

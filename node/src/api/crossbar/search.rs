@@ -24,7 +24,7 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(Method::GET, path, access, search, "Find documents by the start of a field")
             .describe(
                 "`t` is the type, such as user. `q` is the field (name, number, id or realm), and \
-                 `v` how its value begins.",
+                 `v` how its value begins. `truncated` says whether there are more than 50.",
             )
             .parameters(&["SearchType", "SearchField", "SearchValue"])
             .returns(List("Summary"))
@@ -51,22 +51,30 @@ fn required<'a>(request: &'a AccountRequest, name: &str) -> Result<&'a str, Fail
 /// `GET` on `search`.
 async fn search(request: AccountRequest) -> Result<Response, Failure> {
     let (field, value) = (required(&request, "q")?, required(&request, "v")?);
-    let found = find(&request, field, value).await?;
-    Ok(Success::ok(&found)?.with("page_size", found.len()).into_response())
+    let (found, is_cut) = find(&request, field, value).await?;
+    let success = Success::ok(&found)?.with("page_size", found.len());
+    Ok(success.with("truncated", is_cut).into_response())
 }
 
 /// `GET` on `search/multi`.
 async fn search_all(request: AccountRequest) -> Result<Response, Failure> {
-    let mut results = Map::new();
+    let (mut results, mut is_any_cut) = (Map::new(), false);
     for field in ["id", "name", "name_and_number", "number", "realm"] {
         if let Some(value) = request.parameter(&format!("{BY}{field}")) {
-            results.insert(field.to_owned(), json!(find(&request, field, value).await?));
+            let (found, is_cut) = find(&request, field, value).await?;
+            results.insert(field.to_owned(), json!(found));
+            is_any_cut |= is_cut;
         }
     }
-    Ok(Success::ok(&results)?.into_response())
+    Ok(Success::ok(&results)?.with("truncated", is_any_cut).into_response())
 }
 
-async fn find(request: &AccountRequest, field: &str, value: &str) -> Result<Vec<Value>, Failure> {
+/// The first results, and whether there are more.
+async fn find(
+    request: &AccountRequest,
+    field: &str,
+    value: &str,
+) -> Result<(Vec<Value>, bool), Failure> {
     let (accounts, name) = (&request.state.accounts, required(request, "t")?);
     let mut found = Vec::new();
     if name == ACCOUNT {
@@ -86,7 +94,7 @@ async fn find(request: &AccountRequest, field: &str, value: &str) -> Result<Vec<
                 |entry: &Value| entry.as_object().is_some_and(|it| fits(it, field, value));
             found.extend(page.entries.into_iter().filter(fitting));
             query.start_key = page.next_start_key;
-            if query.start_key.is_none() || found.len() >= RESULTS_MAX {
+            if query.start_key.is_none() || found.len() > RESULTS_MAX {
                 break;
             }
         }
@@ -105,8 +113,9 @@ async fn find(request: &AccountRequest, field: &str, value: &str) -> Result<Vec<
         let why = "must be account outside of accounts";
         return Err(Rejection::Invalid(Problems::one("t", "enum", why)).into());
     }
+    let is_cut = found.len() > RESULTS_MAX;
     found.truncate(RESULTS_MAX);
-    Ok(found)
+    Ok((found, is_cut))
 }
 
 /// Whether a field begins with the value, in whatever case people write it. For `name`, documents

@@ -8,12 +8,13 @@ use serde_json::{Value, json};
 use super::{below, kind};
 use crate::accounts::{Below, Edit, Place, Problems, Query, Reach, Rejection};
 use crate::api::account_request::AccountRequest;
+use crate::api::log_pages::{log_page, place};
 use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, LoggedIn};
+use crate::api::route::Access::{AccountAdmin, AccountUser, LoggedIn};
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
 use crate::limits::UNPAGED_ROWS_MAX;
-use crate::log::{Entry, Kind, Search};
+use crate::log::{Entry, Kind, MAIL, Search, receiver_of};
 use crate::webhooks::{FAILURES, HOOKS, failures_of, sample};
 
 const GET: Method = Method::GET;
@@ -49,9 +50,26 @@ pub(super) fn routes() -> Vec<Route> {
         sample_route("/v2/webhooks/samples/{hook}", LoggedIn),
         samples_route(&below("webhooks/samples"), AccountAdmin),
         sample_route(&below("webhooks/samples/{hook}"), AccountAdmin),
+        account_route(GET, &below("webhooks/{id}"), AccountUser, get, "Get a webhook")
+            .describe("`last_problem` says why events do not arrive.")
+            .returns(Data("webhooks")),
         attempts_route("attempts", "List the last failures of all webhooks"),
         attempts_route("{id}/attempts", "List the last failures of a webhook"),
     ]
+}
+
+/// `GET` on a webhook. Its problem is not in its document, which a failing server would make grow.
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    let place = request.place(kind("webhooks")?);
+    let mut shown = request.state.accounts.read(request.reach()?, place).await?;
+    let progress = request.state.log.progress(&receiver_of(place.account, place.id)).await?;
+    if let (Some(progress), Some(fields)) = (progress, shown.data.as_object_mut()) {
+        match progress.problem {
+            Some(problem) => _ = fields.insert("last_problem".to_owned(), problem.into()),
+            None => fields.retain(|name, _| name != "last_problem" && name != "lost_events"),
+        }
+    }
+    request.document(shown)
 }
 
 /// `GET /v2/webhooks`
@@ -89,8 +107,15 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
     let mut all = vec![request.account().to_owned()];
     if request.path.get(2).is_some_and(|part| part == "descendants") {
         let below = Below::Descendants(request.account());
-        let page = accounts.accounts(below, &Query::first(UNPAGED_ROWS_MAX)).await?;
-        all.extend(page.entries.iter().filter_map(|entry| Some(entry["id"].as_str()?.to_owned())));
+        let mut query = Query::first(UNPAGED_ROWS_MAX);
+        loop {
+            let page = accounts.accounts(below, &query).await?;
+            all.extend(page.entries.iter().filter_map(|one| Some(one["id"].as_str()?.to_owned())));
+            query.start_key = page.next_start_key;
+            if query.start_key.is_none() {
+                break;
+            }
+        }
     }
     let kind = kind("webhooks")?;
     let mut enabled = Vec::new();
@@ -124,13 +149,14 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
     let search = Search {
         kind: Some(Kind::Attempt.name().to_owned()),
         terms: wanted.map(|id| vec![failures_of(id)]).into_iter().collect(),
+        before: place("start_key", request.parameter("start_key"))?,
         ..Search::all(Some(request.account().to_owned()))
     };
     let page = request.state.log.page(search).await?;
     let mut all: Vec<_> = page.entries().filter_map(|entry| shown(&entry)).collect();
-    for (id, fields) in webhooks.iter().filter(|(id, _)| wanted.is_none_or(|wanted| wanted == *id))
-    {
-        // What a release without a log has noted.
+    let is_listed = |id: &String| page.next.is_none() && wanted.is_none_or(|wanted| wanted == id);
+    for (id, fields) in webhooks.iter().filter(|(id, _)| is_listed(id)) {
+        // What a release without a log has noted is older, so it is on the last page.
         let failures = fields.get(FAILURES).and_then(Value::as_array).into_iter().flatten();
         all.extend(failures.cloned().map(|mut failure| {
             failure["hook_id"] = id.as_str().into();
@@ -138,14 +164,14 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
         }));
     }
     all.sort_by_key(|failure| std::cmp::Reverse(failure["timestamp"].as_u64()));
-    Ok(Success::ok(&all)?.with("page_size", all.len()).into_response())
+    log_page(&request, &all, page.next, &page.unanswered)
 }
 
 /// A failure that the log has, as Crossbar shows it. None if it is not about a webhook.
 fn shown(attempt: &Entry) -> Option<Value> {
     let of = |name: &str| attempt.content.get(name).cloned().unwrap_or_default();
     Some(json!({
-        "hook_id": attempt.content.get("receiver").filter(|receiver| *receiver != "mail")?,
+        "hook_id": attempt.content.get("receiver").filter(|receiver| *receiver != MAIL)?,
         "timestamp": attempt.at_ms / 1_000 + GREGORIAN_1970_S,
         "hook_event": of("hook_event"),
         "event_id": of("event_id"),

@@ -163,7 +163,10 @@ async fn records_say_what_happened_to_each_leg() {
     assert_eq!(phone.caller_id_name, "Extension 1000");
     // The switch has changed `call_uuid`. It says who called, even if the dialplan does not.
     let file = FILES[1].1.replace("\"fipple_call\"", "\"other\"");
-    assert_eq!(cdr::read(TRANSFERRING_PHONE, &file, "fs1", NOW_MS).call, TRANSFERRED_CALLER);
+    assert_eq!(
+        cdr::read(TRANSFERRING_PHONE, &cdr::parse(&file), "fs1", NOW_MS).call,
+        TRANSFERRED_CALLER
+    );
 
     let canceled = of(CANCELED_PHONE);
     assert_eq!((canceled.disposition.as_str(), canceled.answered_at_ms), ("canceled", None));
@@ -230,7 +233,7 @@ async fn a_file_that_was_cut_off_still_makes_a_record() {
     assert!(lock(&switch.0).is_empty());
     // Wherever the file ends, there is a record, and nothing breaks.
     for end in (0..content.len()).step_by(37) {
-        let record = cdr::read("x", &content[..end], "fs1", NOW_MS);
+        let record = cdr::read("x", &cdr::parse(&content[..end]), "fs1", NOW_MS);
         assert!(record.uuid == "x" && record.created_at_ms <= record.ended_at_ms, "{end}");
     }
 }
@@ -256,7 +259,7 @@ fn hostile_values_stay_values() {
     for with in texts.into_iter().map(Value::from).chain(others) {
         let mut cdr: Value = serde_json::from_str(FILES[0].1).unwrap();
         poison(&mut cdr, &with);
-        let record = cdr::read("a\nb", &cdr.to_string(), "fs1", NOW_MS);
+        let record = cdr::read("a\nb", &cdr::parse(&cdr.to_string()), "fs1", NOW_MS);
         let line = Value::Object(record.fields()).to_string();
         assert!(!line.contains('\n') && line.len() < 10_000);
         assert_eq!(Record::read(&line), Some(record));

@@ -221,7 +221,9 @@ impl Switch {
 
     fn announce(&mut self, uuid: &Uuid, action: &Action, application_uuid: &str) {
         let Action { application, argument } = action;
+        let logged = self.config.mod_json_cdr.then(|| (action.clone(), self.wall_micros()));
         self.modify(uuid, |channel| {
+            channel.applications.extend(logged);
             let variables = &mut channel.variables;
             variables.unset("current_application_response");
             variables.unset("current_application_data");

@@ -1,16 +1,14 @@
-//! `/v2/cluster/warnings`: what the operator has to mend in accounts, carriers and switches.
+//! What the operator has to mend in accounts, carriers and switches.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use axum::extract::State;
 use futures_util::future::join_all;
 use serde::Serialize;
 use tokio::time::timeout;
 
-use super::outcome::{Failure, Success};
-use super::state::ApiState;
+use super::{Notice, Notices};
+use crate::Error;
 use crate::accounts::reviews::{Named, Review};
 use crate::calls::Calls;
 use crate::cluster::SwitchLink;
@@ -27,7 +25,7 @@ const SWITCH_MAX: Duration = Duration::from_secs(2);
 
 /// Something that the operator has to mend.
 #[derive(Debug, PartialEq, Eq, Serialize)]
-struct Warning {
+pub(crate) struct Warning {
     /// A word for programs.
     subject: &'static str,
     /// The cause, what follows from it, and what to do.
@@ -46,54 +44,114 @@ struct Gateways {
     down: Vec<String>,
 }
 
-/// `GET /v2/cluster/warnings`
-pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    let accounts = state.accounts.clone();
-    let reading = tokio::spawn(async move { accounts.review().await });
-    if let Ok(Ok(Err(error))) = timeout(READING_MAX, reading).await {
-        return Err(error.into());
-    }
-    let review = state.accounts.reviewed();
-    let sites: Vec<_> = review.gateways.keys().cloned().collect();
-    let switches = examine(&state, sites).await;
-    let mut carriers = Named::default();
-    for (switch, gateways) in &switches {
-        for gateway in gateways.iter().flat_map(|gateways| &gateways.down) {
-            // Names are looked up only for those that are shown.
-            let name = match carriers.has_room() {
-                true => format!("{} on {switch}", name_of(&state, gateway).await),
-                false => String::new(),
-            };
-            carriers.add(|| name);
+/// The title of the notice for each subject of warnings, and what people notice.
+const NOTICES: [(&str, &str, &str); 6] = [
+    ("emergency_calls", "Emergency calls may fail", "Whoever dials one may reach nobody."),
+    ("carriers", "Carriers are down", "Calls to and from the outside fail, or take another way."),
+    (
+        "emergency_extensions",
+        "Extensions are emergency numbers",
+        "Whoever dials one may reach the wrong party.",
+    ),
+    (
+        "emergency_caller_id",
+        "Emergency calls show no phone number",
+        "The emergency services cannot call back.",
+    ),
+    ("external_caller_id", "Calls show no phone number", "Many carriers refuse such calls."),
+    (
+        "unlimited_calls",
+        "Accounts can make any number of paid calls",
+        "Nothing, until a password is stolen.",
+    ),
+];
+
+impl Notices {
+    /// The warnings at this moment.
+    ///
+    /// # Errors
+    /// If the documents cannot be read.
+    pub(crate) async fn warnings(&self) -> Result<Vec<Warning>, Error> {
+        let accounts = self.accounts.clone();
+        let reading = tokio::spawn(async move { accounts.review().await });
+        if let Ok(Ok(Err(error))) = timeout(READING_MAX, reading).await {
+            return Err(error);
         }
+        let review = self.accounts.reviewed();
+        let switches = self.examine(review.gateways.keys().cloned().collect()).await;
+        let mut carriers = Named::default();
+        for (switch, gateways) in &switches {
+            for gateway in gateways.iter().flat_map(|gateways| &gateways.down) {
+                // Names are looked up only for those that are shown.
+                let name = match carriers.has_room() {
+                    true => format!("{} on {switch}", self.name_of_gateway(gateway).await),
+                    false => String::new(),
+                };
+                carriers.add(|| name);
+            }
+        }
+        let mut warnings = about_calls(&review, &switches);
+        warnings.extend((carriers.count > 0).then(|| Warning {
+            subject: "carriers",
+            message: format!(
+                "carriers do not answer, or refuse the login: {carriers}. `fipple carriers` says why"
+            ),
+        }));
+        warnings.extend(about_accounts(&review));
+        Ok(warnings)
     }
-    let mut warnings = about_calls(&review, &switches);
-    warnings.extend((carriers.count > 0).then(|| Warning {
-        subject: "carriers",
-        message: format!(
-            "carriers do not answer, or refuse the login: {carriers}. `fipple carriers` says why"
-        ),
-    }));
-    warnings.extend(about_accounts(&review));
-    Success::ok(&warnings)
+
+    /// One notice for each subject of the warnings, and one for conflicts between documents.
+    pub(super) async fn about_accounts(&self) -> Result<Vec<Notice>, Error> {
+        // With accounts unread, notices would be cleared that still apply.
+        self.accounts.review().await?;
+        let (warnings, mut found) = (self.warnings().await?, Vec::new());
+        for (subject, title, effect) in NOTICES {
+            let own = warnings.iter().filter(|warning| warning.subject == subject);
+            let remedy = own.map(|warning| sentence(&warning.message)).collect::<Vec<_>>();
+            if !remedy.is_empty() {
+                let notice = Notice::new(subject, title, effect, remedy.join("\n"));
+                found.push(if subject == "emergency_calls" { notice.critical() } else { notice });
+            }
+        }
+        let mut values = Named::default();
+        self.documents.conflicts().await?.into_iter().for_each(|one| values.add(|| one.value));
+        found.extend((values.count > 0).then(|| {
+            Notice::new(
+                "conflicts",
+                format!("Sites that were cut off have given the same value away twice: {values}"),
+                "Only the number, login or name that was given first works.",
+                "`fipple docs conflicts` lists them, and `fipple docs resolve` decides.",
+            )
+        }));
+        Ok(found)
+    }
+
+    /// The gateways of all attached switches; none of a switch that does not answer in time.
+    async fn examine(&self, sites: Vec<String>) -> Vec<(String, Option<Gateways>)> {
+        let members = self.cluster.members().borrow().clone();
+        let all = members.all.values().flat_map(|member| &member.switches);
+        let attached = all.filter(|switch| switch.link == SwitchLink::Attached);
+        let names: BTreeSet<_> = attached.map(|switch| switch.name.clone()).collect();
+        let calls = self.calls.clone();
+        let ask = async move {
+            let one = async |switch: String| {
+                let found = timeout(SWITCH_MAX, gateways_of(&calls, &switch, &sites)).await;
+                (switch, found.ok().flatten())
+            };
+            join_all(names.into_iter().map(one)).await
+        };
+        self.calls.on_control_thread(ask).await
+    }
 }
 
-/// The gateways of all attached switches; none of a switch that does not answer in time.
-async fn examine(state: &ApiState, sites: Vec<String>) -> Vec<(String, Option<Gateways>)> {
-    let members = state.cluster.members().borrow().clone();
-    let all = members.all.values().flat_map(|member| &member.switches);
-    let attached = all.filter(|switch| switch.link == SwitchLink::Attached);
-    let mut names: Vec<_> = attached.map(|switch| switch.name.clone()).collect();
-    names.sort();
-    names.dedup();
-    let ask = |calls: Calls| async move {
-        let one = async |switch: String| {
-            let found = timeout(SWITCH_MAX, gateways_of(&calls, &switch, &sites)).await;
-            (switch, found.ok().flatten())
-        };
-        join_all(names.into_iter().map(one)).await
-    };
-    state.ask_calls(ask).await
+/// A warning with a capital at its start, unless it starts with a name.
+fn sentence(message: &str) -> String {
+    let starts = ["calls ", "carriers ", "emergency ", "extensions ", "no "];
+    match starts.iter().any(|start| message.starts_with(start)) {
+        true => message[..1].to_uppercase() + &message[1..],
+        false => message.to_owned(),
+    }
 }
 
 async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Gateways> {
@@ -123,20 +181,6 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
     let down = down.split_whitespace().filter(|name| !name.ends_with(PROBE));
     found.down = down.map(str::to_owned).collect();
     Some(found)
-}
-
-/// A gateway as people know it: by its carrier and account, if it has any.
-async fn name_of(state: &ApiState, gateway: &str) -> String {
-    let name = async |account: &str, document: &str| {
-        let entry = state.documents.get(&format!("account.{account}"), document).await.ok()??;
-        Some(entry.fields().get("name")?.as_str()?.to_owned())
-    };
-    let names = async {
-        let (account, rest) = gateway.split_once('-')?;
-        let (carrier, _) = rest.rsplit_once('-')?;
-        Some(format!("{} ({})", name(account, carrier).await?, name(account, account).await?))
-    };
-    names.await.unwrap_or_else(|| gateway.to_owned())
 }
 
 /// Whether the emergency calls of all phones would get through.

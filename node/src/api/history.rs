@@ -1,0 +1,32 @@
+//! `GET /v2/accounts/{account_id}/history`: who has changed which documents, by whatever way.
+
+use axum::response::Response;
+use serde_json::Value;
+
+use super::account_request::AccountRequest;
+use super::log_pages::{log_page, page_size, place};
+use super::outcome::Failure;
+use crate::changes::of_document;
+use crate::log::{Entry, Kind, Search, Term};
+
+/// Lists the changes of an account, the latest first.
+pub(super) async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let document = request.parameter("document").map(|id| vec![Term::whole(of_document(id))]);
+    let search = Search {
+        kind: Some(Kind::Change.name().to_owned()),
+        terms: document.into_iter().collect(),
+        before: place("start_key", request.parameter("start_key"))?,
+        limit: page_size(&request)?,
+        ..Search::all(Some(request.account().to_owned()))
+    };
+    let page = request.state.log.page(search).await?;
+    let shown = |entry: Entry| {
+        let mut change = Value::Object(entry.content);
+        change["id"] = entry.id.into();
+        change["at_ms"] = entry.at_ms.into();
+        change["node"] = entry.node.into();
+        change
+    };
+    let changes: Vec<_> = page.entries().map(shown).collect();
+    log_page(&request, &changes, page.next, &page.unanswered)
+}

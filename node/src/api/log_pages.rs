@@ -1,0 +1,55 @@
+//! Pages of the log, in the form of Kazoo's Crossbar.
+
+use axum::response::{IntoResponse, Response};
+use fipple_protocol::NodeId;
+use serde_json::{Value, json};
+
+use super::account_request::AccountRequest;
+use super::outcome::{Failure, Success};
+use crate::accounts::filters::LIST_ROWS_DEFAULT;
+use crate::accounts::{Problems, Rejection};
+use crate::log::{Key, PAGE_MAX};
+
+/// The error for a parameter of the wrong form.
+pub(super) fn invalid(name: &str, problem: &str) -> Failure {
+    Rejection::Invalid(Problems::one(name, "type", problem)).into()
+}
+
+/// A parameter with a number.
+pub(super) fn number(request: &AccountRequest, name: &str) -> Result<Option<u64>, Failure> {
+    let read = |text: &str| text.parse().map_err(|_| invalid(name, "must be an integer"));
+    request.parameter(name).map(read).transpose()
+}
+
+/// The place in the list that a parameter names. The list starts there.
+pub(super) fn place(name: &str, key: Option<&str>) -> Result<Key, Failure> {
+    let Some(key) = key.filter(|key| !key.is_empty()) else { return Ok(Key::end()) };
+    key.parse().map_err(|()| invalid(name, "must come from the previous page"))
+}
+
+/// How many entries a client wants on a page.
+pub(super) fn page_size(request: &AccountRequest) -> Result<u32, Failure> {
+    let rows = number(request, "page_size")?.unwrap_or(LIST_ROWS_DEFAULT as u64);
+    let is_whole = request.parameter("paginate") == Some("false");
+    Ok(if is_whole { PAGE_MAX } else { u32::try_from(rows).unwrap_or(u32::MAX) })
+}
+
+/// Responds with a page, where the next one starts, and the nodes whose entries may be missing.
+pub(super) fn log_page(
+    request: &AccountRequest,
+    entries: &[Value],
+    next: Option<Key>,
+    unanswered: &[NodeId],
+) -> Result<Response, Failure> {
+    let mut success = Success::ok(&entries)?.with("page_size", entries.len());
+    if let Some(start) = request.parameter("start_key") {
+        success = success.with("start_key", start);
+    }
+    if let Some(next) = next {
+        success = success.with("next_start_key", next.to_string());
+    }
+    if !unanswered.is_empty() {
+        success = success.with("unanswered", json!(request.state.with_names(unanswered)));
+    }
+    Ok(success.into_response())
+}

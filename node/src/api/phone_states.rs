@@ -1,0 +1,164 @@
+//! Where phones are registered, or why they are not.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::State;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::documents::Parameters;
+use super::outcome::{Failure, Success};
+use super::registered::{REGISTRATIONS, all_rows};
+use super::state::ApiState;
+use super::switches::ask_all;
+use crate::accounts::types::type_of_collection;
+use crate::accounts::{Below, Query, Reach, Rejection};
+use crate::directory::{notes_command, read_notes};
+
+/// How many accounts are on a page of `/v2/phones`. Each page asks the switches for all phones.
+const PAGE_ACCOUNTS: usize = 2_000;
+
+/// How many accounts are read at a time. This leaves the disk and the switches room for calls.
+const ACCOUNTS_AT_ONCE: usize = 16;
+
+/// The state of a phone.
+#[derive(Serialize)]
+pub(super) struct PhoneState {
+    device_id: String,
+    registered: bool,
+    switch: Option<String>,
+    /// Where the phone is, or was last.
+    address: Option<String>,
+    #[serde(flatten)]
+    absence: Option<Absence>,
+}
+
+#[derive(Serialize)]
+struct Absence {
+    reason: &'static str,
+    since_ms: Option<u64>,
+}
+
+/// What the switches say about all phones.
+pub(super) struct Registrations {
+    /// The switch and the address, by account and device.
+    found: BTreeMap<(String, String), (String, String)>,
+    /// The switches that have answered.
+    answered: Vec<String>,
+}
+
+impl Registrations {
+    /// Asks each switch once.
+    pub(super) async fn ask(state: &ApiState) -> Self {
+        let (mut found, mut answered) = (BTreeMap::new(), Vec::new());
+        for (switch, answer) in ask_all(state, REGISTRATIONS).await {
+            let Some(Ok(answer)) = answer else { continue };
+            for (phone, row) in all_rows(&answer) {
+                let address = format!("{}:{}", row.network_ip, row.network_port);
+                found.insert(phone, (switch.clone(), address));
+            }
+            answered.push(switch);
+        }
+        Self { found, answered }
+    }
+
+    /// The states of an account's devices, in their order.
+    pub(super) async fn states(
+        &self,
+        state: &ApiState,
+        account: &str,
+        devices: &BTreeMap<String, Map<String, Value>>,
+    ) -> Vec<PhoneState> {
+        let place = |id: &String| self.found.get(&(account.to_owned(), id.clone()));
+        let mut notes = Vec::new();
+        if devices.keys().any(|id| place(id).is_none()) {
+            let answers = ask_all(state, &notes_command(account)).await.into_values();
+            notes.extend(answers.flatten().flatten().map(|answer| read_notes(account, &answer)));
+        }
+        let state_of = |(id, device): (&String, &Map<String, Value>)| {
+            let device_id = id.clone();
+            if let Some((switch, address)) = place(id).cloned() {
+                let (switch, address) = (Some(switch), Some(address));
+                return PhoneState { device_id, registered: true, switch, address, absence: None };
+            }
+            let last = notes.iter().filter_map(|notes| notes.get(id)).max_by_key(|note| note.at_ms);
+            let switch = device.get("pvt_switch").and_then(Value::as_str);
+            let switch = switch.filter(|switch| !switch.is_empty()).map(str::to_owned);
+            let reason = match (&switch, last) {
+                _ if !is_enabled(device) => "disabled",
+                (Some(switch), _) if !self.answered.contains(switch) => "switch_unreachable",
+                (_, Some(note)) => note.reason.word(),
+                (_, None) => "never_registered",
+            };
+            let absence = Some(Absence { reason, since_ms: last.map(|note| note.at_ms) });
+            let address = last.map(|note| note.address.clone());
+            PhoneState { device_id, registered: false, switch, address, absence }
+        };
+        devices.iter().map(state_of).collect()
+    }
+}
+
+fn is_enabled(device: &Map<String, Value>) -> bool {
+    device.get("enabled") != Some(&Value::Bool(false))
+}
+
+/// Selects phones.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Wanted {
+    account: Option<String>,
+    /// `next` of the previous page.
+    after: Option<String>,
+}
+
+/// A phone among those of all accounts.
+#[derive(Serialize)]
+struct Phone {
+    account_id: String,
+    account: Value,
+    name: Value,
+    enabled: bool,
+    #[serde(flatten)]
+    state: PhoneState,
+}
+
+/// `GET /v2/phones`
+pub(super) async fn list(
+    State(state): State<Arc<ApiState>>,
+    Parameters(Wanted { account, after }): Parameters<Wanted>,
+) -> Result<Success, Failure> {
+    let size = if account.is_some() { 1 } else { PAGE_ACCOUNTS };
+    let mut query = Query::first(size);
+    query.start_key = account.clone().or(after);
+    let page = state.accounts.accounts(Below::Everything, &query).await?;
+    if let Some(id) = &account
+        && page.entries.first().is_none_or(|found| found["id"] != **id)
+    {
+        return Err(Rejection::Unknown(format!("account {id:?}")).into());
+    }
+    let registrations = Registrations::ask(&state).await;
+    let phones = page.entries.into_iter().map(|account| phones_of(&state, &registrations, account));
+    let phones: Vec<_> = stream::iter(phones).buffered(ACCOUNTS_AT_ONCE).try_concat().await?;
+    Ok(Success::ok(&phones)?.next(page.next_start_key.filter(|_| account.is_none())))
+}
+
+async fn phones_of(
+    state: &ApiState,
+    registrations: &Registrations,
+    account: Value,
+) -> Result<Vec<Phone>, Failure> {
+    let id = account["id"].as_str().unwrap_or_default();
+    let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
+    let devices = state.accounts.all_of(&Reach::All, id, kind).await?;
+    let states = registrations.states(state, id, &devices).await;
+    let phone = |(device, state): (&Map<String, Value>, PhoneState)| Phone {
+        account_id: id.to_owned(),
+        account: account["name"].clone(),
+        name: device.get("name").cloned().unwrap_or_default(),
+        enabled: is_enabled(device),
+        state,
+    };
+    Ok(devices.values().zip(states).map(phone).collect())
+}

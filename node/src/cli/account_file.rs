@@ -1,0 +1,200 @@
+//! Reads the file of an account, from `fipple export` or from Kazoo's CouchDB.
+//!
+//! Nothing is imported from an incomplete file, and a file can be larger than the memory. So its
+//! documents wait in a temporary file, which has no name and ends with the command.
+
+use std::fmt;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
+use std::path::Path;
+
+use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::Value;
+
+use super::files::open;
+use super::listings::text;
+use crate::Error;
+
+/// How much of the first line is read to recognise an export, in bytes. CouchDB's answer can be one
+/// line.
+const HEAD_MAX_BYTES: u64 = 64 * 1024;
+
+/// A complete file.
+#[derive(Debug)]
+pub(super) struct AccountFile {
+    /// The account's ID.
+    pub(super) id: String,
+    /// How many documents there are.
+    pub(super) count: u64,
+    /// The document about the account itself.
+    own: Option<String>,
+    /// The others, a line for each.
+    others: BufWriter<File>,
+}
+
+impl AccountFile {
+    /// Reads and checks a whole file.
+    pub(super) fn read(path: &Path) -> Result<Self, Error> {
+        let name = path.display().to_string();
+        let unreadable = || Error::io(format!("read {name}"));
+        let mut file = open(path).map_err(unreadable())?;
+        let mut first = Vec::new();
+        file.by_ref().take(HEAD_MAX_BYTES).read_until(b'\n', &mut first).map_err(unreadable())?;
+        let head: Value = serde_json::from_slice(&first).unwrap_or_default();
+        let others = BufWriter::new(tempfile::tempfile().map_err(no_room)?);
+        let mut account = Self { id: String::new(), count: 0, own: None, others };
+        let problem = if head["fipple_export"] == 1 {
+            account.id = text(&head["account_id"]);
+            account.read_export(file.lines().map(|line| line.map_err(unreadable())))?
+        } else {
+            account.read_couchdb(BufReader::new(first.chain(file)))
+        };
+        match problem {
+            Some(detail) => Err(Error::Damaged { file: name, detail }),
+            None => Ok(account),
+        }
+    }
+
+    /// The documents. The account itself comes first: its country says what its numbers mean.
+    pub(super) fn documents(self) -> Result<impl Iterator<Item = Result<String, Error>>, Error> {
+        let mut others = self.others.into_inner().map_err(|error| no_room(error.into_error()))?;
+        others.rewind().map_err(no_room)?;
+        let others = BufReader::new(others).lines().map(|line| line.map_err(no_room));
+        Ok(self.own.map(Ok).into_iter().chain(others))
+    }
+
+    fn add(&mut self, line: String, is_own: bool) -> io::Result<()> {
+        self.count += 1;
+        if is_own && self.own.is_none() {
+            self.own = Some(line);
+            return Ok(());
+        }
+        writeln!(self.others, "{line}")
+    }
+
+    /// Returns what is wrong with the file, if something is.
+    fn read_export(
+        &mut self,
+        lines: impl Iterator<Item = Result<String, Error>>,
+    ) -> Result<Option<String>, Error> {
+        for line in lines {
+            let line = line?;
+            let document: Value = match serde_json::from_str(&line) {
+                Ok(document) => document,
+                Err(error) => return Ok(Some(format!("line {}: {error}", self.count + 2))),
+            };
+            if let Some(count) = document["documents"].as_u64() {
+                let problem = "it is incomplete: some documents are missing";
+                return Ok((count != self.count).then(|| problem.to_owned()));
+            }
+            let is_own = document["id"] == self.id || document["_id"] == self.id;
+            self.add(line, is_own).map_err(no_room)?;
+        }
+        Ok(Some("it is incomplete: the end is missing".to_owned()))
+    }
+
+    /// The same for CouchDB's answer, in which a document is about the account itself.
+    fn read_couchdb(&mut self, text: impl Read) -> Option<String> {
+        let mut json = serde_json::Deserializer::from_reader(text);
+        match Rows(self).deserialize(&mut json).and_then(|()| json.end()) {
+            Err(error) if !error.is_data() => Some(format!("it is not valid JSON: {error}")),
+            Err(error) if self.count > 0 => Some(error.to_string()),
+            Ok(()) if self.own.is_some() => None,
+            _ => Some(
+                "it is neither from `fipple export`, nor CouchDB's answer to \
+                 _all_docs?include_docs=true"
+                    .to_owned(),
+            ),
+        }
+    }
+}
+
+fn no_room(error: io::Error) -> Error {
+    Error::io("use a temporary file (TMPDIR names another folder for it)")(error)
+}
+
+/// Reads CouchDB's answer, and the list `rows` in it, one row at a time.
+struct Rows<'a>(&'a mut AccountFile);
+
+impl<'de> DeserializeSeed<'de> for Rows<'_> {
+    type Value = ();
+
+    fn deserialize<D: de::Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
+        json.deserialize_any(self)
+    }
+}
+
+impl<'de> Visitor<'de> for Rows<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("CouchDB's rows")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut answer: A) -> Result<(), A::Error> {
+        while let Some(name) = answer.next_key::<String>()? {
+            match name.as_str() {
+                "rows" => answer.next_value_seed(Rows(self.0))?,
+                _ => _ = answer.next_value::<IgnoredAny>()?,
+            }
+        }
+        Ok(())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut rows: A) -> Result<(), A::Error> {
+        while let Some(row) = rows.next_element::<Value>()? {
+            let document = &row["doc"];
+            let own = document["_id"].as_str().filter(|_| document["pvt_type"] == "account");
+            if let Some(id) = own.filter(|_| self.0.own.is_none()) {
+                id.clone_into(&mut self.0.id);
+            }
+            if document.is_object() {
+                let added = self.0.add(document.to_string(), own.is_some());
+                added.map_err(|error| de::Error::custom(no_room(error)))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Result<(String, Vec<String>), Error> {
+        let mut file = tempfile::NamedTempFile::new().unwrap();
+        file.write_all(text.as_bytes()).unwrap();
+        let account = AccountFile::read(file.path())?;
+        Ok((account.id.clone(), account.documents()?.collect::<Result<_, _>>()?))
+    }
+
+    #[test]
+    fn both_formats_are_read_and_an_incomplete_file_is_refused() {
+        let (line, own) = ("{\"id\":\"d\",\"fields\":{}}", "{\"id\":\"a\",\"fields\":{}}");
+        let head = "{\"fipple_export\":1,\"account_id\":\"a\"}\n";
+        let (id, documents) = read(&format!("{head}{line}\n{own}\n{{\"documents\":2}}\n")).unwrap();
+        assert_eq!((id.as_str(), documents), ("a", vec![own.to_owned(), line.to_owned()]));
+
+        let long = "x".repeat(2 * HEAD_MAX_BYTES as usize);
+        let rows = format!(
+            r#"{{"total_rows":3,"rows":[{{"doc":{{"_id":"{long}"}}}},{{"doc":null}},
+            {{"id":"k","doc":{{"_id":"k","pvt_type":"account"}}}}]}}"#
+        );
+        let (id, documents) = read(&rows).unwrap();
+        assert_eq!((id.as_str(), documents.len()), ("k", 2));
+        assert!(documents[0].contains("account") && documents[1].contains(&long));
+
+        for (text, said) in [
+            (format!("{head}{line}\n"), "the end is missing"),
+            (format!("{head}{line}\n{{\"documents\":2}}\n"), "are missing"),
+            (format!("{head}{line}\n{{\n"), "line 3"),
+            (rows[..rows.len() - 2].to_owned(), "not valid JSON"),
+            ("{\"rows\":[]}".to_owned(), "neither from"),
+            ("7".to_owned(), "neither from"),
+            (String::new(), "not valid JSON"),
+        ] {
+            let error = read(&text).unwrap_err().to_string();
+            assert!(error.contains(said), "{said}: {error}");
+        }
+    }
+}

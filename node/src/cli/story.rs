@@ -1,0 +1,50 @@
+//! `fipple calls story`
+
+use clap::Args;
+
+use super::client::{Client, segment};
+use super::listings::{list, text};
+use super::output::{print, print_json};
+use super::records::{shown, timezone};
+use super::table::Table;
+use crate::Error;
+
+pub(super) const HELP: &str = "\
+A call has its story a few seconds after it has ended, and for as long as its records.
+
+Example: a call at 10:14 was cut off
+  fipple records --since 2026-12-20T10:10 --until 2026-12-20T10:20 --timezone Europe/Berlin
+  fipple calls story 5c1d4f0a-... --timezone Europe/Berlin";
+
+#[derive(Args)]
+pub(super) struct Wanted {
+    /// The UUID of any of the call's legs, as `fipple records` lists it
+    uuid: String,
+    /// The time zone, such as Europe/Berlin
+    #[arg(long, value_name = "ZONE", default_value = "UTC", value_parser = timezone)]
+    timezone: String,
+}
+
+/// Tells the story of a call.
+pub(super) async fn tell(client: &Client, wanted: Wanted, json: bool) -> Result<(), Error> {
+    let envelope =
+        client.get_envelope(&format!("/v2/calls/{}/story", segment(&wanted.uuid))).await?;
+    for node in list(&envelope["unanswered"]) {
+        eprintln!("warning: node {} did not answer, so legs may be missing", text(&node["name"]));
+    }
+    let story = &envelope["data"];
+    if json {
+        return print_json(story);
+    }
+    let mut table = Table::new(["TIME", "WHAT"]);
+    for moment in list(&story["moments"]) {
+        let at_ms = moment["at_ms"].as_u64().unwrap_or_default();
+        let time = format!("{}:{:02}", shown(at_ms, &wanted.timezone), at_ms / 1_000 % 60);
+        table.row([time, text(&moment["text"])]);
+    }
+    for sound in list(&story["sound"]) {
+        table.row(["sound".to_owned(), text(&sound["text"])]);
+    }
+    table.row(["in short".to_owned(), text(&story["summary"])]);
+    print(&table.render())
+}

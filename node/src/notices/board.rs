@@ -1,0 +1,129 @@
+//! Decides when a finding becomes a notice, and when the notice is cleared.
+
+use std::collections::BTreeMap;
+
+use super::notice::Notice;
+
+/// How long something has to be wrong, or right again, before people are told, in milliseconds. A
+/// node that restarts for an upgrade is back sooner, and what comes and goes makes one notice.
+pub(super) const HOLD_MS: u64 = 25_000;
+
+/// How often a notice is stored again while it lasts, in milliseconds.
+pub(super) const RENEWAL_MS: u64 = 86_400_000;
+
+/// How often it is stored again at most because its words have changed, such as a count.
+const REWORDING_MS: u64 = 600_000;
+
+/// What is to be done with a notice.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Update {
+    /// It is new, cleared or more urgent: store it, and tell people.
+    Tell(Notice),
+    /// Only store it.
+    Store(Notice),
+}
+
+/// The notices that one node is responsible for.
+#[derive(Default)]
+pub(super) struct Board {
+    /// Those that stand, by key, each with when it was stored last.
+    open: BTreeMap<String, (Notice, u64)>,
+    /// Since when the findings say something else than `open`, by key.
+    differing: BTreeMap<String, u64>,
+}
+
+impl Board {
+    /// Goes on from what the log has.
+    pub(super) fn resume(&mut self, stored: impl Iterator<Item = (Notice, u64)>) {
+        self.open = stored.map(|stored| (stored.0.key.clone(), stored)).collect();
+    }
+
+    /// Compares what is wrong at present with the notices that stand. Nothing changes until
+    /// [`Board::stored`], so what could not be stored comes again.
+    pub(super) fn compare(&mut self, findings: Vec<Notice>, now_ms: u64) -> Vec<Update> {
+        let found: BTreeMap<_, _> =
+            findings.into_iter().map(|one| (one.key.clone(), one)).collect();
+        self.differing.retain(|key, _| found.contains_key(key) != self.open.contains_key(key));
+        let mut lasts = |key: &String| {
+            let since_ms = *self.differing.entry(key.clone()).or_insert(now_ms);
+            (now_ms.saturating_sub(since_ms) >= HOLD_MS).then_some(since_ms)
+        };
+        let gone = self.open.iter().filter(|(key, _)| !found.contains_key(*key));
+        let cleared = gone.filter(|(key, _)| lasts(key).is_some());
+        let cleared = cleared.map(|(_, (open, _))| Notice { is_cleared: true, ..open.clone() });
+        let mut updates: Vec<_> = cleared.map(Update::Tell).collect();
+        for (key, finding) in found {
+            let Some((open, stored_ms)) = self.open.get(&key) else {
+                let raise = |since_ms| Update::Tell(Notice { since_ms, ..finding });
+                updates.extend(lasts(&key).map(raise));
+                continue;
+            };
+            let notice = Notice { since_ms: open.since_ms, ..finding };
+            let wait_ms = if notice == *open { RENEWAL_MS } else { REWORDING_MS };
+            if notice.severity < open.severity {
+                updates.push(Update::Tell(notice));
+            } else if now_ms.saturating_sub(*stored_ms) >= wait_ms {
+                updates.push(Update::Store(notice));
+            }
+        }
+        updates
+    }
+
+    /// Notes that the log has a notice.
+    pub(super) fn stored(&mut self, notice: Notice, now_ms: u64) {
+        self.differing.remove(&notice.key);
+        match notice.is_cleared {
+            true => _ = self.open.remove(&notice.key),
+            false => _ = self.open.insert(notice.key.clone(), (notice, now_ms)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What people are told, and what is only stored, if this is found at these seconds.
+    fn play(rounds: &[(u64, Option<Notice>)]) -> Vec<(u64, &'static str)> {
+        let (mut board, mut done) = (Board::default(), Vec::new());
+        for (second, finding) in rounds {
+            for update in board.compare(finding.iter().cloned().collect(), second * 1_000) {
+                let (word, notice) = match update {
+                    Update::Tell(notice) if notice.is_cleared => ("cleared", notice),
+                    Update::Tell(notice) => ("told", notice),
+                    Update::Store(notice) => ("stored", notice),
+                };
+                done.push((*second, word));
+                board.stored(notice, second * 1_000);
+            }
+        }
+        done
+    }
+
+    fn disk(title: &str) -> Option<Notice> {
+        Some(Notice::new("disk", title, "", ""))
+    }
+
+    #[test]
+    fn what_comes_and_goes_is_told_once() {
+        let rounds = [1, 0, 1, 1, 1, 0, 1, 0, 0, 0, 0].into_iter().zip((0..).step_by(15));
+        let rounds =
+            rounds.map(|(is_wrong, second)| (second, disk("full").filter(|_| is_wrong == 1)));
+        assert_eq!(play(&rounds.collect::<Vec<_>>()), [(60, "told"), (135, "cleared")]);
+    }
+
+    #[test]
+    fn a_notice_that_lasts_is_renewed_in_silence_unless_it_gets_worse() {
+        let rounds = [
+            (0, disk("9 %")),
+            (30, disk("9 %")),
+            (45, disk("8 %")),
+            (700, disk("8 %")),
+            (2_000, disk("8 %")),
+            (90_000, disk("8 %")),
+            (90_015, disk("1 %").map(Notice::critical)),
+        ];
+        let expected = [(30, "told"), (700, "stored"), (90_000, "stored"), (90_015, "told")];
+        assert_eq!(play(&rounds), expected);
+    }
+}

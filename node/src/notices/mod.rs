@@ -1,0 +1,203 @@
+//! Notices: one place for everything that needs a hand.
+//!
+//! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
+//! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, and bad
+//! `sound`. `board` decides when a finding becomes a notice. The log keeps it, so every node can
+//! list it, and `telling` sends the event, the webhook and the email.
+
+mod board;
+mod deliveries;
+mod machine;
+mod members;
+mod notice;
+mod sound;
+mod telling;
+pub(crate) mod warnings;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use fipple_protocol::NodeId;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use crate::Error;
+use crate::accounts::Accounts;
+use crate::calls::Calls;
+use crate::cluster::{Cluster, LOG_FORMAT, MemberState, Role};
+use crate::documents::Documents;
+use crate::events::Events;
+use crate::log::{Entry, Kind, Log, Search};
+use crate::net::Host;
+use crate::records::Records;
+use crate::webhooks::Announcer;
+use board::{Board, RENEWAL_MS, Update};
+
+pub use machine::CERTIFICATE_WARNING_BEFORE_END;
+pub(crate) use notice::Notice;
+
+/// How often a node looks at what it has in memory.
+const ROUND: Duration = Duration::from_secs(15);
+
+/// In every so many rounds it also asks switches, accounts and the log.
+const THOROUGH_ROUNDS: u32 = 4;
+
+/// The notices of the cluster. Cloning is cheap: clones are the same notices.
+#[derive(Clone)]
+pub(crate) struct Notices {
+    pub(crate) host: Host,
+    pub(crate) cluster: Cluster,
+    pub(crate) calls: Calls,
+    pub(crate) documents: Documents,
+    pub(crate) accounts: Accounts,
+    pub(crate) records: Records,
+    pub(crate) log: Log,
+    pub(crate) events: Events,
+    pub(crate) announcer: Announcer,
+}
+
+/// What a node remembers from round to round.
+#[derive(Default)]
+struct Watch {
+    board: Board,
+    /// Whether it looked at the cluster in the last round; none before the first.
+    was_lead: Option<bool>,
+    /// What it found when it last looked thoroughly.
+    thorough: Vec<Notice>,
+}
+
+impl Notices {
+    /// The notices that stand, of one account or of all, the most urgent first. Also returns the
+    /// nodes that did not answer.
+    ///
+    /// # Errors
+    /// If this node's disk cannot be read, or is too busy.
+    pub(crate) async fn list(
+        &self,
+        account: Option<String>,
+    ) -> Result<(Vec<Notice>, Vec<NodeId>), Error> {
+        let (stored, unanswered) = self.stored(account).await?;
+        let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
+        notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
+        Ok((notices, unanswered))
+    }
+
+    /// The same, each with when it was stored last.
+    async fn stored(
+        &self,
+        account: Option<String>,
+    ) -> Result<(Vec<(Notice, u64)>, Vec<NodeId>), Error> {
+        let mut search = Search {
+            kind: Some(Kind::Notice.name().to_owned()),
+            since_ms: self.log.now_ms().saturating_sub(2 * RENEWAL_MS),
+            ..Search::all(account)
+        };
+        let mut latest = BTreeMap::new();
+        let unanswered = loop {
+            let page = self.log.page(search.clone()).await?;
+            for Entry { content, at_ms, .. } in page.entries() {
+                let notice: Notice = serde_json::from_value(content.into()).unwrap_or_default();
+                latest.entry(notice.key.clone()).or_insert((notice, at_ms));
+            }
+            match page.next {
+                Some(next) => search.before = next,
+                None => break page.unanswered,
+            }
+        };
+        // A node that has been removed cannot clear what it said about itself.
+        let members = self.cluster.members().borrow().clone();
+        let is_member = |node: &str| node.parse().is_ok_and(|id| members.all.contains_key(&id));
+        let stands = |(notice, _): &(Notice, u64)| {
+            !notice.is_cleared && (notice.node.is_empty() || is_member(&notice.node))
+        };
+        Ok((latest.into_values().filter(stands).collect(), unanswered))
+    }
+
+    /// Looks for what needs a hand, until it is canceled.
+    pub(crate) async fn run(self) {
+        let mut watch = Watch::default();
+        for round in (0..THOROUGH_ROUNDS).cycle() {
+            sleep(ROUND).await;
+            if let Err(error) = self.look(&mut watch, round == 0).await {
+                tracing::warn!(%error, "cannot update the notices, and tries again");
+            }
+        }
+    }
+
+    async fn look(&self, watch: &mut Watch, is_thorough: bool) -> Result<(), Error> {
+        let (own, is_lead) = (self.cluster.local().to_string(), self.is_lead());
+        // Another node may have been the lead meanwhile, as on the other side of a partition.
+        if watch.was_lead != Some(is_lead) || is_lead && is_thorough {
+            let (stored, _) = self.stored(None).await?;
+            let is_own = |(notice, _): &(Notice, u64)| {
+                notice.node == own || is_lead && notice.node.is_empty()
+            };
+            watch.board.resume(stored.into_iter().filter(is_own));
+            watch.thorough = if is_lead { self.look_thoroughly().await? } else { Vec::new() };
+            watch.was_lead = Some(is_lead);
+        }
+        let mut findings = self.about_machine();
+        if is_lead {
+            findings.extend(members::findings(&self.cluster.members().borrow()));
+            findings.extend(watch.thorough.iter().cloned());
+        }
+        let now_ms = self.log.now_ms();
+        for update in watch.board.compare(findings, now_ms) {
+            // First, because a node with a full disk can still hand this to another one.
+            if let Update::Tell(notice) = &update {
+                self.tell(notice).await?;
+            }
+            let (Update::Tell(notice) | Update::Store(notice)) = update;
+            let content = json!(notice).as_object().cloned().unwrap_or_default();
+            let id = format!("{}@{now_ms}", notice.key);
+            let entry = Entry::new(&notice.account_id, Kind::Notice, id, now_ms, content);
+            self.log.append(&[entry]).await?;
+            watch.board.stored(notice, now_ms);
+        }
+        Ok(())
+    }
+
+    async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
+        let mut findings = self.about_accounts().await?;
+        findings.extend(self.about_deliveries().await?);
+        findings.extend(self.about_sound().await?);
+        Ok(findings)
+    }
+
+    /// Whether this node looks at the cluster: the first living full member that has a log, and
+    /// that keeps all accounts if any does.
+    fn is_lead(&self) -> bool {
+        let members = self.cluster.members().borrow().clone();
+        let keep_all = self.documents.keepers("account.").unwrap_or_default();
+        let able = members.all.values().filter(|member| {
+            member.role == Role::Full
+                && member.state != MemberState::Down
+                && member.log_format >= LOG_FORMAT
+        });
+        let lead = able.map(|member| (!keep_all.contains(&member.id), member.id)).min();
+        lead.is_some_and(|(_, lead)| lead == self.cluster.local())
+    }
+
+    /// A field of a document; null if this node does not have it.
+    async fn field(&self, database: &str, document: &str, name: &str) -> Value {
+        let entry = self.documents.get(database, document).await.ok().flatten();
+        entry.and_then(|entry| entry.fields().remove(name)).unwrap_or_default()
+    }
+
+    /// A document as people know it, such as `Front desk (Office)`; none if it is gone.
+    async fn name_of(&self, account: &str, document: &str) -> Option<String> {
+        let database = format!("account.{account}");
+        let own = self.field(&database, document, "name").await;
+        let owner = self.field(&database, account, "name").await;
+        Some(format!("{} ({})", own.as_str()?, owner.as_str()?))
+    }
+
+    /// A gateway as people know it: by its carrier and account, if it has any.
+    async fn name_of_gateway(&self, gateway: &str) -> String {
+        let name = async {
+            let (account, rest) = gateway.split_once('-')?;
+            self.name_of(account, rest.rsplit_once('-')?.0).await
+        };
+        name.await.unwrap_or_else(|| gateway.to_owned())
+    }
+}

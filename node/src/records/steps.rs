@@ -1,0 +1,255 @@
+//! What a call went through, from the switch's own file about its leg.
+//!
+//! The switch lists every application that it has run, also those of a node that has died since.
+//! The owner adds a [`Note`] to each step of a callflow, and `fipple_fence.lua` a variable for each
+//! new owner.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use super::record::Record;
+use crate::hex::from_hex;
+use crate::log::{Entry, Kind};
+
+/// The variable with the [`Note`] of a step.
+pub(crate) const NOTE_VARIABLE: &str = "fipple_note";
+
+/// What the names of the variables about owners begin with. The epoch follows.
+const TAKEN_VARIABLE: &str = "fipple_taken_";
+
+/// The owner of a call that the switch has sent to the fallback.
+const NOBODY: &str = "-";
+
+/// How many steps of a leg are kept, half from its start and half from its end: some 20 KB.
+const STEPS_MAX: usize = 200;
+
+/// The longest word in a note, in bytes. IDs have 32.
+const WORD_MAX_BYTES: usize = 64;
+
+/// What the owner of a call says about a step.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Note {
+    /// The callflow module that runs the step, and the document that it names.
+    pub(crate) module: String,
+    pub(crate) document: String,
+    /// What the caller pressed in the menu before this step. Other digits may be PINs.
+    pub(crate) keys: String,
+    /// Why the step before reached nobody.
+    pub(crate) cause: String,
+}
+
+impl fmt::Display for Note {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let word = |text: &String| {
+            let fits = |letter: &char| letter.is_ascii_alphanumeric() || "_.*#+-".contains(*letter);
+            text.chars().filter(fits).take(WORD_MAX_BYTES).collect::<String>()
+        };
+        f.write_str(&[&self.module, &self.document, &self.keys, &self.cause].map(word).join(":"))
+    }
+}
+
+impl Note {
+    fn read(text: &str) -> Self {
+        let mut words = text.split(':').map(|word| word.chars().take(WORD_MAX_BYTES).collect());
+        let mut next = || words.next().unwrap_or_default();
+        Self { module: next(), document: next(), keys: next(), cause: next() }
+    }
+}
+
+/// Something that a call went through.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub(crate) enum Step {
+    /// It came to a module of its callflow.
+    Module { module: String, document: String },
+    /// A flow or a program ran an application on it.
+    Application { name: String },
+    /// The caller chose from a menu.
+    Keys { keys: String },
+    /// Nobody took the call.
+    Unreached { cause: String },
+    /// Another node went on with it.
+    Takeover { node: String, former: String },
+    /// No node controlled it, so the switch sent it to the fallback.
+    Fallback,
+    /// So many steps are left out.
+    Gap { count: usize },
+}
+
+/// Steps with their times in Unix milliseconds.
+pub(crate) type Steps = Vec<(u64, Step)>;
+
+/// The steps that an entry of the log holds.
+pub(crate) fn of_entry(mut entry: Entry) -> Steps {
+    let steps = entry.content.remove("steps").unwrap_or_default();
+    // A later release may know further kinds.
+    let steps = steps.as_array().into_iter().flatten();
+    steps.filter_map(|step| Deserialize::deserialize(step).ok()).collect()
+}
+
+/// The entry of the log with the steps of a leg; none if it had none.
+pub(super) fn entry(cdr: &Value, record: &Record) -> Option<Entry> {
+    let mut steps = read(cdr, &record.uuid);
+    if steps.len() > STEPS_MAX {
+        let middle = STEPS_MAX / 2..steps.len() - STEPS_MAX / 2;
+        let gap = (steps[middle.start].0, Step::Gap { count: middle.len() });
+        steps.splice(middle, [gap]);
+    }
+    // The record has been moved if the switch's clock is wrong.
+    let ended_ms = number(&cdr["variables"]["end_uepoch"]).map(|us| us / 1_000);
+    let moved_ms = record.ended_at_ms.wrapping_sub(ended_ms.unwrap_or(record.ended_at_ms));
+    steps.iter_mut().for_each(|(at_ms, _)| *at_ms = at_ms.wrapping_add(moved_ms));
+    let content = Map::from_iter([
+        ("switch".to_owned(), json!(record.switch)),
+        ("steps".to_owned(), json!(steps)),
+    ]);
+    let (id, at_ms) = (record.key().to_string(), record.ended_at_ms);
+    (!steps.is_empty()).then(|| Entry::new(&record.account, Kind::Story, id, at_ms, content))
+}
+
+fn number(value: &Value) -> Option<u64> {
+    value.as_str()?.parse().ok()
+}
+
+fn read(cdr: &Value, uuid: &str) -> Steps {
+    let applications = cdr["app_log"]["applications"].as_array().map_or(&[][..], Vec::as_slice);
+    let (mut steps, mut epochs, mut present) = (Steps::new(), Vec::new(), None);
+    for (index, application) in applications.iter().enumerate() {
+        let at_ms = number(&application["app_stamp"]).unwrap_or_default() / 1_000;
+        let data = application["app_data"].as_str().unwrap_or_default();
+        let Some(sent) = Sent::read(data) else { continue };
+        // The script refuses a step of a former owner, and one that has run already.
+        if applications.get(index + 1).is_none_or(|next| next["app_name"] != sent.application) {
+            continue;
+        }
+        epochs.extend(sent.epoch.map(|epoch| (epoch, at_ms)));
+        let Some(Note { module, document, keys, cause }) = sent.note else {
+            let name = sent.application.chars().take(WORD_MAX_BYTES).collect();
+            steps.push((at_ms, Step::Application { name }));
+            continue;
+        };
+        steps.extend((!keys.is_empty()).then_some((at_ms, Step::Keys { keys })));
+        steps.extend((!cause.is_empty()).then_some((at_ms, Step::Unreached { cause })));
+        // A module runs many steps.
+        let step = Step::Module { module, document };
+        if present.replace(step.clone()).as_ref() != Some(&step) {
+            steps.push((at_ms, step));
+        }
+    }
+    // Of two things in the same millisecond, the takeover came first.
+    let mut all = takeovers(cdr, uuid, &epochs);
+    all.append(&mut steps);
+    all.sort_by_key(|(at_ms, _)| *at_ms);
+    all
+}
+
+/// The changes of the owner. `epochs` has the epoch and the time of each step.
+fn takeovers(cdr: &Value, uuid: &str, epochs: &[(u64, u64)]) -> Steps {
+    let variables = cdr["variables"].as_object().into_iter().flatten();
+    let owners = variables.filter_map(|(name, value)| {
+        let epoch: u64 = name.strip_prefix(TAKEN_VARIABLE)?.parse().ok()?;
+        let [node, at_s, call] = value.as_str()?.split(':').collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        // An attended transfer copies variables from another call.
+        let is_own = uuid.ends_with(call) && node.len() <= WORD_MAX_BYTES;
+        is_own.then_some((epoch, node, at_s.parse::<u64>().ok()?))
+    });
+    let mut owners: Vec<_> = owners.chain([(0, "", 0)]).collect();
+    owners.sort_unstable();
+    owners.dedup_by_key(|(_, node, _)| *node);
+    let takeover = |pair: &[(u64, &str, u64)]| {
+        let [(_, former, _), (epoch, node, at_s)] = *pair else { return None };
+        // The switch notes whole seconds, and it was after the steps of the former owner.
+        let earlier = epochs.iter().filter(|(own, _)| *own < epoch).map(|(_, at_ms)| at_ms + 1);
+        let at_ms = earlier.chain([at_s.saturating_mul(1_000)]).max()?;
+        let step = match (former, node) {
+            (_, NOBODY) => Step::Fallback,
+            ("" | NOBODY, _) => return None,
+            _ => Step::Takeover { node: node.to_owned(), former: former.to_owned() },
+        };
+        Some((at_ms, step))
+    };
+    owners.windows(2).filter_map(takeover).collect()
+}
+
+/// What a node has sent to `fipple_step.lua`.
+struct Sent<'a> {
+    epoch: Option<u64>,
+    application: &'a str,
+    note: Option<Note>,
+}
+
+impl<'a> Sent<'a> {
+    fn read(data: &'a str) -> Option<Self> {
+        let mut words = data.strip_prefix("fipple_step.lua ")?.split(' ');
+        let (epoch, application) = (words.next()?.parse().ok(), words.nth(1)?);
+        let variables = words.nth(2).unwrap_or_default().split('.');
+        let mut variables = variables.filter_map(|hex| String::from_utf8(from_hex(hex)?).ok());
+        let note = variables.find_map(|variable| {
+            Some(Note::read(variable.strip_prefix(NOTE_VARIABLE)?.strip_prefix('=')?))
+        });
+        Some(Self { epoch, application, note })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::hex::to_hex;
+
+    fn application(name: &str, data: &str, at_ms: u64) -> Value {
+        json!({ "app_name": name, "app_data": data, "app_stamp": (at_ms * 1_000).to_string() })
+    }
+
+    fn sent(epoch: u64, name: &str, note: &str, at_ms: u64) -> Value {
+        let note = to_hex(format!("{NOTE_VARIABLE}={note}").as_bytes());
+        let data = format!("fipple_step.lua {epoch} 1 {name} - cursor 613d62.{note}");
+        application("lua", &data, at_ms)
+    }
+
+    fn module(module: &str, document: &str) -> Step {
+        Step::Module { module: module.to_owned(), document: document.to_owned() }
+    }
+
+    #[test]
+    fn only_steps_that_ran_count_and_a_takeover_stands_between_those_of_two_owners() {
+        let applications = [
+            sent(1, "answer", "menu:main::", 5_100),
+            application("answer", "", 5_101),
+            sent(1, "play_and_get_digits", "menu:main::", 5_200),
+            application("play_and_get_digits", "1 1", 5_201),
+            sent(1, "bridge", "user:stale:9:", 5_700),
+            sent(3, "bridge", "user:ann:2:", 5_800),
+            application("bridge", "user/101", 5_801),
+        ];
+        let variables = json!({
+            "fipple_taken_1": "aa:5:leg", "fipple_taken_3": "bb:5:leg",
+            "fipple_taken_10": "bb:9:leg", "fipple_taken_2": "cc:5:other", "fipple_taken_11": "-:40:leg",
+        });
+        let cdr = json!({ "app_log": { "applications": applications }, "variables": variables });
+        let expected = [
+            (5_100, module("menu", "main")),
+            (5_201, Step::Takeover { node: "bb".into(), former: "aa".into() }),
+            (5_800, Step::Keys { keys: "2".into() }),
+            (5_800, module("user", "ann")),
+            (40_000, Step::Fallback),
+        ];
+        assert_eq!(read(&cdr, "the-leg"), expected);
+    }
+
+    #[test]
+    fn a_very_long_call_keeps_its_start_and_its_end_and_says_what_is_missing() {
+        let step = |at: u64| {
+            [sent(1, "sleep", &format!("sleep:{at}::"), at), application("sleep", "", at)]
+        };
+        let cdr =
+            json!({ "app_log": { "applications": (0..500).flat_map(step).collect::<Vec<_>>() } });
+        let steps = of_entry(entry(&cdr, &Record::default()).unwrap());
+        assert_eq!((steps.len(), &steps[100].1), (201, &Step::Gap { count: 300 }));
+        assert_eq!(steps[200].1, module("sleep", "499"));
+        assert!(entry(&json!({}), &Record::default()).is_none());
+    }
+}
