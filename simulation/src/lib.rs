@@ -14,7 +14,9 @@ mod filing;
 mod flows;
 mod liveness;
 mod log;
+mod long_history;
 mod machine;
+mod neighbours;
 mod network;
 mod office;
 mod outsiders;
@@ -41,7 +43,7 @@ pub use liveness::{
 pub use log::log_to_stderr;
 pub use network::{LinkQuality, UdpTraffic};
 pub use run::{Report, run};
-pub use scenario::{ClockSetting, Fault, PlantedBug, Scenario, TimedFault, Workload};
+pub use scenario::{ClockSetting, Fault, Neighbours, PlantedBug, Scenario, TimedFault, Workload};
 pub use speed::{Speed, measure_speed};
 pub use trace::Trace;
 pub use workload::Outcomes;

@@ -47,6 +47,11 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         PlantedBug::HiddenGaps => world.plant(Planted::HidesGaps),
         PlantedBug::SettledEarly => world.plant(Planted::SettlesEarly),
         PlantedBug::BegunAtPresent => world.plant(Planted::BeginsAtPresent),
+        PlantedBug::ForgetsUncopied => world.plant(Planted::ForgetsUncopied),
+        PlantedBug::OneOrder => world.plant(Planted::OneOrder),
+        PlantedBug::IndexAhead => world.plant(Planted::IndexAhead),
+        PlantedBug::NoReserve => world.plant(Planted::NoReserve),
+        PlantedBug::ShortDeletes => world.plant_in_documents(fipple_crdt::Planted::ShortDeletes),
         PlantedBug::DoubledMessages => world.plant(Planted::DoublesMessages),
         PlantedBug::ForgedFacts => world.plant(Planted::ForgesFacts),
         // It is the workload that believes them.

@@ -19,6 +19,8 @@ use crate::error::Error;
 use crate::faults::Faults;
 use crate::filing::{FILED_DATABASE, Filing};
 use crate::flows;
+use crate::long_history::LongHistory;
+use crate::neighbours::Neighbours;
 use crate::office::{self, OFFICE_DATABASE, People};
 use crate::outsiders::Outsiders;
 use crate::panics;
@@ -90,6 +92,10 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         (0..scenario.nodes).filter(|node| !scenario.edges.contains(&(node + 1))).collect();
     let mut filing = Filing::new(seed, full_members.clone(), last_write, scenario.planted);
     let mut people = People::new(seed, full_members.clone(), last_write, &scenario.workload);
+    let last_fault = Time(scenario.disturbed_s * 1_000_000);
+    let mut neighbours =
+        Neighbours::new(scenario.neighbours, seed, full_members.clone(), last_fault);
+    let mut history = LongHistory::new(scenario.neighbours.edits_of_one_document, &full_members);
     let mut next_sample = Time(0);
     while world.now() < end && checks.violation().is_none() {
         played.play(&mut world, &mut checks)?;
@@ -99,6 +105,8 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         }
         outsiders.act(&mut world);
         filing.act(&mut world);
+        neighbours.act(&mut world);
+        history.act(&mut world);
         while let Some(answer) = world.next_answer() {
             workload.answered(&answer);
             people.answered(&answer);
@@ -119,6 +127,9 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         let filed = documents(&mut world, full_members, FILED_DATABASE);
         let documents = documents(&mut world, 0..scenario.nodes, CLUSTER_DATABASE);
         let recorded = recorded(&mut world);
+        let indexed = indexed(&mut world);
+        let mut expected = filing.filed().clone();
+        expected.extend(history.expected());
         let rest = Rest {
             world: &world,
             quiet_since,
@@ -126,10 +137,13 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
             documents,
             acknowledged: &acknowledged,
             filed,
-            expected: filing.filed(),
+            expected: &expected,
             listed: filing.listed().collect(),
             office,
             recorded,
+            indexed,
+            far: &scenario.far,
+            changes: neighbours.changes(),
         };
         checks.at_rest(&rest);
     }
@@ -148,6 +162,13 @@ fn recorded(world: &mut World) -> Vec<(usize, Vec<Recorded>)> {
         Some((node, legs.collect()))
     };
     (0..count).filter_map(read).collect()
+}
+
+/// The same legs as each node's search finds them.
+fn indexed(world: &mut World) -> BTreeMap<usize, Vec<String>> {
+    let (account, count) = (OFFICE_DATABASE.trim_start_matches("account."), world.node_count());
+    let search = |node| Some((node, world.ask(node, async |node| node.indexed(account).await)??));
+    (0..count).filter_map(search).collect()
 }
 
 pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<World, Error> {
@@ -194,10 +215,14 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
     }
     let config = NodeConfig { switches, flows: flows::configured(), ..NodeConfig::default() };
     for number in 1..=scenario.nodes {
+        let mut config = config.clone();
         if scenario.edges.contains(&number) {
-            world.add_edge(config.clone())?;
+            world.add_edge(config)?;
         } else {
-            world.add_node(config.clone())?;
+            if scenario.far.contains(&number) {
+                config.zone = "far".to_owned();
+            }
+            world.add_node(config)?;
         }
     }
     for clock in &scenario.clocks {
@@ -310,7 +335,7 @@ fn list(world: &mut World, checks: &mut Checks) -> Vec<(usize, Listing)> {
         note_panics(world, checks);
         while let Some(answer) = world.next_answer() {
             checks.answered(&answer);
-            if answer.asked >= asked {
+            if answer.asked >= asked && answer.purpose == Purpose::List {
                 let channels = answer.outcome.and_then(|(status, body)| read_list(status, &body));
                 listings.insert(answer.node, Listing { asked, at: answer.at, channels });
             }

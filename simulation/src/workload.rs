@@ -253,7 +253,7 @@ impl Workload {
         let outcomes = match answer.purpose {
             Purpose::Command(_) => &mut self.commands,
             Purpose::List => &mut self.listings,
-            Purpose::SetUp(_) | Purpose::Originate(_) => return,
+            Purpose::SetUp(_) | Purpose::Originate(_) | Purpose::Fetch => return,
         };
         outcomes.done += u64::from(matches!(answer.outcome, Ok((200, _))));
     }

@@ -6,12 +6,14 @@
 
 mod bounded_queues;
 mod calls_are_served;
+mod changes_are_announced;
 mod changes_count_once;
 mod disturbances;
 mod emergency_calls;
 mod epochs_rise;
 mod forwards_end;
 mod gates;
+mod indexes_are_complete;
 mod members_are_genuine;
 mod messages_are_stored_once;
 mod no_call_is_trapped;
@@ -21,9 +23,11 @@ mod nobody_is_left;
 mod nodes_stay_up;
 mod one_controller;
 mod programs_hear_of_calls;
+mod records_have_copies;
 mod replicas_converge;
 mod rest_answers;
 mod somebody_pays;
+mod switches_get_answers;
 mod takeover_in_order;
 mod webhooks_hear_of_calls;
 mod words;
@@ -95,6 +99,10 @@ fn all(node_ids: &[String]) -> Vec<Box<dyn Checker>> {
         Box::new(forwards_end::ForwardsEnd::default()),
         Box::new(nobody_is_left::NobodyIsLeft::default()),
         Box::new(webhooks_hear_of_calls::WebhooksHearOfCalls),
+        Box::new(changes_are_announced::ChangesAreAnnounced::default()),
+        Box::new(records_have_copies::RecordsHaveCopies),
+        Box::new(indexes_are_complete::IndexesAreComplete),
+        Box::new(switches_get_answers::SwitchesGetAnswers::default()),
     ]
 }
 
@@ -150,6 +158,12 @@ pub(crate) struct Rest<'a> {
     pub(crate) office: Vec<(usize, Option<Vec<Document>>)>,
     /// The records of the office's legs, as each node has them.
     pub(crate) recorded: Vec<(usize, Vec<Recorded>)>,
+    /// The same legs as each node's search finds them.
+    pub(crate) indexed: BTreeMap<usize, Vec<String>>,
+    /// The numbers of the nodes in the second zone, from 1.
+    pub(crate) far: &'a [usize],
+    /// The documents that an account with a working webhook has created, and when.
+    pub(crate) changes: &'a BTreeMap<String, Time>,
 }
 
 /// A record of a leg.

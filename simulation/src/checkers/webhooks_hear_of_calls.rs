@@ -23,7 +23,7 @@ impl Checker for WebhooksHearOfCalls {
             return Ok(());
         }
         let heard = rest.world.heard_by_web_server();
-        let heard: BTreeSet<_> = heard.iter().map(|event| event.leg.as_str()).collect();
+        let heard: BTreeSet<_> = heard.iter().map(|event| event.subject.as_str()).collect();
         for (node, legs) in &rest.recorded {
             let missing = legs.iter().find(|leg| {
                 leg.at + DELIVERY <= rest.world.now() && !heard.contains(leg.uuid.as_str())

@@ -11,11 +11,12 @@ use fipple_emulator::Time;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::Request;
 use hyper_util::rt::TokioIo;
-use tokio::time::timeout;
+use tokio::io::AsyncWriteExt;
+use tokio::time::{sleep, timeout};
 
 use super::CLIENT_ADDRESS;
 use super::runtime::{ClockError, RuntimeHost};
-use super::web_server::{Accepted, Heard, serve};
+use super::web_server::{Accepted, Heard, hang, serve};
 use crate::clock;
 use crate::error::Error;
 use crate::network::{Fabric, HostId, HostNetwork};
@@ -53,6 +54,8 @@ pub enum Purpose {
     SetUp(usize),
     /// A call that somebody starts, with this `Idempotency-Key`.
     Originate(String),
+    /// A question about a phone, with the name and the password of the first switch.
+    Fetch,
 }
 
 /// What became of a request.
@@ -87,6 +90,7 @@ impl ClientHost {
         let accepted = Accepted::default();
         let serving = serve(network.clone(), CLIENT_ADDRESS.into(), accepted.clone());
         running.enter(|runtime| runtime.spawn(serving));
+        running.enter(|runtime| runtime.spawn(hang(network.clone(), CLIENT_ADDRESS.into())));
         Ok(Self { running, network, answers: Arc::default(), accepted })
     }
 
@@ -121,6 +125,25 @@ impl ClientHost {
         });
     }
 
+    /// From now on keeps so many connections open, each with a request whose body never comes.
+    pub(super) fn flood(&mut self, address: SocketAddr, connections: u64) {
+        const HEAD: &[u8] = b"PUT /v2/user_auth HTTP/1.1\r\nhost: x\r\ncontent-length: 9\r\n\r\n";
+        for _ in 0..connections {
+            let network = self.network.clone();
+            let hold = async move {
+                loop {
+                    if let Ok(mut stream) = network.connect_tcp(address).await
+                        && stream.write_all(HEAD).await.is_ok()
+                    {
+                        let _closed = tokio::io::copy(&mut stream, &mut tokio::io::sink()).await;
+                    }
+                    sleep(Duration::from_millis(100)).await;
+                }
+            };
+            self.running.enter(|runtime| runtime.spawn(hold));
+        }
+    }
+
     /// What the web server has accepted.
     pub(super) fn heard(&self) -> Vec<Heard> {
         lock(&self.accepted).clone()
@@ -146,8 +169,12 @@ async fn exchange(
         .method(request.method)
         .uri(&request.path)
         .header("host", address.to_string())
-        .header(fipple::api::TOKEN_HEADER, key)
         .header("content-type", "application/json");
+    http = match request.purpose {
+        // fs1:ClueCon
+        Purpose::Fetch => http.header("authorization", "Basic ZnMxOkNsdWVDb24="),
+        _ => http.header(fipple::api::TOKEN_HEADER, key),
+    };
     if let Purpose::Originate(key) = request.purpose {
         http = http.header("idempotency-key", key);
     }

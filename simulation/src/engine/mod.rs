@@ -37,7 +37,7 @@ pub use node_host::NodeState;
 pub(crate) use node_host::{API_PORT, QUIC_PORT, write_own_document};
 pub use seen::{Observer, Seen};
 pub(crate) use switch_host::EVENT_SOCKET_PORT;
-pub(crate) use web_server::Heard;
+pub(crate) use web_server::{HANGING_PORT, Heard};
 
 /// Nodes of one simulation: their addresses are 10.0.0.1 and on. A cluster serves up to about 128.
 pub const NODES_MAX: usize = 128;
@@ -442,6 +442,13 @@ impl World {
         let (address, key) =
             (SocketAddr::new(host.address, API_PORT), host.admin_key().unwrap_or_default());
         self.client.send(node, address, key, request);
+    }
+
+    /// Lets a program on the clients' machine keep so many connections to a node's REST busy.
+    pub(crate) fn flood(&mut self, node: usize, connections: u64) {
+        if let Some(host) = self.nodes.get(node) {
+            self.client.flood(SocketAddr::new(host.address, API_PORT), connections);
+        }
     }
 
     /// What became of a request, oldest first.

@@ -21,7 +21,10 @@ use crate::network::HostNetwork;
 /// Where it listens.
 pub(crate) const WEB_PORT: u16 = 80;
 
-/// Each so many requests fail, the first of them at once.
+/// Where another one accepts connections, and never answers.
+pub(crate) const HANGING_PORT: u16 = 81;
+
+/// Each so many events about calls fail, the first of them at once.
 const FAILS_EACH: usize = 5;
 
 /// An event that the server has accepted.
@@ -29,8 +32,8 @@ const FAILS_EACH: usize = 5;
 pub(crate) struct Heard {
     /// When.
     pub(crate) at: Time,
-    /// The leg that it is about.
-    pub(crate) leg: String,
+    /// The leg or the document that it is about.
+    pub(crate) subject: String,
 }
 
 /// What the server has accepted.
@@ -50,6 +53,16 @@ pub(super) async fn serve(network: Arc<HostNetwork>, address: IpAddr, accepted: 
     }
 }
 
+/// Reads whatever comes until the client gives up.
+pub(super) async fn hang(network: Arc<HostNetwork>, address: IpAddr) {
+    let Ok(mut listener) = network.listen_tcp(SocketAddr::new(address, HANGING_PORT)).await else {
+        return;
+    };
+    while let Ok((mut stream, _)) = listener.accept().await {
+        tokio::spawn(async move { tokio::io::copy(&mut stream, &mut tokio::io::sink()).await });
+    }
+}
+
 async fn answer(
     request: Request<Incoming>,
     requests: Arc<Mutex<usize>>,
@@ -59,10 +72,11 @@ async fn answer(
     let body = request.into_body().collect().await.map(|body| body.to_bytes());
     let event: Value = serde_json::from_slice(&body.unwrap_or_default()).unwrap_or_default();
     let mut requests = requests.lock().unwrap_or_else(PoisonError::into_inner);
-    *requests += 1;
-    match event["call_id"].as_str() {
-        Some(leg) if *requests % FAILS_EACH != 1 => {
-            let heard = Heard { at: clock::now(), leg: leg.to_owned() };
+    let leg = event["call_id"].as_str();
+    *requests += usize::from(leg.is_some());
+    match leg.or(event["id"].as_str()) {
+        Some(subject) if leg.is_none() || *requests % FAILS_EACH != 1 => {
+            let heard = Heard { at: clock::now(), subject: subject.to_owned() };
             accepted.lock().unwrap_or_else(PoisonError::into_inner).push(heard);
         }
         _ => *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE,

@@ -53,6 +53,8 @@ pub struct Scenario {
     pub edges: Vec<usize>,
     /// The numbers of the nodes that speak a later protocol version.
     pub upgraded: Vec<usize>,
+    /// The numbers of the full members that are in a second zone.
+    pub far: Vec<usize>,
     /// The number of switches: `fs1` and so on.
     pub switches: usize,
     /// The numbers of the switches, from 1, whose scripts are from the release before.
@@ -72,6 +74,8 @@ pub struct Scenario {
     pub script_pause_ms: u64,
     /// What callers and users do.
     pub workload: Workload,
+    /// What other tenants do.
+    pub neighbours: Neighbours,
     /// Nodes whose clocks are off from the start.
     pub clocks: Vec<ClockSetting>,
     /// What breaks, and when.
@@ -103,6 +107,24 @@ pub struct Workload {
     /// How often another program interrupts what a call plays, in 100 seconds.
     pub interruptions_per_100_s: u64,
 }
+
+/// What other tenants do. By default there are none.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Neighbours {
+    /// Documents that an account with a working webhook creates, in 100 seconds.
+    pub changes_per_100_s: u64,
+    /// Accounts that create a document every second, and whose web server never answers.
+    pub hanging_accounts: u64,
+    /// Connections that a program keeps open at each full member, with requests that never end.
+    pub flooding_connections: u64,
+    /// How often the first full member edits a document of which the last one edits another field.
+    /// Then the first one deletes it.
+    pub edits_of_one_document: u64,
+}
+
+/// The most accounts, connections and edits of neighbours: more than a node has places for.
+const NEIGHBOURS_MAX: u64 = 10_000;
 
 /// A node with a wrong clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -168,6 +190,16 @@ pub enum PlantedBug {
     SettledEarly,
     /// After a restart, a node sends webhooks only what is new
     BegunAtPresent,
+    /// A node never copies a record that no other node took at once
+    ForgetsUncopied,
+    /// A node sends one event at a time, for the account with the lowest ID first
+    OneOrder,
+    /// A node notes that records are in the index before they are
+    IndexAhead,
+    /// A node gives its places for requests to whoever comes first
+    NoReserve,
+    /// The delete of a very long history names only the changes that fit into one
+    ShortDeletes,
     /// A node stores each message again, under a name of its own
     DoubledMessages,
     /// REST reports successful requests as failed
@@ -210,6 +242,7 @@ impl Default for Scenario {
             nodes: 3,
             edges: Vec::new(),
             upgraded: Vec::new(),
+            far: Vec::new(),
             switches: 2,
             old_scripts: Vec::new(),
             disturbed_s: 60,
@@ -219,6 +252,7 @@ impl Default for Scenario {
             disorder_ppm: 60,
             script_pause_ms: 0,
             workload: Workload::default(),
+            neighbours: Neighbours::default(),
             clocks: Vec::new(),
             faults: Vec::new(),
         }
@@ -298,6 +332,14 @@ impl Scenario {
         self.upgraded
             .iter()
             .try_for_each(|node| within("a node in upgraded", *node as u64, nodes.clone()))?;
+        self.far
+            .iter()
+            .try_for_each(|node| within("a node in far", *node as u64, nodes.clone()))?;
+        let neighbours = self.neighbours;
+        within("changes_per_100_s", neighbours.changes_per_100_s, 0..=PER_100_S_MAX)?;
+        within("hanging_accounts", neighbours.hanging_accounts, 0..=NEIGHBOURS_MAX)?;
+        within("flooding_connections", neighbours.flooding_connections, 0..=NEIGHBOURS_MAX)?;
+        within("edits_of_one_document", neighbours.edits_of_one_document, 0..=NEIGHBOURS_MAX)?;
         within("switches", self.switches as u64, 1..=SWITCHES_MAX as u64)?;
         self.old_scripts.iter().try_for_each(|switch| {
             within("a switch in old_scripts", *switch as u64, 1..=self.switches as u64)

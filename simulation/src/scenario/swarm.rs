@@ -82,6 +82,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         nodes,
         edges,
         upgraded: Vec::new(),
+        far: Vec::new(),
         switches,
         old_scripts,
         disturbed_s,
@@ -91,6 +92,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         disorder_ppm,
         script_pause_ms,
         workload,
+        neighbours: super::Neighbours::default(),
         clocks,
         faults: troubles,
     }
