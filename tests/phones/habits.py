@@ -13,9 +13,10 @@ from outside import OUTSIDE
 from queues import QUEUES
 from recording import Recording
 from ringing import RINGING
+from stories import STORIES, owner_dies
 from transfers import TRANSFERS
 
-CASES = {**EMERGENCIES, **FORWARDS, **TRANSFERS, **RINGING, **OUTSIDE, **QUEUES}
+CASES = {**EMERGENCIES, **FORWARDS, **TRANSFERS, **RINGING, **OUTSIDE, **QUEUES, **STORIES}
 
 # The name of the situations in which nodes die.
 KILLS = "kills"
@@ -55,6 +56,8 @@ def habits(cluster, check, only=None, is_recorded=False):
                 emergencies.start(companies[0])
             list(pool.map(work, companies))
         killed = interrupted(cluster, companies, check) if with_kills else 0
+        if with_kills and not check(owner_dies.__doc__.removesuffix("."), owner_dies, companies[0]):
+            killed += 1
     finally:
         emergencies.stop()
         for company in companies:

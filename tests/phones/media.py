@@ -113,6 +113,8 @@ class Sound:
         self.port = self.socket.getsockname()[1]
         self.there = None
         self.sent = 0
+        # Every how many packets one is lost on the way to the switch, if any.
+        self.loses_every = None
         self.pieces, self.names = {}, {}
         STUDIO.add(self)
 
@@ -128,7 +130,8 @@ class Sound:
         head = bytes([0x80, kind]) + (self.sent & 0xFFFF).to_bytes(2, "big")
         head += (moment & 0xFFFFFFFF).to_bytes(4, "big") + b"fipl"
         self.sent += 1
-        self.socket.sendto(head + data, self.there)
+        if not self.loses_every or self.sent % self.loses_every:
+            self.socket.sendto(head + data, self.there)
 
     def press(self, digits):
         """Presses keys, as RFC 4733 describes."""

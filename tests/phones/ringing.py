@@ -90,6 +90,7 @@ def busy_phone_refuses_for_all(company):
     call = caller.call("202")
     ringing = other.gets_call()
     wait_for("the other phone stops ringing", lambda: ringing.has_ended, RINGS_S - 3)
+    hears(call, "beep", 0.3)
     call.hang_up()
 
 

@@ -142,6 +142,7 @@ fn with_sound(records: &[Record]) -> impl Serialize {
     struct Shown<'a> {
         #[serde(flatten)]
         record: &'a Record,
+        #[serde(skip_serializing_if = "Option::is_none")]
         sound: Option<&'static str>,
     }
     records.iter().map(|record| Shown { record, sound: record.sound() }).collect::<Vec<_>>()

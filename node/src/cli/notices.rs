@@ -7,7 +7,7 @@ use super::table::span;
 use crate::Error;
 
 pub(super) const HELP: &str = "\
-A notice appears when something has been wrong for half a minute, and goes when it is in order again.
+A notice appears when something has been wrong for half a minute, and goes when that is mended.
 
 To get them by email:
   fipple docs put cluster notices '{\"email\": \"operator@example.com\"}'";

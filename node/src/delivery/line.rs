@@ -4,8 +4,8 @@ use std::collections::{BTreeSet, VecDeque};
 
 use crate::log::{Entry, Position};
 
-/// How many entries of a receiver are in memory. If so many wait behind one that fails, the receiver
-/// gets nothing else until that one is given up.
+/// How many entries of a receiver are in memory. If so many wait behind one that fails, the
+/// receiver gets nothing else until that one is given up.
 pub(super) const WINDOW: usize = 64;
 
 /// How many requests a receiver gets at a time. What belongs together, such as the events of one

@@ -27,12 +27,13 @@ use servers::{Server, Servers};
 
 pub(crate) use receivers::Couriers;
 
-/// How many requests are under way at a time, of all accounts together, at some 40 KB each. A server
-/// that has just begun to hang keeps its places for ten seconds, and hundreds can begin at once.
+/// How many requests are under way at a time, of all accounts together, at some 40 KB each. A
+/// server that has just begun to hang keeps its places for ten seconds, and hundreds can begin at
+/// once.
 const PLACES: usize = if cfg!(target_pointer_width = "64") { 1_024 } else { 64 };
 
-/// How often it is written down how far the receivers are. What was sent since then is sent again if
-/// the node dies.
+/// How often it is written down how far the receivers are. What was sent since then is sent again
+/// if the node dies.
 const SETTLE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How long a receiver can fail before it is disabled.
@@ -210,7 +211,7 @@ impl Deliveries {
                     self.sending.push(Box::pin(async move {
                         let account = of;
                         let outcome = courier.send(&account, &receiver, &entry).await;
-                        Sent { account, receiver: receiver.id, entry, server, outcome }
+                        Sent { account, receiver: receiver.id, entry: *entry, server, outcome }
                     }));
                     self.turns.push_back(account.clone());
                     left = self.turns.len();

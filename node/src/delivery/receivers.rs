@@ -197,7 +197,7 @@ fn planted(outbox: &Outbox, progress: Option<Progress>) -> Option<Progress> {
 
 /// What an account does with its turn.
 pub(super) enum Next {
-    Send(Addressee, Entry, Server),
+    Send(Addressee, Box<Entry>, Server),
     Nothing,
     /// Its servers are paused until this time.
     Paused(Instant),
@@ -305,7 +305,7 @@ impl Receivers {
             let Some(entry) = receiver.line.next().cloned() else { continue };
             receiver.line.sent(&entry.id);
             self.last.clone_from(id);
-            return Ok(Next::Send(receiver.to.clone(), entry, server));
+            return Ok(Next::Send(receiver.to.clone(), Box::new(entry), server));
         }
         Ok(match paused {
             _ if is_stalled => Next::Stalled,

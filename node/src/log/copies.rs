@@ -112,7 +112,7 @@ impl Log {
         let (believed, refused): (Vec<_>, Vec<_>) = read_fields(lines).partition(may_report);
         if !refused.is_empty() {
             let count = refused.len();
-            tracing::warn!(%from, count, "refused entries of accounts that the node does not serve");
+            tracing::warn!(%from, count, "refused entries that the node may not report");
         }
         believed
     }

@@ -170,8 +170,8 @@ impl Days {
         reader.read_part(&self.open(day)?, take)
     }
 
-    /// Does a part of what is needed to find a day's entries and to recognize duplicates: adds lines
-    /// to the index or, without one, reads them. Returns whether that was the last part.
+    /// Does a part of what is needed to find a day's entries and to recognize duplicates: adds
+    /// lines to the index or, without one, reads them. Returns whether that was the last part.
     pub(super) fn learn(&mut self, day: u32) -> io::Result<bool> {
         let has_entries = self.listing()?.days.contains(&day);
         if self.has_indexes {
@@ -264,7 +264,7 @@ impl Days {
         tracing::warn!(file, problem, "an index of the log cannot be used, and is made anew");
         if let Err(error) = self.discard_index(day) {
             // Lists take longer without indexes, but nothing is missing.
-            tracing::error!(file, %error, "the log goes on without indexes until the node restarts");
+            tracing::error!(file, %error, "the log has no indexes until the node restarts");
             self.has_indexes = false;
             self.indexes.clear();
         }

@@ -119,8 +119,8 @@ impl Log {
         Ok(())
     }
 
-    /// Copies entries of this node to those that would send them next. If this node cannot send them
-    /// itself, others take them over. Returns whether they are safe.
+    /// Copies entries of this node to those that would send them next. If this node cannot send
+    /// them itself, others take them over. Returns whether they are safe.
     pub(super) async fn copy_queued(&self, lines: &[String]) -> bool {
         let mut by_next: BTreeMap<(bool, NodeId), Vec<String>> = BTreeMap::new();
         for line in lines {

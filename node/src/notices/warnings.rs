@@ -94,7 +94,8 @@ impl Notices {
         warnings.extend((carriers.count > 0).then(|| Warning {
             subject: "carriers",
             message: format!(
-                "carriers do not answer, or refuse the login: {carriers}. `fipple carriers` says why"
+                "carriers do not answer, or refuse the login: {carriers}. `fipple carriers` says \
+                 why"
             ),
         }));
         warnings.extend(about_accounts(&review));

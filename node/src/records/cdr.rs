@@ -61,7 +61,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         created_at_ms: time_ms("start_uepoch").unwrap_or(ended_at_ms),
         answered_at_ms: time_ms("answer_uepoch"),
         hangup_cause: text("hangup_cause"),
-        hung_up_by: hung_up_by(&text, is_outbound).to_owned(),
+        hung_up_by: hung_up_by(text, is_outbound).to_owned(),
         source: (*source).to_owned(),
         ..Record::default()
     };
@@ -69,7 +69,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         && !is_outbound
         && !record.carrier.is_empty()
         && first_of(&["last_bridge_to", "bridge_uuid", "conference_name"]).is_none();
-    read_quality(&mut record, &text);
+    read_quality(&mut record, text);
     record.compute();
     // Other programs that read the switch's records get these numbers too. They count the seconds
     // that the clock has shown, not full seconds.
@@ -116,7 +116,11 @@ fn read_quality(record: &mut Record, text: impl Fn(&str) -> String) {
         return;
     };
     let tenths = |value: f32| (value * 10.0).round() / 10.0;
-    let lost = number("flaw_total").unwrap_or_default();
+    // Both count too much: flaws include a penalty for losses in a row, and the switch also skips
+    // while a phone sends nothing on purpose. A switch without an RTP timer never skips.
+    let flaws = number("flaw_total").unwrap_or_default();
+    let skipped = number("skip_packet_count").filter(|count| *count > 0.0);
+    let lost = skipped.map_or(flaws, |skipped| skipped.min(flaws));
     record.lost_percent = Some(tenths(100.0 * lost / (packets + lost)));
     // The switch notes the variance, in square milliseconds.
     record.jitter_ms = number("jitter_max_variance").map(|variance| variance.sqrt() as u32);

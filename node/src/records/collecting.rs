@@ -185,8 +185,8 @@ where
             return Err("the switch returned none of the files".to_owned().into());
         }
         self.records.deliver(voicemail).await.map_err(|error| error.to_string())?;
-        // The files stay on the switch until programs have been told, so nothing is lost if this node
-        // dies. A webhook must not delay the records.
+        // The files stay on the switch until programs have been told, so nothing is lost if this
+        // node dies. A webhook must not delay the records.
         self.records.keep(records.clone()).await.map_err(|error| error.to_string())?;
         self.records.inner.log.append(&stories).await.map_err(|error| error.to_string())?;
         self.records.announce(&records).await.map_err(|error| error.to_string())?;

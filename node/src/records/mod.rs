@@ -1,9 +1,10 @@
 //! Call records: one for each leg.
 //!
 //! The switch writes them, as files, whether or not a node is running. The attached node collects
-//! the files (`collecting`, `script`), makes records of them (`cdr`, `damaged`), stores these in the
-//! log, and only then deletes the files. So a leg can be collected twice, but not lost. `lost` has
-//! the legs that died with their switch. `steps` reads from the same files what a call went through.
+//! the files (`collecting`, `script`), makes records of them (`cdr`, `damaged`), stores these in
+//! the log, and only then deletes the files. So a leg can be collected twice, but not lost. `lost`
+//! has the legs that died with their switch. `steps` reads from the same files what a call went
+//! through.
 
 mod cdr;
 mod collecting;

@@ -23,6 +23,7 @@ pub(crate) struct Record {
     /// The account's device that made the call, if one did.
     pub(crate) device: String,
     /// The gateway or the address of the carrier, if the leg came from one or went to one.
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) carrier: String,
     /// The ID of the call: the UUID of its first leg.
     pub(crate) call: String,
@@ -63,15 +64,20 @@ pub(crate) struct Record {
     /// What became of it: `answered`, `busy`, `no_answer`, `canceled` or `failed`.
     pub(crate) disposition: String,
     /// Whether a caller from outside reached only a menu, a queue or a mailbox.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) unattended: bool,
     /// Who ended the call: `caller`, `callee` or `system`; empty if the switch does not say.
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) hung_up_by: String,
-    /// How much of the sound from this leg's phone or carrier got lost or came too late; none if too
-    /// little came to tell.
+    /// How much of the sound from this leg's phone or carrier got lost or came too late; none if
+    /// too little came to tell.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) lost_percent: Option<f32>,
     /// How irregularly it came, in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) jitter_ms: Option<u32>,
     /// How well people could understand it, from 1 to 4.5, by the switch's estimate.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) mos: Option<f32>,
     /// Who wrote the record: see [`source`].
     pub(crate) source: String,
@@ -137,8 +143,8 @@ impl Record {
         self.disposition = disposition.to_owned();
     }
 
-    /// Whether somebody called and nobody took the call: on a caller's leg, nobody at all; on the leg
-    /// of a phone, neither its user nor somebody whose phone rang too.
+    /// Whether somebody called and nobody took the call: on a caller's leg, nobody at all; on the
+    /// leg of a phone, neither its user nor somebody whose phone rang too.
     pub(super) fn is_missed(&self) -> bool {
         let is_callers = self.call == self.uuid;
         let is_taken = matches!(self.hangup_cause.as_str(), "LOSE_RACE" | "PICKED_OFF");

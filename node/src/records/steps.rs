@@ -227,7 +227,8 @@ mod tests {
         ];
         let variables = json!({
             "fipple_taken_1": "aa:5:leg", "fipple_taken_3": "bb:5:leg",
-            "fipple_taken_10": "bb:9:leg", "fipple_taken_2": "cc:5:other", "fipple_taken_11": "-:40:leg",
+            "fipple_taken_10": "bb:9:leg", "fipple_taken_2": "cc:5:other",
+            "fipple_taken_11": "-:40:leg",
         });
         let cdr = json!({ "app_log": { "applications": applications }, "variables": variables });
         let expected = [

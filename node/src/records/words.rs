@@ -1,8 +1,8 @@
 //! The words by which people find a call.
 //!
 //! `n` stands before a number, `r` before the end of one in reverse, `d` before a device, `w`
-//! before a part of a name, `i` before the ID of a call or leg. `x` is the word of calls that nobody
-//! took, and `b` of legs with bad sound.
+//! before a part of a name, `i` before the ID of a call or leg. `x` is the word of calls that
+//! nobody took, and `b` of legs with bad sound.
 
 use super::record::Record;
 use crate::log::Term;

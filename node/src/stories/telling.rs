@@ -9,6 +9,10 @@ use crate::records::steps::{Step, Steps};
 /// Legs that end within this time of each other end for the same reason, in milliseconds.
 const TOGETHER_MS: u64 = 2_000;
 
+/// How early the times of legs can be, in milliseconds. They come from a clock that ticks every
+/// 20 ms, and less often on a busy switch. The times of steps are exact.
+const EARLY_MS: u64 = 250;
+
 /// The causes of a phone that stops ringing because the call has gone elsewhere, or has ended.
 const CALLED_OFF: [&str; 3] = ["LOSE_RACE", "ORIGINATOR_CANCEL", "PICKED_OFF"];
 
@@ -56,8 +60,8 @@ impl<'a> Party<'a> {
         Some(self.end("cut_off", wording::cut_off(hangup_cause, &self.name)?))
     }
 
-    /// What happened to a leg that was called.
-    fn called(&self) -> Vec<Moment> {
+    /// What happened to a leg that was called, after the step that called it.
+    fn called(&self, steps: &[Moment]) -> Vec<Moment> {
         let (Record { created_at_ms, hangup_cause, .. }, name) = (self.leg, &self.name);
         let mut moments = Vec::new();
         if self.leg.direction == "outbound" {
@@ -78,6 +82,10 @@ impl<'a> Party<'a> {
                 moments.push(self.end("no_answer", wording::not_taken(hangup_cause, name)));
             }
         }
+        let steps = steps.iter().filter(|step| step.kind == "step").map(|step| step.at_ms);
+        let steps = steps.filter(|at_ms| *at_ms <= created_at_ms + EARLY_MS);
+        let called_ms = steps.min_by_key(|at_ms| at_ms.abs_diff(*created_at_ms)).unwrap_or(0);
+        moments.iter_mut().for_each(|moment| moment.at_ms = moment.at_ms.max(called_ms));
         moments
     }
 
@@ -129,7 +137,13 @@ pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names:
     };
     let mut moments = vec![caller.moment(first.created_at_ms, "calls", start)];
     moments.extend(steps.into_iter().filter_map(|step| of_step(step, &caller.name, names)));
-    moments.extend(others.iter().flat_map(Party::called));
+    let called: Vec<_> = others.iter().flat_map(|other| other.called(&moments)).collect();
+    // A leg says better than the next step why nobody was reached, but not every attempt has one.
+    let is_told = |at_ms: u64| {
+        called.iter().any(|leg| leg.kind == "no_answer" && leg.at_ms.abs_diff(at_ms) <= TOGETHER_MS)
+    };
+    moments.retain(|moment| moment.kind != "unreached" || !is_told(moment.at_ms));
+    moments.extend(called);
 
     let is_last = |moment: &&Moment| {
         ["hangs_up", "cut_off"].contains(&moment.kind)
@@ -150,7 +164,6 @@ pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names:
             reason
         }
     };
-    // Steps have the time at which they were sent, and legs that of the switch's coarser clock.
     let start_ms = first.created_at_ms;
     moments.sort_by_key(|moment| moment.at_ms.max(start_ms));
     let length = wording::duration(first.ended_at_ms.saturating_sub(start_ms));

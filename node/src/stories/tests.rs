@@ -25,7 +25,8 @@ fn phone(device: &str, answered_at_ms: Option<u64>, end: (u64, &str, &str)) -> R
         device: device.into(),
         direction: "outbound".into(),
         callee_id_number: format!("{device}*account"),
-        created_at_ms: 4_010,
+        // The switch notes the start of a leg too early.
+        created_at_ms: 3_988,
         answered_at_ms,
         ..caller(end.0, end.1, end.2)
     }
@@ -47,6 +48,7 @@ fn a_call_that_was_cut_off_says_why_after_everything_that_led_there() {
         (2_000, Step::Takeover { node: "n2".into(), former: "n1".into() }),
         (4_000, Step::Keys { keys: "2".into() }),
         (4_000, module("ring_group", "")),
+        (4_210, Step::Unreached { cause: "USER_BUSY".into() }),
     ];
     let silent = Record {
         mos: Some(3.1),

@@ -1,7 +1,7 @@
 //! Webhooks: tells programs of an account about its calls and documents.
 //!
-//! Each event goes into the log's queue once, whatever webhooks the account has. `delivery` sends it
-//! from there.
+//! Each event goes into the log's queue once, whatever webhooks the account has. `delivery` sends
+//! it from there.
 
 #[cfg(feature = "webhooks")]
 mod address;

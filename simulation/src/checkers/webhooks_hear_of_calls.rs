@@ -1,5 +1,5 @@
-//! A customer's web server hears of each leg that has a record, however often it fails and whichever
-//! nodes die.
+//! A customer's web server hears of each leg that has a record, however often it fails and
+//! whichever nodes die.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

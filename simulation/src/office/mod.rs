@@ -161,8 +161,8 @@ fn documents() -> Vec<(String, Value)> {
     others.chain(phones).chain(callflows).chain(customers::documents()).collect()
 }
 
-/// What the operator allows: webhooks may reach the machine of the office's web server. Its database,
-/// its ID and its fields.
+/// What the operator allows: webhooks may reach the machine of the office's web server. Its
+/// database, its ID and its fields.
 fn permission() -> (&'static str, &'static str, Value) {
     (CLUSTER_DATABASE, "webhooks", json!({ "allow": [CLIENT_ADDRESS.to_string()] }))
 }
