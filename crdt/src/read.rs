@@ -156,6 +156,16 @@ impl Store {
         Ok(entry)
     }
 
+    /// The size of the changes that make up a document, in bytes. Each write reads and stores all
+    /// of them.
+    ///
+    /// # Errors
+    /// [`Error::Storage`], [`Error::DamagedStore`].
+    pub fn history_bytes(&self, database: &str, document: &str) -> Result<usize, Error> {
+        let changes = self.read(|tables| tables.changes.get(&bucket_key(database, document)))?;
+        Ok(changes.map_or(0, |changes| changes.len()))
+    }
+
     /// A document that was read or written lately, without asking the disk; nothing if it has to
     /// be.
     pub fn cached(&self, database: &str, document: &str) -> Option<Arc<Entry>> {

@@ -390,6 +390,7 @@ impl Accounts {
             if names.is_empty() {
                 return self.read(reach, place).await;
             }
+            self.count_history(&requester.caller, place, &entry).await?;
             after.insert("pvt_modified".into(), (self.now_ms()? / 1_000 + GREGORIAN_S).into());
             let replace =
                 Write::new(database_of(place.account), place.id, fipple_crdt::Edit::Replace(after));

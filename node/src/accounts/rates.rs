@@ -5,10 +5,12 @@ use std::net::IpAddr;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
+use fipple_crdt::Entry;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
 
-use super::{Accounts, Caller, Rejection};
+use super::{Accounts, Caller, Place, Rejection, database_of};
+use crate::Error;
 
 /// How many requests an account can send at once.
 pub const ACCOUNT_REQUESTS_BURST: f64 = 2_000.0;
@@ -20,6 +22,10 @@ pub const ACCOUNT_REQUESTS_PER_SECOND: f64 = 1_000.0;
 /// Documents up to this size count as requests alone. The largest callflows have some tens of
 /// kilobytes.
 pub const LARGE_DOCUMENT_BYTES: usize = 64 * 1024;
+
+/// With a longer history, some 800 edits, a document counts as large. So a program that edits one
+/// without a pause gives all members the time to catch up, and the history begins anew.
+const LONG_HISTORY_BYTES: usize = 256 * 1024;
 
 /// How many bytes of larger documents an account can write at once: two of the largest.
 pub const ACCOUNT_LARGE_BYTES_BURST: f64 = 500_000.0;
@@ -160,10 +166,30 @@ impl Accounts {
         let Caller::Member(session) = caller else { return Ok(()) };
         match serde_json::to_string(fields).map_or(0, |json| json.len()) {
             0..=LARGE_DOCUMENT_BYTES => Ok(()),
-            size_bytes => {
-                self.take(&format!("{} large", session.account), size_bytes as f64, LARGE_BYTES)
-            }
+            size_bytes => self.take_bytes(&session.account, size_bytes),
         }
+    }
+
+    /// Counts the history of a document that a client wants to change, if it is long.
+    ///
+    /// # Errors
+    /// [`Rejection::TooManyRequests`], or if the disk cannot be read.
+    pub(super) async fn count_history(
+        &self,
+        caller: &Caller,
+        place: Place<'_>,
+        entry: &Entry,
+    ) -> Result<(), Error> {
+        let Caller::Member(session) = caller else { return Ok(()) };
+        let all = self.documents().history_bytes(&database_of(place.account), place.id).await?;
+        match all.saturating_sub(entry.json.len()) {
+            0..=LONG_HISTORY_BYTES => Ok(()),
+            size_bytes => Ok(self.take_bytes(&session.account, size_bytes)?),
+        }
+    }
+
+    fn take_bytes(&self, account: &str, size_bytes: usize) -> Result<(), Rejection> {
+        self.take(&format!("{account} large"), size_bytes as f64, LARGE_BYTES)
     }
 
     /// Begins an attempt to log in. `who` is the account and the client's address.

@@ -798,3 +798,26 @@ async fn the_operator_learns_what_to_mend_in_accounts_and_only_changed_ones_are_
     change(Place::of_account("old"), json!({ "enabled": false })).await;
     assert_eq!(review().await.phones, 1);
 }
+
+#[tokio::test]
+async fn a_program_that_edits_one_document_without_end_slows_only_that_down() {
+    let lab = lab("history");
+    lab.documents().upgrade_format().await.unwrap();
+    let account = lab.account(None, "Office").await;
+    let (ada, token) = lab.user(&account, "ada", "admin").await;
+    let requester = by(lab.authenticate(&token).await.unwrap());
+    let device = lab.make(&account, "devices", json!({ "name": "Desk" })).await.unwrap();
+    let edit = async |collection, id, number: usize| {
+        let place = Place { account: &account, kind: kind(collection), id };
+        let data = fields(json!({ "notes": format!("{number:20000}") }));
+        lab.change(&requester, &Reach::All, place, Edit::Patch, data, None).await
+    };
+    let device = device["id"].as_str().unwrap();
+    let mut edits = 0;
+    while edits < 100 && edit("devices", device, edits).await.is_ok() {
+        edits += 1;
+    }
+    assert!((13..20).contains(&edits), "{edits} edits");
+    assert_eq!(rejection(edit("devices", device, edits).await), Rejection::TooManyRequests);
+    edit("users", &ada, 0).await.unwrap();
+}

@@ -312,6 +312,19 @@ impl Documents {
         Ok(found)
     }
 
+    /// The size of a document with its history, in bytes.
+    ///
+    /// # Errors
+    /// If the disk cannot be read, or too much waits for it.
+    pub(crate) async fn history_bytes(
+        &self,
+        database: &str,
+        document: &str,
+    ) -> Result<usize, Error> {
+        let (database, document) = (database.to_owned(), document.to_owned());
+        self.on_read_thread(move |store| store.history_bytes(&database, &document)).await
+    }
+
     /// A page of a database's documents after the one named `after`, in the order of their names.
     ///
     /// # Errors

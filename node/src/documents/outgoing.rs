@@ -23,8 +23,7 @@ const ACCOUNT_DATABASE: &str = "account.";
 const BOOKKEEPING_TYPES: [&str; 4] = ["audit", "recovery", "session", "webhook_event"];
 
 /// Fields in which this program remembers something, by the type of their documents.
-const BOOKKEEPING_FIELDS: [(&str, &[&str]); 6] = [
-    ("clicktocall", &["pvt_history"]),
+const BOOKKEEPING_FIELDS: [(&str, &[&str]); 5] = [
     ("device", &["pvt_switch"]),
     ("message", &["notify", "path", "sound", "uncollected"]),
     ("recording", &["path", "sound", "uncollected"]),

@@ -15,6 +15,8 @@ pub(crate) enum Kind {
     Attempt,
     /// Something needs a hand, or no longer does.
     Notice,
+    /// Somebody has used a click-to-call button.
+    Click,
     /// An event for the webhooks of an account.
     Event,
     /// An email.
@@ -29,6 +31,7 @@ impl Kind {
             Self::Story => "story",
             Self::Attempt => "attempt",
             Self::Notice => "notice",
+            Self::Click => "click",
             Self::Event => "event",
             Self::Mail => "mail",
         }
@@ -99,9 +102,8 @@ mod tests {
 
     #[test]
     fn kinds_are_called_by_their_names() {
-        for kind in
-            [Kind::Change, Kind::Story, Kind::Attempt, Kind::Notice, Kind::Event, Kind::Mail]
-        {
+        use Kind::*;
+        for kind in [Change, Story, Attempt, Notice, Click, Event, Mail] {
             assert_eq!(serde_json::to_value(kind).unwrap(), kind.name());
         }
     }

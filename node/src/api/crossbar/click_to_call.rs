@@ -16,11 +16,15 @@ use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountAdmin, Open};
 use crate::api::route::Content::List;
 use crate::api::route::{Route, account_route};
+use crate::changes::of_document;
 use crate::emergency::is_emergency;
+use crate::log::{Entry, Kind, Search, Term};
 
-/// The private field with the last calls of a button, and how many it keeps.
+/// The private field in which releases without a log have put the last calls of a button.
 const HISTORY: &str = "pvt_history";
-const HISTORY_MAX: usize = 50;
+
+/// How many calls the history of a button shows.
+const HISTORY_MAX: u32 = 50;
 
 /// How long the first phone rings, in seconds, as in Kazoo.
 const RINGS_S: u32 = 30;
@@ -68,8 +72,46 @@ pub(super) fn routes() -> Vec<Route> {
 async fn history(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind(CLICK_TO_CALL)?);
     let button = request.state.accounts.stored(request.reach()?, place).await?;
-    let history = button.get(HISTORY).cloned().unwrap_or_else(|| json!([]));
-    Ok(Success::ok(&history)?.into_response())
+    let mut calls = calls(&request, place.id, 0).await?;
+    calls.extend(button.get(HISTORY).and_then(Value::as_array).into_iter().flatten().cloned());
+    calls.truncate(HISTORY_MAX as usize);
+    Ok(Success::ok(&calls)?.into_response())
+}
+
+/// The last calls of a button since a time, the latest first.
+async fn calls(
+    request: &AccountRequest,
+    button: &str,
+    since_ms: u64,
+) -> Result<Vec<Value>, Failure> {
+    let search = Search {
+        kind: Some(Kind::Click.name().to_owned()),
+        terms: vec![vec![Term::whole(of_document(button))]],
+        since_ms,
+        limit: HISTORY_MAX,
+        ..Search::all(Some(request.account().to_owned()))
+    };
+    let page = request.state.log.page(search).await?;
+    Ok(page.entries().map(|entry| entry.content.into()).collect())
+}
+
+/// Notes a call of a button, unless its last one was too recent.
+async fn note_call(
+    request: &AccountRequest,
+    (id, button): (&str, &Map<String, Value>),
+    contact: &str,
+) -> Result<(), Failure> {
+    let (log, pause_ms) = (&request.state.log, pause_s(button).saturating_mul(1_000));
+    let now_ms = log.now_ms();
+    if pause_ms > 0 && !calls(request, id, now_ms.saturating_sub(pause_ms)).await?.is_empty() {
+        return Err(Rejection::TooManyRequests.into());
+    }
+    let call = json!({ "timestamp": now_ms / 1_000 + GREGORIAN_1970_S, "contact": contact });
+    let call = call.as_object().cloned().unwrap_or_default();
+    let name = request.state.accounts.new_id()?;
+    let mut entry = Entry::new(request.account(), Kind::Click, name, now_ms, call);
+    entry.terms = vec![of_document(id)];
+    Ok(log.append(&[entry]).await?)
 }
 
 fn is_open(button: &Map<String, Value>) -> bool {
@@ -115,13 +157,10 @@ fn check_number(
     }
 }
 
-/// Checks whether enough time has passed since the button's last call.
-fn check_time(button: &Map<String, Value>, now_s: u64) -> Result<(), Rejection> {
+/// The least time between two calls of a button, in seconds.
+fn pause_s(button: &Map<String, Value>) -> u64 {
     let least = if is_open(button) { OPEN_THROTTLE_S } else { 0 };
-    let throttle = button.get("throttle").and_then(Value::as_u64).unwrap_or_default().max(least);
-    let last = button.get(HISTORY).and_then(|history| history.as_array()?.first());
-    let last_s = last.and_then(|call| call["timestamp"].as_u64()).unwrap_or_default();
-    if last_s + throttle > now_s { Err(Rejection::TooManyRequests) } else { Ok(()) }
+    button.get("throttle").and_then(Value::as_u64).unwrap_or_default().max(least)
 }
 
 /// `GET` and `POST` on `connect`.
@@ -139,16 +178,10 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
     let country = accounts.country(account).await?;
     let contact = normalized(written, &country);
-    let now_s = request.state.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
     let is_extension = accounts.has_callflow(account, &contact).await?;
     check_number(&button, (&contact, &country), is_extension)?;
-    check_time(&button, now_s)?;
     let place = request.place(kind(CLICK_TO_CALL)?);
-    let mut history: Vec<Value> =
-        button.get(HISTORY).and_then(Value::as_array).cloned().unwrap_or_default();
-    history.insert(0, json!({ "timestamp": now_s, "contact": contact }));
-    history.truncate(HISTORY_MAX);
-    accounts.remember(place, Map::from_iter([(HISTORY.to_owned(), history.into())])).await?;
+    note_call(&request, (place.id, &button), &contact).await?;
     let extension = text(&button, "extension").to_owned();
     let is_contact_first = text(&button, "dial_first") == "contact";
     let (first, second) =
@@ -186,17 +219,8 @@ mod tests {
     use super::*;
 
     fn button(whitelist: Value) -> Map<String, Value> {
-        let history = json!([{ "timestamp": 1_000, "contact": "+14155550100" }]);
-        let button = json!({
-            "extension": "101", "whitelist": whitelist, "auth_required": false, HISTORY: history,
-        });
+        let button = json!({ "extension": "101", "whitelist": whitelist, "auth_required": false });
         button.as_object().unwrap().clone()
-    }
-
-    #[test]
-    fn a_button_on_a_web_site_does_not_call_too_often() {
-        assert!(check_time(&button(json!([])), 1_010).is_ok());
-        assert!(check_time(&button(json!([])), 1_009).is_err());
     }
 
     #[test]
