@@ -288,6 +288,9 @@ impl Events {
                     if is_first {
                         // It counts from the beginning, too.
                         (asked.count, asked.before) = (0, (Instant::now(), 0));
+                    } else if is_new {
+                        // If the count began anew, it would not notice that `missed` gets lost.
+                        asked.count = heard.unwrap_or_default();
                     }
                     if asked.has_lost(heard) || is_new && is_renewed {
                         self.send(from, asked, LiveEvent::missed(None));
@@ -299,6 +302,9 @@ impl Events {
                 let missed = number.saturating_sub(last.saturating_add(1));
                 if missed > 0 {
                     self.tell_here(LiveEvent::missed(Some(missed)).into());
+                } else if (2..=last).contains(&number) {
+                    // The other node counts anew, and the first event has not come.
+                    self.tell_here(LiveEvent::missed(None).into());
                 }
                 if self.believes(from, &live_event) {
                     self.tell_here(live_event.into());
