@@ -62,6 +62,7 @@ impl Accounts {
     }
 
     /// Notes something in private fields of a document. It is no change for the audit log.
+    #[cfg(feature = "tasks")]
     pub(crate) async fn remember(
         &self,
         place: Place<'_>,

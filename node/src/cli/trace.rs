@@ -9,6 +9,7 @@ use super::listings::{list, node_name, node_names, text};
 use super::output::{print, print_json};
 use super::table::Table;
 use crate::Error;
+use crate::log::time_text;
 
 /// Shows what the nodes remember about a call.
 pub(super) async fn show(client: &Client, uuid: &str, json: bool) -> Result<(), Error> {
@@ -56,27 +57,7 @@ fn with_names(names: &BTreeMap<String, String>, sentence: &str) -> String {
 
 /// Date and time as in RFC 3339.
 fn utc(unix_ms: u64) -> String {
-    let (days, ms) = (unix_ms / 86_400_000, unix_ms % 86_400_000);
-    let (year, month, day) = date(days);
-    let (seconds, ms) = (ms / 1_000, ms % 1_000);
-    let (hour, minute, second) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{ms:03}Z")
-}
-
-/// The date, by the number of days since 1970-01-01. Years start in March here, so that a leap day
-/// is the last day.
-fn date(days: u64) -> (u64, u64, u64) {
-    const DAYS_TO_1970: u64 = 719_468;
-    const DAYS_IN_400_YEARS: u64 = 146_097;
-    let days = days + DAYS_TO_1970;
-    let (era, day) = (days / DAYS_IN_400_YEARS, days % DAYS_IN_400_YEARS);
-    let year = (day - day / 1_460 + day / 36_524 - day / 146_096) / 365;
-    let day = day - (365 * year + year / 4 - year / 100);
-    // From March on, any five months in a row have 153 days.
-    let month = (5 * day + 2) / 153;
-    let day = day - (153 * month + 2) / 5 + 1;
-    let (month, next_year) = if month < 10 { (month + 3, 0) } else { (month - 9, 1) };
-    (400 * era + year + next_year, month, day)
+    format!("{}.{:03}Z", time_text(unix_ms).trim_end_matches('Z'), unix_ms % 1_000)
 }
 
 #[cfg(test)]
