@@ -26,7 +26,7 @@ const KNOWN_DAYS: usize = 3;
 /// Indexes that are open at a time. Each takes a megabyte and an open file.
 const OPEN_INDEXES: usize = 8;
 
-/// How much is added to an index at once, in bytes: some 100 lines, which take 6 ms.
+/// How much is added to an index at once, in bytes: some 100 lines, which take 20 ms.
 const INDEXED_BYTES: usize = 64 * 1024;
 
 /// How much is copied to another node at once, in bytes. A message between nodes can have a
@@ -51,6 +51,9 @@ pub(super) struct Days {
     known: BTreeMap<u32, Known>,
     /// The one that was used last comes last.
     indexes: VecDeque<(u32, DayIndex)>,
+    /// How long the lines of each day were when its index covered them, so that nobody has to open
+    /// it to find that out.
+    indexed: BTreeMap<u32, u64>,
     /// The number of the latest entry.
     last_number: u64,
     /// The same for each day that got entries since this node was started.
@@ -58,6 +61,13 @@ pub(super) struct Days {
     started_ms: u64,
     #[cfg(feature = "planted")]
     planted: Option<crate::planted::Planted>,
+}
+
+/// What an index is needed for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Access {
+    Read,
+    Write,
 }
 
 /// The entries of one day, with the mark of each.
@@ -95,6 +105,7 @@ impl Days {
             listing: None,
             known: BTreeMap::new(),
             indexes: VecDeque::new(),
+            indexed: BTreeMap::new(),
             last_number: 0,
             newest: BTreeMap::new(),
             started_ms: host.clock.unix_ms(),
@@ -206,12 +217,16 @@ impl Days {
     /// Adds the next lines of a day to its index. Returns whether they were the last; none if the
     /// index cannot be used.
     fn add_to_index(&mut self, day: u32, length: u64) -> io::Result<Option<bool>> {
+        if self.indexed.get(&day) == Some(&length) {
+            return Ok(Some(true));
+        }
         let Some(done) = self.with_index(day, |index| Ok(index.done())) else { return Ok(None) };
         if done > length {
             self.discard_index(day)?;
             return Ok(Some(false));
         }
         if done == length {
+            self.indexed.insert(day, length);
             return Ok(Some(true));
         }
         let mut rows = Vec::new();
@@ -223,16 +238,51 @@ impl Days {
         })?;
         #[cfg(feature = "planted")]
         if self.planted == Some(crate::planted::Planted::IndexAhead) {
-            self.with_index(day, |index| index.note_early(next));
+            self.use_index(day, Access::Write, |index| index.note_early(next));
         }
-        Ok(self.with_index(day, |index| index.add(&rows, next)).map(|()| next == length))
+        let added = self.use_index(day, Access::Write, |index| index.add(&rows, next));
+        Ok(added.map(|()| next == length))
     }
 
-    /// Does something with the index of a day. None if the node has no usable one: then entries are
+    /// Reads the index of a day. None if the node has no usable one: then entries are
     /// found by reading all lines.
     fn with_index<T>(
         &mut self,
         day: u32,
+        work: impl FnOnce(&mut DayIndex) -> io::Result<T>,
+    ) -> Option<T> {
+        self.use_index(day, Access::Read, work)
+    }
+
+    /// Takes an index out of those that are open, or opens it.
+    fn take_index(&mut self, day: u32, access: Access) -> io::Result<DayIndex> {
+        let position = self.indexes.iter().position(|(open, _)| *open == day);
+        let open = position.and_then(|position| self.indexes.remove(position));
+        let fits = |index: &DayIndex| access == Access::Read || index.is_writable();
+        if let Some(index) = open.map(|(_, index)| index).filter(fits) {
+            return Ok(index);
+        }
+        let file = || self.disk.open_storage(&self.series.index(day));
+        match access {
+            Access::Read => DayIndex::open_to_read(file()?).or_else(|_| DayIndex::open(file()?)),
+            Access::Write => DayIndex::open(file()?),
+        }
+    }
+
+    /// Keeps an index open. That of the latest day stays, however many a search needs.
+    fn put_index(&mut self, day: u32, index: DayIndex) {
+        if self.indexes.len() >= OPEN_INDEXES {
+            let latest = self.indexes.iter().map(|(open, _)| *open).max();
+            let unused = self.indexes.iter().position(|(open, _)| Some(*open) != latest);
+            self.indexes.remove(unused.unwrap_or_default());
+        }
+        self.indexes.push_back((day, index));
+    }
+
+    fn use_index<T>(
+        &mut self,
+        day: u32,
+        access: Access,
         work: impl FnOnce(&mut DayIndex) -> io::Result<T>,
     ) -> Option<T> {
         if !self.has_indexes {
@@ -240,19 +290,9 @@ impl Days {
         }
         // redb trusts the structure of its file, and panics where a disk has changed it.
         let done = catch_unwind(AssertUnwindSafe(|| {
-            let index = match self.indexes.iter().position(|(open, _)| *open == day) {
-                Some(position) => self.indexes.remove(position),
-                None => None,
-            };
-            let mut index = match index {
-                Some((_, index)) => index,
-                None => DayIndex::open(self.disk.open_storage(&self.series.index(day))?)?,
-            };
+            let mut index = self.take_index(day, access)?;
             let done = work(&mut index)?;
-            if self.indexes.len() >= OPEN_INDEXES {
-                self.indexes.pop_front();
-            }
-            self.indexes.push_back((day, index));
+            self.put_index(day, index);
             Ok::<_, io::Error>(done)
         }));
         let problem = match done {
@@ -274,6 +314,7 @@ impl Days {
     /// Empties the index of a day. It is made anew from the lines.
     fn discard_index(&mut self, day: u32) -> io::Result<()> {
         self.indexes.retain(|(open, _)| *open != day);
+        self.indexed.remove(&day);
         let file = self.disk.open_storage(&self.series.index(day))?;
         file.set_len(0)?;
         file.sync_data()

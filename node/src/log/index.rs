@@ -6,7 +6,10 @@
 use std::io;
 
 use fipple_crdt::Backend;
-use redb::{Builder, Database, Durability, ReadableDatabase, ReadableTable, TableDefinition};
+use redb::{
+    Builder, Database, Durability, ReadOnlyDatabase, ReadTransaction, ReadableDatabase,
+    ReadableTable, TableDefinition,
+};
 
 use super::head::{Head, Identity};
 use super::terms::Word;
@@ -16,7 +19,7 @@ use crate::net::BoxStorage;
 const CACHE_BYTES: usize = 1024 * 1024;
 
 /// How many entries are added before the index waits for the disk. A crash costs the time to add so
-/// many again, about 60 ms.
+/// many again, about 0.2 s.
 const UNSYNCED_MAX: usize = 1_000;
 
 /// Where the latest line of each entry starts, and its mark.
@@ -78,14 +81,32 @@ pub(super) fn failed(error: impl Into<redb::Error>) -> io::Error {
     }
 }
 
+/// An open file. Opening one for writing and closing it takes six syncs, and a search may look into
+/// a hundred.
+enum File {
+    ReadOnly(ReadOnlyDatabase),
+    Writable(Database),
+}
+
 /// The index of one day.
 pub(super) struct DayIndex {
-    database: Database,
+    file: File,
     done: u64,
     unsynced: usize,
 }
 
 impl DayIndex {
+    /// Fails if the file is new, or was not closed. [`DayIndex::open`] mends both.
+    pub(super) fn open_to_read(file: BoxStorage) -> io::Result<Self> {
+        let database =
+            Builder::new().set_cache_size(CACHE_BYTES).open_read_only_with_backend(Backend(file));
+        let mut index =
+            Self { file: File::ReadOnly(database.map_err(failed)?), done: 0, unsynced: 0 };
+        let done = index.read()?.open_table(DONE).map_err(failed)?;
+        index.done = done.get(()).map_err(failed)?.map_or(0, |done| done.value());
+        Ok(index)
+    }
+
     pub(super) fn open(file: BoxStorage) -> io::Result<Self> {
         let database =
             Builder::new().set_cache_size(CACHE_BYTES).create_with_backend(Backend(file));
@@ -98,7 +119,18 @@ impl DayIndex {
             table.get(()).map_err(failed)?.map_or(0, |done| done.value())
         };
         transaction.commit().map_err(failed)?;
-        Ok(Self { database, done, unsynced: 0 })
+        Ok(Self { file: File::Writable(database), done, unsynced: 0 })
+    }
+
+    pub(super) fn is_writable(&self) -> bool {
+        matches!(self.file, File::Writable(_))
+    }
+
+    fn read(&self) -> io::Result<ReadTransaction> {
+        match &self.file {
+            File::ReadOnly(database) => database.begin_read().map_err(failed),
+            File::Writable(database) => database.begin_read().map_err(failed),
+        }
     }
 
     /// How much of the lines it covers, in bytes.
@@ -108,9 +140,12 @@ impl DayIndex {
 
     /// Adds the lines up to `done`.
     pub(super) fn add(&mut self, rows: &[Row], done: u64) -> io::Result<()> {
+        let File::Writable(database) = &self.file else {
+            return Err(io::ErrorKind::PermissionDenied.into());
+        };
         self.unsynced += rows.len();
         let is_synced = self.unsynced >= UNSYNCED_MAX;
-        let mut transaction = self.database.begin_write().map_err(failed)?;
+        let mut transaction = database.begin_write().map_err(failed)?;
         let durability = if is_synced { Durability::Immediate } else { Durability::None };
         transaction.set_durability(durability).map_err(failed)?;
         {
@@ -150,7 +185,7 @@ impl DayIndex {
 
     /// Where the latest line about something starts, and its mark.
     pub(super) fn latest(&self, identity: &Identity) -> io::Result<Option<(u64, u64)>> {
-        let transaction = self.database.begin_read().map_err(failed)?;
+        let transaction = self.read()?;
         let entries = transaction.open_table(ENTRIES).map_err(failed)?;
         Ok(entries.get(&identity[..]).map_err(failed)?.map(|found| found.value()))
     }
@@ -163,7 +198,7 @@ impl DayIndex {
         limit: usize,
     ) -> io::Result<Vec<Spot>> {
         let (first, last) = (row(scope, term, (0, 0)), row(scope, term, end));
-        let transaction = self.database.begin_read().map_err(failed)?;
+        let transaction = self.read()?;
         let terms = transaction.open_table(TERMS).map_err(failed)?;
         let found = terms.range(&first[..]..&last[..]).map_err(failed)?.rev().take(limit);
         found.map(|found| Ok(spot_of(found.map_err(failed)?.0.value()))).collect()
@@ -178,7 +213,7 @@ impl DayIndex {
     ) -> io::Result<Vec<Spot>> {
         let next = (start.0, start.1 + 1);
         let (first, last) = (row(scope, term, next), row(scope, term, (u64::MAX, u64::MAX)));
-        let transaction = self.database.begin_read().map_err(failed)?;
+        let transaction = self.read()?;
         let terms = transaction.open_table(TERMS).map_err(failed)?;
         let found = terms.range(&first[..]..=&last[..]).map_err(failed)?.take(limit);
         found.map(|found| Ok(spot_of(found.map_err(failed)?.0.value()))).collect()
@@ -191,7 +226,7 @@ impl DayIndex {
         limit: usize,
     ) -> io::Result<Vec<Spot>> {
         let first: Vec<u8> = scope.into_iter().chain(start.bytes()).collect();
-        let transaction = self.database.begin_read().map_err(failed)?;
+        let transaction = self.read()?;
         let terms = transaction.open_table(TERMS).map_err(failed)?;
         let mut spots = Vec::new();
         for found in terms.range(&first[..]..).map_err(failed)?.take(limit) {
@@ -207,7 +242,7 @@ impl DayIndex {
     /// The terms that begin with this, each once.
     pub(super) fn terms(&self, (scope, start): (Scope, &str)) -> io::Result<Vec<String>> {
         let first: Vec<u8> = scope.into_iter().chain(start.bytes()).collect();
-        let transaction = self.database.begin_read().map_err(failed)?;
+        let transaction = self.read()?;
         let table = transaction.open_table(TERMS).map_err(failed)?;
         let (mut next, mut found) = (first.clone(), Vec::new());
         loop {

@@ -140,3 +140,21 @@ async fn an_index_that_is_damaged_or_lags_behind_hides_nothing() {
     log.append(&[entry(Kind::Change, "last")]).await.unwrap();
     assert_eq!(log.page(changes()).await.unwrap().lines.len(), 301);
 }
+
+#[tokio::test]
+async fn searching_many_days_writes_to_no_index() {
+    let directory = TestDirectory::new("index-reading");
+    let host = host_at(&directory, NOW_MS);
+    let log = Log::alone(host.clone(), no_words);
+    log.keep_indexes();
+    let times = (0..20).map(|days| NOW_MS - days * 86_400_000);
+    let of_time = |at_ms: u64| Entry { at_ms, ..entry(Kind::Change, &at_ms.to_string()) };
+    log.append(&times.clone().map(of_time).collect::<Vec<_>>()).await.unwrap();
+    let bytes = |at_ms| host.disk.read(&Series::Log.index(calendar::day_of(at_ms))).unwrap();
+    let search = async || {
+        assert_eq!(log.page(changes()).await.unwrap().lines.len(), 20);
+        times.clone().map(bytes).collect::<Vec<_>>()
+    };
+    // The first search closes those that were open for writing.
+    assert!(search().await == search().await);
+}
