@@ -13,10 +13,13 @@ mod days;
 mod entry;
 mod follow;
 mod head;
+#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod index;
 mod listing;
 mod nodes;
+#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod positions;
+#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod queue;
 mod search;
 mod series;
@@ -54,7 +57,10 @@ pub(crate) use head::DAMAGED;
 #[cfg(test)]
 pub(crate) use nodes::examples;
 pub(crate) use nodes::{Custody, Leg};
-pub(crate) use positions::{MAIL, Progress, receiver_of};
+#[cfg(feature = "webhooks")]
+pub(crate) use positions::Progress;
+pub(crate) use positions::{MAIL, receiver_of};
+#[cfg(feature = "webhooks")]
 pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
 pub(crate) use terms::Term;

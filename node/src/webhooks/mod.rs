@@ -113,12 +113,14 @@ impl Known {
 }
 
 /// Whether a webhook is switched on.
+#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
 pub(crate) fn is_enabled(webhook: &Map<String, Value>) -> bool {
     webhook.get("enabled") != Some(&Value::Bool(false))
 }
 
 /// Whether a webhook wants an event. With the hook `object`, its `custom_data` can name the type of
 /// documents, and the action.
+#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
 pub(crate) fn wants(webhook: &Map<String, Value>, hook: &str, event: &Value) -> bool {
     let is_hook = webhook.get("hook").is_some_and(|wanted| wanted == hook || wanted == ALL);
     let fits = |name: &str| {
