@@ -13,7 +13,6 @@ mod days;
 mod entry;
 mod follow;
 mod head;
-#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod index;
 mod listing;
 mod nodes;
