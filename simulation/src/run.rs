@@ -81,7 +81,7 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
     let mut world = build(seed, scenario, trace)?;
     let node_ids: Vec<String> =
         (0..world.node_count()).map(|node| world.node_id(node).to_owned()).collect();
-    let mut checks = Checks::new(&node_ids, &scenario.old_scripts);
+    let mut checks = Checks::new(&node_ids);
     let mut workload = Workload::new(&scenario.workload, scenario.planted, seed);
     let mut outsiders = Outsiders::new(&scenario.workload, seed, &world);
     let mut played = Played::plan(scenario);

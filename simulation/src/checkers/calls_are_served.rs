@@ -3,8 +3,7 @@
 //!
 //! This leaves out calls that cannot finish: the caller hung up, the switch crashed, or the call
 //! went to the fallback. Another checker allows the fallback only if no node could control the call
-//! for too long. A switch also cannot ring a phone while no node answers its question about it,
-//! until it has its own copy of the new account.
+//! for too long.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,18 +16,14 @@ use super::{Checker, Finding, Rest, Verdict};
 use crate::engine::{Place, Seen};
 use crate::flows::{FALLBACK_REACHED, steps_by_number};
 use crate::office::EXTENSIONS;
-use crate::scenario::Fault;
 
 #[derive(Default)]
 pub(super) struct CallsAreServed {
     /// Calls that were on a switch when it died. Some come back, and have forgotten how far they
     /// were.
     crashed: BTreeSet<(usize, String)>,
-    /// Calls for a phone that the switch could not look up.
-    unlisted: BTreeSet<(usize, String)>,
     /// Calls of phones that somebody has answered.
     connected: BTreeSet<(usize, String)>,
-    was_disturbed: bool,
 }
 
 /// How long after the last fault every switch has a node, all nodes have met, and takeovers are
@@ -48,13 +43,6 @@ impl Checker for CallsAreServed {
             Entry::HungUp { uuid, cause: "CRASH", .. } => {
                 self.crashed.insert((seen.switch, uuid.to_string()));
             }
-            Entry::Started { uuid, argument, .. }
-                if argument == "error/USER_NOT_REGISTERED"
-                    && self.was_disturbed
-                    && !seen.state.has_copies_of_phones() =>
-            {
-                self.unlisted.insert((seen.switch, uuid.to_string()));
-            }
             Entry::Answered { uuid } => {
                 // The legs that a call dials name it.
                 let call = seen.state.channel_variable(uuid, "fipple_call");
@@ -63,10 +51,6 @@ impl Checker for CallsAreServed {
             _ => {}
         }
         Ok(())
-    }
-
-    fn faulted(&mut self, _at: Time, _fault: &Fault, _begins: bool) {
-        self.was_disturbed = true;
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
@@ -111,8 +95,7 @@ impl CallsAreServed {
         let gave_up = call.hung_up_by == Some(HungUpBy::Remote);
         let fell_back =
             call.executions.iter().any(|execution| execution.argument == FALLBACK_REACHED);
-        let call = (switch, call.uuid.to_string());
-        gave_up || fell_back || self.crashed.contains(&call) || self.unlisted.contains(&call)
+        gave_up || fell_back || self.crashed.contains(&(switch, call.uuid.to_string()))
     }
 }
 

@@ -77,10 +77,10 @@ pub(crate) trait Checker {
 }
 
 /// All checkers.
-fn all(node_ids: &[String], old_scripts: &[usize]) -> Vec<Box<dyn Checker>> {
+fn all(node_ids: &[String]) -> Vec<Box<dyn Checker>> {
     vec![
         Box::new(one_controller::OneController::new(node_ids)),
-        Box::new(no_step_twice::NoStepTwice::new(old_scripts)),
+        Box::new(no_step_twice::NoStepTwice::default()),
         Box::new(epochs_rise::EpochsRise::default()),
         Box::new(takeover_in_order::TakeoverInOrder::default()),
         Box::new(rest_answers::RestAnswers::default()),
@@ -209,8 +209,8 @@ pub(crate) struct Checks {
 }
 
 impl Checks {
-    pub(crate) fn new(node_ids: &[String], old_scripts: &[usize]) -> Self {
-        Self { checkers: all(node_ids, old_scripts), violation: None }
+    pub(crate) fn new(node_ids: &[String]) -> Self {
+        Self { checkers: all(node_ids), violation: None }
     }
 
     /// The first rule that was broken.

@@ -30,8 +30,6 @@ pub(super) struct NoStepTwice {
     crashed: BTreeMap<(usize, String), Time>,
     /// The calls that it has brought back.
     recovered: BTreeSet<(usize, String)>,
-    /// The switches, from 1, whose scripts cannot correct a recovered call.
-    old_scripts: Vec<usize>,
     disturbances: Disturbances,
 }
 
@@ -68,10 +66,6 @@ impl fmt::Display for What {
 }
 
 impl NoStepTwice {
-    pub(super) fn new(old_scripts: &[usize]) -> Self {
-        Self { old_scripts: old_scripts.to_vec(), ..Self::default() }
-    }
-
     fn ran(
         &mut self,
         seen: &Seen<'_>,
@@ -83,8 +77,7 @@ impl NoStepTwice {
         let key = (seen.switch, uuid.to_owned(), what.clone(), told);
         // After a fault of nodes or links, perhaps nobody knows how far a recovered call had come.
         let is_forgotten = self.recovered.contains(&(seen.switch, uuid.to_owned()))
-            && (self.old_scripts.contains(&(seen.switch + 1))
-                || !self.disturbances.quiet_for(SETTLED_AFTER, seen.at));
+            && !self.disturbances.quiet_for(SETTLED_AFTER, seen.at);
         let first = self.begun.get(&key).copied().filter(|_| !is_forgotten);
         let Some((first, first_node)) = first else {
             self.begun.insert(key, (seen.at, node));
