@@ -128,7 +128,9 @@ impl Wanted {
             [found] => text(&found["id"]),
             [] => return Err(Error::Usage(format!("--user: the account has no user {user:?}"))),
             _ => {
-                return Err(Error::Usage(format!("--user: several users are {user:?}: use an ID")));
+                return Err(Error::Usage(format!(
+                    "--user: several users match {user:?}: use an ID"
+                )));
             }
         };
         Ok(())

@@ -44,7 +44,7 @@ impl Notices {
             let copied = Notice::new(
                 "copied",
                 format!("Two machines run with the data directory of node {name}"),
-                "Both lose their connections again and again, and their calls stall.",
+                "Both keep losing their connections, and their calls stall.",
                 "Stop one of them, delete its data directory, and let it join as a new node.",
             );
             found.push(copied.critical());
@@ -53,7 +53,7 @@ impl Notices {
             found.push(Notice::new(
                 format!("task_failed/{task}"),
                 format!("The task {task} of node {name} has failed, and was started again"),
-                "Its work was late. If it fails again and again, the work is not done.",
+                "Its work was delayed, and stops if the task keeps failing.",
                 "This is a bug. Run `fipple support` on that machine, and report it.",
             ));
         }

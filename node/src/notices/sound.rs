@@ -98,7 +98,7 @@ impl Notices {
                         format!("sound/phone/{account}/{device}"),
                         title(&format!("the phone {name}")),
                         "Whoever talks to this phone hears gaps.",
-                        "Check its cable or Wi-Fi, and whether uploads fill the line of its site.",
+                        "Check its cable or Wi-Fi, and whether uploads saturate the site's uplink.",
                     );
                     notice.of_account(account)
                 }

@@ -47,7 +47,7 @@ struct Gateways {
 /// The title of the notice for each subject of warnings, and what people notice.
 const NOTICES: [(&str, &str, &str); 6] = [
     ("emergency_calls", "Emergency calls may fail", "Whoever dials one may reach nobody."),
-    ("carriers", "Carriers are down", "Calls to and from the outside fail, or take another way."),
+    ("carriers", "Carriers are down", "Calls to and from the outside fail, or use another route."),
     (
         "emergency_extensions",
         "Extensions are emergency numbers",
