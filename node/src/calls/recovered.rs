@@ -5,6 +5,7 @@
 //! come, and corrects the channel.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::fmt::Display;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -79,14 +80,15 @@ impl OwnedCalls {
         let channel = &mut snapshot.channel;
         if known.is_parked && channel.flow.as_deref() != Some(Flow::PARK) {
             let command = format!("lua fipple_fence.lua flow {named} {}", Flow::PARK);
-            if self.correct(attached, &channel.switch, command).await {
+            if self.correct(attached, &channel.switch, command, None).await {
                 channel.flow = Some(Flow::PARK.to_owned());
             }
         } else if known.done > channel.done {
             let (done, place) = (known.done, known.place);
             let text = place.as_ref().map_or_else(|| "-".to_owned(), Place::to_string);
             let command = format!("lua fipple_fence.lua progress {named} {done} {text}");
-            if self.correct(attached, &channel.switch, command).await {
+            let fallback = progress_without_script(&call, channel.epoch, done, place.as_ref());
+            if self.correct(attached, &channel.switch, command, Some(fallback)).await {
                 channel.done = done;
                 snapshot.running = None;
                 snapshot.place = place.map(Box::new);
@@ -95,26 +97,54 @@ impl OwnedCalls {
         snapshot
     }
 
-    /// Whether the switch has done what it was told.
-    async fn correct(&self, attached: NodeId, switch: &str, command: String) -> bool {
-        let request = Request::SwitchApi { switch: switch.to_owned(), command };
-        let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
-        match self.peers().request(attached, request, deadline).await {
-            Response::Text(reply) if reply.starts_with("+OK") => true,
-            // Scripts of an earlier release do not know this command.
-            other => {
-                tracing::warn!(
-                    switch,
-                    reply = ?other,
-                    "cannot correct the position of a recovered call, so it repeats some steps. If \
-                     the reply is -USAGE, run `fipple switch install` again"
-                );
-                false
-            }
+    /// Whether the switch has done what it was told. `fallback` is for scripts that do not know the
+    /// command.
+    async fn correct(
+        &self,
+        attached: NodeId,
+        switch: &str,
+        command: String,
+        fallback: Option<String>,
+    ) -> bool {
+        let run = async |command: String| {
+            let request = Request::SwitchApi { switch: switch.to_owned(), command };
+            let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
+            self.peers().request(attached, request, deadline).await
+        };
+        let begins = |reply: &Response, word: &str| -> bool {
+            matches!(reply, Response::Text(text) if text.starts_with(word))
+        };
+        let mut reply = run(command).await;
+        if let Some(fallback) = fallback.filter(|_| begins(&reply, "-USAGE")) {
+            reply = run(fallback).await;
         }
+        let is_done = begins(&reply, "+OK");
+        if !is_done {
+            tracing::warn!(
+                switch,
+                ?reply,
+                "cannot correct the position of a recovered call, so it repeats some steps"
+            );
+        }
+        is_done
     }
 
     fn lost(&self) -> MutexGuard<'_, LostCalls> {
         self.lost.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// What `progress` of `fipple_fence.lua` does, for the scripts of the first release. It cannot take
+/// the call's lock, but the switch compares the epoch just before it sets the variables.
+fn progress_without_script(
+    call: &str,
+    epoch: impl Display,
+    done: u32,
+    place: Option<&Place>,
+) -> String {
+    let place = place.map(Place::to_string).unwrap_or_default();
+    format!(
+        "expand uuid:{call} ${{cond(${{variable_fipple_epoch}} == {epoch} ? uuid_setvar_multi : \
+         echo)}} {call} fipple_run=;fipple_place={place};fipple_done={done}"
+    )
 }
