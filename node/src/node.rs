@@ -119,7 +119,8 @@ impl Node {
         records.look_in(router);
         calls.add_service(Arc::new(records.clone()));
         let addresses = Addresses::new(config.sip_addresses);
-        calls.add_service(Arc::new(Locations::new(documents.clone(), addresses.clone())));
+        let locations = Locations::new(documents.clone(), addresses.clone());
+        calls.add_service(Arc::new(locations.clone()));
         calls.add_service(Arc::new(LiveCalls::new(announcer.clone(), host.clock.clone())));
         calls.add_service(Arc::new(events.clone()));
         let directory = Directory::new(documents.clone(), addresses);
@@ -161,6 +162,7 @@ impl Node {
         if let Some(admin_key) = read_admin_key(&host)? {
             cluster.state_operator(&admin_key)?;
         }
+        locations.run(&cluster);
         calls.run(cluster.clone());
         documents.run(cluster.clone());
         log.run(cluster.clone(), Arc::new(documents.clone()));

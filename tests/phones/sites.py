@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 
 from calls import calling, dial, hears, kill, transfer_between
+from peer import Peer
 from phone import Phone
 from waiting import wait_for
 
@@ -43,6 +44,35 @@ def sites(cluster, phones, account, folder, victim):
             wait_for("the phones talk", lambda: local.is_talking() and moved.is_talking())
     finally:
         moved.stop()
+
+
+def stranger(cluster, account, folder):
+    """Somebody at the address of a switch rings a phone only with that phone's ticket."""
+    here, there = cluster.switches
+    logins = [cluster.phone(account, extension) for extension in ["260", "261"]]
+    own, called = [f"{login['username']}@{login['realm']}" for login in logins]
+    phone = Phone(folder / "remote-stranger", logins[1], there, 750)
+    host, port = there.external.split(":")
+    peer = Peer("customer", "5550100", here.host, (host, int(port)))
+
+    def status(named, ticket):
+        headers = [f"X-fipple-phone: {named}", f"X-fipple-ticket: {ticket}"] if named else []
+        call = peer.call(f"{logins[1]['id']}*{account}", headers=headers)
+        wait_for("the switch answers", lambda: call.status)
+        call.hang_up()
+        return call.status
+
+    def ticket_of(name):
+        return there.ask(f"user_data {name} param fipple-ticket").partition(":")[2]
+
+    try:
+        assert status(None, None) == 403, "a call without a ticket"
+        assert status(called, "0" * 32) == 403, "a guessed ticket"
+        assert status("nobody@nowhere.example", "") == 403, "a phone without a ticket"
+        assert status(own, ticket_of(own)) == 403, "the ticket of another phone"
+        assert status(called, ticket_of(called)) == 200, "the phone's own ticket"
+    finally:
+        phone.stop()
 
 
 def dead_switch(cluster, phones, account, folder):

@@ -97,6 +97,9 @@ pub(super) struct Facts {
     /// Whether it can send webhooks and emails; none in a release without a log.
     #[n(18)]
     pub(super) is_sender: Option<bool>,
+    /// Whether it tells switches the tickets for calls between them; none in an earlier release.
+    #[n(19)]
+    pub(super) gives_tickets: Option<bool>,
 }
 
 /// Facts as they travel.
@@ -305,6 +308,7 @@ mod tests {
             document_format: Some(2),
             log_format: Some(1),
             is_sender: Some(true),
+            gives_tickets: Some(true),
         }
     }
 

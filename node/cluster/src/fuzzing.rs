@@ -154,6 +154,7 @@ mod tests {
             document_format: Some(2),
             log_format: Some(1),
             is_sender: Some(true),
+            gives_tickets: Some(true),
         };
         let signed = own.sign(&identity).unwrap().0;
         assert!(facts(&signed));

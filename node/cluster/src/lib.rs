@@ -558,6 +558,7 @@ fn own_facts(
         document_format: Some(members::DOCUMENT_FORMAT),
         log_format: Some(members::LOG_FORMAT),
         is_sender: Some(config.is_sender),
+        gives_tickets: Some(true),
     }
 }
 

@@ -89,6 +89,8 @@ pub struct Member {
     pub log_format: u32,
     /// Whether it can send webhooks and emails. Programs for routers cannot.
     pub is_sender: bool,
+    /// Whether it tells switches the tickets that they need for calls to each other.
+    pub gives_tickets: bool,
     /// How busy it is.
     pub load: Load,
     /// The switches it is configured for.
@@ -115,6 +117,7 @@ impl Member {
             document_format: 0,
             log_format: 0,
             is_sender: false,
+            gives_tickets: false,
             load: Load::default(),
             switches: Vec::new(),
         }

@@ -74,6 +74,7 @@ fn member(id: NodeId, facts: &Facts, registry: &Registry, alive: bool) -> Option
         document_format: facts.document_format.unwrap_or_default(),
         log_format: facts.log_format.unwrap_or_default(),
         is_sender: facts.is_sender.unwrap_or_default(),
+        gives_tickets: facts.gives_tickets.unwrap_or_default(),
         load: facts.load,
         switches: facts.switches.clone(),
     })
@@ -119,6 +120,7 @@ mod tests {
             document_format: 0,
             log_format: 0,
             is_sender: false,
+            gives_tickets: false,
             load: Load::default(),
             switches,
         };

@@ -27,7 +27,7 @@ const FLUSH_AGAIN_AFTER: Duration = Duration::from_secs(3);
 const FLUSHED_SINGLY: usize = 100;
 
 /// Forgets all phones.
-const FLUSH_ALL: &str = "xml_flush_cache";
+pub(super) const FLUSH_ALL: &str = "xml_flush_cache";
 
 /// Follows the documents for one attached switch.
 pub(crate) struct Follower {

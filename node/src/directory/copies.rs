@@ -1,18 +1,26 @@
 //! Keeps the switch's own copies of its phones up to date (`offline` says what they are for).
 
 use std::collections::BTreeSet;
+use std::future::pending;
 use std::mem::take;
 use std::time::Duration;
 
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 use super::Directory;
 use crate::Error;
 use crate::switch::service::SwitchApi;
 
-/// How often changed accounts are copied, at most. The switch then reads its whole configuration,
-/// which takes it some 50 ms.
+/// How often changed accounts are copied while changes keep coming. The switch then reads its whole
+/// configuration, which takes it some 50 ms.
 const ROUND_INTERVAL: Duration = Duration::from_secs(60);
+
+/// How many rounds may come sooner after a quiet time: a phone without a copy cannot be called
+/// while no node answers the switch.
+const EARLY_ROUNDS: u32 = 10;
+
+/// How long a round waits for changes that belong together, such as a user and his phone.
+const GATHERING: Duration = Duration::from_millis(500);
 
 /// How long a node that has just attached copies accounts before the switch forgets what it knows
 /// about phones. Phones that were disabled meanwhile are to be locked out within five seconds.
@@ -29,30 +37,63 @@ pub(super) struct Copies {
     outdated: BTreeSet<String>,
     /// Whether the switch still has to read some of them.
     is_unread: bool,
-    next_round: Instant,
-    next_copy: Instant,
+    /// When the round that is under way has begun.
+    round: Option<Instant>,
+    /// When the next round could begin if none had come early.
+    regular_round: Instant,
+    /// None while there is nothing to copy.
+    next_copy: Option<Instant>,
 }
 
 impl Copies {
     pub(super) fn new() -> Self {
-        let now = Instant::now();
         Self {
             accounts: BTreeSet::new(),
             outdated: BTreeSet::new(),
             is_unread: false,
-            next_round: now,
-            next_copy: now,
+            round: None,
+            regular_round: Instant::now(),
+            next_copy: Some(Instant::now()),
         }
     }
 
-    /// When to call [`Directory::copy_next`].
-    pub(super) fn due(&self) -> Instant {
-        self.next_copy
+    /// Waits until it is time for [`Directory::copy_next`].
+    pub(super) async fn due(&self) {
+        match self.next_copy {
+            Some(time) => sleep_until(time).await,
+            None => pending().await,
+        }
     }
 
     /// The phones of these accounts have changed.
-    pub(super) fn outdate(&mut self, accounts: BTreeSet<String>) {
-        self.outdated.extend(accounts);
+    pub(super) fn outdate(&mut self, mut accounts: BTreeSet<String>) {
+        accounts.retain(|account| self.accounts.contains(account));
+        if !accounts.is_empty() {
+            self.outdated.extend(accounts);
+            self.plan_round();
+        }
+    }
+
+    /// Plans a round, unless one is planned or under way.
+    pub(super) fn plan_round(&mut self) {
+        let now = Instant::now();
+        let regular = self.regular_round.saturating_duration_since(now);
+        let wait = regular.saturating_sub(ROUND_INTERVAL * EARLY_ROUNDS).max(GATHERING);
+        self.next_copy.get_or_insert(now + wait);
+    }
+
+    fn begin_round(&mut self) {
+        let (now, outdated) = (Instant::now(), take(&mut self.outdated));
+        self.accounts.retain(|account| !outdated.contains(account));
+        self.round = Some(now);
+        self.regular_round = self.regular_round.max(now) + ROUND_INTERVAL;
+    }
+
+    fn end_round(&mut self) {
+        (self.round, self.next_copy) = (None, None);
+        if !self.outdated.is_empty() {
+            self.plan_round();
+        }
     }
 
     async fn read_by(&mut self, api: &SwitchApi) -> Result<(), Error> {
@@ -86,17 +127,16 @@ impl Directory {
         copies: &mut Copies,
     ) -> Result<(), Error> {
         let begun = Instant::now();
-        if begun >= copies.next_round {
+        // A round over thousands of accounts must not hold back later changes.
+        if copies.round.is_none_or(|round| begun >= round + ROUND_INTERVAL) {
             copies.read_by(api).await?;
-            let outdated = take(&mut copies.outdated);
-            copies.accounts.retain(|account| !outdated.contains(account));
-            copies.next_round = begun + ROUND_INTERVAL;
+            copies.begin_round();
         }
         if self.copy_one(switch, api, copies).await? {
-            copies.next_copy = Instant::now() + begun.elapsed() * PAUSE_FACTOR;
+            copies.next_copy = Some(Instant::now() + begun.elapsed() * PAUSE_FACTOR);
         } else {
             copies.read_by(api).await?;
-            copies.next_copy = copies.next_round;
+            copies.end_round();
         }
         Ok(())
     }
@@ -128,5 +168,37 @@ impl Directory {
         copies.is_unread |= answer.starts_with("+OK") && !answer.contains("unchanged");
         copies.accounts.insert(account);
         Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn changes_are_copied_at_once_until_they_keep_coming() {
+        let mut copies = Copies::new();
+        copies.end_round();
+        let mut waits = Vec::new();
+        for _ in 0..EARLY_ROUNDS + 3 {
+            let changed = Instant::now();
+            copies.accounts.insert("acme".to_owned());
+            copies.outdate(BTreeSet::from(["acme".to_owned()]));
+            copies.due().await;
+            waits.push(changed.elapsed());
+            copies.begin_round();
+            assert!(copies.accounts.is_empty());
+            copies.end_round();
+        }
+        assert!(waits[..EARLY_ROUNDS as usize].iter().all(|wait| *wait == GATHERING), "{waits:?}");
+        assert_eq!(waits.last(), Some(&ROUND_INTERVAL));
+    }
+
+    #[tokio::test]
+    async fn changes_of_accounts_without_phones_on_the_switch_cost_no_round() {
+        let mut copies = Copies::new();
+        copies.end_round();
+        copies.outdate(BTreeSet::from(["elsewhere".to_owned()]));
+        assert_eq!(copies.next_copy, None);
     }
 }

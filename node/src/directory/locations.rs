@@ -5,18 +5,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_crdt::{Edit, Write};
 use fipple_protocol::esl::Event;
 use serde_json::{Map, Value, json};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
 
-use super::{ACCOUNT_DATABASE, Directory, device_of_registration};
+use super::changes::FLUSH_ALL;
+use super::{ACCOUNT_DATABASE, Directory, device_of_registration, tickets};
 use crate::Error;
+use crate::cluster::{Cluster, Members};
 use crate::documents::Documents;
 use crate::hex::to_hex;
 use crate::switch::service::{SwitchApi, SwitchService};
@@ -43,12 +45,14 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 ///   chosen, or else the phone's own.
 /// - Whoever the phone transfers to an emergency number has the phone's site. People choose some of
 ///   these values, so each has an action of its own: `multiset` could find further assignments.
-/// - The header is cleared. Otherwise, it would reach the phone, and carriers after a transfer.
+/// - The headers are cleared. Otherwise, they would reach the phone, and carriers after a transfer.
 /// - A phone that forwards the call with a 302 sends the caller on, as one that transfers him does.
 const EXTENSION: &str = r#"<include>
 <extension name="fipple_switches">
 <condition field="${acl(${sip_network_ip} NETWORKS)}" expression="^true$"/>
-<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
+<condition field="destination_number" expression="^[\w.-]+\*[\w.-]+$"/>
+TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
+<action application="set" data="sip_h_X-fipple-ticket=" inline="true"/>
 <action application="set" data="fipple_called_device=$1" inline="true"/>
 <action application="set" data="fipple_called_account=$2" inline="true"/>
 <action application="set" data="force_transfer_context=fipple_switches" inline="true"/>
@@ -97,24 +101,26 @@ impl Addresses {
     }
 
     /// What a switch needs to take calls from the others.
-    fn extension(&self) -> String {
+    fn extension(&self, asks_for_tickets: bool) -> String {
         let network = |address: &SocketAddr| {
             format!("{}/{}", address.ip(), if address.is_ipv4() { 32 } else { 128 })
         };
         let all: BTreeSet<_> = self.0.values().map(network).collect();
         let all = all.into_iter().collect::<Vec<_>>().join(",");
-        EXTENSION.replace("NETWORKS", &all)
+        let conditions = if asks_for_tickets { tickets::CONDITIONS } else { "" };
+        EXTENSION.replace("NETWORKS", &all).replace("TICKET", conditions)
     }
 }
 
 /// The variables of a leg to a phone at another switch. `login` is the phone's username and realm.
-pub(super) fn leg_variables(login: Option<(&str, &str)>) -> Vec<String> {
+pub(super) fn leg_variables(login: Option<(&str, &str)>, ticket: &str) -> Vec<String> {
     // See `EXTENSION`.
     let name = login.map(|(user, realm)| format!("sip_h_X-fipple-phone={user}@{realm}"));
+    let ticket = format!("sip_h_X-fipple-ticket={ticket}");
     // FreeSWITCH also sends a NOTIFY to a phone that is to answer by itself. Another FreeSWITCH
     // takes it for an order to answer, and sends the caller to its extension `auto_answer`.
     let quiet = "sip_auto_answer_suppress_notify=true".to_owned();
-    [format!("sofia_session_timeout={SESSION_S}"), quiet].into_iter().chain(name).collect()
+    [format!("sofia_session_timeout={SESSION_S}"), quiet, ticket].into_iter().chain(name).collect()
 }
 
 /// Notes where phones register. Cloning is cheap: clones share what they know.
@@ -125,11 +131,18 @@ pub(crate) struct Locations {
     /// The phones that have registered, by switch.
     waiting: Arc<Mutex<BTreeMap<String, BTreeSet<String>>>>,
     woken: Arc<Notify>,
+    members: Arc<OnceLock<watch::Receiver<Arc<Members>>>>,
 }
 
 impl Locations {
     pub(crate) fn new(documents: Documents, addresses: Addresses) -> Self {
-        Self { documents, addresses, waiting: Arc::default(), woken: Arc::default() }
+        let (waiting, woken, members) = Default::default();
+        Self { documents, addresses, waiting, woken, members }
+    }
+
+    /// Call this before the node attaches to a switch.
+    pub(crate) fn run(&self, cluster: &Cluster) {
+        self.members.get_or_init(|| cluster.members());
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<String, BTreeSet<String>>> {
@@ -160,8 +173,8 @@ impl Locations {
     }
 
     /// Lets the switch take calls from the others.
-    async fn open(&self, api: &SwitchApi) -> Result<(), Error> {
-        let text = to_hex(self.addresses.extension().as_bytes());
+    async fn open(&self, api: &SwitchApi, asks_for_tickets: bool) -> Result<(), Error> {
+        let text = to_hex(self.addresses.extension(asks_for_tickets).as_bytes());
         let answer =
             api.run(&format!("lua fipple_carriers.lua put addresses.switches {text}")).await?;
         if !answer.starts_with("+OK") {
@@ -171,9 +184,26 @@ impl Locations {
             )));
         }
         if !answer.contains("unchanged") {
+            // What a node of an earlier release has told it about phones lacks their tickets.
+            api.run(FLUSH_ALL).await?;
             api.run("reloadxml").await?;
         }
         Ok(())
+    }
+
+    /// Keeps the switch open to the others while members are upgraded, until it is canceled.
+    async fn keep_open(&self, switch: &str, api: &SwitchApi) {
+        let Some(mut members) = self.members.get().cloned() else { return };
+        loop {
+            let asks = tickets::all_give_tickets(&members.borrow_and_update());
+            if let Err(error) = self.open(api, asks).await {
+                tracing::warn!(switch, %error, "the switch cannot take calls from other switches");
+                sleep(RETRY_PAUSE).await;
+            } else if members.wait_for(|all| tickets::all_give_tickets(all) != asks).await.is_err()
+            {
+                return;
+            }
+        }
     }
 
     /// Notes where phones are as they register, until it is canceled.
@@ -235,13 +265,7 @@ impl SwitchService for Locations {
         if self.addresses.0.len() < 2 {
             return std::future::pending().await;
         }
-        let open = async {
-            while let Err(error) = self.open(&api).await {
-                tracing::warn!(switch, %error, "the switch cannot take calls from other switches");
-                sleep(RETRY_PAUSE).await;
-            }
-        };
-        tokio::join!(open, self.follow(switch, &api));
+        tokio::join!(self.keep_open(switch, &api), self.follow(switch, &api));
     }
 }
 
@@ -263,18 +287,21 @@ mod tests {
         assert_eq!(at("fs2"), Some(address("10.0.0.2:5080")));
         assert_eq!((at("fs1"), at("fs3")), (None, None));
         assert_eq!(addresses.elsewhere("fs1", &Map::new()), None);
-        assert!(
-            addresses.extension().contains("${acl(${sip_network_ip} 10.0.0.1/32,10.0.0.2/32)}")
-        );
+        for asks_for_tickets in [false, true] {
+            let extension = addresses.extension(asks_for_tickets);
+            assert!(extension.contains("${acl(${sip_network_ip} 10.0.0.1/32,10.0.0.2/32)}"));
+            assert_eq!(extension.contains(tickets::PARAMETER), asks_for_tickets);
+        }
     }
 
     #[test]
     fn the_other_switch_is_told_which_phone_rings_and_sends_it_no_order_to_answer() {
-        let variables = leg_variables(Some(("101", "acme.example")));
+        let variables = leg_variables(Some(("101", "acme.example")), "f00d");
+        assert!(variables.contains(&"sip_h_X-fipple-ticket=f00d".to_owned()));
         assert!(variables.contains(&"sip_auto_answer_suppress_notify=true".to_owned()));
         let (name, phone) = variables.last().unwrap().split_once('=').unwrap();
         assert_eq!(phone, "101@acme.example");
         assert!(EXTENSION.contains(&format!("<condition field=\"${{{name}}}\"")));
-        assert_eq!(leg_variables(None).len() + 1, variables.len());
+        assert_eq!(leg_variables(None, "f00d").len() + 1, variables.len());
     }
 }

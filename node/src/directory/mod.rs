@@ -19,18 +19,20 @@ mod request;
 mod service;
 #[cfg(test)]
 mod tests;
+mod tickets;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use fipple_callflow::user_of;
 use serde_json::{Map, Value};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 
 use crate::Error;
 use crate::documents::Documents;
 use answer::{User, document, domain};
 use book::Book;
-use phone::{DIAL_STRING, Phone, is_name, name_of_device};
+use phone::{Phone, is_name, name_of_device};
 use request::Request;
 
 pub(crate) use absences::{Absences, notes_command, read_notes};
@@ -54,6 +56,8 @@ pub(crate) struct Directory {
     addresses: Addresses,
     book: Arc<Mutex<Book>>,
     seen: Arc<std::sync::Mutex<service::Seen>>,
+    /// Changes when the first phone of an account registers with a switch.
+    newly_seen: watch::Sender<()>,
 }
 
 /// A device with everything that it inherits settings from.
@@ -116,7 +120,8 @@ impl Found {
 impl Directory {
     /// The phones in these documents.
     pub(crate) fn new(documents: Documents, addresses: Addresses) -> Self {
-        Self { documents, addresses, book: Arc::default(), seen: Arc::default() }
+        let (book, seen, newly_seen) = Default::default();
+        Self { documents, addresses, book, seen, newly_seen }
     }
 
     /// Answers a form that mod_xml_curl of a switch has sent. None if this node cannot answer it:
@@ -151,20 +156,19 @@ impl Directory {
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
         // The switch would never be told to forget another spelling.
         let is_cacheable = found.login() == Some((user, realm)) && !is_ambiguous;
-        let mut entry = self.entry(&found, (user, realm)).await?;
-        if let Some(address) = self.addresses.elsewhere(switch, &found.device_fields)
-            && let Some(entry) = &mut entry
-        {
-            let dial_string = found.phone().dial_string(Some(address));
-            entry.parameters.retain(|(name, _)| *name != DIAL_STRING);
-            entry.parameters.extend(dial_string.map(|text| (DIAL_STRING, text)));
-        }
+        let elsewhere = self.addresses.elsewhere(switch, &found.device_fields);
+        let entry = self.entry(&found, (user, realm), elsewhere).await?;
         let users = entry.iter().map(|entry| entry.user(user, is_cacheable));
         Ok(Some(document(&domain(realm, users))))
     }
 
     /// What the switch is told about a device; none if it may not register.
-    async fn entry(&self, found: &Found, login: (&str, &str)) -> Result<Option<Entry>, Error> {
+    async fn entry(
+        &self,
+        found: &Found,
+        login: (&str, &str),
+        elsewhere: Option<SocketAddr>,
+    ) -> Result<Option<Entry>, Error> {
         let phone = found.phone();
         let sealed = found.device_fields.get("sip").and_then(|sip| sip.get("password"));
         let Some(sealed) = sealed.filter(|_| phone.is_enabled() && found.login().is_some()) else {
@@ -175,7 +179,9 @@ impl Directory {
         let password = self.documents.open_secret(&database, sealed).await?;
         let password = password.ok_or(Error::SecretsLocked)?;
         let Some(password) = password.as_str() else { return Ok(None) };
-        let Some(parameters) = phone.parameters(login, password) else { return Ok(None) };
+        let Some(parameters) = phone.parameters(login, password, elsewhere) else {
+            return Ok(None);
+        };
         let numbers = self.emergency_numbers(&found.account, &found.account_fields).await?;
         let mut variables = phone.variables();
         variables.extend((!numbers.is_empty()).then_some((EMERGENCY_NUMBERS, numbers)));

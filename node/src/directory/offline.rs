@@ -21,7 +21,7 @@ impl Directory {
         for device in self.devices_of(account, None).await? {
             let Some(found) = self.find(account, &device).await? else { continue };
             let Some((user, realm)) = found.login() else { continue };
-            if let Some(entry) = self.entry(&found, (user, realm)).await? {
+            if let Some(entry) = self.entry(&found, (user, realm), None).await? {
                 entries.push((user.to_owned(), realm.to_owned(), entry));
             }
         }

@@ -6,12 +6,13 @@ use fipple_callflow::{lamp, presence_id, queue_recording};
 use serde_json::{Map, Value};
 
 use super::locations::leg_variables;
+use super::tickets::{self, ticket};
 
 /// The dialplan context in which the calls of phones begin: see `deploy/freeswitch/phones.xml`.
 const CONTEXT: &str = "fipple_phones";
 
 /// The parameter that says how to call a phone.
-pub(super) const DIAL_STRING: &str = "dial-string";
+const DIAL_STRING: &str = "dial-string";
 
 /// The longest text that a call gets from a document, in characters. What phones show is shorter.
 const TEXT_MAX_CHARACTERS: usize = 128;
@@ -139,14 +140,14 @@ impl Phone<'_> {
     }
 
     /// How a switch calls the phone: here, or at another switch with this address.
-    pub(super) fn dial_string(&self, elsewhere: Option<SocketAddr>) -> Option<String> {
+    fn dial_string(&self, elsewhere: Option<SocketAddr>, ticket: &str) -> Option<String> {
         let name = registered_name(self.account.0, self.device.0)?;
         let mut variables: Vec<_> =
             self.lamp().into_iter().map(|lamp| format!("presence_id={lamp}")).collect();
         let contact = match elsewhere {
             Some(address) => {
                 let realm = text(self.account.1, &["realm"]).filter(|realm| is_name(realm));
-                variables.extend(leg_variables(name_of_device(self.device.1).zip(realm)));
+                variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));
                 format!("sofia/external/{name}@{address}")
             }
             None => self.addressed(format!("${{sofia_contact(*/{name})}}")),
@@ -171,20 +172,24 @@ impl Phone<'_> {
     }
 
     /// The parameters for the switch itself; none if it cannot keep such a device. `login` is the
-    /// username and the realm, as the phone spells them.
+    /// username and the realm, as the phone spells them. `elsewhere` is the address of another
+    /// switch, if the phone is there.
     pub(super) fn parameters(
         &self,
         login: (&str, &str),
         password: &str,
+        elsewhere: Option<SocketAddr>,
     ) -> Option<Vec<(&'static str, String)>> {
         let (user, realm) = login;
         let name = registered_name(self.account.0, self.device.0)?;
+        let ticket = ticket(&name, password);
         let seconds = self.device.1.get("sip").and_then(|sip| sip.get("expire_seconds")?.as_u64());
         let mut parameters = vec![
             ("a1-hash", format!("{:x}", md5::compute(format!("{user}:{realm}:{password}")))),
             // Without this, an entry that has lost its hash would let anyone in.
             ("allow-empty-password", "false".to_owned()),
-            (DIAL_STRING, self.dial_string(None)?),
+            (DIAL_STRING, self.dial_string(elsewhere, &ticket)?),
+            (tickets::PARAMETER, format!("{name}:{ticket}")),
             ("sip-force-extension", name),
         ];
         parameters.extend(seconds.map(|seconds| ("sip-force-expires", seconds.to_string())));
@@ -250,19 +255,19 @@ mod tests {
         let phone = Phone { account: ("a", &empty), owner: None, device: ("d", &empty) };
         // printf '101:acme.example:secret' | md5sum
         let expected = ("a1-hash", "0359e11c19ec37536cf1b00883c9d1ec".to_owned());
-        let parameters = phone.parameters(("101", "acme.example"), "secret").unwrap();
+        let parameters = phone.parameters(("101", "acme.example"), "secret", None).unwrap();
         assert_eq!(parameters[0], expected);
         assert!(!parameters.iter().any(|(name, _)| *name == "auth-acl"));
         let lists = json!({ "access_lists": { "cidrs": ["192.0.2.0/24", "198.51.100.7"] } });
         let limited = fields(lists);
         let phone = Phone { account: ("a", &limited), ..phone };
-        let parameters = phone.parameters(("101", "acme.example"), "secret").unwrap();
+        let parameters = phone.parameters(("101", "acme.example"), "secret", None).unwrap();
         assert!(parameters.contains(&("auth-acl", "192.0.2.0/24,198.51.100.7/32".to_owned())));
         assert!(!parameters.iter().any(|(_, value)| value.contains("secret")));
         let system = fields(json!({ "sip": { "invite_format": "e164" } }));
         let phone = Phone { device: ("d", &system), ..phone };
         let expected = r"${regex(${sofia_contact(*/d*a)}|^(.*):[^:@]+(@.*)$|%1:${regex(${destination_number}|^(\+?[0-9*#]{1,36})$|%1|n)}%2)}";
-        assert_eq!(phone.dial_string(None).as_deref(), Some(expected));
+        assert_eq!(phone.dial_string(None, "").as_deref(), Some(expected));
         assert_eq!(device_of_registration("d*a"), Some(("a", "d")));
         assert_eq!(registered_name("a", "d").as_deref(), Some("d*a"));
         assert_eq!(registered_name("a b", "d"), None);

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use fipple_protocol::esl::Event;
 use fipple_protocol::peer::Refusal;
 use serde::Deserialize;
-use tokio::time::{sleep, sleep_until};
+use tokio::time::sleep;
 
 use super::changes::Stale;
 use super::copies::Copies;
@@ -48,6 +48,7 @@ impl SwitchService for Directory {
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let (mut follower, mut copies) = (self.follow(), Copies::new());
+        let mut newly_seen = self.newly_seen.subscribe();
         loop {
             let told = async {
                 tokio::select! {
@@ -55,7 +56,11 @@ impl SwitchService for Directory {
                     stale = self.next(&mut follower) => {
                         self.tell(switch, &api, stale?, &mut copies).await
                     }
-                    () = sleep_until(copies.due()) => {
+                    _ = newly_seen.changed() => {
+                        copies.plan_round();
+                        Ok(())
+                    }
+                    () = copies.due() => {
                         self.copy_next(switch, &api, &mut copies).await
                     }
                 }
@@ -81,6 +86,7 @@ impl Directory {
         let mut seen = self.seen();
         if !seen.get(switch).is_some_and(|accounts| accounts.contains(account)) {
             seen.entry(switch.to_owned()).or_default().insert(account.to_owned());
+            self.newly_seen.send_replace(());
         }
     }
 

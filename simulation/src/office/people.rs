@@ -194,8 +194,8 @@ impl People {
                     (Some(uuid), _) => {
                         taken.push(PhoneCall { switch, uuid: uuid.to_string() });
                     }
-                    // Nodes copy a new account to a switch within a minute. Until then, a switch
-                    // without nodes knows only phones that have not changed since they registered.
+                    // Until a node has copied a new account to it, a switch without nodes knows
+                    // only phones that have not changed since they registered.
                     (None, Some(EMERGENCY))
                         if !world.switch(switch).is_some_and(Switch::has_copies_of_phones) => {}
                     (None, Some(EMERGENCY)) => {

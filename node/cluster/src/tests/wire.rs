@@ -105,6 +105,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         document_format: None,
         log_format: None,
         is_sender: None,
+        gives_tickets: None,
     };
     vec![
         ("admission", admission),
