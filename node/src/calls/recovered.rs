@@ -5,7 +5,6 @@
 //! come, and corrects the channel.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fmt::Display;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -136,15 +135,10 @@ impl OwnedCalls {
 
 /// What `progress` of `fipple_fence.lua` does, for the scripts of the first release. It cannot take
 /// the call's lock, but the switch compares the epoch just before it sets the variables.
-fn progress_without_script(
-    call: &str,
-    epoch: impl Display,
-    done: u32,
-    place: Option<&Place>,
-) -> String {
+fn progress_without_script(call: &str, epoch: u64, done: u32, place: Option<&Place>) -> String {
     let place = place.map(Place::to_string).unwrap_or_default();
     format!(
-        "expand uuid:{call} ${{cond(${{variable_fipple_epoch}} == {epoch} ? uuid_setvar_multi : \
-         echo)}} {call} fipple_run=;fipple_place={place};fipple_done={done}"
+        "expand uuid:{call} uuid_setvar_multi ${{cond(${{variable_fipple_epoch}} == {epoch} ? \
+         {call} : stale)}} fipple_run=;fipple_place={place};fipple_done={done}"
     )
 }

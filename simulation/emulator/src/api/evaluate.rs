@@ -15,6 +15,11 @@ pub(crate) const EVALUATED_MAX_BYTES: usize = 1 << 20;
 /// How deep `expand` and `${command()}` may call each other.
 const EXPANSIONS_MAX: usize = 16;
 
+/// Splits `[uuid:<uuid> ]<text>`.
+fn channel_and_text(argument: &str) -> (&str, &str) {
+    argument.strip_prefix("uuid:").map_or(("", argument), split_word)
+}
+
 impl Switch {
     /// The reply of a command about text; `None` if it is no such command.
     pub(super) fn api_text(
@@ -26,9 +31,11 @@ impl Switch {
         Some(match command {
             "eval" => self.eval(by, argument),
             "expand" => {
-                let expanded = self.eval(by, argument);
-                let (command, rest) = split_word(&expanded);
-                self.call_api(by, command, rest)
+                // The name of the command is not expanded.
+                let (uuid, text) = channel_and_text(argument);
+                let (command, rest) = split_word(text);
+                let expanded = self.expand_for(uuid, by, rest);
+                self.call_api(by, command, &expanded)
             }
             "expr" => expression::evaluate(argument).unwrap_or_else(|| "-ERR".into()),
             "cond" => expression::conditional(argument).unwrap_or_else(|| "-ERR".into()),
@@ -53,10 +60,7 @@ impl Switch {
 
     /// `[uuid:<uuid> ]<text>`: see [`Switch::expand_for`].
     fn eval(&mut self, by: Option<ConnectionId>, argument: &str) -> String {
-        let (uuid, text) = match argument.strip_prefix("uuid:").map(split_word) {
-            Some((uuid, text)) => (uuid, text),
-            None => ("", argument),
-        };
+        let (uuid, text) = channel_and_text(argument);
         self.expand_for(uuid, by, text)
     }
 
