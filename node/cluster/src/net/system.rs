@@ -38,6 +38,7 @@ impl Host {
     /// # Errors
     /// If the directory cannot be made, or the store thread cannot be started.
     pub fn system(data_directory: &Path) -> io::Result<Self> {
+        super::memory::keep_releasing();
         Self::with_disk(Arc::new(DataDirectory::open(data_directory)?))
     }
 
