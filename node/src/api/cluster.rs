@@ -270,6 +270,7 @@ mod tests {
             document_format: 0,
             log_format: 0,
             is_sender: false,
+            gives_tickets: true,
             load: crate::cluster::Load::default(),
             switches: links.iter().map(fact).collect(),
         }

@@ -290,7 +290,7 @@ mod tests {
         for asks_for_tickets in [false, true] {
             let extension = addresses.extension(asks_for_tickets);
             assert!(extension.contains("${acl(${sip_network_ip} 10.0.0.1/32,10.0.0.2/32)}"));
-            assert_eq!(extension.contains(tickets::PARAMETER), asks_for_tickets);
+            assert_eq!(extension.contains(tickets::CONDITIONS), asks_for_tickets);
         }
     }
 

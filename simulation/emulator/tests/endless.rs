@@ -34,8 +34,8 @@ fn commands_nest_only_so_deep() {
 #[test]
 fn a_task_that_adds_itself_runs_once_a_look() {
     let mut bench = Bench::logged_in();
-    bench.ask("api global_setvar x=sched_api +0 g expand ${x}");
-    bench.ask("api sched_api +0 g expand ${x}");
+    bench.ask("api global_setvar x=+0 g expand sched_api ${x}");
+    bench.ask("api sched_api +0 g expand sched_api ${x}");
     bench.wait_ms(2_100);
     // The first that was added is number 4.
     assert_eq!(bench.ask("api sched_api +60 other echo"), "+OK Added: 10\n");
