@@ -432,8 +432,11 @@ impl Log {
                 Series::Log => &inner.entries,
                 Series::Queue => &inner.queue,
             };
+            let result = job(&mut lock(days));
+            // The caller may close the log next, and expect its files to be free.
+            drop(inner);
             // Whoever asked may have given up.
-            let _ = sender.send(job(&mut lock(days)));
+            let _ = sender.send(result);
         });
         self.inner.host.store_thread.log(job).map_err(|_| Error::StoreBusy)?;
         let result = result.await.map_err(|_| Error::StoreBusy)?;
