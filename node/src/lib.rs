@@ -12,7 +12,6 @@ mod carriers;
 mod changes;
 pub mod cli;
 pub mod config;
-mod console;
 #[cfg(feature = "webhooks")]
 mod delivery;
 #[cfg(feature = "demo")]
@@ -23,6 +22,7 @@ pub mod limits;
 #[cfg(feature = "planted")]
 pub mod planted;
 pub mod switch;
+mod terminal;
 
 mod emergency;
 mod error;

@@ -58,9 +58,6 @@ pub use crate::calls::trace::{
 pub use crate::calls::{APPOINT_RETRY_MS, DRAIN_TIMEOUT_MS, SHUTDOWN_TIMEOUT_MS};
 pub use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
 pub use crate::cli::documents::CLIENT_PULL_TIMEOUT;
-pub use crate::console::client::{
-    CLIENT_ANSWER_MAX_BYTES, CLIENT_ANSWER_TIMEOUT, CLIENT_CONNECT_TIMEOUT,
-};
 #[cfg(feature = "demo")]
 pub use crate::demo::figures::DEMO_SAMPLES_MAX;
 #[cfg(feature = "demo")]
@@ -111,5 +108,8 @@ pub use crate::switch::supervisor::{
     SWITCH_RECONNECT_FIRST_MS, SWITCH_RECONNECT_LONGEST_MS, SWITCH_RESTART_MS, SWITCH_RETURN_MS,
 };
 pub use crate::switch::takeover::SCRIPT_CALLS_MAX;
+pub use crate::terminal::client::{
+    CLIENT_ANSWER_MAX_BYTES, CLIENT_ANSWER_TIMEOUT, CLIENT_CONNECT_TIMEOUT,
+};
 pub use fipple_cluster::limits::*;
 pub use fipple_protocol::limits::{GATE_CHECK_MS, GATE_PATIENCE_MS, GATE_UNREAD_MS};

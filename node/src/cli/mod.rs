@@ -37,11 +37,11 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser};
 
-pub use crate::console::client::{Client, Reply};
+pub use crate::terminal::client::{Client, Reply};
 
 use crate::Error;
-use crate::console::{client, output, signals, table};
 use crate::net::Host;
+use crate::terminal::{client, output, signals, table};
 use arguments::{Arguments, Ca, Calls, Command, Members, Switch};
 
 /// Exit status of a command that failed for a reason not listed below.

@@ -16,8 +16,8 @@ use std::time::Duration;
 use clap::Args;
 
 use crate::Error;
-use crate::console::output::{print, print_json};
-use crate::console::signals::StopSignals;
+use crate::terminal::output::{print, print_json};
+use crate::terminal::signals::StopSignals;
 use nodes::Nodes;
 use screen::Screen;
 

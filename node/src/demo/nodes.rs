@@ -9,9 +9,9 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use crate::Error;
-use crate::console::client::Client;
 use crate::demo::show::DEMO_START_TIMEOUT;
 use crate::net::Host;
+use crate::terminal::client::Client;
 
 /// How long the demo waits for an answer from a node.
 pub const DEMO_POLL_TIMEOUT: Duration = Duration::from_secs(3);

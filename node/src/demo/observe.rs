@@ -32,7 +32,7 @@ impl ClusterView {
     }
 
     /// As the node behind `client` sees it.
-    pub(super) async fn seen_by(client: &crate::console::client::Client) -> Result<Self, Error> {
+    pub(super) async fn seen_by(client: &crate::terminal::client::Client) -> Result<Self, Error> {
         let members = client.get("/v2/cluster/members").await?;
         let switches = client.get("/v2/cluster/switches").await?;
         let channels = client.get("/v2/channels").await?;

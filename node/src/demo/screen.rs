@@ -13,7 +13,7 @@ use super::nodes::Nodes;
 use super::observe::ClusterView;
 use super::traffic::Traffic;
 use crate::Error;
-use crate::console::table::{Table, or_dash};
+use crate::terminal::table::{Table, or_dash};
 
 /// Where the output goes.
 pub(super) struct Screen {

@@ -12,7 +12,7 @@ use super::observe::ClusterView;
 use super::screen::{Moment, Screen, Summary};
 use super::traffic::Traffic;
 use crate::Error;
-use crate::console::signals::StopSignals;
+use crate::terminal::signals::StopSignals;
 
 /// How long the demo waits for a node to answer, and for the cluster to be complete. A debug build
 /// on a busy machine takes a few seconds.
