@@ -173,6 +173,7 @@ impl Default for Config {
             missing_paths: vec!["/nonexistent/".into(), "/proc/".into()],
             globals: vec![
                 ("domain".into(), "lab.local".into()),
+                ("internal_sip_port".into(), "5060".into()),
                 ("local_ip_v4".into(), "127.0.0.1".into()),
                 ("log_dir".into(), "/var/log/freeswitch".into()),
                 ("sounds_dir".into(), "/usr/share/freeswitch/sounds".into()),

@@ -21,9 +21,13 @@ const MODULES: &[&str] = &[
     "mod_dptools",
     "mod_event_socket",
     "mod_expr",
+    "mod_fifo",
     "mod_loopback",
+    "mod_say_en",
+    "mod_sndfile",
     "mod_sofia",
     "mod_tone_stream",
+    "mod_valet_parking",
 ];
 
 /// Whether an address is in a network such as `192.0.2.0/24`.
