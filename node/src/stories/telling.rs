@@ -34,8 +34,11 @@ impl<'a> Party<'a> {
             "outbound" => (&leg.callee_id_name, &leg.callee_id_number),
             _ => (&leg.caller_id_name, &leg.caller_id_number),
         };
-        // A phone is called under the name of its registration, which tells people nothing.
-        let number = if number.contains('*') && !leg.device.is_empty() { "" } else { number };
+        // A phone is called under the name of its registration or its contact, such as
+        // `101-0x55f13b26`, which tells people nothing.
+        let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'+');
+        let is_called = leg.direction == "outbound" && !leg.device.is_empty();
+        let number = if is_called && !is_number { "" } else { number };
         Self { leg, name: wording::party(names.get(&leg.device).unwrap_or(name), number) }
     }
 
@@ -115,7 +118,7 @@ fn of_step((at_ms, step): (u64, Step), caller: &str, names: &Names) -> Option<Mo
         }
         Step::Takeover { node: id, former } => {
             let text = format!("Node {} takes the call over from {}", node(&id), node(&former));
-            ("takeover", text, json!({ "node": id, "former_node": former }))
+            ("takeover", text, json!({ "node": id, "node_name": node(&id), "former_node": former }))
         }
         Step::Fallback => {
             let text = "No node controls the call, so the switch sends it to the fallback";

@@ -54,6 +54,8 @@ fn a_call_that_was_cut_off_says_why_after_everything_that_led_there() {
         mos: Some(3.1),
         lost_percent: Some(21.0),
         jitter_ms: Some(40),
+        // As baresip registers.
+        callee_id_number: "101-0x55f13b268410".into(),
         ..phone("d1", Some(9_000), (74_000, "MEDIA_TIMEOUT", "system"))
     };
     let others = vec![
