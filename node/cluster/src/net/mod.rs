@@ -137,6 +137,15 @@ pub trait StoreThread: Send + Sync {
         self.run(job)
     }
 
+    /// Queues a job that hashes a password. Somebody waits for it, perhaps to find out why the
+    /// machine is busy, so it has the priority of REST and waits for no sound.
+    ///
+    /// # Errors
+    /// As for [`StoreThread::run`].
+    fn hash(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.run(job)
+    }
+
     /// Begins to serve requests that may keep a processor busy, such as those of REST. The system's
     /// threads do this on one of their own; others on the thread of the calls.
     fn serve(&self, work: ServiceWork) {

@@ -205,6 +205,7 @@ struct SystemThreads {
     reading: JobThread,
     log: JobThread,
     computing: JobThread,
+    hashing: JobThread,
     service: SecondRuntime,
 }
 
@@ -216,6 +217,7 @@ impl SystemThreads {
             reading: JobThread::start("fipple-read", None)?,
             log: JobThread::start("fipple-log", Some(Priority::Store))?,
             computing: JobThread::start("fipple-compute", Some(Priority::Computing))?,
+            hashing: JobThread::start("fipple-hash", Some(Priority::Service))?,
             service: SecondRuntime::default(),
         })
     }
@@ -236,6 +238,10 @@ impl StoreThread for SystemThreads {
 
     fn compute(&self, job: StoreJob) -> Result<(), StoreJob> {
         self.computing.run(job)
+    }
+
+    fn hash(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.hashing.run(job)
     }
 
     fn serve(&self, work: ServiceWork) {
