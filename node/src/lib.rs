@@ -22,12 +22,14 @@ pub mod limits;
 #[cfg(feature = "planted")]
 pub mod planted;
 pub mod switch;
-mod terminal;
 
 mod emergency;
 mod error;
 mod events;
+mod generated;
 mod hex;
+#[cfg(feature = "console")]
+mod https;
 mod log;
 mod mailboxes;
 mod node;
@@ -44,6 +46,7 @@ mod shares;
 mod sounds;
 mod stories;
 mod support;
+mod terminal;
 #[cfg(test)]
 mod testing;
 mod text;

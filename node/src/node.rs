@@ -28,6 +28,8 @@ use crate::delivery::{Couriers, Deliveries};
 use crate::directory::{Absences, Addresses, Directory, Locations};
 use crate::documents::Documents;
 use crate::events::Events;
+#[cfg(feature = "console")]
+use crate::https::Https;
 use crate::log::{Custody, Log};
 use crate::mailboxes::Lamps;
 #[cfg(feature = "email")]
@@ -188,6 +190,10 @@ impl Node {
             announcer: announcer.clone(),
         };
         chores.start("changes", changes, Changes::run);
+        #[cfg(feature = "console")]
+        let https = Https::new(host.clone(), documents.clone(), cluster.clone());
+        #[cfg(feature = "console")]
+        chores.start("https", https.clone(), Https::run);
         let notices = Notices {
             host: host.clone(),
             cluster: cluster.clone(),
@@ -198,6 +204,8 @@ impl Node {
             log: log.clone(),
             events: events.clone(),
             announcer,
+            #[cfg(feature = "console")]
+            https,
         };
         chores.start("notices", notices.clone(), Notices::run);
         #[cfg(feature = "webhooks")]
@@ -238,6 +246,8 @@ impl Node {
             events,
             sounds: sounds.clone(),
             notices,
+            #[cfg(feature = "console")]
+            https_address: config.https,
         };
         let api = Api::start(listening, parts);
         Ok(Self {

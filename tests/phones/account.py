@@ -54,7 +54,8 @@ class Account:
         self.cluster = cluster
         self.realm = f"habits-{number}-{secrets.token_hex(3)}.example"
         self.numbers = f"+1312555{number:02}"
-        self.id = cluster.run("account", "create", self.realm, "--realm", self.realm)["id"]
+        place = ["--realm", self.realm, "--timezone", "America/Chicago"]
+        self.id = cluster.run("account", "create", self.realm, *place)["id"]
         self.devices, self.passwords = {}, {}
         cluster.run("account", "features", self.id)
         emergency = {"name": "Site 1", "number": self.number("site")}

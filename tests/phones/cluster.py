@@ -181,7 +181,8 @@ class Cluster:
         """
         # The switch remembers the phones of earlier runs.
         realm = f"office-{os.getpid()}.example"
-        account = self.run("account", "create", "Office", "--realm", realm)["id"]
+        place = ["--realm", realm, "--timezone", "America/Chicago"]
+        account = self.run("account", "create", "Office", *place)["id"]
         self.database = f"account.{account}"
 
         self.mailbox("box", "400")

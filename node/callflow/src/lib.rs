@@ -34,5 +34,5 @@ pub use flow::{FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, Flow, InvalidFlow, STEP_MAX_
 pub use modules::{LIST_ENTRIES, MESSAGE, PREFIX, RECORDING, agent_change, queue_name, room_name};
 pub use recording::queue_recording;
 pub use routing::{Routing, Selected, pattern};
-pub use time::{GREGORIAN_1970_S, is_timezone, local_time};
+pub use time::{GREGORIAN_1970_S, is_timezone, local_time, system_timezone};
 pub use users::{lamp, presence_id, user_of};

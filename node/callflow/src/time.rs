@@ -26,6 +26,12 @@ pub fn is_timezone(name: &str) -> bool {
     TimeZone::get(name).is_ok()
 }
 
+/// The name of this machine's time zone; `UTC` if it has none.
+pub fn system_timezone() -> String {
+    let zone = TimeZone::try_system().ok();
+    zone.as_ref().and_then(TimeZone::iana_name).unwrap_or("UTC").to_owned()
+}
+
 /// A moment as clocks in an account's time zone show it.
 #[derive(Clone, Debug)]
 pub(crate) struct Moment {

@@ -39,7 +39,7 @@ impl Requester {
     /// Who sends the request, in the words of the audit log: `by`, `from` and `request_id`.
     pub(crate) fn describe(&self) -> Map<String, Value> {
         let by = match &self.caller {
-            Caller::Operator => json!({ "name": "admin key" }),
+            Caller::Operator => json!({ "name": self.operator.as_deref().unwrap_or("admin key") }),
             Caller::Member(session) => json!({
                 "account_id": session.account,
                 "id": session.subject,

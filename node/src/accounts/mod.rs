@@ -12,9 +12,17 @@ pub(crate) mod credentials;
 mod family;
 mod field;
 pub(crate) mod filters;
+#[cfg(feature = "console")]
+pub(crate) mod invitations;
 mod lists;
 mod numbers;
+#[cfg(feature = "console")]
+pub(crate) mod operators;
 mod parts;
+#[cfg(feature = "console")]
+mod passwords;
+#[cfg(feature = "console")]
+pub(crate) mod people;
 pub(crate) mod quantities;
 pub(crate) mod rates;
 mod recovery;
@@ -22,11 +30,14 @@ mod rejection;
 pub(crate) mod reviews;
 mod rights;
 pub(crate) mod sessions;
+mod star_codes;
 mod token;
 mod transfer;
 mod tree;
 pub mod types;
 mod validation;
+#[cfg(feature = "console")]
+pub(crate) mod visitors;
 
 #[cfg(test)]
 mod merging_tests;
@@ -53,6 +64,7 @@ pub(crate) use recovery::RecoveryRequest;
 pub use rejection::Rejection;
 pub use rights::{Caller, Reach};
 pub use sessions::{Login, Session, UserLogin};
+pub(crate) use token::operator_in;
 pub use transfer::Imported;
 pub use tree::Below;
 pub use validation::Problems;
@@ -82,6 +94,9 @@ struct Inner {
     reviews: Mutex<reviews::Reviews>,
     /// Held by who reads what has changed.
     reviewing: tokio::sync::Mutex<()>,
+    /// Held while a password is hashed.
+    #[cfg(feature = "console")]
+    hashing: Arc<tokio::sync::Mutex<()>>,
     /// The ID of this node.
     node: String,
 }
@@ -91,6 +106,8 @@ struct Inner {
 pub struct Requester {
     /// The user, API key or operator.
     pub caller: Caller,
+    /// The name of an operator who has logged in; none for the admin key.
+    pub operator: Option<String>,
     /// The ID of the request.
     pub request_id: String,
     /// The client's IP address.
@@ -109,6 +126,8 @@ impl Accounts {
             family: tokio::sync::Mutex::default(),
             reviews: Mutex::default(),
             reviewing: tokio::sync::Mutex::default(),
+            #[cfg(feature = "console")]
+            hashing: Arc::default(),
             node: node.to_string(),
         };
         Self { inner: Arc::new(inner) }

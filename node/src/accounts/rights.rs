@@ -1,8 +1,8 @@
 //! Who may do what.
 //!
-//! The operator, who has the node's admin key, may do everything. An admin of an account may do
-//! everything in the account and the accounts below it. Other users can see and change what belongs
-//! to them. For everyone else, an account that exists looks like one that does not.
+//! The operator, who has the node's admin key or a login, may do everything. An admin of an account
+//! may do everything in the account and the accounts below it. Other users can see and change what
+//! belongs to them. For everyone else, an account that exists looks like one that does not.
 
 use fipple_crdt::Entry;
 use serde::Deserialize;
@@ -17,7 +17,7 @@ use crate::shares::Who;
 /// Who sends a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caller {
-    /// Someone with the node's admin key.
+    /// Someone with the node's admin key, or an operator who has logged in.
     Operator,
     /// A user or program that has logged in.
     Member(Session),

@@ -54,7 +54,7 @@ pub struct Session {
     /// When the session expires, in Unix seconds.
     pub expires_s: u64,
     /// The ID of the session.
-    id: String,
+    pub(super) id: String,
 }
 
 /// The result of a login.
@@ -220,7 +220,11 @@ impl Accounts {
     }
 
     /// Finds the user with this digest.
-    async fn user_by(&self, account: &str, credentials: &str) -> Result<Option<String>, Error> {
+    pub(super) async fn user_by(
+        &self,
+        account: &str,
+        credentials: &str,
+    ) -> Result<Option<String>, Error> {
         let database = database_of(account);
         for print in self.prints(&database, &[credentials]).await? {
             let found = self.documents().find_entries(&database, "login", &print, None, 1).await?;
@@ -252,14 +256,21 @@ impl Accounts {
         judge(attempt, begun.await)
     }
 
-    async fn begin(&self, found: Option<(String, String)>) -> Result<Login, Error> {
-        let Some((account, subject)) = found else {
-            return Err(Rejection::WrongCredentials.into());
-        };
-        let expires_s = self.now_ms()? / 1_000 + SESSION_SECONDS;
+    pub(super) async fn begin(&self, found: Option<(String, String)>) -> Result<Login, Error> {
+        let (account, subject) = found.ok_or(Rejection::WrongCredentials)?;
         let mut number = [0; 8];
         self.inner.host.random.fill(&mut number).map_err(Error::io("create a session ID"))?;
-        let id = to_hex(&number);
+        self.sign(account, subject, to_hex(&number)).await
+    }
+
+    /// A token for the session with this ID, from now on.
+    pub(super) async fn sign(
+        &self,
+        account: String,
+        subject: String,
+        id: String,
+    ) -> Result<Login, Error> {
+        let expires_s = self.now_ms()? / 1_000 + SESSION_SECONDS;
         let head =
             [account.as_str(), &subject, &expires_s.to_string(), &id].join(&SEPARATOR.to_string());
         let (Some(standing), Some(present)) =
@@ -299,21 +310,29 @@ impl Accounts {
     /// [`Rejection::NotAuthenticated`], or [`Rejection::TooManyRequests`] if the account sends more
     /// requests than its share.
     pub async fn authenticate(&self, token: &str) -> Result<Caller, Error> {
+        #[cfg(feature = "console")]
+        if self.operator_session(token).await?.is_some() {
+            return Ok(Caller::Operator);
+        }
         self.session(token)
             .await?
             .map(Caller::Member)
             .ok_or_else(|| Rejection::NotAuthenticated.into())
     }
 
-    async fn session(&self, token: &str) -> Result<Option<Session>, Error> {
+    /// Whether a token that expires then is valid now.
+    pub(super) fn is_running(&self, expires_s: u64) -> Result<bool, Error> {
+        let now_s = self.now_ms()? / 1_000;
+        // No honest node gives anybody more than an hour, by a clock that may be an hour ahead.
+        Ok((now_s + 1..=now_s + 2 * SESSION_SECONDS).contains(&expires_s))
+    }
+
+    pub(super) async fn session(&self, token: &str) -> Result<Option<Session>, Error> {
         let Some(Token { head, code }) = Token::read(token) else { return Ok(None) };
         let parts: Vec<_> = head.split(SEPARATOR).collect();
         let [account, subject, expires_s, id] = parts[..] else { return Ok(None) };
         let Ok(expires_s) = expires_s.parse::<u64>() else { return Ok(None) };
-        let now_s = self.now_ms()? / 1_000;
-        // No honest node gives anybody more than an hour, by a clock that may be an hour ahead.
-        let is_valid = (now_s + 1..=now_s + 2 * SESSION_SECONDS).contains(&expires_s);
-        if !is_valid || self.standing(account).await?.is_none() {
+        if !self.is_running(expires_s)? || self.standing(account).await?.is_none() {
             return Ok(None);
         }
         let Some(present) = self.subject(account, subject).await? else { return Ok(None) };
@@ -365,7 +384,9 @@ impl Accounts {
         }
         let (mut changes, mut owners) = (none(removed.clone()), none(removed));
         if !is_full {
-            changes.insert(session.id.clone(), session.expires_s.into());
+            // Somebody may have a later token of the same session.
+            let until_s = session.expires_s.max(now_s + SESSION_SECONDS);
+            changes.insert(session.id.clone(), until_s.into());
             owners.insert(session.id.clone(), session.subject.clone().into());
         }
         let fields = json!({ "ended": changes, "subjects": owners, "all_of": all_of });
@@ -408,7 +429,7 @@ impl Accounts {
 }
 
 /// Counts an attempt to log in as a failure if the credentials were wrong.
-fn judge(attempt: Attempt<'_>, begun: Result<Login, Error>) -> Result<Login, Error> {
+pub(super) fn judge<T>(attempt: Attempt<'_>, begun: Result<T, Error>) -> Result<T, Error> {
     if !matches!(begun, Err(Error::Rejected(Rejection::WrongCredentials))) {
         attempt.forgive();
     }

@@ -11,7 +11,7 @@ use crate::limits::LOGIN_FAILURES_BURST;
 use crate::testing::TestDirectory;
 
 /// Accounts, and the data directory that they are in.
-struct Lab {
+pub(super) struct Lab {
     accounts: Accounts,
     _directory: TestDirectory,
 }
@@ -24,7 +24,7 @@ impl std::ops::Deref for Lab {
     }
 }
 
-fn lab(name: &str) -> Lab {
+pub(super) fn lab(name: &str) -> Lab {
     let directory = TestDirectory::new(name);
     let host = directory.host();
     let identity = found(&host, "lab", "one").unwrap();
@@ -33,19 +33,19 @@ fn lab(name: &str) -> Lab {
     Lab { accounts: Accounts::new(host, documents, node), _directory: directory }
 }
 
-fn kind(collection: &str) -> &'static Type {
+pub(super) fn kind(collection: &str) -> &'static Type {
     type_of_collection(collection).unwrap()
 }
 
-fn fields(value: Value) -> Map<String, Value> {
+pub(super) fn fields(value: Value) -> Map<String, Value> {
     value.as_object().unwrap().clone()
 }
 
-fn by(caller: Caller) -> Requester {
-    Requester { caller, request_id: "r1".into(), address: "192.0.2.1".into() }
+pub(super) fn by(caller: Caller) -> Requester {
+    Requester { caller, operator: None, request_id: "r1".into(), address: "192.0.2.1".into() }
 }
 
-fn rejection<T: std::fmt::Debug>(outcome: Result<T, Error>) -> Rejection {
+pub(super) fn rejection<T: std::fmt::Debug>(outcome: Result<T, Error>) -> Rejection {
     match outcome {
         Err(Error::Rejected(rejection)) => rejection,
         other => panic!("{other:?}"),

@@ -13,7 +13,8 @@ use crate::hex::from_hex;
 
 /// What is signed and the signature.
 pub(super) struct Token {
-    /// The account, the user or API key, the end in Unix seconds, and the ID.
+    /// The account, the user or API key, the end in Unix seconds, and the ID. An operator has no
+    /// account.
     pub(super) head: String,
     pub(super) code: Vec<u8>,
 }
@@ -54,6 +55,12 @@ impl Token {
         let head = [account_id, owner_id, exp.to_string(), jti].join(&SEPARATOR.to_string());
         Some(Self { head, code: URL_SAFE_NO_PAD.decode(code).ok()? })
     }
+}
+
+/// The operator that a token names, for the audit log. It does not check the token.
+pub(crate) fn operator_in(token: &str) -> Option<String> {
+    let head = Token::read(token)?.head;
+    Some(head.strip_prefix(SEPARATOR)?.split(SEPARATOR).next()?.to_owned())
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use serde_json::{Map, Value};
 
 use super::admin_key::TOKEN_HEADER;
 use super::body::{self, API_BODY_MAX_BYTES};
+use super::cookie::Browser;
 use super::envelope::RequestId;
 use super::outcome::{Failure, Success};
 use super::places::API_TURN_TIMEOUT;
@@ -25,12 +26,14 @@ use super::server::Peer;
 use super::slot::{Slot, wait};
 use super::state::ApiState;
 use crate::accounts::types::{Naming, Type};
-use crate::accounts::{Caller, Page, Place, Query, Reach, Rejection, Requester, Shown};
+use crate::accounts::{
+    Caller, Page, Place, Query, Reach, Rejection, Requester, Shown, operator_in,
+};
 use crate::limits::UNPAGED_ROWS_MAX;
 use crate::shares::Who;
 
 /// The routes that anyone can use, because they check a password or a key.
-const LOGINS: [&str; 2] = ["user_auth", "api_auth"];
+const LOGINS: [&str; 3] = ["user_auth", "api_auth", "session"];
 
 /// The longest body of a login, in bytes. Names and digests take a few hundred.
 const LOGIN_MAX_BYTES: usize = 4 * 1024;
@@ -59,6 +62,7 @@ pub(super) struct AccountRequest {
     request_id: String,
     /// The client's IP address.
     pub(super) address: String,
+    is_encrypted: bool,
     pub(super) slot: Slot,
     /// Who sends the request. `None` until [`AccountRequest::authenticate`] has found out.
     caller: Option<Caller>,
@@ -97,6 +101,7 @@ impl AccountRequest {
         let (peer, slot) = (extensions.get::<Peer>(), extensions.get::<Slot>().cloned());
         let slot = slot.ok_or_else(|| malformed("it did not come over a connection"))?;
         let address = peer.map(|peer| peer.address.ip().to_string()).unwrap_or_default();
+        let is_encrypted = peer.is_some_and(|peer| peer.is_encrypted);
         let max_bytes =
             if LOGINS.contains(&&*first) { LOGIN_MAX_BYTES } else { API_BODY_MAX_BYTES };
         let last = request.uri().path().rsplit('/').next().unwrap_or_default();
@@ -134,6 +139,7 @@ impl AccountRequest {
             body_token: body.auth_token,
             request_id,
             address,
+            is_encrypted,
             slot,
             caller: None,
             reach: None,
@@ -143,7 +149,7 @@ impl AccountRequest {
     /// Finds out who sends the request. From then on it counts for the caller's account.
     pub(super) async fn authenticate(&mut self) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
-        self.caller = Some(match (self.basic(), self.token()) {
+        self.caller = Some(match (self.basic(), self.credential()) {
             (Some((account, credentials)), _) => {
                 accounts.authenticate_basic(&account, &credentials, &self.address).await?
             }
@@ -192,6 +198,15 @@ impl AccountRequest {
         text(TOKEN_HEADER).or_else(bearer).or(self.body_token.as_deref()).or_else(in_query)
     }
 
+    /// The same, or else the token in the console's cookie, which no response may repeat.
+    pub(super) fn credential(&self) -> Option<&str> {
+        self.token().or_else(|| self.browser().token())
+    }
+
+    pub(super) fn browser(&self) -> Browser<'_> {
+        Browser { headers: &self.headers, is_encrypted: self.is_encrypted }
+    }
+
     /// Who sends the request.
     pub(super) fn caller(&self) -> Result<&Caller, Failure> {
         Ok(self.caller.as_ref().ok_or(Rejection::NotAuthenticated)?)
@@ -206,6 +221,7 @@ impl AccountRequest {
     pub(super) fn requester(&self) -> Result<Requester, Failure> {
         Ok(Requester {
             caller: self.caller()?.clone(),
+            operator: self.credential().and_then(operator_in),
             request_id: self.request_id.clone(),
             address: self.address.clone(),
         })

@@ -10,8 +10,10 @@ use fipple_protocol::peer::Refusal;
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Gaps, Success};
 use super::path::Names;
+use super::records::owners;
 use super::state::ApiState;
-use crate::stories::Stories;
+use crate::accounts::Reach;
+use crate::stories::{Stories, Story};
 
 /// `GET /v2/calls/{uuid}/trace`
 pub(super) async fn trace(
@@ -39,26 +41,41 @@ pub(super) async fn story(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
 ) -> Result<Success, Failure> {
-    tell(&state, None, &uuid).await
+    Ok(tell(&state, None, &uuid).await?.1)
 }
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}/story`
 pub(super) async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
     let uuid = request.path.get(3).map_or("", String::as_str);
-    Ok(tell(&request.state, Some(request.account()), uuid).await?.into_response())
+    let (story, success) = tell(&request.state, Some(request.account()), uuid).await?;
+    if *request.reach()? != Reach::All {
+        // A user gets only his own devices.
+        let own = owners(&request).await?;
+        if !story.devices().any(|device| own.contains_key(device)) {
+            return Err(unknown(uuid));
+        }
+    }
+    Ok(success.into_response())
 }
 
-async fn tell(state: &ApiState, account: Option<&str>, uuid: &str) -> Result<Success, Failure> {
+fn unknown(uuid: &str) -> Failure {
+    let message = format!(
+        "There is no record of a call {uuid}. A call has its story a few seconds after it has \
+         ended."
+    );
+    Failure::new(StatusCode::NOT_FOUND, "unknown_call", message)
+}
+
+async fn tell(
+    state: &ApiState,
+    account: Option<&str>,
+    uuid: &str,
+) -> Result<(Story, Success), Failure> {
     let ApiState { records, log, documents, cluster, .. } = state;
     let (story, unanswered) =
         Stories { records, log, documents, cluster }.tell(account, uuid).await?;
-    let story = story.ok_or_else(|| {
-        let message = format!(
-            "There is no record of a call {uuid}. A call has its story a few seconds after it has \
-             ended."
-        );
-        Failure::new(StatusCode::NOT_FOUND, "unknown_call", message)
-    })?;
+    let story = story.ok_or_else(|| unknown(uuid))?;
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
-    Ok(Success::ok(&story)?.gaps(gaps))
+    let success = Success::ok(&story)?.gaps(gaps);
+    Ok((story, success))
 }

@@ -22,7 +22,7 @@ const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, if-
 const RESPONSE_HEADERS: &str = "etag, retry-after, x-request-id";
 
 /// Tells browsers which origins may read responses. This protects nothing: requests are
-/// authenticated with keys and tokens, which browsers never send by themselves.
+/// authenticated with keys and tokens, and the cookie of the console counts for no other origin.
 pub(super) async fn allow(
     State(state): State<Arc<ApiState>>,
     request: Request,

@@ -68,9 +68,9 @@ pub(super) async fn wrap(
                 render_failure(reason, &id)
             }
         };
-        // axum has listed the allowed methods if it refused this one.
-        let allowed = headers.into_iter().filter(|(name, _)| name.as_ref() == Some(&header::ALLOW));
-        response.headers_mut().extend(allowed);
+        // axum has listed the allowed methods if it refused this one, and a login sets a cookie.
+        let kept = [Some(header::ALLOW), Some(header::SET_COOKIE)];
+        response.headers_mut().extend(headers.into_iter().filter(|(name, _)| kept.contains(name)));
     }
     if let Ok(value) = HeaderValue::from_str(&id) {
         response.headers_mut().insert(REQUEST_ID, value);

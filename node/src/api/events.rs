@@ -7,12 +7,13 @@ use axum::http::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::account_request::AccountRequest;
 use super::outcome::Failure;
+use super::recheck::Recheck;
 use crate::Error;
-use crate::accounts::{Accounts, Caller, Problems, Reach, Rejection};
+use crate::accounts::{Caller, Problems, Reach, Rejection};
 use crate::events::{EventId, Filter, Listening, LiveEvent};
 
 /// The longest silence before the client hears something. Proxies close a connection after a
@@ -25,10 +26,8 @@ const LAST_EVENT: &str = "last-event-id";
 /// A client that listens.
 struct Client {
     listening: Listening,
-    accounts: Accounts,
-    caller: Caller,
-    token: String,
-    account: String,
+    recheck: Recheck,
+    checked_at: Instant,
     /// Lines of JSON, rather than server-sent events.
     has_lines: bool,
     /// Also the headers of the switch's own events.
@@ -83,10 +82,8 @@ pub(super) async fn listen(request: AccountRequest) -> Result<Response, Failure>
     };
     let client = Client {
         listening,
-        accounts: request.state.accounts.clone(),
-        caller,
-        token: request.token().unwrap_or_default().to_owned(),
-        account: account.unwrap_or_default(),
+        recheck: Recheck::new(&request, account.unwrap_or_default()),
+        checked_at: Instant::now(),
         has_lines,
         has_headers,
         leaving: request.state.leaving.clone(),
@@ -109,11 +106,16 @@ impl Client {
             heard = timeout(HEARTBEAT, self.listening.next()) => heard,
             _ = self.leaving.wait_for(|leaving| *leaving) => return Ok(None),
         };
+        if self.checked_at.elapsed() >= HEARTBEAT {
+            if !self.recheck.is_allowed().await {
+                return Ok(None);
+            }
+            self.checked_at = Instant::now();
+        }
         let text = match heard {
             // It can continue after the last event when it has time.
             Ok(None) => return Ok(None),
             Ok(Some(event)) => self.written(&event),
-            Err(_elapsed) if !self.is_still_allowed().await => return Ok(None),
             Err(_elapsed) if self.has_lines => "\n".to_owned(),
             Err(_elapsed) => ":\n\n".to_owned(),
         };
@@ -133,13 +135,5 @@ impl Client {
         } else {
             format!("id: {id}\ndata: {text}\n\n")
         }
-    }
-
-    async fn is_still_allowed(&self) -> bool {
-        if self.caller == Caller::Operator {
-            return true;
-        }
-        let Ok(caller) = self.accounts.authenticate(&self.token).await else { return false };
-        self.accounts.reach(&caller, &self.account).await.is_ok_and(|reach| reach == Reach::All)
     }
 }

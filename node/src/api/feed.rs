@@ -12,9 +12,10 @@ use tokio::time::Instant;
 use super::account_request::AccountRequest;
 use super::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
 use super::outcome::{Failure, Success};
+use super::recheck::Recheck;
 use crate::Error;
 use crate::accounts::filters::API_PAGE_ROWS_MAX;
-use crate::accounts::{Accounts, Caller, Feed, Problems, Reach, Rejection};
+use crate::accounts::{Feed, Problems, Rejection};
 
 /// The default and the longest silence before the client hears something.
 const WAIT: Duration = Duration::from_secs(API_CHANGES_WAIT_MAX_SECONDS);
@@ -45,10 +46,7 @@ pub(super) async fn changes(request: AccountRequest) -> Result<Response, Failure
         "continuous" => {
             let listener = Listener {
                 feed,
-                accounts: request.state.accounts.clone(),
-                account: request.account().to_owned(),
-                caller: request.caller()?.clone(),
-                token: request.token().unwrap_or_default().to_owned(),
+                recheck: Recheck::new(&request, request.account().to_owned()),
                 since,
                 limit,
                 heartbeat,
@@ -68,10 +66,7 @@ pub(super) async fn changes(request: AccountRequest) -> Result<Response, Failure
 /// A client that gets changes as they happen.
 struct Listener {
     feed: Feed,
-    accounts: Accounts,
-    account: String,
-    caller: Caller,
-    token: String,
+    recheck: Recheck,
     since: String,
     limit: usize,
     heartbeat: Duration,
@@ -83,7 +78,7 @@ impl Listener {
     async fn next(mut self) -> Result<Option<(Bytes, Self)>, Error> {
         let changes =
             self.feed.next(&self.since, self.limit, Instant::now() + self.heartbeat).await?;
-        if !self.is_still_allowed().await {
+        if !self.recheck.is_allowed().await {
             return Ok(None);
         }
         let lines = changes.results.iter().map(|change| {
@@ -96,13 +91,5 @@ impl Listener {
         }
         self.since = changes.last_seq;
         Ok(Some((Bytes::from(text), self)))
-    }
-
-    async fn is_still_allowed(&self) -> bool {
-        if self.caller == Caller::Operator {
-            return true;
-        }
-        let Ok(caller) = self.accounts.authenticate(&self.token).await else { return false };
-        self.accounts.reach(&caller, &self.account).await.is_ok_and(|reach| reach == Reach::All)
     }
 }

@@ -19,6 +19,9 @@ mod calls;
 mod channels;
 mod cluster;
 mod conferences;
+#[cfg(feature = "console")]
+mod console;
+mod cookie;
 mod cors;
 mod crossbar;
 pub(crate) mod documents;
@@ -43,6 +46,7 @@ pub(crate) mod places;
 mod provision;
 mod proxies;
 mod published;
+mod recheck;
 mod records;
 pub(crate) mod refusal;
 mod registered;
@@ -55,6 +59,7 @@ mod slot;
 mod socket;
 mod sounds;
 mod stalled;
+mod star_codes;
 mod state;
 mod switches;
 #[cfg(test)]
@@ -127,6 +132,9 @@ pub(crate) struct ApiParts {
     pub(crate) notices: Notices,
     /// What happens to calls.
     pub(crate) events: Events,
+    /// Where it serves HTTPS with the certificate of the cluster.
+    #[cfg(feature = "console")]
+    pub(crate) https_address: SocketAddr,
 }
 
 /// Checks whether REST can use a certificate with its key.
@@ -161,6 +169,8 @@ impl Api {
             events,
             sounds,
             notices,
+            #[cfg(feature = "console")]
+            https_address,
         } = parts;
         let metrics = Arc::new(ApiMetrics::new());
         metrics.register(&mut registry);
@@ -168,6 +178,10 @@ impl Api {
         let state = Arc::new(ApiState {
             host: host.clone(),
             accounts: notices.accounts.clone(),
+            #[cfg(feature = "console")]
+            https: notices.https.clone(),
+            #[cfg(feature = "console")]
+            https_address,
             notices,
             cluster,
             calls,
@@ -189,7 +203,10 @@ impl Api {
             route_list: openapi::list_of(&routes),
             openapi: openapi::document_of(&routes),
         });
-        Self { server: listening.serve(&host, router::router(state, routes), metrics), host }
+        let router = router::router(state.clone(), routes);
+        #[cfg(feature = "console")]
+        host.store_thread.serve(Box::pin(console::listener::run(state, router.clone())));
+        Self { server: listening.serve(&host, router, metrics), host }
     }
 
     /// The address that it listens on.

@@ -215,7 +215,7 @@ pub(super) async fn legs(request: AccountRequest) -> Result<Response, Failure> {
 /// The users of an account's devices, by the ID of the device.
 type Owners = BTreeMap<String, String>;
 
-async fn owners(request: &AccountRequest) -> Result<Owners, Failure> {
+pub(super) async fn owners(request: &AccountRequest) -> Result<Owners, Failure> {
     owners_in(&request.state, request.reach()?, request.account()).await
 }
 
@@ -229,7 +229,7 @@ async fn owners_in(state: &ApiState, reach: &Reach, account: &str) -> Result<Own
 }
 
 /// Finds the legs of a user's devices.
-fn of_devices(owners: &Owners, user: &str) -> Vec<Term> {
+pub(super) fn of_devices(owners: &Owners, user: &str) -> Vec<Term> {
     let own = owners.iter().filter(|(_, owner)| *owner == user);
     words::devices(own.map(|(device, _)| device.as_str()))
 }
@@ -247,7 +247,7 @@ pub(super) async fn get(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&cdr(record, &owners(&request).await?))?.into_response())
 }
 
-fn search_of(request: &AccountRequest, calls_only: bool) -> Result<Search, Failure> {
+pub(super) fn search_of(request: &AccountRequest, calls_only: bool) -> Result<Search, Failure> {
     let unix_ms =
         |gregorian_s: u64| gregorian_s.saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000);
     let mut before = place("start_key", request.parameter("start_key"))?;

@@ -36,7 +36,7 @@ pub(super) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
     let require_admin_key = from_fn_with_state(state.clone(), authentication::require_admin_key);
     open.merge(locked.route_layer(require_admin_key))
         .merge(account_router(accounts))
-        .fallback(unknown_path)
+        .fallback(without_route)
         .method_not_allowed_fallback(wrong_method)
         .layer(from_fn_with_state(state.clone(), admission::admit))
         .layer(from_fn_with_state(state.clone(), envelope::wrap))
@@ -60,8 +60,25 @@ const OWN_PATHS: [&str; 11] = [
     "support",
 ];
 
-async fn unknown_path(request: Request) -> Failure {
+/// Answers with a file of the console, or with an error.
+async fn without_route(
+    State(state): State<Arc<ApiState>>,
+    request: Request,
+) -> Result<Response, Failure> {
     let path = request.uri().path();
+    #[cfg(feature = "console")]
+    if let Some(file) = super::console::files::serve(request.method(), path, request.headers()) {
+        return Ok(file);
+    }
+    let mut failure = unknown_path(path);
+    if path == "/" && !cfg!(feature = "console") {
+        let names = state.full_members().join(", ");
+        failure.message = format!("This build has no console. Open it at a full member: {names}.");
+    }
+    Err(failure)
+}
+
+fn unknown_path(path: &str) -> Failure {
     let message = format!("There is no route {path}. GET /v2 lists all routes.");
     let failure = Failure::new(StatusCode::NOT_FOUND, "unknown_path", message);
     // Clients of Kazoo ask for features that fipple does not have.

@@ -16,7 +16,7 @@ use super::route::{Route, account_route, route};
 use super::{
     accounts, backup, belonging, calls, channels, cluster, conferences, crossbar, documents,
     events, feed, fetch, health, history, messages, notices, openapi, phone_states, provision,
-    records, sounds, transfer,
+    records, sounds, star_codes, transfer,
 };
 use crate::accounts::types::{Naming, RECORDING, TYPES, Type};
 
@@ -53,6 +53,8 @@ pub(super) fn all() -> Vec<Route> {
     let kinds: Vec<_> = kinds
         .filter(|route| !own.contains(&(route.method.to_string(), route.path.clone())))
         .collect();
+    #[cfg(feature = "console")]
+    let all = all.chain(super::console::routes());
     all.chain(of_accounts).chain(kinds).collect()
 }
 
@@ -613,11 +615,20 @@ fn of_accounts() -> Vec<Route> {
         account_route(
             GET,
             &below("calls/{uuid}/story"),
-            AccountAdmin,
+            AccountUser,
             calls::story_in_account,
             "Get the story of one of the account's calls",
         )
         .returns(Data("Story")),
+        account_route(
+            PUT,
+            &below("star_codes"),
+            AccountAdmin,
+            star_codes::add,
+            "Add the usual star codes",
+        )
+        .describe("A code that the account has stays as it is.")
+        .returns(List("StarCode")),
         account_route(
             GET,
             &below("notices"),

@@ -70,15 +70,25 @@ impl Listening {
         tls: Option<TlsMaterial>,
     ) -> Result<Self, Error> {
         let certificate = tls.as_ref().map(ShownCertificate::new).transpose()?.map(Arc::new);
-        let tls = certificate.clone().map(acceptor).transpose()?;
+        let tls = certificate.clone().map(|shown| acceptor(shown, Vec::new())).transpose()?;
         let what = format!("serve REST on {address} (change it with --api)");
+        Ok(Self { certificate, ..Self::open(&host, address, tls, &what).await? })
+    }
+
+    /// Listens on `address`. `what` says in an error what the node has tried.
+    pub(super) async fn open(
+        host: &Host,
+        address: SocketAddr,
+        tls: Option<TlsAcceptor>,
+        what: &str,
+    ) -> Result<Self, Error> {
         // The thread that opens a socket also waits for it.
         let network = host.network.clone();
         let listening = async move { network.listen_tcp(address).await };
         let listener = host.on_service_thread(listening).await.and_then(|listener| listener);
-        let listener = listener.map_err(Error::io(&what))?;
-        let address = listener.local_address().map_err(Error::io(&what))?;
-        Ok(Self { listener, address, certificate, tls })
+        let listener = listener.map_err(Error::io(what))?;
+        let address = listener.local_address().map_err(Error::io(what))?;
+        Ok(Self { listener, address, certificate: None, tls })
     }
 
     /// The address that it listens on. If port 0 was configured, this has the actual port.
@@ -135,9 +145,11 @@ async fn serve(
     metrics: Arc<ApiMetrics>,
 ) {
     let mut stopped = connection.stopped.clone();
-    let mut connections = JoinSet::new();
+    let (mut connections, mut counted) = (JoinSet::new(), 0);
     loop {
-        metrics.connections.set(connections.len() as u64);
+        // A node can listen on two ports.
+        metrics.connections.set(metrics.connections.get() - counted + connections.len() as u64);
+        counted = connections.len() as u64;
         tokio::select! {
             biased;
             () = stop_asked(&mut stopped) => break,
@@ -159,6 +171,7 @@ async fn serve(
         }
     }
     drop(listener);
+    metrics.connections.set(metrics.connections.get() - counted);
     let all_ended = async { while connections.join_next().await.is_some() {} };
     if tokio::time::timeout(API_STOP_TIMEOUT, all_ended).await.is_err() {
         tracing::warn!("the node stopped before all REST requests were finished");

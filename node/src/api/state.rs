@@ -16,7 +16,7 @@ use super::phones::Phones;
 use super::places::Places;
 use crate::accounts::Accounts;
 use crate::calls::Calls;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Role};
 use crate::documents::Documents;
 use crate::events::Events;
 use crate::log::Log;
@@ -47,6 +47,10 @@ pub(super) struct ApiState {
     pub(super) sounds: Sounds,
     pub(super) events: Events,
     pub(super) notices: Notices,
+    #[cfg(feature = "console")]
+    pub(super) https: crate::https::Https,
+    #[cfg(feature = "console")]
+    pub(super) https_address: std::net::SocketAddr,
     pub(super) places: Places,
     /// What `GET /v2` returns.
     pub(super) route_list: Value,
@@ -66,6 +70,13 @@ impl ApiState {
         Work: Future<Output: Send + 'static> + Send + 'static,
     {
         self.calls.on_control_thread(ask(self.calls.clone())).await
+    }
+
+    /// The names of the full members.
+    pub(super) fn full_members(&self) -> Vec<String> {
+        let members = self.cluster.members().borrow().clone();
+        let full = members.all.values().filter(|member| member.role == Role::Full);
+        full.map(|member| member.name.clone()).collect()
     }
 
     /// Adds the names of nodes that did not answer.

@@ -137,11 +137,16 @@ async fn the_router_has_every_route_and_protects_it() {
         ("GET", "/v2/schemas", 200),
         // There is no such account.
         ("GET", "/provision/{account}/{key}/{file}", 404),
+        ("GET", "/provision/{account}/{key}/linphone.xml", 404),
         // There is no schema of this name, and a login needs a body.
         ("GET", "/v2/schemas/{name}", 404),
         ("PUT", "/v2/schemas/{name}/validation", 404),
         ("PUT", "/v2/user_auth", 400),
         ("PUT", "/v2/api_auth", 400),
+        ("PUT", "/v2/session", 400),
+        // They say that nobody has logged in.
+        ("GET", "/v2/session", 200),
+        ("DELETE", "/v2/session", 200),
         ("PUT", "/v2/user_auth/recovery", 400),
         ("POST", "/v2/user_auth/recovery", 400),
         // Everybody sees the branding, and buttons on web sites have visitors.

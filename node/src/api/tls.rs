@@ -52,13 +52,18 @@ impl ResolvesServerCert for ShownCertificate {
     }
 }
 
-/// Accepts TLS connections with this certificate.
-pub(super) fn acceptor(certificate: Arc<ShownCertificate>) -> Result<TlsAcceptor, Error> {
-    let config = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .map_err(|error| unusable("TLS for REST", error.to_string()))?
-        .with_no_client_auth()
-        .with_cert_resolver(certificate);
+/// Accepts TLS connections with this certificate. Without `protocols`, the client may ask for any.
+pub(super) fn acceptor(
+    certificate: Arc<dyn ResolvesServerCert>,
+    protocols: Vec<Vec<u8>>,
+) -> Result<TlsAcceptor, Error> {
+    let mut config =
+        ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
+            .with_safe_default_protocol_versions()
+            .map_err(|error| unusable("TLS for REST", error.to_string()))?
+            .with_no_client_auth()
+            .with_cert_resolver(certificate);
+    config.alpn_protocols = protocols;
     Ok(TlsAcceptor::from(Arc::new(config)))
 }
 

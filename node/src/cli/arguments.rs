@@ -22,6 +22,7 @@ fipple controls the calls on your FreeSWITCH servers. Start here:
   fipple demo                               watch calls survive the death of a node
   fipple init                               create a cluster and its first node
   fipple node --switch fs1=10.0.0.9:8021    run the node, with a FreeSWITCH to control
+  fipple console                            get a link to the web console
   fipple status                             check the node and its cluster
   fipple calls                              list the calls
 
@@ -130,6 +131,16 @@ pub(super) enum Command {
     /// Run a node. With --seed and --token, a new node joins a cluster first
     #[command(after_help = NODE_EXAMPLES)]
     Node(Box<Node>),
+    /// Print a link to the web console, with which you become an operator
+    #[cfg(feature = "console")]
+    #[command(after_help = super::console::HELP)]
+    Console,
+    /// List the operators who can log in to the console, or remove one
+    #[cfg(feature = "console")]
+    Operators {
+        #[command(subcommand)]
+        command: Option<super::console::Operators>,
+    },
     /// Create and manage the tokens with which new nodes join
     #[command(subcommand)]
     Token(Token),
@@ -181,6 +192,16 @@ pub(super) enum Command {
     /// Create accounts
     #[command(subcommand)]
     Account(super::phones::Account),
+    /// Add, change or remove a person with phone, mailbox and numbers
+    #[cfg(feature = "console")]
+    #[command(subcommand, after_help = super::people::EXAMPLES)]
+    Person(super::people::Person),
+    /// List the people of an account
+    #[cfg(feature = "console")]
+    People {
+        /// The account's name or ID
+        account: String,
+    },
     /// Add phones
     #[command(subcommand)]
     Phone(super::phones::Phone),

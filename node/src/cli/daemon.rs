@@ -76,6 +76,12 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         .map_err(|error| named(error, data_dir))?;
     tracing::info!(node = %node.id(), api = %node.api_address(), "running");
     service.ready();
+    #[cfg(feature = "console")]
+    if loaded.seeds.is_empty()
+        && let Err(error) = super::console::welcome(data_dir).await
+    {
+        tracing::debug!(%error, "cannot print a link to the console");
+    }
     let reading = || Config::load(settings.clone(), config.as_deref(), data_dir);
     let reloading = service.keep_reloading(reload, loaded, reading, &log_level, &node);
     let watchdog = node.cluster().watchdog();

@@ -1,11 +1,11 @@
-//! `fipple account features`: the usual star codes, as callflows.
+//! `fipple account features`: the usual star codes.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};
-use super::phones::find_account;
+use super::phones::{find_account, text};
 use super::table::Table;
 use crate::Error;
 
@@ -15,146 +15,17 @@ A code that the account has already stays as it is. To change a code, edit its c
 Examples:
   fipple account features Office";
 
-/// A star code.
-struct Feature {
-    /// What people dial.
-    code: &'static str,
-    about: &'static str,
-    /// What selects the callflow: a number, or a regular expression.
-    selects: &'static str,
-    module: &'static str,
-    /// The module's setting `action` or `type`, if it needs one.
-    setting: (&'static str, &'static str),
-}
-
-const fn feature(
-    (code, selects): (&'static str, &'static str),
-    about: &'static str,
-    module: &'static str,
-    setting: (&'static str, &'static str),
-) -> Feature {
-    Feature { code, about, selects, module, setting }
-}
-
-/// The codes that Kazoo uses, and `**` for pickup, as many phones have it on a key.
-const FEATURES: [Feature; 17] = [
-    feature(("*0EXT", r"^\*0(\d+)$"), "speak to an extension", "intercom", ("", "")),
-    feature(
-        ("**EXT", r"^\*\*(\d+)$"),
-        "take the call that rings at an extension",
-        "group_pickup_feature",
-        ("type", "extension"),
-    ),
-    feature(
-        ("*3PLACE", r"^\*3(\d*)$"),
-        "park a caller, or talk to the one who is parked there",
-        "park",
-        ("action", "auto"),
-    ),
-    feature(("*11", "*11"), "log in at this phone", "hotdesk", ("action", "login")),
-    feature(("*12", "*12"), "log out", "hotdesk", ("action", "logout")),
-    feature(("*20", "*20"), "agents: take calls", "acdc_agent", ("action", "login")),
-    feature(("*21", "*21"), "agents: take no more calls", "acdc_agent", ("action", "logout")),
-    feature(("*22", "*22"), "agents: take a break", "acdc_agent", ("action", "pause")),
-    feature(("*23", "*23"), "agents: end the break", "acdc_agent", ("action", "resume")),
-    feature(
-        ("*72NUMBER", r"^\*72(\d*)$"),
-        "forward your calls",
-        "call_forward",
-        ("action", "activate"),
-    ),
-    feature(("*73", "*73"), "stop forwarding", "call_forward", ("action", "deactivate")),
-    feature(
-        ("*74NUMBER", r"^\*74(\d*)$"),
-        "change the number to forward to",
-        "call_forward",
-        ("action", "update"),
-    ),
-    feature(("*76", "*76"), "do not disturb: on or off", "do_not_disturb", ("action", "toggle")),
-    feature(("*78", "*78"), "do not disturb: on", "do_not_disturb", ("action", "activate")),
-    feature(("*79", "*79"), "do not disturb: off", "do_not_disturb", ("action", "deactivate")),
-    feature(("*97", "*97"), "listen to your messages", "voicemail", ("action", "check")),
-    feature(
-        ("*98MAILBOX", r"^\*98(\d+)$"),
-        "listen to another mailbox",
-        "voicemail",
-        ("action", "check"),
-    ),
-];
-
 /// Adds the codes that the account does not have.
 pub(super) async fn add(client: &Client, account: &str, json: bool) -> Result<(), Error> {
     let account = find_account(client, account).await?;
-    let id = account["id"].as_str().unwrap_or_default();
-    let path = format!("/v2/accounts/{}/callflows", segment(id));
-    let present = client.get(&format!("{path}?paginate=false")).await?;
-    let mut shown = Vec::new();
-    for feature in &FEATURES {
-        let is_present = list(&present).any(|callflow| feature.selected_by(callflow));
-        if !is_present {
-            client.put(&path, feature.callflow()).await?;
-        }
-        let state = if is_present { "existed" } else { "added" };
-        shown.push(json!({ "code": feature.code, "about": feature.about, "state": state }));
-    }
+    let path = format!("/v2/accounts/{}/star_codes", segment(text(&account, "id")));
+    let codes = client.put(&path, json!({})).await?;
     if json {
-        return print_json(&shown.into());
+        return print_json(&codes);
     }
     let mut table = Table::new(["CODE", "WHAT IT DOES", ""]);
-    for one in &shown {
-        table.row(
-            ["code", "about", "state"].map(|name| one[name].as_str().unwrap_or("").to_owned()),
-        );
+    for code in list(&codes) {
+        table.row(["code", "about", "state"].map(|name| text(code, name).to_owned()));
     }
     print(&table.render())
-}
-
-impl Feature {
-    fn is_pattern(&self) -> bool {
-        self.selects.starts_with('^')
-    }
-
-    fn list_name(&self) -> &'static str {
-        if self.is_pattern() { "patterns" } else { "numbers" }
-    }
-
-    /// Whether a callflow of the account has the code.
-    fn selected_by(&self, callflow: &Value) -> bool {
-        list(&callflow[self.list_name()]).any(|one| one == self.selects)
-    }
-
-    fn callflow(&self) -> Value {
-        let (setting, value) = self.setting;
-        let data = if setting.is_empty() { json!({}) } else { json!({ setting: value }) };
-        let digits: String = self.code.chars().filter(|c| !c.is_ascii_uppercase()).collect();
-        let name = format!("{}[{value}]", self.module);
-        json!({
-            "name": self.about,
-            self.list_name(): [self.selects],
-            "featurecode": { "name": name, "number": digits },
-            "flow": { "module": self.module, "data": data, "children": {} },
-        })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use fipple_callflow::engine::{Account, Compiler, check};
-
-    use super::*;
-
-    #[test]
-    fn every_code_leads_to_a_valid_callflow_of_its_own() {
-        let mut seen = BTreeSet::new();
-        for feature in &FEATURES {
-            let callflow = feature.callflow();
-            assert!(feature.selected_by(&callflow) && seen.insert(feature.selects));
-            let fields = callflow.as_object().unwrap();
-            let program = Compiler::new(Account::default(), "this", fields).finish();
-            let problems = check(&program, &BTreeSet::new());
-            assert!(problems.is_empty(), "{}: {problems:?}", feature.code);
-        }
-    }
 }

@@ -8,6 +8,8 @@ mod belonging;
 mod call;
 mod carriers;
 mod check;
+#[cfg(feature = "console")]
+mod console;
 mod daemon;
 pub(crate) mod documents;
 mod edit;
@@ -21,6 +23,8 @@ mod logging;
 #[cfg(feature = "manual")]
 mod manual;
 mod notices;
+#[cfg(feature = "console")]
+mod people;
 mod permissions;
 mod phones;
 mod provision;
@@ -147,6 +151,17 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
             phones::phone(&client()?, &host, wanted, json).await
         }
+        #[cfg(feature = "console")]
+        Command::Person(wanted) => {
+            let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
+            people::person(&client()?, &host, wanted, json).await
+        }
+        #[cfg(feature = "console")]
+        Command::People { account } => people::people(&client()?, &account, json).await,
+        #[cfg(feature = "console")]
+        Command::Console => console::link(&client()?, json).await,
+        #[cfg(feature = "console")]
+        Command::Operators { command } => console::operators(&client()?, command, json).await,
         Command::Carrier(wanted) => {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
             carriers::carrier(&client()?, &host, wanted, json).await

@@ -1,21 +1,16 @@
 //! `fipple account create`, `fipple phone add` and `fipple phones`.
 
 use clap::{Args, Subcommand};
+use fipple_callflow::number::country_of;
+use fipple_callflow::system_timezone;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};
 use super::table::{Table, moment, or_dash};
-use crate::Error;
-use crate::emergency;
 use crate::net::Host;
-
-/// The characters of generated passwords, without those that look alike on a phone's display.
-const PASSWORD_CHARACTERS: &[u8] = b"abcdefghjkmnpqrstuvwxyz23456789";
-
-/// The length of generated passwords: nobody guesses 79 random bits over SIP.
-const PASSWORD_LENGTH: usize = 16;
+use crate::{Error, emergency, generated};
 
 pub(super) const PHONE_EXAMPLES: &str = "\
 Examples:
@@ -33,9 +28,10 @@ pub(super) enum Account {
         /// The SIP realm of its phones. It need not exist in DNS
         #[arg(long)]
         realm: String,
-        /// Its time zone, such as America/Chicago. It also says how people there dial
-        #[arg(long, default_value = "America/Chicago")]
-        timezone: String,
+        /// Its time zone, such as Europe/Berlin. It also says how people there dial [default: that
+        /// of this machine]
+        #[arg(long, value_parser = super::records::timezone)]
+        timezone: Option<String>,
     },
     /// Add the usual star codes: voicemail, forwarding, pickup, parking and others
     #[command(after_help = super::features::EXAMPLES)]
@@ -115,13 +111,24 @@ pub(super) async fn account(
         Account::Features { account } => return super::features::add(client, &account, json).await,
         Account::Provision(site) => return super::provision::site(client, host, site, json).await,
     };
+    let timezone = timezone.unwrap_or_else(system_timezone);
     let fields = json!({ "name": name, "realm": realm, "timezone": timezone });
     let created = client.put("/v2/accounts", fields).await?;
     if json {
         return print_json(&created);
     }
     let id = text(&created, "id");
-    print(&format!("created account {name}, {id}\nTo add a phone:  fipple phone add {name} 101"))
+    let place = match country_of(&timezone) {
+        country if country.is_empty() => format!(
+            "Its time zone, {timezone}, belongs to no country, so fipple knows neither its \
+             national numbers nor all emergency numbers. To correct it:\n  fipple docs put \
+             account.{id} {id} '{{\"timezone\": \"Europe/Berlin\"}}' --merge"
+        ),
+        country => format!("Its time zone is {timezone}, and people dial as in {country}."),
+    };
+    print(&format!(
+        "created account {name}, {id}\n{place}\nTo add a phone:  fipple phone add {name} 101"
+    ))
 }
 
 /// `fipple account limit`
@@ -157,7 +164,7 @@ pub(super) async fn phone(
     if let Some(why) = numbers.find_map(|number| emergency::refusal(number, &country)) {
         return Err(Error::Usage(why));
     }
-    let password = password(host)?;
+    let password = generated::password(&*host.random, generated::PHONE_PASSWORD_LENGTH)?;
     let mut device = json!({
         "name": name.as_ref().unwrap_or(&extension),
         "sip": { "username": extension, "password": password },
@@ -274,15 +281,7 @@ pub(super) async fn find_account(client: &Client, wanted: &str) -> Result<Value,
     })
 }
 
-fn password(host: &Host) -> Result<String, Error> {
-    let mut bytes = [0; PASSWORD_LENGTH];
-    host.random.fill(&mut bytes).map_err(Error::io("generate a random password"))?;
-    let character =
-        |byte: &u8| char::from(PASSWORD_CHARACTERS[usize::from(*byte) % PASSWORD_CHARACTERS.len()]);
-    Ok(bytes.iter().map(character).collect())
-}
-
 /// The text in a field; empty if there is none.
-fn text<'a>(value: &'a Value, field: &str) -> &'a str {
+pub(super) fn text<'a>(value: &'a Value, field: &str) -> &'a str {
     value[field].as_str().unwrap_or_default()
 }

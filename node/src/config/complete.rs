@@ -52,6 +52,7 @@ impl Settings {
             advertise: self.advertise,
             api: self.api.unwrap_or(default.api),
             api_tls: self.api_tls.read()?,
+            https: self.https.unwrap_or(default.https),
             api_cors,
             api_proxies,
             metrics_key: filled(self.metrics_key).map(|key| KeyDigest::of(key.as_bytes())),

@@ -46,6 +46,8 @@ pub struct Config {
     pub api: SocketAddr,
     /// TLS for REST. Without it, REST speaks plain HTTP.
     pub api_tls: Option<TlsMaterial>,
+    /// Where a full member serves the console and REST while the cluster has HTTPS.
+    pub https: SocketAddr,
     /// The origins whose web pages may use REST; `*` for all.
     pub api_cors: Vec<String>,
     /// The proxies in front of REST that are trusted to name their clients.
@@ -83,6 +85,7 @@ impl Default for Config {
             // Loopback only, because REST has no TLS by default.
             api: SocketAddr::from(([127, 0, 0, 1], 8000)),
             api_tls: None,
+            https: SocketAddr::from(([0, 0, 0, 0], 443)),
             api_cors: Vec::new(),
             api_proxies: Vec::new(),
             metrics_key: None,

@@ -127,6 +127,18 @@ pub struct Settings {
     #[serde(deserialize_with = "file::address")]
     pub api: Option<SocketAddr>,
 
+    /// The address and TCP port where a full member serves the console and REST after HTTPS was
+    /// turned on in the console [default: 0.0.0.0:443]
+    #[arg(
+        long,
+        value_name = "ADDRESS:PORT",
+        env = "FIPPLE_HTTPS",
+        help_heading = REST,
+        value_parser = values::address
+    )]
+    #[serde(deserialize_with = "file::address")]
+    pub https: Option<SocketAddr>,
+
     /// TLS for REST. In the file: `[api_tls]`
     #[command(flatten)]
     pub api_tls: TlsSettings,
@@ -394,6 +406,7 @@ impl Settings {
                 certificate: self.api_tls.certificate.or(other.api_tls.certificate),
                 key: self.api_tls.key.or(other.api_tls.key),
             },
+            https: self.https.or(other.https),
             api_cors: self.api_cors.or(other.api_cors),
             api_proxies: self.api_proxies.or(other.api_proxies),
             metrics_key: self.metrics_key.or(other.metrics_key),

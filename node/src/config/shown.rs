@@ -26,6 +26,7 @@ pub(crate) fn shown(config: &Config) -> Value {
         "advertise": config.advertise,
         "api": config.api,
         "api_tls": config.api_tls.is_some(),
+        "https": config.https,
         "api_cors": config.api_cors,
         "api_proxies": config.api_proxies,
         "metrics_key": config.metrics_key.is_some(),

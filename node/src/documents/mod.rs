@@ -19,6 +19,8 @@ pub(crate) mod lately;
 mod maintenance;
 mod metrics;
 mod outgoing;
+#[cfg(feature = "console")]
+mod putting;
 pub(crate) mod replication;
 mod reporters;
 pub(crate) mod reservations;
@@ -56,6 +58,8 @@ pub use outgoing::{Action, Change};
 #[cfg(test)]
 pub(crate) use replication::examples;
 use replication::{Incoming, Message};
+#[cfg(feature = "console")]
+pub(crate) use schema::OPERATORS_DATABASE;
 #[cfg(test)]
 pub(crate) use schema::SCHEMA;
 pub use schema::{CLUSTER_DATABASE, TYPE_INDEX};

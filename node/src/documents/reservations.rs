@@ -190,10 +190,22 @@ impl Documents {
 
     /// Promises values that this node looks after, unless one is taken, which is returned.
     pub(super) async fn promise(&self, claims: Vec<Claim>) -> Result<Option<Claim>, Error> {
-        let with_owners = move |store: &Store| {
-            claims.iter().cloned().map(|claim| claim.with_owner(store)).collect()
+        let earlier: Vec<_> = {
+            let promised = &self.reservations().promised;
+            claims.iter().filter_map(|claim| Some(promised.get(&claim.key())?.0.clone())).collect()
         };
-        let claims = self.on_store_thread(with_owners).await?;
+        let look = move |store: &Store| {
+            let is_void =
+                |one: &Claim| store.is_deleted(&one.database, &one.document).unwrap_or(false);
+            let void: Vec<_> = earlier.iter().filter(|one| is_void(one)).cloned().collect();
+            let claims = claims.iter().cloned().map(|claim| claim.with_owner(store));
+            Ok((claims.collect::<Result<_, _>>()?, void))
+        };
+        let (claims, void) = self.on_store_thread(look).await?;
+        // A promise ends when its document is deleted.
+        if !void.is_empty() {
+            self.reservations().promised.retain(|_, (claim, _)| !void.contains(claim));
+        }
         Ok(self.reservations().promise(claims, Instant::now()))
     }
 }

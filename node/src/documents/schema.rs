@@ -5,7 +5,10 @@ use fipple_crdt::{Index, Schema, Scope};
 /// The cluster's own database: what concerns all nodes.
 pub const CLUSTER_DATABASE: &str = "cluster";
 
-/// The document in that database with the SMTP server for emails.
+/// The operators' logins and the certificate for HTTPS. All full members keep it, and no edge.
+pub(crate) const OPERATORS_DATABASE: &str = "cluster.operators";
+
+/// The document in the cluster's database with the SMTP server for emails.
 pub(crate) const MAIL_SERVER: &str = "email";
 
 /// The field by which documents of a kind are found, as Kazoo's documents have it.

@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::CLUSTER_DATABASE;
 use super::format::{FORMAT_DOCUMENT, FORMAT_FIELD};
+use super::schema::OPERATORS_DATABASE;
 use crate::cluster::{DOCUMENT_FORMAT, Members, Registry, Role, Standing};
 
 /// Documents of the cluster's database whose names begin so say of a database in which zones it is
@@ -302,6 +303,7 @@ impl Scope {
     /// How much this is of a database.
     pub(super) fn extent_in<'a>(&self, kept: &'a Kept, database: &str) -> Extent<'a> {
         let is_whole = match kept {
+            _ if database == OPERATORS_DATABASE => true,
             Kept::All => true,
             Kept::Zone(zone) => {
                 self.said.zones.get(database).is_some_and(|zones| zones.contains(zone))
@@ -342,7 +344,7 @@ impl Scope {
 
     /// Whether a database is needed in the zone of an edge.
     pub(super) fn is_of_its_zone(&self, edge: NodeId, database: &str) -> bool {
-        let zone = self.edges.get(&edge);
+        let zone = self.edges.get(&edge).filter(|_| database != OPERATORS_DATABASE);
         zone.is_some_and(|zone| {
             self.said.zones.get(database).is_some_and(|zones| zones.contains(zone))
         })

@@ -65,6 +65,8 @@ impl Notices {
                 format!("Mend the cause. `fipple switch check {switch}` examines the switch."),
             ));
         }
+        #[cfg(feature = "console")]
+        found.extend(self.about_https_port(name));
         let sign = |notice: Notice| Notice {
             key: format!("{}/{id}", notice.key),
             node: id.to_string(),

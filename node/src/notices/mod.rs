@@ -7,6 +7,8 @@
 
 mod board;
 mod deliveries;
+#[cfg(feature = "console")]
+mod https;
 mod machine;
 mod members;
 mod notice;
@@ -54,6 +56,8 @@ pub(crate) struct Notices {
     pub(crate) log: Log,
     pub(crate) events: Events,
     pub(crate) announcer: Announcer,
+    #[cfg(feature = "console")]
+    pub(crate) https: crate::https::Https,
 }
 
 /// What a node remembers from round to round.
@@ -139,6 +143,8 @@ impl Notices {
         let mut findings = self.about_machine();
         if is_lead {
             findings.extend(members::findings(&self.cluster.members().borrow()));
+            #[cfg(feature = "console")]
+            findings.extend(self.about_certificate());
             findings.extend(watch.thorough.iter().cloned());
         }
         let now_ms = self.log.now_ms();

@@ -5,6 +5,8 @@
 //! account's key gets nothing for this MAC address: nobody can fetch another phone's password.
 
 mod brands;
+#[cfg(feature = "console")]
+pub(crate) mod linphone;
 mod phone;
 
 use fipple_callflow::user_of;

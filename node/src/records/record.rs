@@ -145,7 +145,7 @@ impl Record {
 
     /// Whether somebody called and nobody took the call: on a caller's leg, nobody at all; on the
     /// leg of a phone, neither its user nor somebody whose phone rang too.
-    pub(super) fn is_missed(&self) -> bool {
+    pub(crate) fn is_missed(&self) -> bool {
         let is_callers = self.call == self.uuid;
         let is_taken = matches!(self.hangup_cause.as_str(), "LOSE_RACE" | "PICKED_OFF");
         (self.answered_at_ms.is_none() || self.unattended)

@@ -36,6 +36,13 @@ pub(crate) struct Story {
     sound: Vec<Sound>,
 }
 
+impl Story {
+    /// The IDs of the devices that took part.
+    pub(crate) fn devices(&self) -> impl Iterator<Item = &str> {
+        self.moments.iter().filter_map(|moment| moment.about.get("device")?.as_str())
+    }
+}
+
 /// Something that happened during a call.
 #[derive(Debug, Serialize)]
 struct Moment {

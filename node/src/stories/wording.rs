@@ -24,24 +24,22 @@ pub(super) fn duration(ms: u64) -> String {
 pub(super) fn module(module: &str, name: Option<&String>) -> Option<String> {
     let (named, unnamed) = match module {
         "" | "answer" | "hangup" => return None,
-        "menu" => ("the menu", "a menu"),
-        "user" => ("the user", "a user"),
-        "device" => ("the phone", "a phone"),
-        "ring_group" => ("the ring group", "a ring group"),
-        "page_group" => ("the paging group", "a paging group"),
-        "voicemail" => ("the mailbox", "a mailbox"),
-        "conference" => ("the conference", "a conference"),
-        "directory" => ("the directory", "a directory"),
-        "play" => ("the announcement", "an announcement"),
-        "park" => ("the parking place", "a parking place"),
-        "acdc_member" => ("the queue", "a queue"),
-        "resources" | "offnet" => ("the carrier", "a carrier"),
+        "menu" => ("the menu {}", "a menu"),
+        "user" => ("the user {}", "a user"),
+        "device" => ("the phone {}", "a phone"),
+        "ring_group" => ("the ring group {}", "a ring group"),
+        "page_group" => ("the paging group {}", "a paging group"),
+        "voicemail" => ("the mailbox {}", "a mailbox"),
+        "conference" => ("the conference {}", "a conference"),
+        "directory" => ("the directory {}", "a directory"),
+        "play" => ("the announcement {}", "an announcement"),
+        "park" => ("the parking place {}", "a parking place"),
+        "acdc_member" => ("the queue {}", "a queue"),
+        "resources" | "offnet" => ("the carrier {}", "a carrier"),
         other => return Some(format!("The callflow runs {other}")),
     };
-    Some(match name {
-        Some(name) => format!("The call goes to {named} {name}"),
-        None => format!("The call goes to {unnamed}"),
-    })
+    let place = name.map_or_else(|| unnamed.to_owned(), |name| named.replace("{}", name));
+    Some(format!("The call goes to {place}"))
 }
 
 /// A called party does not take the call.
@@ -99,11 +97,11 @@ pub(super) fn ended(cause: &str) -> String {
 /// How a party sounded, in words and numbers.
 pub(super) fn sound(party: &str, sound: &str, leg: &Record) -> String {
     let words = match sound {
-        "clear" => "sounds clear",
-        "some_gaps" => "has some gaps",
-        _ => "is hard to understand",
+        "clear" => format!("{party} sounds clear"),
+        "some_gaps" => format!("{party} has some gaps"),
+        _ => format!("{party} is hard to understand"),
     };
     let (lost, mos) = (leg.lost_percent.unwrap_or_default(), leg.mos.unwrap_or_default());
     let jitter_ms = leg.jitter_ms.unwrap_or_default();
-    format!("{party} {words}: {lost:.1} % lost, jitter {jitter_ms} ms, MOS {mos:.1}")
+    format!("{words}: {lost:.1} % lost, jitter {jitter_ms} ms, MOS {mos:.1}")
 }

@@ -13,11 +13,18 @@ use super::gateways::{
 use super::{SwitchConfig, mend};
 
 /// The modules that phones use, and what happens without them.
-const MODULES: [(&str, Verdict, &str); 4] = [
+const MODULES: [(&str, Verdict, &str); 11] = [
+    ("mod_sofia", Verdict::Missing, "the switch speaks no SIP"),
+    ("mod_dialplan_xml", Verdict::Missing, "no call gets to fipple"),
+    ("mod_dptools", Verdict::Missing, "the switch cannot answer or connect calls"),
+    ("mod_sndfile", Verdict::Missing, "the switch cannot play prompts or record messages"),
+    ("mod_tone_stream", Verdict::Missing, "callers hear no ringing tone and no beep"),
     ("mod_xml_curl", Verdict::Missing, "the switch cannot ask a node which phones may register"),
     ("mod_json_cdr", Verdict::Missing, "there are no call records"),
     ("mod_conference", Verdict::Advice, "callflows cannot use `conference` or `page_group`"),
     ("mod_valet_parking", Verdict::Advice, "callflows cannot use `park`"),
+    ("mod_fifo", Verdict::Advice, "callflows cannot use queues"),
+    ("mod_say_en", Verdict::Advice, "mailboxes and parking places cannot say numbers"),
 ];
 
 /// What the switch says about its preparations.

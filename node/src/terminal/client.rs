@@ -78,6 +78,12 @@ impl Client {
         }
     }
 
+    /// Where this machine reaches the node, and whether over HTTPS.
+    #[cfg(feature = "console")]
+    pub(crate) fn address(&self) -> (SocketAddr, bool) {
+        (reachable(self.api.address), self.api.certificate_pem.is_some())
+    }
+
     /// The time on this machine, in Unix milliseconds.
     pub fn now_ms(&self) -> u64 {
         self.host.clock.unix_ms()

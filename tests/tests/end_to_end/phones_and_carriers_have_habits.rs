@@ -46,7 +46,15 @@ impl Town {
         switch.ask_nodes_of(&cluster);
         let run =
             |arguments: &[&str]| NodeProcess::run(cluster.nodes[0].data_directory(), arguments);
-        let created = run(&["account", "create", "town", "--realm", "town.example"]);
+        let created = run(&[
+            "account",
+            "create",
+            "town",
+            "--realm",
+            "town.example",
+            "--timezone",
+            "America/Chicago",
+        ]);
         let account = created.lines().next().and_then(|line| line.rsplit(' ').next());
         let account = account.expect("the account has an ID").to_owned();
         let database = format!("account.{account}");

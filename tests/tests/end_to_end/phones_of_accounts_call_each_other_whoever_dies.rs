@@ -54,7 +54,8 @@ impl Office {
     pub(crate) fn found(node: &NodeProcess, name: &str, port: u16) -> Self {
         let run = |arguments: &[&str]| NodeProcess::run(node.data_directory(), arguments);
         let realm = format!("{name}.example");
-        let created = run(&["account", "create", name, "--realm", &realm]);
+        let created =
+            run(&["account", "create", name, "--realm", &realm, "--timezone", "America/Chicago"]);
         let account = created.lines().next().and_then(|line| line.rsplit(' ').next());
         let account = account.expect("the account has an ID").to_owned();
         let phones = [("101", port), ("102", port + 1)].map(|(extension, port)| {

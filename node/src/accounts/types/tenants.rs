@@ -15,12 +15,13 @@ static APP_PERMISSION: Kind = Kind::Object(&[
 ]);
 static APP_USER: Kind = Kind::Object(&[text_of("id", "The ID of the user", 1, 64)]);
 const EMAIL_WORDS: &[Field] = &[text("subject", "The subject"), text("text", "The text")];
-static ACCOUNT_FIELDS: [Field; 23] = [
+static ACCOUNT_FIELDS: [Field; 24] = [
     name("The name, unique in the cluster"),
     formed("realm", "The SIP realm of its phones, unique in the cluster", 4, 253, Form::Realm),
     ENABLED,
     TIMEZONE,
     LANGUAGE,
+    text("country", "How people there dial, such as DE. Without it, the time zone tells"),
     text("org", "The full name of the organization"),
     CALLER_ID,
     CALL_RESTRICTION,

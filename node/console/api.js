@@ -1,0 +1,70 @@
+// Sends requests to the node, and notices when it falls silent.
+import { announce } from "./changes.js";
+import { capital, t, told } from "./words.js";
+
+/** After this time without an answer, a node counts as silent. */
+const PATIENCE_S = 8;
+
+/** Since when the node has not answered, in Unix milliseconds; 0 while it does. */
+export let silentSince = 0;
+
+/** Why a request has failed. */
+export class Refusal extends Error {
+  /** @param {string} message @param {number} status @param {Record<string, string>} fields */
+  constructor(message, status = 0, fields = {}) {
+    super(message);
+    this.status = status;
+    /** What is wrong with each field. */
+    this.fields = fields;
+  }
+}
+
+/** @param {boolean} isSilent */
+function note(isSilent) {
+  if (isSilent === Boolean(silentSince)) return;
+  silentSince = isSilent ? Date.now() : 0;
+  announce();
+}
+
+/** @param {number} status @param {any} answer */
+function refusal(status, answer) {
+  const details = Object.entries(answer.data ?? {}).filter(([, rules]) => rules instanceof Object);
+  const fields = (status === 400 ? details : []).map(([field, rules]) => {
+    const messages = Object.values(rules).map((rule) => capital(told(rule.message ?? "")));
+    return [field, messages.join(" ")];
+  });
+  const text = answer.data?.message ?? answer.message ?? t`The node has refused this.`;
+  const message = fields.map(([, why]) => why).join(" ") || capital(told(text));
+  return new Refusal(message, status, Object.fromEntries(fields));
+}
+
+/**
+ * Sends a request, and returns the whole answer.
+ * @param {string} method @param {string} path @param {unknown} [data] @param {number} [seconds]
+ * @returns {Promise<any>}
+ */
+export async function exchange(method, path, data, seconds = PATIENCE_S) {
+  let response, text;
+  try {
+    response = await fetch(path, {
+      method,
+      cache: "no-store",
+      headers: { "Content-Type": "application/json" },
+      body: data === undefined ? undefined : JSON.stringify({ data }),
+      signal: AbortSignal.timeout(seconds * 1000),
+    });
+    text = await response.text();
+  } catch {
+    note(true);
+    throw new Refusal(t`The node does not answer. Check the result before you try again.`);
+  }
+  // A proxy whose node is gone answers with a page of its own.
+  const isFromNode = response.headers.get("Content-Type") === "application/json";
+  note(!isFromNode);
+  const answer = isFromNode ? JSON.parse(text) : {};
+  if (!response.ok || !isFromNode) throw refusal(response.status, answer);
+  return answer;
+}
+
+/** Sends a request, and returns the `data` of the answer. @type {typeof exchange} */
+export const ask = async (...request) => (await exchange(...request)).data;

@@ -1,0 +1,60 @@
+// Calls in words.
+import { list, t } from "./words.js";
+
+/** @param {Leg} leg */
+export const partyOf = (leg) => leg.name || leg.number || t`Unknown caller`;
+
+/** @param {Leg[]} legs */
+const namesOf = (legs) => list([...new Set(legs.map(partyOf))]);
+
+/** @param {Call} call */
+export const answeredLegs = (call) => call.legs.slice(1).filter((leg) => leg.answered_at_ms);
+
+/** Who has answered, or else what the caller has dialled. @param {Call} call */
+export const calledOf = (call) => namesOf(answeredLegs(call)) || call.dialled_name || call.dialled;
+
+/** What the switch does with a caller who talks to nobody. */
+const activities = () => ({
+  play_and_get_digits: t`is in a menu of`,
+  playback: t`listens to`,
+  record: t`leaves a message for`,
+  fifo: t`waits for`,
+  conference: t`is in the conference`,
+  valet_park: t`is parked at`,
+});
+
+/**
+ * The middle and the end of a sentence about a call that is up: Ada *talks to* *Ben*.
+ * @param {Call} call
+ */
+export function stateOf(call) {
+  const [[caller, ...others], talking] = [call.legs, answeredLegs(call)];
+  if (talking.length) {
+    const since = Math.max(...talking.map((leg) => leg.answered_at_ms));
+    return { verb: t`talks to`, tone: "good", other: namesOf(talking), since };
+  }
+  const since = caller.started_at_ms;
+  if (others.length) return { verb: t`rings`, tone: "warn", other: namesOf(others), since };
+  return { verb: activities()[caller.application] ?? t`calls`, other: calledOf(call), since };
+}
+
+/** How long people have talked, in milliseconds. @param {Call} call */
+export const talkOf = (call) =>
+  answeredLegs(call).reduce((sum, leg) => sum + leg.ended_at_ms - leg.answered_at_ms, 0);
+
+/**
+ * Callers from outside who reached nobody, and with whom nobody has spoken since.
+ * @param {Call[]} calls The latest first.
+ */
+export function notCalledBack(calls) {
+  // The same number comes with and without the code of its country.
+  const digits = (/** @type {Leg} */ leg) => leg.number.slice(-8);
+  const [settled, waiting] = [new Set(), []];
+  for (const call of calls) {
+    const [caller] = call.legs;
+    if (call.is_missed && !caller.device_id && !settled.has(digits(caller))) waiting.push(call);
+    if (call.is_missed) settled.add(digits(caller));
+    if (answeredLegs(call).length) call.legs.forEach((leg) => settled.add(digits(leg)));
+  }
+  return waiting;
+}

@@ -1,0 +1,111 @@
+// What needs a hand: the node's notices, and what the page sees for itself.
+import { nameOf } from "./lists.js";
+import { capital, list, t, told } from "./words.js";
+
+/** How many people are named one by one whose phones are not connected. */
+const NAMED_MAX = 5;
+
+/** Why a phone is not connected, or that it is. @param {PhoneState} [state] */
+export function connectionOf(state) {
+  if (state?.registered) return t`Connected`;
+  const reasons = {
+    refused: t`The phone uses a wrong password`,
+    silent: t`The phone has stopped answering`,
+    logged_out: t`The phone has logged out`,
+    switch_unreachable: t`Its switch does not answer`,
+    disabled: t`The phone is disabled`,
+  };
+  return reasons[state?.reason] ?? t`Not connected yet`;
+}
+
+/** The page that mends each kind of notice. */
+const buttons = () => ({
+  emergency_caller_id: { text: t`Enter the number`, href: "/office" },
+  external_caller_id: { text: t`Enter the number`, href: "/office" },
+  unlimited_calls: { text: t`Set a limit`, href: "/office" },
+  https: { text: t`Open HTTPS`, href: "/https" },
+  https_port: { text: t`Open HTTPS`, href: "/https" },
+});
+
+/** @param {Notice} notice @returns {Finding} */
+const ofNotice = ({ key, severity, title, effect, remedy }) => ({
+  key,
+  tone: severity === "critical" ? "bad" : "warn",
+  title: told(title),
+  effect: told(effect),
+  remedy: capital(told(remedy)),
+  button: buttons()[key.split("/")[0]],
+});
+
+/** @param {Person[]} people @param {Map<string, PhoneState>} states @returns {Finding[]} */
+function ofPhones(people, states) {
+  const statesOf = (/** @type {Person} */ person) => person.phones.map(({ id }) => states.get(id));
+  const away = people.filter((person) => {
+    const enabled = statesOf(person).filter((state) => state && state.reason !== "disabled");
+    return enabled.length && !enabled.some((state) => state.registered);
+  });
+  if (away.length > NAMED_MAX) {
+    const title = t`${away.length} people have no phone connected`;
+    const button = { text: t`Show them`, href: "/people" };
+    return [{ key: "phones", tone: "warn", title, effect: t`Callers cannot reach them.`, button }];
+  }
+  return away.map((person) => ({
+    key: person.id,
+    tone: "warn",
+    title: t`${nameOf(person)} has no phone connected`,
+    effect: `${connectionOf(statesOf(person)[0])}.`,
+    button: { text: t`Connect it`, href: `/people/${person.id}` },
+  }));
+}
+
+/**
+ * The most urgent first.
+ * @param {{ notices: Notice[], people: Person[], states: Map<string, PhoneState>,
+ *   numbers: Record<string, { used_by?: string }>, switches?: Switch[] }} known
+ */
+export function findingsOf({ notices, people, states, numbers, switches }) {
+  const found = [...notices.map(ofNotice), ...ofPhones(people, states)];
+  if (switches?.length === 0) found.unshift(noSwitch());
+  if (!people.length && !states.size) {
+    const button = { text: t`Add a person`, href: "/people/new" };
+    const [title, effect] = [
+      t`Nobody has a phone yet`,
+      t`Each person gets an extension and a phone.`,
+    ];
+    found.push({ key: "people", tone: "warn", title, effect, button });
+  }
+  const idle = Object.keys(numbers).filter((number) => !numbers[number].used_by);
+  if (idle.length) {
+    found.push({
+      key: "numbers",
+      tone: "warn",
+      title: t`${idle.length} numbers lead nowhere`,
+      effect: t`Whoever calls ${list(idle.slice(0, NAMED_MAX))} hears that it does not exist.`,
+      button: { text: t`Choose a person`, href: "/people" },
+    });
+  }
+  return found;
+}
+
+/** @returns {Finding} */
+export const noSwitch = () => ({
+  key: "switch",
+  tone: "bad",
+  title: t`No FreeSWITCH is attached`,
+  effect: t`Phones cannot connect or make calls.`,
+  remedy: t`Run \`fipple switch install\` on its machine, and start the node with
+    \`--switch fs1=127.0.0.1:8021\`.`,
+});
+
+/**
+ * What the cluster can lose without callers noticing.
+ * @param {Member[]} members @param {Switch[]} switches
+ */
+export function reserveOf(members, switches) {
+  const alive = members.filter(({ state }) => state === "alive").map(({ name }) => name);
+  if (!switches.length || switches.some((one) => !one.attached_to)) return "";
+  if (alive.length === 1) return t`If the node ${alive[0]} stops, new calls are not answered.`;
+  const weak = switches.find((one) => one.reachable_from.length < 2);
+  if (weak) return t`Only one node reaches the switch ${weak.name}.`;
+  return t`One of ${list(alive)} can fail, and calls go on.`;
+}

@@ -1,0 +1,82 @@
+// The lists that several pages show.
+import { below, isAdmin, isOperator } from "./session.js";
+import { useAnswer, useData } from "./store.js";
+import { fromGregorian } from "./times.js";
+
+/** Events keep the lists of admins fresh. Users get none, so their pages ask more often. */
+const interval = () => (isAdmin() ? 15 : 3);
+
+/** @param {Person} person */
+export const nameOf = (person) => `${person.first_name} ${person.last_name}`;
+
+/** Sorted by extension. @returns {Person[] | undefined} */
+export function usePeople() {
+  /** @type {Person[] | undefined} */
+  const people = useData(below("people?paginate=false"), 60);
+  return people?.toSorted((a, b) =>
+    a.extension.localeCompare(b.extension, "en", { numeric: true }),
+  );
+}
+
+/** By the ID of the device. @returns {Map<string, PhoneState> | undefined} */
+export function usePhoneStates(everySeconds = 15) {
+  /** @type {PhoneState[] | undefined} */
+  const states = useData(below("devices/status"), everySeconds);
+  return states && new Map(states.map((state) => [state.device_id, state]));
+}
+
+/** @returns {{ calls?: Call[], hasGaps: boolean }} */
+export function useLiveCalls() {
+  const { data, answer } = useAnswer(below("calls/live"), Math.min(5, interval()));
+  return { calls: data, hasGaps: Boolean(answer?.unanswered?.length) };
+}
+
+/** @param {string | false} query */
+export const usePastCalls = (query) => useAnswer(query && below(`calls?${query}`), interval());
+
+/** @returns {{ members?: Member[], switches?: Switch[] }} */
+export const useMachines = () => ({
+  members: useData(isOperator() && "/v2/cluster/members", 3),
+  switches: useData(isOperator() && "/v2/cluster/switches", 3),
+});
+
+/** @param {Sound[]} sounds */
+const latestFirst = (sounds) => sounds.toSorted((a, b) => b.at_ms - a.at_ms);
+
+/** The messages in all mailboxes that the reader may open. @returns {Sound[] | undefined} */
+export function useMessages() {
+  /** @type {[Record<string, any[]>] | undefined} */
+  const all = useData(below("vmboxes/messages"), interval());
+  /** @type {{ id: string, name: string }[]} */
+  const boxes = useData(below("vmboxes?paginate=false")) ?? [];
+  const messages = Object.entries(all?.[0] ?? {}).flatMap(([box, some]) =>
+    some
+      .filter((message) => message.folder !== "deleted")
+      .map((message) => ({
+        id: message.media_id,
+        call: message.call_id,
+        who: message.caller_id_name || message.caller_id_number,
+        where: boxes.find(({ id }) => id === box)?.name ?? "",
+        at_ms: fromGregorian(message.timestamp),
+        is_new: message.folder === "new",
+        path: below(`vmboxes/${box}/messages/${message.media_id}/raw`),
+      })),
+  );
+  return all && latestFirst(messages);
+}
+
+/** Those of one call, or all. @param {string} [call] */
+export function useRecordings(call) {
+  const filter = call ? `&filter_call=${encodeURIComponent(call)}` : "";
+  const { data, refusal } = useAnswer(isAdmin() && below(`recordings?paginate=false${filter}`));
+  const recordings = data?.map((/** @type {any} */ recording) => ({
+    id: recording.id,
+    call: recording.call,
+    who: recording.caller_name || recording.caller_number,
+    where: recording.dialled_number,
+    at_ms: fromGregorian(recording.timestamp),
+    is_new: false,
+    path: below(`recordings/${recording.id}/raw`),
+  }));
+  return { recordings: recordings && latestFirst(recordings), refusal };
+}

@@ -1,0 +1,181 @@
+// Calls that are up, and below them those that have ended. One page, because one becomes the other.
+import { exchange } from "../api.js";
+import { answeredLegs, calledOf, partyOf, stateOf, talkOf } from "../calls.js";
+import { useNow } from "../changes.js";
+import { useLiveCalls, useMessages, usePastCalls, useRecordings } from "../lists.js";
+import { Refused, useAction } from "../parts/form.js";
+import { Icon } from "../parts/icon.js";
+import { Waiting } from "../parts/layers.js";
+import { Player } from "../parts/player.js";
+import { below, isAdmin } from "../session.js";
+import { clock, day, span } from "../times.js";
+import { html, useEffect, useState } from "../ui.js";
+import { t } from "../words.js";
+import { CallPanel } from "./call.js";
+
+/** How long typing has to pause before the node is asked. */
+const TYPING_MS = 250;
+
+/** How many players are drawn at first, and with each click for more. */
+const SOUNDS_SHOWN = 50;
+
+/** @param {{ id?: string }} properties */
+export function Calls({ id }) {
+  const { calls: live, hasGaps } = useLiveCalls();
+  const [[tab, setTab], [typed, setTyped], [text, setText]] = ["all", "", ""].map((one) =>
+    useState(one),
+  );
+  useEffect(() => {
+    const timer = setTimeout(() => setText(typed.trim()), TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  const tabs = { all: t`All`, missed: t`Missed`, messages: t`Messages` };
+  if (isAdmin()) tabs.recordings = t`Recordings`;
+  const List = { messages: Messages, recordings: Recordings }[tab] ?? Past;
+  return html`
+    <div class=${id ? "split open" : "split"}>
+      <div class="page">
+        <header class="head">
+          <div>
+            <h1>${t`Calls`}</h1>
+            <p>${live?.length ? t`${live.length} calls now` : t`Nobody is on the phone.`}</p>
+          </div>
+        </header>
+        ${hasGaps && html`<${Gaps} />`}
+        ${live?.length > 0 && html`<${Live} calls=${live} chosen=${id} />`}
+        <div class="filter">
+          ${Object.entries(tabs).map(
+            ([name, label]) => html`
+            <button aria-pressed=${tab === name} onClick=${() => setTab(name)}>${label}</button>`,
+          )}
+          <input type="search" placeholder=${t`Name or number`} aria-label=${t`Name or number`}
+            onInput=${(event) => setTyped(event.target.value)} />
+        </div>
+        <${List} key=${tab + text} text=${text} isMissed=${tab === "missed"} chosen=${id} />
+      </div>
+      ${
+        id &&
+        live &&
+        html`
+        <${CallPanel} key=${id} id=${id} live=${live.find((one) => one.id === id)} />`
+      }
+    </div>`;
+}
+
+const Gaps = () => html`<p class="refused">${t`Calls may be missing: a node does not answer.`}</p>`;
+
+/** @param {{ calls: Call[], chosen?: string }} properties */
+function Live({ calls, chosen }) {
+  const now = useNow();
+  return html`
+    <ul class="rows live" aria-label=${t`Now`}>
+      ${calls.toReversed().map((call) => {
+        const [{ verb, tone, other, since }, [caller]] = [stateOf(call), call.legs];
+        return html`
+          <li key=${call.id} class="tone-${tone}">
+            <a href="/calls/${call.id}" aria-current=${call.id === chosen}>
+              <span class="dot" />
+              <span class="who">
+                <strong>${partyOf(caller)} </strong><span class="verb">${verb}</span>
+                <strong> ${other}</strong>
+              </span>
+              <time>${span(now - since)}</time>
+            </a>
+          </li>`;
+      })}
+    </ul>`;
+}
+
+/** @param {{ text: string, isMissed: boolean, chosen?: string }} properties */
+function Past({ text, isMissed, chosen }) {
+  const query = `text=${encodeURIComponent(text)}&missed=${isMissed}`;
+  const { answer: latest, refusal } = usePastCalls(query);
+  // With the first page as it was: new calls push others off it.
+  const [pages, setPages] = useState([]);
+  const [more, messages] = [useAction(), useMessages() ?? []];
+  if (!latest) return html`<${Waiting} refusal=${refusal} />`;
+  const next = (pages.at(-1) ?? latest).next_start_key;
+  const readOn = async () => {
+    const page = await exchange(
+      "GET",
+      below(`calls?${query}&start_key=${encodeURIComponent(next)}`),
+    );
+    setPages([latest, ...pages, page]);
+  };
+  /** @type {Map<string, Call>} */
+  const calls = new Map([latest, ...pages].flatMap(({ data }) => data.map((one) => [one.id, one])));
+  const startOf = (/** @type {Call} */ call) => call.legs[0].started_at_ms;
+  const sorted = [...calls.values()].toSorted((one, other) => startOf(other) - startOf(one));
+  const hasMessage = new Set(messages.map(({ call }) => call));
+  const nothing = text || isMissed ? t`No call fits.` : t`Calls appear here when they end.`;
+  return html`
+    ${latest.unanswered && html`<${Gaps} />`}
+    ${[...Map.groupBy(sorted, (call) => day(startOf(call)))].map(
+      ([name, some]) => html`
+      <section key=${name} class="day">
+        <h2>${name}</h2>
+        <ul class="rows past">
+          ${some.map(
+            (call) => html`
+            <${PastCall} key=${call.id} call=${call} isChosen=${call.id === chosen}
+              hasMessage=${hasMessage.has(call.id)} />`,
+          )}
+        </ul>
+      </section>`,
+    )}
+    ${!calls.size && !next && html`<p class="empty">${nothing}</p>`}
+    <${Refused} refusal=${more.refusal} />
+    ${next && html`<button onClick=${() => more.run(readOn)}>${t`Show earlier ones`}</button>`}`;
+}
+
+/** @param {{ call: Call, isChosen: boolean, hasMessage: boolean }} properties */
+function PastCall({ call, isChosen, hasMessage }) {
+  const [caller] = call.legs;
+  const length = answeredLegs(call).length
+    ? talkOf(call)
+    : caller.ended_at_ms - caller.started_at_ms;
+  const [icon, result] = hasMessage
+    ? ["voicemail", t`left a message`]
+    : call.is_missed
+      ? ["missed", t`reached nobody`]
+      : ["call", span(length)];
+  return html`
+    <li class=${icon}>
+      <a href="/calls/${call.id}" aria-current=${isChosen}>
+        <${Icon} name=${icon} size="16" />
+        <span class="who"><strong>${partyOf(caller)}</strong> → ${calledOf(call)}</span>
+        <span class="result">${result}</span><time>${clock(caller.started_at_ms)}</time>
+      </a>
+    </li>`;
+}
+
+/** @param {{ text: string }} properties */
+const Messages = ({ text }) =>
+  html`<${Sounds} sounds=${useMessages()} text=${text} nothing=${t`No messages.`} />`;
+
+/** @param {{ text: string }} properties */
+function Recordings({ text }) {
+  const { recordings, refusal } = useRecordings();
+  return html`
+    <${Sounds} sounds=${recordings} refusal=${refusal} text=${text}
+      nothing=${t`No recordings.`} />`;
+}
+
+/** @param {{ sounds?: Sound[], refusal?: Error, text: string, nothing: string }} properties */
+function Sounds({ sounds, refusal, text, nothing }) {
+  const [count, setCount] = useState(SOUNDS_SHOWN);
+  if (!sounds) return html`<${Waiting} refusal=${refusal} />`;
+  const found = sounds.filter((one) =>
+    `${one.who} ${one.where}`.toLowerCase().includes(text.toLowerCase()),
+  );
+  if (!found.length) return html`<p class="empty">${nothing}</p>`;
+  return html`
+    <ul class="rows">
+      ${found.slice(0, count).map((one) => html`<${Player} key=${one.id} ...${one} />`)}
+    </ul>
+    ${
+      found.length > count &&
+      html`
+      <button onClick=${() => setCount(count + SOUNDS_SHOWN)}>${t`Show earlier ones`}</button>`
+    }`;
+}

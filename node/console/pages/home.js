@@ -1,0 +1,127 @@
+// Is everything well, and what needs a hand?
+import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
+import { useNow } from "../changes.js";
+import { findingsOf, reserveOf } from "../findings.js";
+import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
+import { FindingRow } from "../parts/finding.js";
+import { Icon } from "../parts/icon.js";
+import { Waiting } from "../parts/layers.js";
+import { below, isOperator } from "../session.js";
+import { useAnswer, useData } from "../store.js";
+import { clock, isToday, span } from "../times.js";
+import { html } from "../ui.js";
+import { t } from "../words.js";
+
+/** How many calls a card lists. */
+const ROWS = 5;
+
+export function Home() {
+  const { data: notices, refusal } = useAnswer(isOperator() ? "/v2/notices" : below("notices"), 10);
+  const [people, states, { members, switches }] = [usePeople(), usePhoneStates(), useMachines()];
+  const numbers = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
+  if (!notices || !people || !states) return html`<${Waiting} refusal=${refusal} />`;
+  const found = findingsOf({ notices, people, states, numbers, switches });
+  const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone)) ?? "good";
+  return html`
+    <div class="page">
+      <header class="head tone-${worst}">
+        <span class="mark"><${Icon} name=${found.length ? "warning" : "check"} size="22" /></span>
+        <div>
+          <h1>${found.length ? t`${found.length} things need a hand` : t`All is well`}</h1>
+          <p>${members && switches && reserveOf(members, switches)}</p>
+        </div>
+      </header>
+      ${
+        found.length > 0 &&
+        html`
+        <ul class="notices">
+          ${found.map((one) => html`<${FindingRow} key=${one.key} ...${one} />`)}
+        </ul>`
+      }
+      <div class="columns"><${Now} states=${[...states.values()]} /><${Missed} /></div>
+      ${members && switches && html`<${Machines} members=${members} switches=${switches} />`}
+    </div>`;
+}
+
+/** @param {{ call: Call, tone?: string, time: string }} properties */
+const CallLink = ({ call, tone, time }) => html`
+  <li class="tone-${tone}">
+    <a href="/calls/${call.id}">
+      <span class="dot" /><span class="who">${partyOf(call.legs[0])} → ${calledOf(call)}</span>
+      <time>${time}</time>
+    </a>
+  </li>`;
+
+/** @param {{ states: PhoneState[] }} properties */
+function Now({ states }) {
+  const [now, { calls = [] }] = [useNow(), useLiveCalls()];
+  const connected = states.filter(({ registered }) => registered).length;
+  return html`
+    <section class="card">
+      <header><h2>${t`Now`}</h2><a href="/calls">${t`All calls`}</a></header>
+      <div class="figures">
+        <div><b>${calls.length}</b>${t`calls in progress`}</div>
+        <div><b>${connected}<i>/${states.length}</i></b>${t`phones connected`}</div>
+      </div>
+      <ul class="mini">
+        ${calls.slice(0, ROWS).map((call) => {
+          const { tone, since } = stateOf(call);
+          const time = span(now - since);
+          return html`<${CallLink} key=${call.id} call=${call} tone=${tone} time=${time} />`;
+        })}
+      </ul>
+    </section>`;
+}
+
+function Missed() {
+  /** @type {Call[]} */
+  const latest = usePastCalls("page_size=100").data ?? [];
+  const today = latest.filter((call) => isToday(call.legs[0].started_at_ms));
+  const waiting = notCalledBack([...(useLiveCalls().calls ?? []), ...today]);
+  return html`
+    <section class="card">
+      <header><h2>${t`Missed today, and not called back`}</h2></header>
+      <ul class="mini">
+        ${waiting.slice(0, ROWS).map(
+          (call) => html`
+          <${CallLink} key=${call.id} call=${call} tone="bad"
+            time=${clock(call.legs[0].started_at_ms)} />`,
+        )}
+        ${!waiting.length && html`<li class="none">${t`Nobody among the latest callers.`}</li>`}
+        ${
+          waiting.length > ROWS &&
+          html`
+          <li class="none">${t`and ${waiting.length - ROWS} more`}</li>`
+        }
+      </ul>
+    </section>`;
+}
+
+/** @param {{ members: Member[], switches: Switch[] }} properties */
+function Machines({ members, switches }) {
+  const states = { alive: t`runs`, draining: t`hands over its work`, down: t`does not answer` };
+  const row = (
+    /** @type {string} */ name,
+    /** @type {boolean} */ isWell,
+    /** @type {string} */ text,
+  ) =>
+    html`<li key=${name} class="tone-${isWell ? "good" : "bad"}">
+      <span class="dot" /><strong>${name}</strong><small>${text}</small>
+    </li>`;
+  const ofSwitch = (/** @type {Switch} */ { name, attached_to }) => {
+    const node = members.find(({ id }) => id === attached_to)?.name;
+    return row(
+      name,
+      Boolean(node),
+      node ? t`switch, controlled by ${node}` : t`switch, takes no calls`,
+    );
+  };
+  return html`
+    <section class="card">
+      <header><h2>${t`Machines`}</h2></header>
+      <div class="columns machines">
+        <ul>${members.map((one) => row(one.name, one.state !== "down", states[one.state]))}</ul>
+        <ul>${switches.map(ofSwitch)}</ul>
+      </div>
+    </section>`;
+}

@@ -1,0 +1,52 @@
+// What applies to the whole office.
+import { ask } from "../api.js";
+import { Field, Form, ZoneField } from "../parts/form.js";
+import { Waiting } from "../parts/layers.js";
+import { account, below, isOperator, openAccount } from "../session.js";
+import { useAnswer } from "../store.js";
+import { html } from "../ui.js";
+import { t } from "../words.js";
+
+export function Office() {
+  const { data: limits, refusal } = useAnswer(isOperator() && below("limits"));
+  if (isOperator() && !limits) return html`<${Waiting} refusal=${refusal} />`;
+  const save = async (/** @type {Record<string, string>} */ values) => {
+    const { name, timezone, number, registrar, resource_consuming_calls: calls } = values;
+    await ask("PATCH", `/v2/accounts/${account.id}`, {
+      name,
+      timezone,
+      caller_id: { external: { number: number.replace(/\(0\)|[^+\d]/g, "") || null } },
+      provision: { registrar: registrar.trim() || null },
+    });
+    if (limits)
+      await ask("PATCH", below("limits"), { resource_consuming_calls: calls ? +calls : null });
+    await openAccount(account.id);
+  };
+  const most = limits?.resource_consuming_calls;
+  return html`
+    <div class="page narrow">
+      <header class="head"><div><h1>${t`Office`}</h1></div></header>
+      <div class="card">
+        <${Form} submit=${save} button=${t`Save`}>
+          <${Field} name="name" label=${t`Name of the office`} initial=${account.name} required />
+          <${ZoneField} initial=${account.timezone ?? "UTC"} />
+          <${Field} name="number" type="tel" label=${t`Main number`}
+            pattern=${"\\+[\\d \\(\\)\\/\\-]{6,}"}
+            initial=${account.caller_id?.external?.number}
+            hint=${t`People outside and emergency services see it.
+              Write it like +44 20 7946 0100.`} />
+          <${Field} name="registrar" label=${t`Address of the switch`}
+            initial=${account.provision?.registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
+            hint=${t`New phones connect to it.
+              Only needed if the switch is behind a NAT or a proxy.`} />
+          ${
+            limits &&
+            html`
+            <${Field} name="resource_consuming_calls" type="number" min="0"
+              label=${t`Outside calls at the same time`} initial=${most >= 0 ? most : ""}
+              hint=${t`This limits what a stolen password can cost. Empty means no limit.`} />`
+          }
+        </${Form}>
+      </div>
+    </div>`;
+}

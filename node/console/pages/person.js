@@ -1,0 +1,173 @@
+// One form for a person: name, numbers, mailbox and rights. Below it, the phones.
+import { go } from "../address.js";
+import { ask } from "../api.js";
+import { connectionOf } from "../findings.js";
+import { nameOf, usePhoneStates } from "../lists.js";
+import { Copy } from "../parts/copy.js";
+import { Field, Form, Refused, useAction } from "../parts/form.js";
+import { Confirm, Panel, Waiting } from "../parts/layers.js";
+import { PhoneSetup, Ring } from "../parts/phone-setup.js";
+import { below } from "../session.js";
+import { refresh, useAnswer } from "../store.js";
+import { html, useEffect, useRef, useState } from "../ui.js";
+import { t } from "../words.js";
+import { Removal } from "./person-removal.js";
+
+/**
+ * @param {{ id: string, added?: Person, onAdded: (person?: Person) => void,
+ *   onRemoved: (person: Person) => void }} properties
+ */
+export function PersonPanel({ id, added, onAdded, onRemoved }) {
+  const path = below(`people/${encodeURIComponent(id)}`);
+  const { data: person = added, refusal } = useAnswer(id !== "new" && path);
+  const [[phone, setPhone], [pin, setPin]] = [useState(added?.phone), useState(added?.pin)];
+  useEffect(() => (added ? () => onAdded(undefined) : undefined), []);
+  if (id === "new") {
+    const add = async (/** @type {object} */ wanted) => {
+      const created = await ask("PUT", below("people"), wanted);
+      onAdded(created);
+      go(`/people/${created.id}`, { replace: true });
+      refresh(/people/);
+    };
+    return html`
+      <${Panel} title=${t`Add a person`} back="/people"><${PersonForm} save=${add} /></${Panel}>`;
+  }
+  if (!person) {
+    const why = refusal?.status === 404 ? new Error(t`This person was removed.`) : refusal;
+    return html`
+      <${Panel} title=${t`Person`} back="/people"><${Waiting} refusal=${why} /></${Panel}>`;
+  }
+  const change = async (/** @type {object} */ wanted) => {
+    setPin((await ask("PATCH", path, wanted)).pin ?? pin);
+    await refresh(/people/);
+  };
+  return html`
+    <${Panel} title=${nameOf(person)} back="/people"
+      about=${person.extension && t`Extension ${person.extension}`}>
+      ${phone && html`<${PhoneSetup} key=${phone.password} phone=${phone} pin=${pin} />`}
+      ${!phone && pin && html`<p role="status">${t`Mailbox PIN`} <${Copy} text=${pin} /></p>`}
+      <${Phones} person=${person} path=${path} shown=${phone?.id} show=${setPhone} />
+      <h3>${t`Settings`}</h3>
+      <${PersonForm} person=${person} save=${change}
+        beside=${html`<${Removal} person=${person} path=${path} done=${onRemoved} />`} />
+    </${Panel}>`;
+}
+
+/**
+ * @param {{ person?: Person, save: (wanted: object) => Promise<void>, beside?: View }} properties
+ */
+function PersonForm({ person, save, beside }) {
+  // Only what was edited is sent, so that it undoes nobody else's change.
+  const saved = useRef({ ...person, pin: "", password: "" });
+  const submit = async (/** @type {Record<string, any>} */ values) => {
+    values.numbers = values.numbers
+      .split(/[,;]/)
+      .map((one) => one.trim())
+      .filter(Boolean);
+    const isEdited = ([name, value]) =>
+      `${value}` !== `${saved.current[name]}` &&
+      (value !== "" || !["pin", "password"].includes(name));
+    await save(Object.fromEntries(Object.entries(values).filter(isEdited)));
+    saved.current = values;
+  };
+  const destinations = [
+    ["everywhere", t`Everywhere`],
+    ["national", t`Within the country`],
+    ["inside", t`Only colleagues`],
+  ];
+  const unchanged = t`Leave it empty to keep it.`;
+  return html`
+    <${Form} submit=${submit} button=${person ? t`Save` : t`Add`} beside=${beside}>
+      <div class="pair">
+        <${Field} name="first_name" label=${t`First name`} initial=${person?.first_name} required
+          first=${!person} />
+        <${Field} name="last_name" label=${t`Last name`} initial=${person?.last_name} required />
+      </div>
+      <div class="pair">
+        <${Field} name="extension" label=${t`Extension`} initial=${person?.extension}
+          inputmode="numeric" hint=${!person && t`Leave it empty to get the next free one.`} />
+        <${Field} name="numbers" label=${t`Outside numbers`} initial=${person?.numbers.join(", ")}
+          hint=${t`With commas between them.`} />
+      </div>
+      ${
+        !person &&
+        html`
+        <${Field} name="phone" type="checkbox" label=${t`Set up a phone`} initial=${true} />`
+      }
+      <${Field} name="voicemail" type="checkbox" initial=${person?.voicemail ?? true}
+        label=${t`A mailbox takes unanswered calls`} />
+      <div class="pair">
+        <${Field} name="email" type="email" label=${t`Email`} initial=${person?.email}
+          autocomplete="off" />
+        <${Field} name="pin" label=${t`Mailbox PIN`} inputmode="numeric" autocomplete="off"
+          hint=${person ? unchanged : t`Leave it empty to get one.`} />
+      </div>
+      <${Field} name="may_call" label=${t`May call`} options=${destinations}
+        initial=${person?.may_call} hint=${t`Emergency calls always work.`} />
+      <div class="pair">
+        <${Field} name="username" label=${t`Login name`} initial=${person?.username}
+          autocomplete="off" autocapitalize="none" hint=${t`For a login to this console.`} />
+        <${Field} name="password" type="password" label=${t`Login password`}
+          autocomplete="new-password"
+          hint=${person?.can_log_in ? unchanged : t`At least 10 characters.`} />
+      </div>
+      <${Field} name="is_admin" type="checkbox" initial=${person?.is_admin}
+        label=${t`May change everything in this office`} />
+    </${Form}>`;
+}
+
+/**
+ * @param {{ person: Person, path: string, shown?: string,
+ *   show: (phone?: PhoneSettings) => void }} properties
+ */
+function Phones({ person, path, shown, show }) {
+  const [states, { run, refusal }, [question, setQuestion]] = [
+    usePhoneStates(),
+    useAction(),
+    useState(),
+  ];
+  const setUp = async (id = "") => {
+    show(await ask("POST", `${path}/phones/${id}`, {}));
+    await refresh(/people|devices/);
+  };
+  const remove = async (/** @type {string} */ id) => {
+    await ask("DELETE", below(`devices/${id}`));
+    if (id === shown) show(undefined);
+    await refresh(/people|devices/);
+  };
+  const row = (/** @type {Person["phones"][0]} */ { id, username }) => {
+    const isConnected = states?.get(id)?.registered;
+    const confirm = (/** @type {string} */ button, /** @type {typeof remove} */ action) =>
+      setQuestion({
+        title: t`Disconnect the phone ${username}?`,
+        button,
+        action: () => action(id),
+      });
+    const again = () => (isConnected ? confirm(t`Set up again`, setUp) : run(() => setUp(id)));
+    return html`
+      <li key=${id} class="phone tone-${isConnected ? "good" : "warn"}">
+        <p class="connection">
+          <span class="dot" /><strong>${username}</strong>${states && connectionOf(states.get(id))}
+        </p>
+        ${isConnected && id !== shown && html`<${Ring} device=${id} />`}
+        <div class="buttons">
+          <button onClick=${again}>${t`Set up again`}</button>
+          <button class="danger" onClick=${() => confirm(t`Remove the phone`, remove)}>
+            ${t`Remove the phone`}
+          </button>
+        </div>
+      </li>`;
+  };
+  return html`
+    <h3>${t`Phones`}</h3>
+    ${person.phones.length > 0 && html`<ul class="rows">${person.phones.map(row)}</ul>`}
+    <${Refused} refusal=${refusal} />
+    <div class="buttons"><button onClick=${() => run(setUp)}>${t`Add a phone`}</button></div>
+    ${
+      question &&
+      html`
+      <${Confirm} ...${question} close=${() => setQuestion(undefined)}>
+        <p>${t`Its password stops working at once.`}</p>
+      </${Confirm}>`
+    }`;
+}

@@ -1,0 +1,102 @@
+// Forms. The browser keeps what people type, so that nothing is lost when the node refuses it.
+import { Refusal } from "../api.js";
+import { createContext, html, useContext, useEffect, useRef, useState } from "../ui.js";
+import { t } from "../words.js";
+
+/** What is wrong with each field of the form around. */
+const Problems = createContext({});
+
+/** Runs one action at a time, and remembers why it has failed. */
+export function useAction() {
+  const [state, setState] = useState({});
+  const running = useRef(false);
+  /** @param {() => Promise<unknown>} action */
+  const run = async (action) => {
+    if (running.current) return;
+    running.current = true;
+    setState({ isBusy: true });
+    try {
+      setState({ isDone: true, result: await action() });
+    } catch (refusal) {
+      setState({ refusal: refusal instanceof Refusal ? refusal : new Refusal(refusal.message) });
+    }
+    running.current = false;
+  };
+  return { ...state, run, reset: () => setState({}) };
+}
+
+/** @param {{ refusal?: Error }} properties */
+export const Refused = ({ refusal }) =>
+  refusal && html`<p class="refused" role="alert">${refusal.message}</p>`;
+
+/**
+ * `submit` gets the values by the names of the fields.
+ * @param {{ submit: (values: Record<string, any>) => Promise<unknown>, button: string,
+ *   beside?: View, children: View }} properties
+ */
+export function Form({ submit, button, beside, children }) {
+  const [form, { run, reset, isBusy, isDone, refusal }] = [useRef(), useAction()];
+  useEffect(() => form.current.querySelector("[aria-invalid=true]")?.focus(), [refusal]);
+  const submitted = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    const fields = [...form.current.elements].filter(({ name }) => name);
+    const valueOf = (/** @type {HTMLInputElement} */ field) =>
+      ({ checkbox: field.checked, file: field.files?.[0] })[field.type] ?? field.value;
+    run(() => submit(Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]))));
+  };
+  const wrong = Object.keys(refusal?.fields ?? {});
+  const isShown = wrong.length && wrong.every((name) => form.current.elements.namedItem(name));
+  return html`
+    <form class="fields" ref=${form} onSubmit=${submitted} onInput=${() => isDone && reset()}>
+      <${Problems.Provider} value=${refusal?.fields ?? {}}>${children}</${Problems.Provider}>
+      <${Refused} refusal=${isShown ? undefined : refusal} />
+      <div class="buttons">
+        <button class="main" aria-disabled=${Boolean(isBusy)}>${button}</button>
+        <span class="done" role="status">${isDone && t`Saved`}</span>
+        ${beside}
+      </div>
+    </form>`;
+}
+
+/**
+ * An input, or with `options` a choice. `initial` is its first value.
+ * @param {{ name: string, label: string, hint?: View, initial?: any, type?: string,
+ *   options?: [string, string][], first?: boolean, [attribute: string]: any }} properties
+ */
+export function Field({ name, label, hint, initial, options, first, ...rest }) {
+  const [input, problem] = [useRef(), useContext(Problems)[name]];
+  const isBox = rest.type === "checkbox";
+  useEffect(() => {
+    if (initial !== undefined) input.current[isBox ? "checked" : "value"] = initial;
+    if (first) input.current.focus();
+  }, []);
+  const [id, noteId] = [`field-${name}`, `note-${name}`];
+  const shared = { ...rest, id, name, ref: input, "aria-invalid": Boolean(problem) };
+  shared["aria-describedby"] = problem || hint ? noteId : undefined;
+  return html`
+    <div class=${isBox ? "field box" : "field"}>
+      <label for=${id}>${label}</label>
+      ${
+        options
+          ? html`<select ...${shared}>
+            ${options.map(([value, text]) => html`<option value=${value}>${text}</option>`)}
+          </select>`
+          : html`<input ...${shared} />`
+      }
+      ${
+        (problem || hint) &&
+        html`<small id=${noteId} class=${problem ? "wrong" : ""}>${problem ?? hint}</small>`
+      }
+    </div>`;
+}
+
+/** A time zone, which also says how people there dial. @param {{ initial?: string }} properties */
+export function ZoneField({ initial = Intl.DateTimeFormat().resolvedOptions().timeZone }) {
+  // UTC belongs to no country, so people have to choose.
+  const chosen = /^(UTC|Etc\/)/.test(initial) ? "" : initial;
+  const zones = new Set([chosen, ...Intl.supportedValuesOf("timeZone")].toSorted());
+  const options = [...zones].map((zone) => [zone, zone.replaceAll("_", " ") || t`Choose…`]);
+  const hint = t`It also tells the country: how people dial, and the emergency numbers.`;
+  return html`<${Field} name="timezone" label=${t`Time zone`} hint=${hint} options=${options}
+    initial=${chosen} required />`;
+}

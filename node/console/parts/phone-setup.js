@@ -1,0 +1,100 @@
+// Gets a phone from its settings to its first ring.
+import { ask } from "../api.js";
+import { useNow } from "../changes.js";
+import { connectionOf } from "../findings.js";
+import { nameOf, usePeople, usePhoneStates } from "../lists.js";
+import { below } from "../session.js";
+import { html, useMemo } from "../ui.js";
+import { t } from "../words.js";
+import { Copy } from "./copy.js";
+import { useAction } from "./form.js";
+
+/** After this time without a sign of the phone, the page says what to check. */
+const HINT_AFTER_MS = 30_000;
+
+/** The star code that opens a person's own mailbox. */
+const MAILBOX = "*97";
+
+/** Longer than the node lets a phone ring, in seconds. */
+const RINGING_S = 40;
+
+/** @param {{ phone: PhoneSettings, pin?: string }} properties */
+export function PhoneSetup({ phone, pin }) {
+  const state = usePhoneStates(2)?.get(phone.id);
+  const isLate = useNow() - useMemo(Date.now, [phone.password]) > HINT_AFTER_MS;
+  const rows = [
+    [t`Username`, t`also the authentication name`, phone.username],
+    [t`Password`, t`shown only this once`, phone.password],
+    [t`Domain`, t`or SIP server, or realm`, phone.realm],
+    [t`Outbound proxy`, t`with the transport UDP`, phone.server],
+    ...(pin ? [[t`Mailbox PIN`, t`for calls from other phones`, pin]] : []),
+  ];
+  const code = phone.qr_svg && `data:image/svg+xml,${encodeURIComponent(phone.qr_svg)}`;
+  return html`
+    <div class="setup">
+      ${
+        code &&
+        html`
+        <figure>
+          <img src=${code} alt=${t`QR code for Linphone`} width="220" height="220" />
+          <figcaption>
+            ${t`In the app Linphone, choose “Scan QR code”. On a computer, let Linphone fetch its
+              configuration from this link. Both work for 15 minutes.`}
+            <${Copy} text=${phone.link} />
+          </figcaption>
+        </figure>`
+      }
+      <p>
+        ${
+          code ? t`On any other phone, enter this:` : t`Enter this on a desk phone or in a SIP app:`
+        }
+      </p>
+      <dl>
+        ${rows.map(
+          ([name, hint, value]) => html`
+          <div>
+            <dt>${name}<small>${hint}</small></dt>
+            <dd>${value ? html`<${Copy} text=${value} />` : t`the address of your FreeSWITCH`}</dd>
+          </div>`,
+        )}
+      </dl>
+      <p class="connection tone-${state?.registered ? "good" : "warn"}" role="status">
+        <span class="dot" />${connectionOf(state)}${state?.address && ` · ${state.address}`}
+      </p>
+      ${
+        isLate &&
+        state?.reason === "never_registered" &&
+        html`
+        <p class="hint">${t`The switch has seen no phone with this username and domain. Check both,
+          and that the phone can reach the outbound proxy.`}</p>`
+      }
+      ${state?.registered && html`<${Ring} device=${phone.id} />`}
+    </div>`;
+}
+
+/**
+ * Rings a phone. Whoever answers hears the mailbox, or with `callsColleague` rings another person.
+ * @param {{ device: string, callsColleague?: boolean }} properties
+ */
+export function Ring({ device, callsColleague }) {
+  const [people, states] = [usePeople() ?? [], usePhoneStates()];
+  const { run, isBusy, isDone, refusal } = useAction();
+  const isOther = (/** @type {Person} */ { extension, phones }) =>
+    extension &&
+    phones.some(({ id }) => states?.get(id)?.registered) &&
+    phones.every(({ id }) => id !== device);
+  const colleague = callsColleague && people.find(isOther);
+  if (callsColleague && !(colleague && states.get(device)?.registered)) return undefined;
+  const number = encodeURIComponent(colleague ? colleague.extension : MAILBOX);
+  const path = below(`devices/${device}/quickcall/${number}?cid-name=fipple`);
+  const outcome = refusal?.status === 409 ? t`Nobody has answered.` : refusal?.message;
+  return html`
+    <div class="buttons">
+      <button type="button" onClick=${() => run(() => ask("POST", path, {}, RINGING_S))}>
+        ${colleague ? t`Call ${nameOf(colleague)} from it` : t`Ring it`}
+      </button>
+      <span role="status">
+        ${isBusy ? t`It rings. Pick it up.` : isDone ? t`Answered. The phone works.` : outcome}
+      </span>
+    </div>`;
+}

@@ -1,0 +1,71 @@
+// Who has logged in, and which account the pages show.
+import { ask, silentSince } from "./api.js";
+import { announce } from "./changes.js";
+import { refresh } from "./store.js";
+import { showTimesIn } from "./times.js";
+
+/** How often the page asks for its session, in milliseconds. This also renews it. */
+const HEARTBEAT_MS = 3000;
+
+/** Undefined until the node has answered. @type {Session | undefined} */
+export let session;
+/** Undefined in a cluster without accounts. @type {Account | undefined} */
+export let account;
+/** The accounts to choose from. @type {Account[]} */
+export let accounts = [];
+
+export const isOperator = () => session?.role === "operator";
+export const isAdmin = () => isOperator() || session?.role === "admin";
+
+/** A path below the account. @param {string} rest */
+export const below = (rest) => `/v2/accounts/${account?.id}/${rest}`;
+
+/** Shows an account, or reads it again. @param {string} [id] @param {Session} [own] */
+export async function openAccount(id, own = session) {
+  const mayList = own.role !== "user";
+  const all = mayList ? await ask("GET", "/v2/accounts?paginate=false") : [{ id: own.account_id }];
+  const wanted = [id, localStorage.getItem("account"), own.account_id, all[0]?.id];
+  const chosen = wanted.find((one) => all.some((/** @type {Account} */ it) => it.id === one));
+  account = chosen && (await ask("GET", `/v2/accounts/${chosen}`));
+  accounts = all;
+  if (id) localStorage.setItem("account", id);
+  showTimesIn(account?.timezone);
+  announce();
+}
+
+/** @param {Session} next */
+async function adopt(next) {
+  const isSame = ["role", "name", "account_id"].every((field) => next[field] === session?.[field]);
+  // A new page holds nothing of what somebody else was allowed to see.
+  if (session?.role && !isSame) return location.reload();
+  if (next.role && !isSame) await openAccount(undefined, next);
+  const hasChanged = JSON.stringify(next) !== JSON.stringify(session);
+  session = next;
+  if (hasChanged) announce();
+}
+
+/** @param {{ name: string, password: string, account?: string, code?: string }} login */
+export const logIn = async (login) => adopt(await ask("PUT", "/v2/session", login, 30));
+
+export async function logOut() {
+  await ask("DELETE", "/v2/session");
+  location.assign("/");
+}
+
+/** Asks for the session as long as the page is open. After a silence, all is read again. */
+export async function keepSession() {
+  let wasSilent = false;
+  for (;;) {
+    const before = session;
+    try {
+      const next = await ask("GET", "/v2/session");
+      // A login may have overtaken this answer.
+      if (session === before) await adopt(next);
+      if (wasSilent || next.node !== before?.node) refresh();
+    } catch {
+      // The page says that the node is silent.
+    }
+    wasSilent = Boolean(silentSince);
+    await new Promise((resolve) => setTimeout(resolve, wasSilent ? 1000 : HEARTBEAT_MS));
+  }
+}

@@ -1,0 +1,76 @@
+//! People: a user together with his phones, his mailbox and the callflow with his numbers.
+//!
+//! A person is no document of its own. `office` finds the documents that belong together,
+//! `saving` and `phones` write them, all or nothing by way of `draft`, and `removal` deletes them.
+
+mod draft;
+mod office;
+mod phones;
+mod removal;
+mod restriction;
+mod saving;
+#[cfg(test)]
+mod tests;
+
+use serde_json::{Map, Value, json};
+
+use super::types::{Type, type_of_collection};
+use super::{Accounts, Page, Query, Reach, Rejection};
+use crate::Error;
+use office::Office;
+
+pub(crate) use phones::PhoneLogin;
+pub(crate) use saving::Saved;
+
+type Fields = Map<String, Value>;
+
+fn kind(collection: &str) -> Result<&'static Type, Rejection> {
+    type_of_collection(collection).ok_or_else(|| Rejection::Unknown(collection.to_owned()))
+}
+
+/// The value at a path of fields; null if there is none.
+fn at<'a>(fields: &'a Fields, path: &[&str]) -> &'a Value {
+    let first = path.first().and_then(|name| fields.get(*name)).unwrap_or(&Value::Null);
+    path.iter().skip(1).fold(first, |value, name| &value[name])
+}
+
+impl Accounts {
+    /// A page of the people that the caller may see.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub(crate) async fn people(
+        &self,
+        reach: &Reach,
+        account: &str,
+        query: &Query,
+    ) -> Result<Page, Error> {
+        let page = self.list(reach, account, kind("users")?, query).await?;
+        let office = Office::read(self, account).await?;
+        let ids = page.entries.iter().filter_map(|user| user["id"].as_str());
+        let entries = ids.filter_map(|id| Some(office.person(id).ok()?.shown())).collect();
+        Ok(Page { entries, ..page })
+    }
+
+    /// A person. Admins also learn which documents name him.
+    ///
+    /// # Errors
+    /// [`Rejection::Unknown`], also if the caller may not see him.
+    pub(crate) async fn person(
+        &self,
+        reach: &Reach,
+        account: &str,
+        id: &str,
+    ) -> Result<Value, Error> {
+        if matches!(reach, Reach::Own(own) if own != id) {
+            return Err(office::unknown(id).into());
+        }
+        let office = Office::read(self, account).await?;
+        let person = office.person(id)?;
+        let mut shown = person.shown();
+        if *reach == Reach::All {
+            shown["named_by"] = json!(self.mentions(account, &office, &person).await?);
+        }
+        Ok(shown)
+    }
+}

@@ -1,0 +1,96 @@
+//! The phones of people, and what has to be entered on them.
+
+use serde::Serialize;
+use serde_json::json;
+
+use super::draft::Draft;
+use super::office::{Office, full_name};
+use super::saving::{invalid, label};
+use super::{at, kind};
+use crate::accounts::{Accounts, Place, Reach, Rejection, Requester, database_of, text_in};
+use crate::{Error, generated};
+
+/// What a phone logs in with.
+#[derive(Debug, Serialize)]
+pub(crate) struct PhoneLogin {
+    /// The ID of the device.
+    pub(crate) id: String,
+    pub(crate) name: String,
+    pub(crate) username: String,
+    pub(crate) password: String,
+    pub(crate) realm: String,
+    /// The address of the switch, if the account names one.
+    pub(crate) server: Option<String>,
+}
+
+impl Draft<'_> {
+    fn phone_password(&self) -> Result<String, Error> {
+        generated::password(&*self.accounts.inner.host.random, generated::PHONE_PASSWORD_LENGTH)
+    }
+
+    /// Its username is the extension, with a number after it if that is taken. Returns its ID.
+    pub(super) async fn add_phone(
+        &mut self,
+        office: &Office,
+        user: &str,
+        name: &str,
+        extension: &str,
+    ) -> Result<String, Error> {
+        let further = (2..).map(|number: u32| format!("{extension}-{number}"));
+        let mut usernames = std::iter::once(extension.to_owned()).chain(further);
+        let username = usernames.find(|name| !office.has_sip_username(name));
+        let sip = json!({ "username": username, "password": self.phone_password()? });
+        self.write("devices", None, json!({ "name": name, "owner_id": user, "sip": sip })).await
+    }
+}
+
+impl Accounts {
+    /// Gives a person a further phone, or a new password for one that he has. Returns its ID.
+    ///
+    /// # Errors
+    /// [`Rejection`], or if the document cannot be written.
+    pub(crate) async fn set_up_phone(
+        &self,
+        requester: &Requester,
+        account: &str,
+        id: &str,
+        phone: Option<&str>,
+    ) -> Result<String, Error> {
+        let office = Office::read(self, account).await?;
+        let (person, mut draft) = (office.person(id)?, Draft::new(self, requester, account));
+        let Some(phone) = phone else {
+            let missing = || invalid("extension", "required", "a phone or a mailbox needs one");
+            let extension = person.extension().ok_or_else(missing)?;
+            return draft.add_phone(&office, id, &label(&full_name(person.user)), extension).await;
+        };
+        let present = person.phones.iter().find(|(own, _)| *own == phone);
+        let present = present.ok_or_else(|| Rejection::Unknown(format!("phone {phone:?}")))?;
+        let change = json!({ "sip": { "password": draft.phone_password()? } });
+        draft.write("devices", Some(*present), change).await
+    }
+
+    /// What a phone logs in with. The caller decides who may learn it.
+    ///
+    /// # Errors
+    /// [`Rejection::Unknown`], or if this node cannot open the password.
+    pub(crate) async fn phone_login(&self, account: &str, id: &str) -> Result<PhoneLogin, Error> {
+        let device =
+            self.stored(&Reach::All, Place { account, kind: kind("devices")?, id }).await?;
+        let fields = self.stored(&Reach::All, Place::of_account(account)).await?;
+        let sealed = at(&device, &["sip", "password"]);
+        if sealed.is_null() {
+            return Err(Rejection::Unknown(format!("password for the phone {id:?}")).into());
+        }
+        let password = self.documents().open_secret(&database_of(account), sealed).await?;
+        let password = password.ok_or(Error::SecretsLocked)?;
+        let server = at(&fields, &["provision", "registrar"]).as_str();
+        Ok(PhoneLogin {
+            id: id.to_owned(),
+            name: text_in(&device, "name").to_owned(),
+            username: at(&device, &["sip", "username"]).as_str().unwrap_or_default().to_owned(),
+            password: password.as_str().unwrap_or_default().to_owned(),
+            realm: text_in(&fields, "realm").to_owned(),
+            server: server.filter(|server| !server.is_empty()).map(str::to_owned),
+        })
+    }
+}

@@ -1,0 +1,42 @@
+//! Whom a person may call, as three choices instead of the classes of `call_restriction`.
+
+use fipple_callflow::number::Class;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::{Fields, at};
+
+/// Emergency numbers can always be called.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum MayCall {
+    /// Numbers of the account.
+    Inside,
+    /// Also those in its country.
+    National,
+    /// Whatever the account may call.
+    Everywhere,
+}
+
+impl MayCall {
+    pub(super) fn of(user: &Fields) -> Self {
+        let is_denied =
+            |class: Class| at(user, &["call_restriction", class.name(), "action"]) == "deny";
+        match (is_denied(Class::National), is_denied(Class::International)) {
+            (true, _) => Self::Inside,
+            (false, true) => Self::National,
+            (false, false) => Self::Everywhere,
+        }
+    }
+
+    /// The patch for a user's `call_restriction`.
+    pub(super) fn restriction(self) -> Value {
+        let is_denied = |class: Class| match class {
+            Class::Internal | Class::Emergency => false,
+            Class::International | Class::Satellite => self != Self::Everywhere,
+            _ => self == Self::Inside,
+        };
+        let rule = |class| is_denied(class).then(|| json!({ "action": "deny" }));
+        Class::ALL.into_iter().map(|class| (class.name(), rule(class))).collect()
+    }
+}

@@ -1,0 +1,161 @@
+//! `/v2/accounts/{account_id}/calls`: one entry for each call, with the names of its parties. Users
+//! see the calls of their own phones.
+
+use std::collections::BTreeSet;
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use serde_json::{Map, Value, json};
+
+use super::legs::{Call, Leg, calls_of};
+use crate::accounts::{Reach, Rejection};
+use crate::api::account_request::AccountRequest;
+use crate::api::log_pages::log_page;
+use crate::api::outcome::{Failure, Success};
+use crate::api::records::{of_devices, owners, search_of};
+use crate::api::route::Access::AccountUser;
+use crate::api::route::Content::{Data, List};
+use crate::api::route::{Route, account_route};
+use crate::log::{Key, Search};
+use crate::records::{Record, words};
+
+const ALL: &str = "/v2/accounts/{account_id}/calls";
+
+/// The most calls on a page. One more search finds all their legs, and it returns up to 1,000.
+const PAGE_CALLS: u32 = 100;
+
+/// How long before and after a leg the other legs of its call are looked for, in milliseconds.
+const AROUND_MS: u64 = 12 * 3_600_000;
+
+pub(super) fn routes() -> Vec<Route> {
+    let get = Method::GET;
+    vec![
+        account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")
+            .describe("A search can find a call again on the next page, by another of its legs.")
+            .parameters(&["PageSize", "StartKey", "RecordText", "RecordUser", "RecordMissed"])
+            .returns(List("Call")),
+        account_route(
+            get.clone(),
+            &format!("{ALL}/live"),
+            AccountUser,
+            live,
+            "List the calls that are up",
+        )
+        .returns(List("Call")),
+        account_route(
+            get,
+            &format!("{ALL}/{{uuid}}"),
+            AccountUser,
+            one,
+            "Get a call that has ended",
+        )
+        .returns(Data("Call")),
+    ]
+}
+
+/// `GET /v2/accounts/{account_id}/calls`
+async fn past(request: AccountRequest) -> Result<Response, Failure> {
+    let mut search = search_of(&request, false)?;
+    let user = match request.reach()? {
+        Reach::Own(user) => Some(user.as_str()),
+        Reach::All => request.parameter("user"),
+    };
+    if let Some(user) = user {
+        search.terms.insert(0, of_devices(&owners(&request).await?, user));
+    }
+    (search.calls_only, search.limit) = (search.terms.is_empty(), search.limit.min(PAGE_CALLS));
+    let page = request.state.records.page(search).await?;
+    let mut calls = named(&request, with_other_legs(&request, page.records).await?).await?;
+    calls.retain(|call| call.is_missed || request.parameter("missed") != Some("true"));
+    let entries: Vec<_> = calls.iter().map(|call| json!(call)).collect();
+    log_page(&request, &entries, page.next, &page.unanswered)
+}
+
+/// `GET /v2/accounts/{account_id}/calls/{uuid}`
+async fn one(request: AccountRequest) -> Result<Response, Failure> {
+    let id = request.path.get(3).map_or("", String::as_str);
+    let all = Search::all(Some(request.account().to_owned()));
+    let page = request.state.records.page(Search { terms: vec![words::call(id)], ..all }).await?;
+    let calls = named(&request, with_other_legs(&request, page.records).await?).await?;
+    let call = calls.iter().find(|call| call.legs.iter().any(|leg| leg.id == id));
+    let call = call.ok_or_else(|| Rejection::Unknown(format!("call {id:?}")))?;
+    Ok(Success::ok(call)?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/calls/live`
+async fn live(request: AccountRequest) -> Result<Response, Failure> {
+    let listing = request.state.ask_calls(|calls| async move { calls.list().await }).await;
+    let account = Some(request.account());
+    let own = listing.channels.iter().filter(|channel| channel.account.as_deref() == account);
+    let ids = own.flat_map(|channel| [Some(&channel.uuid), channel.bridged_to.as_ref()]);
+    let ids: BTreeSet<_> = ids.flatten().cloned().collect();
+    // A leg to a carrier has no account, but its call has.
+    let legs = listing.channels.into_iter().filter(|channel| match channel.account.as_deref() {
+        None => ids.contains(&channel.uuid) || ids.contains(&channel.call),
+        other => other == account,
+    });
+    let calls = named(&request, calls_of(legs.map(Leg::from).collect())).await?;
+    let entries: Vec<_> = calls.iter().map(|call| json!(call)).collect();
+    log_page(&request, &entries, None, &listing.unanswered)
+}
+
+/// The calls that these legs belong to.
+async fn with_other_legs(
+    request: &AccountRequest,
+    found: Vec<Record>,
+) -> Result<Vec<Call>, Failure> {
+    let ends = || found.iter().map(|record| record.ended_at_ms);
+    let (Some(first_ms), Some(last_ms)) = (ends().min(), ends().max()) else {
+        return Ok(Vec::new());
+    };
+    let ids = found.iter().flat_map(|record| [&record.call, &record.other_leg]);
+    let ids: BTreeSet<_> = ids.filter(|id| !id.is_empty()).collect();
+    let search = Search {
+        terms: vec![ids.into_iter().flat_map(|id| words::call(id)).collect()],
+        since_ms: first_ms.saturating_sub(AROUND_MS),
+        before: Key { at_ms: last_ms + AROUND_MS, id: String::new() },
+        ..Search::all(Some(request.account().to_owned()))
+    };
+    let others = request.state.records.page(search).await?.records;
+    let wanted: BTreeSet<_> = found.iter().map(|record| record.uuid.clone()).collect();
+    let mut calls = calls_of(found.into_iter().chain(others).map(Leg::from).collect());
+    calls.retain(|call| call.legs.iter().any(|leg| wanted.contains(&leg.id)));
+    Ok(calls)
+}
+
+/// Gives calls the names that the account has for their parties, and leaves out those that the
+/// caller may not see.
+async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Call>, Failure> {
+    let (documents, database) =
+        (&request.state.documents, format!("account.{}", request.account()));
+    // What was deleted since keeps the name in the record.
+    let read = async |id: &str| {
+        let entry = if id.is_empty() { None } else { documents.get(&database, id).await.ok()? };
+        entry.map(|entry| entry.fields())
+    };
+    for call in &mut calls {
+        for leg in &mut call.legs {
+            let Some(device) = read(&leg.device_id).await else { continue };
+            leg.user_id = fipple_callflow::user_of(&device).to_owned();
+            let user = read(&leg.user_id).await;
+            let sip = device.get("sip").and_then(Value::as_object);
+            let number = fipple_callflow::presence_id(&device, user.as_ref());
+            leg.number = number.or(sip.map(|sip| text(sip, "username"))).unwrap_or("").to_owned();
+            leg.name = match &user {
+                Some(user) => format!("{} {}", text(user, "first_name"), text(user, "last_name")),
+                None => text(&device, "name").to_owned(),
+            };
+        }
+        let callflows = documents.find_entries(&database, "number", &call.dialled, None, 1).await?;
+        let name = callflows.first().map(|entry| text(&entry.fields(), "name").to_owned());
+        call.dialled_name = name.unwrap_or_default();
+    }
+    if let Reach::Own(user) = request.reach()? {
+        calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
+    }
+    Ok(calls)
+}
+
+fn text<'a>(fields: &'a Map<String, Value>, name: &str) -> &'a str {
+    fields.get(name).and_then(Value::as_str).unwrap_or_default()
+}

@@ -1,0 +1,100 @@
+//! `/v2/accounts/{account_id}/people`: a user with phone, mailbox and numbers in one request.
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+
+use super::phone_setup;
+use crate::accounts::Reach;
+use crate::accounts::people::Saved;
+use crate::api::account_request::AccountRequest;
+use crate::api::outcome::{Failure, Success};
+use crate::api::route::Access::{AccountAdmin, AccountUser};
+use crate::api::route::Content::{Data, List};
+use crate::api::route::{Route, account_route};
+
+const ALL: &str = "/v2/accounts/{account_id}/people";
+const ONE: &str = "/v2/accounts/{account_id}/people/{id}";
+
+pub(super) fn routes() -> Vec<Route> {
+    let phones = |rest: &str, summary: &str| {
+        account_route(Method::POST, &format!("{ONE}/{rest}"), AccountAdmin, set_up_phone, summary)
+            .returns(Data("PhoneSettings"))
+    };
+    vec![
+        account_route(Method::GET, ALL, AccountUser, list, "List the people of the account")
+            .parameters(&["PageSize", "StartKey"])
+            .returns(List("Person")),
+        account_route(Method::PUT, ALL, AccountAdmin, save, "Add a person with phone and mailbox")
+            .describe("If anything is refused, nothing is added. Only this response has passwords.")
+            .takes("PersonSettings")
+            .creates("Person"),
+        account_route(Method::GET, ONE, AccountUser, get, "Get a person, and what names him")
+            .returns(Data("Person")),
+        account_route(Method::PATCH, ONE, AccountAdmin, save, "Change a person")
+            .describe("If anything is refused, nothing is changed.")
+            .takes("PersonSettings")
+            .returns(Data("Person")),
+        account_route(Method::DELETE, ONE, AccountAdmin, remove, "Remove a person and all of his")
+            .describe("Takes him out of groups too. `named_by` lists them.")
+            .returns(Data("Person")),
+        phones("phones", "Give a person a further phone"),
+        phones("phones/{device}", "Give a person's phone a new password"),
+    ]
+}
+
+fn part(request: &AccountRequest, place: usize) -> Option<&str> {
+    request.path.get(place).map(String::as_str)
+}
+
+/// Goes on if the client leaves, so that no half of a person remains.
+async fn to_the_end(
+    work: impl Future<Output = Result<Response, Failure>> + Send + 'static,
+) -> Result<Response, Failure> {
+    let message = "The request has failed. Look at the person before you repeat it.";
+    let failed = |_| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message);
+    tokio::spawn(work).await.map_err(failed)?
+}
+
+async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let (accounts, query) = (&request.state.accounts, request.query()?);
+    request.page(&accounts.people(request.reach()?, request.account(), &query).await?)
+}
+
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    let (accounts, id) = (&request.state.accounts, part(&request, 3).unwrap_or_default());
+    let person = accounts.person(request.reach()?, request.account(), id).await?;
+    Ok(Success::ok(&person)?.into_response())
+}
+
+async fn save(request: AccountRequest) -> Result<Response, Failure> {
+    to_the_end(async move {
+        let (accounts, account) = (&request.state.accounts, request.account());
+        let (requester, present) = (request.requester()?, part(&request, 3));
+        let Saved { id, phone, pin } =
+            accounts.save_person(&requester, account, present, request.data()?).await?;
+        let mut person = accounts.person(&Reach::All, account, &id).await?;
+        if let Some(phone) = phone {
+            person["phone"] = phone_setup::settings(&request, &phone).await?;
+        }
+        pin.into_iter().for_each(|pin| person["pin"] = pin.into());
+        let status = if present.is_some() { StatusCode::OK } else { StatusCode::CREATED };
+        Ok(Success::ok(&person)?.status(status).into_response())
+    })
+    .await
+}
+
+async fn remove(request: AccountRequest) -> Result<Response, Failure> {
+    to_the_end(async move {
+        let (accounts, id) = (&request.state.accounts, part(&request, 3).unwrap_or_default());
+        let removed = accounts.remove_person(&request.requester()?, request.account(), id).await?;
+        Ok(Success::ok(&removed)?.into_response())
+    })
+    .await
+}
+
+async fn set_up_phone(request: AccountRequest) -> Result<Response, Failure> {
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let (id, phone) = (part(&request, 3).unwrap_or_default(), part(&request, 5));
+    let phone = accounts.set_up_phone(&requester, request.account(), id, phone).await?;
+    Ok(Success::ok(&phone_setup::settings(&request, &phone).await?)?.into_response())
+}

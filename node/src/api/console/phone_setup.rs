@@ -1,0 +1,88 @@
+//! What people need to set up a phone: its settings, and a QR code for Linphone.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::{Path, State};
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use qrcode::QrCode;
+use qrcode::render::svg;
+use serde_json::{Value, json};
+
+use super::listener;
+use crate::Error;
+use crate::accounts::people::PhoneLogin;
+use crate::api::account_request::AccountRequest;
+use crate::api::outcome::Failure;
+use crate::api::route::Content::Other;
+use crate::api::route::{Route, route};
+use crate::api::server::Peer;
+use crate::api::state::ApiState;
+use crate::api::switches::ask_all;
+use crate::provisioning::linphone;
+
+/// Asks a switch where its profile for phones listens, in FreeSWITCH's own configuration.
+const SIP_ADDRESS: &str = "eval ${local_ip_v4}:${internal_sip_port}";
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = "/provision/{account}/{key}/linphone.xml";
+    vec![
+        route(Method::GET, path, file, "Get the configuration of Linphone")
+            .describe("Needs HTTPS. The link is in the settings of a new phone.")
+            .open()
+            .returns(Other)
+            .errors(&[404]),
+    ]
+}
+
+/// Adds the address of a switch, if the account names none.
+async fn complete(state: &ApiState, mut login: PhoneLogin) -> PhoneLogin {
+    if login.server.is_none() {
+        let answers = ask_all(state, SIP_ADDRESS).await.into_values().flatten().flatten();
+        let first = { answers }.find_map(|answer| answer.trim().parse::<SocketAddr>().ok());
+        login.server = first.map(|address| address.to_string());
+    }
+    login
+}
+
+fn now_s(state: &ApiState) -> u64 {
+    state.host.clock.unix_ms() / 1_000
+}
+
+/// The settings of a phone that has just got its password. The link needs HTTPS, because it leads
+/// to that password.
+pub(super) async fn settings(request: &AccountRequest, phone: &str) -> Result<Value, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let login = complete(state, state.accounts.phone_login(account, phone).await?).await;
+    let browser = Some(request.browser()).filter(|browser| browser.is_encrypted);
+    let origin = listener::url(state).or_else(|| browser?.origin());
+    let key = linphone::key(&login, now_s(state));
+    let link = origin.map(|origin| format!("{origin}/provision/{account}/{key}/linphone.xml"));
+    let code = link.as_ref().and_then(|link| QrCode::new(link).ok());
+    let mut settings = json!(login);
+    settings["link"] = json!(link);
+    settings["qr_svg"] = json!(code.map(|code| code.render::<svg::Color<'_>>().build()));
+    Ok(settings)
+}
+
+/// `GET /provision/{account}/{key}/linphone.xml`
+async fn file(
+    State(state): State<Arc<ApiState>>,
+    Extension(peer): Extension<Peer>,
+    Path((account, key)): Path<(String, String)>,
+) -> Result<Response, Failure> {
+    // Whoever guesses learns nothing.
+    let message = "This link has ended, or it is not on HTTPS. Set the phone up again.";
+    let unknown = || Failure::new(StatusCode::NOT_FOUND, "unknown_document", message);
+    let device = linphone::device_in(&key).filter(|_| peer.is_encrypted).ok_or_else(unknown)?;
+    let login = match state.accounts.phone_login(&account, device).await {
+        Ok(login) if linphone::is_valid(&key, &login, now_s(&state)) => login,
+        Err(error @ Error::SecretsLocked) => return Err(error.into()),
+        _ => return Err(unknown()),
+    };
+    let headers = [(CONTENT_TYPE, "application/xml"), (CACHE_CONTROL, "no-store")];
+    Ok((headers, linphone::configuration(&complete(&state, login).await)).into_response())
+}

@@ -1,0 +1,91 @@
+//! `fipple console` and `fipple operators`: who may log in to the web console.
+
+use std::io::IsTerminal;
+use std::net::SocketAddr;
+use std::path::Path;
+
+use clap::Subcommand;
+use hyper::Method;
+use serde_json::json;
+
+use super::client::{Client, segment};
+use super::listings::{list, text};
+use super::output::{print, print_json};
+use crate::Error;
+
+pub(super) const HELP: &str = "\
+Whoever opens the link chooses a name and a password, and is an operator from then on. If an
+operator has forgotten his password, he opens a new link and enters his name again.
+
+Examples:
+  fipple console
+  fipple operators
+  fipple operators remove ada";
+
+#[derive(Subcommand)]
+pub(super) enum Operators {
+    /// Remove an operator, and end his sessions
+    Remove {
+        /// The name that he logs in with
+        name: String,
+    },
+}
+
+/// `fipple console`
+pub(super) async fn link(client: &Client, json: bool) -> Result<(), Error> {
+    let invitation = client.post("/v2/operators/invitation", json!({})).await?;
+    let (code, minutes) = (text(&invitation["code"]), &invitation["valid_minutes"]);
+    let (address, is_encrypted) = client.address();
+    let scheme = if is_encrypted { "https" } else { "http" };
+    // Browsers may log in over plain HTTP on loopback only.
+    let tunnel = SocketAddr::from(([127, 0, 0, 1], address.port()));
+    let local = if is_encrypted || address.ip().is_loopback() { address } else { tunnel };
+    let public = invitation["https_url"].as_str();
+    let link = format!("{}/#{code}", public.unwrap_or(&format!("{scheme}://{local}")));
+    if json {
+        return print_json(&json!({ "link": link, "code": code, "valid_minutes": minutes }));
+    }
+    let otherwise = match public {
+        Some(_) => format!("If that name does not work:  {scheme}://{local}/#{code}"),
+        None => format!("From another machine, first run there:  ssh -L {local}:{address} HOST"),
+    };
+    print(&format!("Console: {link}\nThe link works once, within {minutes} minutes.\n{otherwise}"))
+}
+
+/// Prints a link when a node starts and there is no operator yet. Only a terminal gets it, because
+/// many people read logs.
+pub(super) async fn welcome(data_dir: &Path) -> Result<(), Error> {
+    if !std::io::stdout().is_terminal() {
+        return Ok(());
+    }
+    let client = Client::open(data_dir)?;
+    if list(&client.get("/v2/operators").await?).next().is_none() {
+        link(&client, false).await?;
+    }
+    Ok(())
+}
+
+/// `fipple operators`
+pub(super) async fn operators(
+    client: &Client,
+    command: Option<Operators>,
+    json: bool,
+) -> Result<(), Error> {
+    if let Some(Operators::Remove { name }) = command {
+        client.send_for_data(Method::DELETE, &format!("/v2/operators/{}", segment(&name))).await?;
+        return if json {
+            print_json(&json!({ "name": name }))
+        } else {
+            print(&format!("removed {name}"))
+        };
+    }
+    let all = client.get("/v2/operators").await?;
+    if json {
+        return print_json(&all);
+    }
+    let names: Vec<_> = list(&all).map(|operator| text(&operator["name"])).collect();
+    match names.is_empty() {
+        true => print("There is no operator. To become one:  fipple console"),
+        false => print(&names.join("\n")),
+    }
+}
