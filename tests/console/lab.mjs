@@ -1,0 +1,126 @@
+// Real nodes and an emulated switch, all on loopback.
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+const { CONSOLE_FIPPLE, CONSOLE_SIMULATOR } = process.env;
+
+export async function freePort() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address();
+  await new Promise((resolve) => server.close(resolve));
+  return port;
+}
+
+/** Repeats a check until it returns something true, and returns that. */
+export async function eventually(what, check, seconds = 40) {
+  let last;
+  for (const end = Date.now() + seconds * 1000; Date.now() < end; await sleep(150)) {
+    try {
+      if ((last = await check())) return last;
+    } catch (error) {
+      last = error;
+    }
+  }
+  throw new Error(`it never happened that ${what}: ${last}`);
+}
+
+export class Lab {
+  folder = mkdtempSync(join(tmpdir(), "fipple-console-"));
+  nodes = [];
+  #processes = [];
+  #switch;
+
+  /** Starts a program. Its output goes into a file in the folder. */
+  spawn(name, program, words, env = {}) {
+    const log = openSync(join(this.folder, `${name}.log`), "a");
+    const options = { stdio: ["ignore", log, log], env: { ...process.env, ...env } };
+    this.#processes.push(spawn(program, words, options));
+    return this.#processes.at(-1);
+  }
+
+  /** Starts a node for each name, and the switch. `settings` gives each further flags. */
+  async start(names, { settings = () => [], env } = {}) {
+    this.switchAddress = `127.0.0.1:${await freePort()}`;
+    for (const [place, name] of names.entries()) {
+      const node = new Node(name, join(this.folder, name), await freePort(), await freePort());
+      const words = [...node.words(), "--switch", `fs1=${this.switchAddress}`, ...settings(place)];
+      const [seed] = this.nodes;
+      if (seed) {
+        const role = words.includes("edge") ? ["--role", "edge"] : [];
+        words.push("--seed", seed.listen, "--token", seed.run("token", "create", ...role).token);
+      } else {
+        execFileSync(CONSOLE_FIPPLE, ["init", "--data-dir", node.folder, "--name", name]);
+      }
+      node.process = this.spawn(name, CONSOLE_FIPPLE, words, env);
+      await eventually(`${name} runs`, async () => (await fetch(`${node.url}/ready`)).ok);
+      this.nodes.push(node);
+    }
+    await this.connectPhones([]);
+  }
+
+  /** Starts the switch anew, with phones that have these settings. They answer by themselves. */
+  async connectPhones(phones) {
+    if (this.#switch) await kill(this.#switch);
+    const words = ["switch", "--listen", this.switchAddress];
+    words.push(...this.nodes.flatMap((node) => ["--node", node.api]));
+    words.push(
+      ...phones.flatMap((one) => ["--phone", `${one.username}:${one.password}@${one.realm}`]),
+    );
+    this.#switch = this.spawn("switch", CONSOLE_SIMULATOR, words);
+    const status = () =>
+      this.nodes[0].ask("POST", "/v2/cluster/switches/fs1/api", { command: "status" });
+    await eventually("a node is attached", status);
+  }
+
+  /** After a failure, the logs stay. */
+  async stop(hasPassed) {
+    await Promise.all(this.#processes.map(kill));
+    if (hasPassed) rmSync(this.folder, { recursive: true });
+    else console.log(`logs and pictures: ${this.folder}`);
+  }
+}
+
+export async function kill(child) {
+  if (child.exitCode === null && child.signalCode === null) {
+    child.kill("SIGKILL");
+    await once(child, "exit");
+  }
+}
+
+class Node {
+  constructor(name, folder, apiPort, port) {
+    Object.assign(this, { name, folder, api: `127.0.0.1:${apiPort}`, listen: `127.0.0.1:${port}` });
+    this.url = `http://${this.api}`;
+  }
+
+  words() {
+    const { name, folder, api, listen } = this;
+    return ["node", "--data-dir", folder, "--name", name, "--api", api, "--listen", listen];
+  }
+
+  /** Runs a command, and returns its JSON. */
+  run(...words) {
+    const all = ["--data-dir", this.folder, "--json", ...words];
+    return JSON.parse(execFileSync(CONSOLE_FIPPLE, all, { stdio: "pipe" }));
+  }
+
+  /** Sends a request with the admin key, and returns its `data`. */
+  async ask(method, path, data) {
+    const key = readFileSync(join(this.folder, "admin.key"), "utf8").trim();
+    const body = data && JSON.stringify({ data });
+    const response = await fetch(this.url + path, {
+      method,
+      body,
+      headers: { "X-Auth-Token": key },
+    });
+    const answer = await response.json();
+    if (!response.ok) throw new Error(`${method} ${path}: ${JSON.stringify(answer)}`);
+    return answer.data;
+  }
+}

@@ -1,0 +1,66 @@
+// Finds the texts that need a translation: those of the pages, and those that the node sends them.
+import { readdirSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+
+const NODE = fileURLToPath(new URL("../../node/", import.meta.url));
+
+/** The node's files whose sentences the console shows. */
+const SOURCES = [
+  "accounts/operators.rs",
+  "accounts/passwords.rs",
+  "accounts/people/saving.rs",
+  "accounts/rejection.rs",
+  "accounts/validation.rs",
+  "emergency.rs",
+  "https/acme.rs",
+  "https/certificate.rs",
+  "https/mod.rs",
+  "https/schedule.rs",
+  "https/stored.rs",
+  "notices/deliveries.rs",
+  "notices/https.rs",
+  "notices/machine.rs",
+  "notices/members.rs",
+  "notices/sound.rs",
+  "notices/warnings.rs",
+  "stories/telling.rs",
+  "stories/wording.rs",
+];
+
+/** Numbers the holes of a text: "{0} calls {1}". */
+function numbered(text, hole) {
+  let count = 0;
+  return text.replace(hole, () => `{${count++}}`);
+}
+
+export function ofPages() {
+  const files = readdirSync(`${NODE}console`, { recursive: true }).filter((name) =>
+    name.endsWith(".js"),
+  );
+  const code = files.map((name) => readFileSync(`${NODE}console/${name}`, "utf8"));
+  const found = code
+    .join("\n")
+    .replace(/^\s*\/\/.*$/gm, "")
+    .matchAll(/\bt`((?:\\`|[^`])*)`/g);
+  const keyOf = (text) =>
+    numbered(text, /\$\{[^}]*\}/g)
+      .replaceAll("\\`", "`")
+      .replace(/\s+/g, " ");
+  return new Set([...found].map(([, text]) => keyOf(text)));
+}
+
+export function ofNode() {
+  const texts = SOURCES.flatMap((source) => {
+    const code = readFileSync(`${NODE}src/${source}`, "utf8")
+      .split("#[cfg(test)]")[0]
+      .replace(/^\s*\/\/.*$/gm, "")
+      // Neither the log nor commands for the switch reach the console.
+      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*/g, "");
+    return [...code.matchAll(/"((?:\\[^]|[^"\\])*)"/g)].map(([, text]) => {
+      const plain = text.replace(/\\\n\s*/g, "").replaceAll('\\"', '"');
+      const holes = numbered(plain.replaceAll("{{", "\0"), /\{[\w:.?]*\}/g);
+      return holes.replaceAll("\0", "{").replace(/(?<!\{\d)\}\}/g, "}");
+    });
+  });
+  return new Set(texts.filter((text) => /[a-z]{2}/.test(text) && /\S \S/.test(text)));
+}
