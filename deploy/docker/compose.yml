@@ -2,9 +2,10 @@
 #   docker compose --file deploy/docker/compose.yml up --build
 #   docker compose --file deploy/docker/compose.yml exec alpha fipple members
 #
-# To attach a FreeSWITCH that all three containers can reach, first set FIPPLE_SWITCH=fs1=HOST:PORT
-# and FIPPLE_SWITCH_PASSWORD in your shell. The nodes serve REST on ports 8001, 8002 and 8003 of
-# this machine. Each node's admin key is in the file admin.key in its volume.
+# To run a FreeSWITCH too, set FREESWITCH_IMAGE and FIPPLE_SWITCH_PASSWORD in your shell, and add
+# `--profile switch`. To attach one that runs elsewhere, set FIPPLE_SWITCH=fs1=HOST:PORT instead of
+# the image. The nodes serve the console and REST on ports 8001, 8002 and 8003 of this machine. Each
+# node's admin key is in the file admin.key in its volume.
 name: fipple
 
 x-image: &image
@@ -18,8 +19,16 @@ x-node: &node
   stop_grace_period: 30s
   restart: unless-stopped
   environment: &environment
-    FIPPLE_SWITCH:
+    FIPPLE_SWITCH: ${FIPPLE_SWITCH:-${FREESWITCH_IMAGE:+fs1=172.30.74.1:8021}}
     FIPPLE_SWITCH_PASSWORD:
+
+x-switch: &switch
+  image: ${FREESWITCH_IMAGE:-set-the-variable-freeswitch-image.invalid/freeswitch}
+  profiles: [switch]
+  volumes:
+    - &conf switch-conf:${FREESWITCH_CONF:-/etc/freeswitch}
+    - &scripts switch-scripts:${FREESWITCH_SCRIPTS:-/usr/share/freeswitch/scripts}
+    - switch-data:${FREESWITCH_DATA:-/var/lib/freeswitch}
 
 services:
   # Creates the cluster and its first node when you start this for the first time.
@@ -70,7 +79,47 @@ services:
     depends_on:
       alpha: { condition: service_healthy }
 
+  # Gives the switch its configuration, and the Event Socket its address and password.
+  prepare:
+    <<: *switch
+    user: "0"
+    entrypoint: [sh, /prepare-switch]
+    environment:
+      CONF: ${FREESWITCH_CONF:-/etc/freeswitch}
+      GATEWAY: 172.30.74.1
+      PASSWORD: ${FIPPLE_SWITCH_PASSWORD:-}
+    volumes: [*conf, *scripts, "./prepare-switch:/prepare-switch:ro"]
+
+  install:
+    <<: *image
+    profiles: [switch]
+    user: "0"
+    command: >
+      switch install --conf /conf --scripts /scripts
+      --node http://127.0.0.1:8001 --node http://127.0.0.1:8002 --node http://127.0.0.1:8003
+    environment: *environment
+    volumes: [switch-conf:/conf, switch-scripts:/scripts]
+    depends_on:
+      prepare: { condition: service_completed_successfully }
+
+  # SIP and audio need the addresses of this machine.
+  switch:
+    <<: *switch
+    network_mode: host
+    restart: unless-stopped
+    depends_on:
+      install: { condition: service_completed_successfully }
+
+# The nodes reach the switch at the gateway of their network.
+networks:
+  default:
+    ipam:
+      config: [{ subnet: 172.30.74.0/24, gateway: 172.30.74.1 }]
+
 volumes:
+  switch-conf:
+  switch-scripts:
+  switch-data:
   alpha:
   beta:
   gamma:
