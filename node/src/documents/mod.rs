@@ -316,6 +316,15 @@ impl Documents {
         Ok(found)
     }
 
+    /// Whether this node knows that a document was deleted.
+    ///
+    /// # Errors
+    /// If the disk cannot be read, or too much waits for it.
+    pub(crate) async fn is_deleted(&self, database: &str, document: &str) -> Result<bool, Error> {
+        let (database, document) = (database.to_owned(), document.to_owned());
+        self.on_read_thread(move |store| store.is_deleted(&database, &document)).await
+    }
+
     /// The size of a document with its history, in bytes.
     ///
     /// # Errors

@@ -88,8 +88,13 @@ impl Sounds {
         let is_allowed = database.starts_with("account.") && may_have_recording(document);
         let Some(fields) = fields.filter(|_| is_allowed) else { return Ok(Answer::Failed) };
         if !is_new {
+            let documents = &self.inner.documents;
+            let present = documents.get(database, document).await?;
+            // Another node has created it. The edge must not remove the file yet.
+            if present.is_none() && !documents.is_deleted(database, document).await? {
+                return Ok(Answer::Failed);
+            }
             // An edge may add a recording, but not change what people have done since.
-            let present = self.inner.documents.get(database, document).await?;
             let present = present.map(|entry| entry.fields()).unwrap_or_default();
             if !present.contains_key(UNCOLLECTED_INDEX) {
                 return Ok(Answer::Reported);

@@ -10,6 +10,7 @@ use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 
 use super::disk::{PIECE_BYTES, SoundDisk};
+use super::others::Answer;
 use super::{SoundId, Sounds};
 use crate::cluster::{Cluster, ClusterConfig, Handler, Identity, found};
 use crate::documents::Documents;
@@ -134,6 +135,28 @@ async fn a_node_forgets_only_what_no_document_of_an_account_that_it_knows_names(
         !sounds.is_forgotten(&unnamed, now_ms).await.unwrap(),
         "its document may be on its way"
     );
+}
+
+#[tokio::test]
+async fn a_node_that_lacks_a_message_does_not_confirm_its_recording() {
+    let directory = TestDirectory::new("sounds-reported");
+    let host = directory.host();
+    let identity = found(&host, "lab", "one").unwrap();
+    let documents = Documents::open(&host, &identity).unwrap();
+    let sounds = Sounds::new(host, documents.clone());
+    let report = async |fields: &Value, is_new| {
+        sounds.reported("account.a", "message-1", &fields.to_string(), is_new).await.unwrap()
+    };
+    let collected = json!({ "uncollected": null, "sound": { "hash": "f00d" } });
+    assert_eq!(report(&collected, false).await, Answer::Failed);
+
+    assert_eq!(report(&json!({ "uncollected": "fs1" }), true).await, Answer::Reported);
+    assert_eq!(report(&collected, false).await, Answer::Reported);
+    let message = documents.get("account.a", "message-1").await.unwrap().unwrap();
+    assert_eq!(message.fields()["sound"]["hash"], "f00d");
+
+    documents.write(Write::new("account.a", "message-1", Edit::Delete)).await.unwrap();
+    assert_eq!(report(&collected, false).await, Answer::Reported, "it was deleted meanwhile");
 }
 
 /// Needs `FIPPLE_TEST_S3`, as in `bucket`.
