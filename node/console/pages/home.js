@@ -60,7 +60,9 @@ function Now({ states }) {
     <section class="card">
       <header><h2>${t`Now`}</h2><a href="/calls">${t`All calls`}</a></header>
       <div class="figures">
-        <div><b>${calls.length}</b>${t`calls in progress`}</div>
+        <div>
+          <b>${calls.length}</b>${calls.length === 1 ? t`call in progress` : t`calls in progress`}
+        </div>
         <div><b>${connected}<i>/${states.length}</i></b>${t`phones connected`}</div>
       </div>
       <ul class="mini">
