@@ -36,7 +36,9 @@ export const usePastCalls = (query) => useAnswer(query && below(`calls?${query}`
 
 /** @returns {{ members?: Member[], switches?: Switch[] }} */
 export const useMachines = () => ({
-  members: useData(isOperator() && "/v2/cluster/members", 3),
+  members: useData(isOperator() && "/v2/cluster/members", 3)?.toSorted(
+    (/** @type {Member} */ one, /** @type {Member} */ other) => one.name.localeCompare(other.name),
+  ),
   switches: useData(isOperator() && "/v2/cluster/switches", 3),
 });
 

@@ -21,5 +21,6 @@ export function Copy({ text }) {
 export const WithCommands = ({ text }) =>
   text
     .replace(/: {2}(fipple .*)$/gm, ": `$1`")
+    .replace(/`\.$/, "`")
     .split("`")
     .map((part, place) => (place % 2 ? html`<${Copy} text=${part} />` : part));
