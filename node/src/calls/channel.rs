@@ -40,6 +40,8 @@ pub(crate) const CALL_VARIABLE: &str = "fipple_call";
 pub(crate) const KEYS_VARIABLE: &str = "fipple_keys";
 /// The variable that holds the digits which the last command has collected, after its key.
 pub(crate) const COLLECTED_VARIABLE: &str = "fipple_collected";
+/// The variable that holds the cause of the last failed command, after its key.
+pub(crate) const FAILED_VARIABLE: &str = "fipple_failed";
 /// The variable that holds what the switch answered when fipple's extension set the call's timer.
 pub(crate) const TIMER_VARIABLE: &str = "fipple_timer";
 /// The variable that names the call's flow.

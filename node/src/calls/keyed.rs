@@ -72,7 +72,15 @@ pub(super) async fn once(
     carried: impl Future<Output = Result<String, Refusal>>,
 ) -> Result<String, Refusal> {
     if !is_keyed(id) {
-        return carried.await;
+        let answer = carried.await;
+        // The answer to the first attempt was lost. If that attempt failed, so has the command.
+        if matches!(answer, Err(Refusal::Repeated { .. }))
+            && let Ok(attachment) = switch.attachment()
+            && let Ok(Some(reply)) = attachment.failure(channel, id).await
+        {
+            return Err(Refusal::SwitchRefused { reply });
+        }
+        return answer;
     }
     let fingerprint = fingerprint(command);
     let was_done = switch.keys().was_done(id, fingerprint)?;

@@ -20,7 +20,7 @@ use super::connection::Connection;
 use super::detection::find_fence;
 use super::fence::{
     Fence, FencedStep, InEpoch, application_name, command_script, fenced, flow_script, join_script,
-    judge_run, key, run_script,
+    judge_run, run_script,
 };
 use super::held_gate::HeldGate;
 use super::originate::{originate_line, originated};
@@ -28,8 +28,8 @@ use super::stored::StoredTexts;
 use super::takeover::UNDEFINED;
 use crate::calls::callflow::PLACE_VARIABLE;
 use crate::calls::channel::{
-    CALL_VARIABLE, COLLECTED_VARIABLE, ChannelDump, DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE,
-    LEFT_VARIABLE, RUN_VARIABLE, running_mark,
+    CALL_VARIABLE, ChannelDump, DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE, LEFT_VARIABLE,
+    RUN_VARIABLE, running_mark,
 };
 use crate::switch::originate::ORIGINATE_TIMEOUT_SECONDS;
 
@@ -426,19 +426,6 @@ impl Attachment {
         let [mark, done, epoch] = values.as_slice() else { return Ok(None) };
         let done = done.parse().unwrap_or_default();
         Ok(Some(Progress { done, running: running_mark(mark, done), epoch: epoch.parse().ok() }))
-    }
-
-    /// The digits that a command has collected; none if it has not ended.
-    pub(crate) async fn collected(
-        &self,
-        channel: &str,
-        id: u64,
-    ) -> Result<Option<String>, Refusal> {
-        word("channel", channel)?;
-        let line = format!("uuid_getvar {channel} {COLLECTED_VARIABLE}");
-        let collected = judge(channel, &self.connection.api(&line).await?)?;
-        let digits = collected.strip_prefix(&key(id)).and_then(|rest| rest.strip_prefix(':'));
-        Ok(digits.map(str::to_owned))
     }
 
     /// Where the call's own channel says that it is in its callflow.

@@ -1,11 +1,11 @@
-//! The keys of commands, as a channel keeps them.
+//! What a channel remembers of commands: their keys, and what came of them.
 
 use fipple_protocol::peer::Refusal;
 
 use super::attachment::Attachment;
 use super::commands::{judge, word};
 use super::fence::{Fence, key};
-use crate::calls::channel::KEYS_VARIABLE;
+use crate::calls::channel::{COLLECTED_VARIABLE, FAILED_VARIABLE, KEYS_VARIABLE};
 
 impl Attachment {
     /// Whether the switch itself remembers commands by their keys, whichever node is attached.
@@ -23,5 +23,33 @@ impl Attachment {
             self.connection().api(&format!("uuid_getvar {channel} {KEYS_VARIABLE}")).await?;
         let (keys, key) = (judge(channel, &reply)?, key(id));
         Ok(keys.split(' ').any(|kept| key.strip_prefix('k') == Some(kept)))
+    }
+
+    /// The digits that a command has collected; none if it has not ended.
+    pub(crate) async fn collected(
+        &self,
+        channel: &str,
+        id: u64,
+    ) -> Result<Option<String>, Refusal> {
+        self.result(channel, id, COLLECTED_VARIABLE).await
+    }
+
+    /// Why a command failed; none if it succeeded or still runs.
+    pub(crate) async fn failure(&self, channel: &str, id: u64) -> Result<Option<String>, Refusal> {
+        self.result(channel, id, FAILED_VARIABLE).await
+    }
+
+    /// The value in a variable of the form `<key>:<value>`, if the key is this command's.
+    async fn result(
+        &self,
+        channel: &str,
+        id: u64,
+        variable: &str,
+    ) -> Result<Option<String>, Refusal> {
+        word("channel", channel)?;
+        let reply = self.connection().api(&format!("uuid_getvar {channel} {variable}")).await?;
+        let stored = judge(channel, &reply)?;
+        let value = stored.strip_prefix(&key(id)).and_then(|rest| rest.strip_prefix(':'));
+        Ok(value.map(str::to_owned))
     }
 }

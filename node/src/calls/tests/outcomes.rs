@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use fipple_protocol::peer::{ChannelCommand, OriginateCommand, Refusal};
+use fipple_protocol::peer::{ChannelCommand, OriginateCommand, Refusal, Request, Response};
 use tokio::time::{Instant, sleep};
 
-use super::world::{FENCES, World};
+use super::world::{FENCES, World, applications};
+use crate::cluster::Handler;
 use crate::limits::{BRIDGE_OBSERVED_MS, COMMAND_OBSERVED_MS};
 use crate::switch::Fence;
 
@@ -59,6 +60,32 @@ async fn a_command_that_fails_tells_the_switchs_cause_and_so_does_the_trace() {
         }
         assert_eq!(world.record_at_end(&uuid).await.cause, "NO_ROUTE_DESTINATION");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_phone_that_declined_does_not_ring_again_when_a_node_repeats_the_command() {
+    let world = World::new(2).await;
+    let uuid = parked_call(&world).await;
+    let owner = world.channel_when(&uuid, |_| true).await.owner.unwrap();
+    for attempt in 1..=2 {
+        let (call, channel) = (uuid.clone(), uuid.clone());
+        let request = Request::CommandCall { call, channel, command: bridge("user/busy1"), id: 7 };
+        let answer = Handler::request(&world.node(owner), owner, request).await;
+        assert_eq!(answer, Response::Refused(refused("USER_BUSY")), "attempt {attempt}");
+    }
+    assert_eq!(applications(&world.record(&uuid).await), ["bridge"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_can_try_a_failed_command_again_with_its_key() {
+    let world = World::new(2).await;
+    let uuid = parked_call(&world).await;
+    let (calls, key) = (world.other_than(&[]), "once".parse().unwrap());
+    for _ in 0..2 {
+        let answer = calls.command_once(&uuid, bridge("user/busy1"), Some(&key)).await;
+        assert_eq!(answer, Err(refused("USER_BUSY")));
+    }
+    assert_eq!(applications(&world.record(&uuid).await), ["bridge", "bridge"]);
 }
 
 #[tokio::test(start_paused = true)]
