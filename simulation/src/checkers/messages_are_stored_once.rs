@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 use fipple_emulator::ledger::CallRecord;
 
@@ -52,9 +53,11 @@ impl Checker for MessagesAreStoredOnce {
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
         for number in 0..rest.world.switch_count() {
             let Some(switch) = rest.world.switch(number) else { continue };
+            let Some(started) = rest.world.switch_started(number) else { continue };
             for call in switch.ledger().calls() {
                 let ended = call.ended.filter(|_| !self.crashed.contains(&*call.uuid));
-                let is_due = ended.is_some_and(|ended| {
+                // A switch's own time counts from its start.
+                let is_due = ended.map(|ended| Time(started.0 + ended.0)).is_some_and(|ended| {
                     ended.max(rest.quiet_since) + DELIVERY <= rest.world.now()
                 });
                 for message in messages(call).filter(|_| is_due) {
