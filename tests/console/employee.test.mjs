@@ -124,12 +124,19 @@ browserTest("an employee", async ({ lab, open, step }) => {
       const own = `${node.url}/v2/accounts/${kanzlei.id}/people`;
       await admin.goto(`http://127.0.0.1:${port}`).finally(() => neighbour.close());
       const options = { method: "POST", mode: "no-cors", credentials: "include" };
-      const sent = admin.waitForRequest(/verb=DELETE/);
+      // Playwright does not report the cookies of a request whose answer the browser withholds.
+      const network = await admin.context().newCDPSession(admin);
+      await network.send("Network.enable");
+      const sent = new Promise((resolve) => {
+        network.on("Network.requestWillBeSentExtraInfo", ({ headers }) => {
+          if (headers.Origin) resolve(headers);
+        });
+      });
       await admin.evaluate(
         ([url, how]) => fetch(url, how).then(() => {}),
         [`${own}/${boss.id}?verb=DELETE`, options],
       );
-      assert.match(await (await sent).headerValue("cookie"), /^fipple=/);
+      assert.match((await sent).Cookie, /^fipple=/);
       assert.equal((await admin.goto(own)).status(), 401);
       assert.equal(node.run("people", "Kanzlei").length, 1);
     },

@@ -49,10 +49,13 @@ export class Lab {
     this.switchAddress = `127.0.0.1:${await freePort()}`;
     for (const [place, name] of names.entries()) {
       const node = new Node(name, join(this.folder, name), await freePort(), await freePort());
-      const words = [...node.words(), "--switch", `fs1=${this.switchAddress}`, ...settings(place)];
+      const words = [...node.words(), ...settings(place)];
+      const isEdge = words.includes("edge");
+      // An edge is in another zone than the switch.
+      if (!isEdge) words.push("--switch", `fs1=${this.switchAddress}`);
       const [seed] = this.nodes;
       if (seed) {
-        const role = words.includes("edge") ? ["--role", "edge"] : [];
+        const role = isEdge ? ["--role", "edge"] : [];
         words.push("--seed", seed.listen, "--token", seed.run("token", "create", ...role).token);
       } else {
         execFileSync(CONSOLE_FIPPLE, ["init", "--data-dir", node.folder, "--name", name]);
