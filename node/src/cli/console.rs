@@ -47,7 +47,9 @@ pub(super) async fn link(client: &Client, json: bool) -> Result<(), Error> {
     }
     let otherwise = match public {
         Some(_) => format!("If that name does not work:  {scheme}://{local}/#{code}"),
-        None => format!("From another machine, first run there:  ssh -L {local}:{address} HOST"),
+        None => format!(
+            "To open it on another machine, run this there first:  ssh -L {local}:{address} HOST"
+        ),
     };
     print(&format!("Console: {link}\nThe link works once, within {minutes} minutes.\n{otherwise}"))
 }

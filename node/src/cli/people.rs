@@ -47,7 +47,7 @@ pub(super) enum Person {
         #[command(flatten)]
         settings: Settings,
     },
-    /// Give a person a further phone, and print what to enter on it
+    /// Give a person another phone, and print what to enter on it
     Phone(Who),
     /// Remove a person with his phones, mailbox and messages, and take him out of groups
     Remove(Who),

@@ -18,7 +18,7 @@ impl Notices {
         Some(Notice::new(
             "https_port",
             format!("Node {node} does not serve HTTPS: {problem}"),
-            "Browsers get no answer from this node at the name of the cluster.",
+            "Browsers cannot reach this node over HTTPS.",
             "Stop the program that has the port, or choose another one with the setting `https`.",
         ))
     }

@@ -45,7 +45,7 @@ impl Draft<'_> {
 }
 
 impl Accounts {
-    /// Gives a person a further phone, or a new password for one that he has. Returns its ID.
+    /// Gives a person another phone, or an existing phone a new password. Returns its ID.
     ///
     /// # Errors
     /// [`Rejection`], or if the document cannot be written.

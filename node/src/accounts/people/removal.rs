@@ -1,4 +1,4 @@
-//! Removes a person with all that is his, and takes him out of what names him.
+//! Removes a person with everything that he owns, and the references to him.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ pub(crate) struct Mention {
     collection: &'static str,
     id: String,
     name: String,
-    /// Whether it still names him after he is removed. Only people can choose who takes his place.
+    /// Whether it still refers to him after he is removed. An admin has to choose a replacement.
     needs_attention: bool,
     /// What takes him out of it.
     #[serde(skip)]

@@ -28,16 +28,15 @@ pub(super) fn routes() -> Vec<Route> {
             .describe("If anything is refused, nothing is added. Only this response has passwords.")
             .takes("PersonSettings")
             .creates("Person"),
-        account_route(Method::GET, ONE, AccountUser, get, "Get a person, and what names him")
-            .returns(Data("Person")),
+        account_route(Method::GET, ONE, AccountUser, get, "Get a person").returns(Data("Person")),
         account_route(Method::PATCH, ONE, AccountAdmin, save, "Change a person")
             .describe("If anything is refused, nothing is changed.")
             .takes("PersonSettings")
             .returns(Data("Person")),
-        account_route(Method::DELETE, ONE, AccountAdmin, remove, "Remove a person and all of his")
+        account_route(Method::DELETE, ONE, AccountAdmin, remove, "Remove a person")
             .describe("Takes him out of groups too. `named_by` lists them.")
             .returns(Data("Person")),
-        phones("phones", "Give a person a further phone"),
+        phones("phones", "Give a person another phone"),
         phones("phones/{device}", "Give a person's phone a new password"),
     ]
 }
