@@ -8,6 +8,7 @@ use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::caller::{Caller, Party};
 use crate::engine::{Application, Turn, number};
 use crate::flow::STEP_MAX_BYTES;
+use crate::music::{HOLD_MUSIC, music};
 use crate::number::ringing_tone;
 use crate::recording::Recording;
 use crate::text::{dial_string_name, is_plain};
@@ -58,6 +59,8 @@ pub(crate) struct Leg {
     pub(crate) payer: Option<String>,
     /// How long it may take to ring, in seconds, if there is a limit.
     pub(crate) patience: Option<u64>,
+    /// What the caller hears while this phone holds the call, if it is not the switch's music.
+    pub(crate) music: Option<String>,
 }
 
 /// A call to one or more phones, of which the first to answer gets the caller.
@@ -140,8 +143,16 @@ impl Bridge {
             .with("effective_caller_id_name", self.caller.name.as_str())
             .with("effective_caller_id_number", self.caller.number.as_str())
             .with("fipple_forwards", flag(has_phones))
-            .with("fipple_places", self.places(turn));
+            .with("fipple_places", self.places(turn))
+            .with_some(HOLD_MUSIC, self.caller_music(turn));
         Some(application)
+    }
+
+    /// What the called party hears while the caller holds the call.
+    fn caller_music(&self, turn: &Turn<'_>) -> Option<String> {
+        // An emergency call must not wait until a file is on the switch.
+        let device = turn.facts.device.as_deref().filter(|_| !self.is_emergency)?;
+        music(turn, Party::of_device(turn, turn.document(device)).settings)
     }
 
     /// How many calls to the public network the account may have at the same time; empty if there
@@ -222,6 +233,7 @@ impl Leg {
         if let Some(recording) = self.recording.as_ref().filter(|_| is_recorded) {
             variables.push(format!("{ANSWERED}={recording}"));
         }
+        variables.extend(self.music.iter().map(|music| format!("{HOLD_MUSIC}={music}")));
         Some(format!("[{}]", variables.join(",")))
     }
 }

@@ -78,6 +78,7 @@ impl Forwarding<'_> {
             recording: None,
             payer: Some(self.member.device.clone()),
             patience: gateway.patience,
+            music: None,
         };
         add(&mut ringing.legs, leg);
         true

@@ -12,7 +12,9 @@ mod dial;
 pub mod engine;
 mod flow;
 mod forwarding;
+mod holidays;
 mod modules;
+mod music;
 pub mod number;
 mod phones;
 mod recording;
@@ -31,8 +33,11 @@ pub use action::{
 pub use carriers::gateway_name;
 pub use cause::is_cause;
 pub use flow::{FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, Flow, InvalidFlow, STEP_MAX_BYTES, Step};
-pub use modules::{LIST_ENTRIES, MESSAGE, PREFIX, RECORDING, agent_change, queue_name, room_name};
+pub use holidays::{REGIONS, holidays};
+pub use modules::{
+    LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change, queue_name, room_name,
+};
 pub use recording::queue_recording;
 pub use routing::{Routing, Selected, pattern};
-pub use time::{GREGORIAN_1970_S, is_timezone, local_time, system_timezone};
+pub use time::{GREGORIAN_1970_S, is_date, is_timezone, local_time, rule_applies, system_timezone};
 pub use users::{lamp, presence_id, user_of};

@@ -5,6 +5,7 @@ use crate::caller::Party;
 use crate::dial::{Leg, Target};
 use crate::engine::{Fields, Turn, Wanted, flag, object, text};
 use crate::forwarding::Forwarding;
+use crate::music::music;
 use crate::recording::Recording;
 
 /// A device that somebody calls.
@@ -103,6 +104,7 @@ pub(crate) fn phone(turn: &Turn<'_>, device: &Fields, party: &Party<'_>, member:
             .application(turn),
         payer: None,
         patience: None,
+        music: music(turn, party.settings.iter().copied()),
     }
 }
 

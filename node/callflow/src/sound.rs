@@ -5,7 +5,7 @@ use crate::text::{is_plain, is_word};
 
 /// fipple's prompts, by Kazoo's names for them, each with the files of FreeSWITCH's own sounds that
 /// say it. An account can replace a prompt by a media with this `prompt_id`.
-const PROMPTS: [(&str, &str); 71] = [
+const PROMPTS: [(&str, &str); 73] = [
     ("agent-logged_in", "ivr/ivr-you_are_now_logged_in.wav"),
     ("agent-logged_out", "ivr/ivr-you_are_now_logged_out.wav"),
     ("agent-not_call_center_agent", "ivr/ivr-not_have_permission.wav"),
@@ -41,6 +41,13 @@ const PROMPTS: [(&str, &str); 71] = [
     ("menu-invalid_entry", "ivr/ivr-that_was_an_invalid_entry.wav"),
     ("menu-no_prompt", "ivr/ivr-enter_ext_pound.wav"),
     ("menu-transferring_call", "ivr/ivr-hold_connect_call.wav"),
+    ("office-closed", "ivr/ivr-thank_you_for_calling.wav"),
+    (
+        "office-menu",
+        "ivr/ivr-thank_you_for_calling.wav ivr/ivr-for.wav ivr/ivr-sales.wav \
+         voicemail/vm-press.wav digits/1.wav ivr/ivr-for.wav ivr/ivr-technical_support.wav \
+         voicemail/vm-press.wav digits/2.wav",
+    ),
     ("pickup-no_channels", "ivr/ivr-no_calls_waiting_in_queue.wav"),
     ("temporal-marked_disabled", "ivr/ivr-disabled.wav"),
     ("temporal-marked_enabled", "ivr/ivr-enabled.wav"),
@@ -113,6 +120,9 @@ const PROMPTS: [(&str, &str); 71] = [
     ("vm-you_have", "voicemail/vm-you_have.wav"),
 ];
 
+/// How the name of several files in a row begins.
+const LIST: &str = "file_string://";
+
 /// Whether this is the ID of a media, rather than something that the switch makes itself.
 pub(crate) fn is_stored(id: &str) -> bool {
     !id.is_empty() && !id.contains(['/', ':'])
@@ -132,7 +142,10 @@ pub(crate) fn sound(turn: &Turn<'_>, id: &str) -> Option<String> {
     if !is_stored(id) {
         return None;
     }
-    recording(turn, turn.document(id)?)
+    let media = turn.document(id)?;
+    // A media that replaces a prompt plays that prompt until somebody records it.
+    let stock = || Some(stock_files(text(media, "prompt_id"))).filter(|files| !files.is_empty());
+    recording(turn, media).or_else(|| Some(playlist(&stock()?)))
 }
 
 /// The file with the recording of a document: the original, or a copy that the node puts on the
@@ -175,6 +188,10 @@ pub(crate) fn prompt(turn: &Turn<'_>, name: &str) -> Vec<String> {
     if let Some(own) = own.and_then(|(_, media)| recording(turn, media)) {
         return vec![own];
     }
+    stock_files(name)
+}
+
+fn stock_files(name: &str) -> Vec<String> {
     let files = PROMPTS.iter().find(|(one, _)| *one == name).map_or("", |(_, files)| files);
     files.split_whitespace().map(str::to_owned).collect()
 }
@@ -183,7 +200,11 @@ pub(crate) fn prompt(turn: &Turn<'_>, name: &str) -> Vec<String> {
 pub(crate) fn playlist(files: &[String]) -> String {
     match files {
         [one] => one.clone(),
-        files => format!("file_string://{}", files.join("!")),
+        files => {
+            // The switch cannot play a list inside another one.
+            let files: Vec<_> = files.iter().map(|file| file.trim_start_matches(LIST)).collect();
+            format!("{LIST}{}", files.join("!"))
+        }
     }
 }
 

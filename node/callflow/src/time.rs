@@ -3,8 +3,10 @@
 use jiff::Timestamp;
 use jiff::civil::{Date, Weekday};
 use jiff::tz::TimeZone;
+use serde_json::Value;
 
 use crate::engine::{Fields, flag, number, text, texts};
+use crate::holidays::holidays;
 
 /// Seconds from the beginning of the year 0 to that of 1970. Kazoo counts from the former.
 pub const GREGORIAN_1970_S: u64 = 62_167_219_200;
@@ -26,6 +28,28 @@ pub fn is_timezone(name: &str) -> bool {
     TimeZone::get(name).is_ok()
 }
 
+/// Whether this is a day such as `2026-12-24`.
+pub fn is_date(text: &str) -> bool {
+    text.len() == "2026-12-24".len() && text.parse::<Date>().is_ok()
+}
+
+/// Whether a time rule, or a set of them, applies at a time in Unix milliseconds. `rule` finds the
+/// rules of a set by their IDs.
+pub fn rule_applies<'a>(
+    document: &Fields,
+    rule: impl Fn(&str) -> Option<&'a Fields>,
+    now_ms: u64,
+    timezone: &str,
+) -> bool {
+    let Some(now) = Moment::new(now_ms, timezone) else { return false };
+    let mut members = texts(document, "temporal_rules").peekable();
+    if members.peek().is_none() {
+        return now.is_in(document);
+    }
+    now.overridden(document)
+        .unwrap_or_else(|| members.any(|id| rule(id).is_some_and(|rule| now.is_in(rule))))
+}
+
 /// The name of this machine's time zone; `UTC` if it has none.
 pub fn system_timezone() -> String {
     let zone = TimeZone::try_system().ok();
@@ -39,6 +63,7 @@ pub(crate) struct Moment {
     /// What the clock shows, in seconds after midnight.
     second: i64,
     zone: TimeZone,
+    gregorian_s: u64,
 }
 
 impl Moment {
@@ -48,7 +73,9 @@ impl Moment {
         let now = Timestamp::from_millisecond(i64::try_from(now_ms).ok()?).ok()?;
         let local = zone.to_datetime(now);
         let [hour, minute, second] = [local.hour(), local.minute(), local.second()].map(i64::from);
-        Some(Self { date: local.date(), second: hour * 3_600 + minute * 60 + second, zone })
+        let second = hour * 3_600 + minute * 60 + second;
+        let gregorian_s = now_ms / 1_000 + GREGORIAN_1970_S;
+        Some(Self { date: local.date(), second, zone, gregorian_s })
     }
 
     /// The day.
@@ -62,9 +89,15 @@ impl Moment {
         (minutes / 60, minutes % 60)
     }
 
-    /// Whether a time rule applies. `enabled` overrides everything else.
-    pub(crate) fn is_in(&self, rule: &Fields) -> bool {
-        if let Some(enabled) = flag(rule, "enabled") {
+    /// Whether somebody has switched a rule on or off by hand, which lasts until `enabled_until`.
+    fn overridden(&self, rule: &Fields) -> Option<bool> {
+        let lasts = number(rule, "enabled_until").is_none_or(|end| self.gregorian_s < end);
+        flag(rule, "enabled").filter(|_| lasts)
+    }
+
+    /// Whether a time rule applies.
+    fn is_in(&self, rule: &Fields) -> bool {
+        if let Some(enabled) = self.overridden(rule) {
             return enabled;
         }
         let seconds = |name| number(rule, name).and_then(|second| i64::try_from(second).ok());
@@ -89,6 +122,7 @@ impl Moment {
         let months = |date: Date| i64::from(date.year()) * 12 + i64::from(date.month());
         let distance = match text(rule, "cycle") {
             "date" => return start == Some(date),
+            "holidays" => return is_holiday(rule, date),
             "daily" => days(date) - days(first),
             "weekly" => (monday(date) - monday(first)) / 7,
             "monthly" => months(date) - months(first),
@@ -114,6 +148,23 @@ impl Moment {
         let unix_s = i64::try_from(gregorian_s).ok()? - GREGORIAN_1970_S as i64;
         Some(self.zone.to_datetime(Timestamp::from_second(unix_s).ok()?).date())
     }
+}
+
+/// Whether this is a public holiday in the rule's region, or one of its own closing days.
+fn is_holiday(rule: &Fields, date: Date) -> bool {
+    let closures = rule.get("closures").and_then(Value::as_array).into_iter().flatten();
+    let is_closed = |closure: &Fields| {
+        let Ok(first) = text(closure, "from").parse::<Date>() else { return false };
+        let last = text(closure, "until").parse().unwrap_or(first);
+        if flag(closure, "yearly") != Some(true) {
+            return (first..=last).contains(&date);
+        }
+        let [first, last, date] = [first, last, date].map(|one| (one.month(), one.day()));
+        // It can span New Year.
+        if first <= last { (first..=last).contains(&date) } else { date >= first || date <= last }
+    };
+    closures.filter_map(Value::as_object).any(is_closed)
+        || holidays(text(rule, "region"), date.year()).iter().any(|(day, _)| *day == date)
 }
 
 /// Days since 1970.
@@ -169,7 +220,7 @@ fn is_day_of_month(rule: &Fields, date: Date, first: Date) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
 
@@ -254,6 +305,41 @@ mod tests {
         ] {
             assert_eq!(applies(&night, time), is_night, "{time}");
         }
+    }
+
+    #[test]
+    fn holidays_are_those_of_the_region_and_the_offices_own() {
+        let closures = json!([
+            { "from": "2027-08-02", "until": "2027-08-13" },
+            { "from": "2020-12-27", "until": "2021-01-02", "yearly": true },
+            { "from": "2027-06-11" },
+        ]);
+        let rule = json!({ "cycle": "holidays", "region": "DE-BY", "closures": closures });
+        for day in ["2027-05-27", "2027-08-13", "2027-12-30", "2031-01-02", "2027-06-11"] {
+            assert!(applies(&rule, &format!("{day} 12:00")), "{day}");
+        }
+        for day in ["2027-05-28", "2027-08-16", "2028-08-04", "2031-01-03", "2027-06-12"] {
+            assert!(!applies(&rule, &format!("{day} 12:00")), "{day}");
+        }
+    }
+
+    #[test]
+    fn a_rule_that_was_switched_on_until_a_time_ends_by_itself() {
+        // 1 January 2026, 9:00 in Chicago.
+        let end = GREGORIAN_1970_S + 1_767_279_600;
+        let night = json!({ "cycle": "date", "enabled": true, "enabled_until": end });
+        assert!(applies(&night, "2026-01-01 08:59"));
+        assert!(!applies(&night, "2026-01-01 09:00"));
+    }
+
+    #[test]
+    fn a_set_applies_with_any_of_its_rules_unless_it_is_switched_off() {
+        let daily = json!({ "cycle": "daily" });
+        let find = |id: &str| daily.as_object().filter(|_| id == "daily");
+        let applies = |set: Value| rule_applies(set.as_object().unwrap(), find, 0, "UTC");
+        assert!(applies(json!({ "temporal_rules": ["gone", "daily"] })));
+        assert!(!applies(json!({ "temporal_rules": ["gone"] })));
+        assert!(!applies(json!({ "temporal_rules": ["daily"], "enabled": false })));
     }
 
     #[test]

@@ -49,9 +49,9 @@ fn each_fault_is_reported_with_its_step_and_its_cure() {
              acdc_member, acdc_queue, answer, branch_variable, call_forward, callflow, \
              cidlistmatch, collect_dtmf, conference, device, directory, do_not_disturb, \
              group_pickup, group_pickup_feature, hangup, hotdesk, intercom, lookupcidname, menu, \
-             noop, offnet, page_group, park, play, prepend_cid, record_call, resources, response, \
-             ring_group, set_cid, set_variable, set_variables, sleep, temporal_route, transfer, \
-             user, voicemail",
+             noop, offnet, page_group, park, play, prepend_cid, record_call, record_greeting, \
+             resources, response, ring_group, set_cid, set_variable, set_variables, sleep, \
+             temporal_route, transfer, user, voicemail",
         ),
         (
             step("sleep", json!({ "seconds": 5 }), json!({ "_": end() })),
@@ -95,4 +95,29 @@ fn each_fault_is_reported_with_its_step_and_its_cure() {
         let found = problems(documents, &flow);
         assert!(found.iter().any(|one| one == expected), "{expected}\n{found:#?}");
     }
+}
+
+#[test]
+fn a_typo_inside_a_setting_is_named() {
+    let endpoints = json!([
+        { "id": "ann", "endpoint_type": "user", "timeout": "20", "delay": "" },
+        { "id": "ann", "endpoint_type": "User" },
+        { "ID": "ann", "endpoint_type": "user" },
+        { "id": "ann", "timeout": "20 s" },
+    ]);
+    let data = json!({ "endpoints": endpoints, "strategy": "sequential" });
+    let time = step("temporal_route", json!({ "timezone": "Europe/Wien" }), json!({}));
+    let flow = step("ring_group", data, json!({ "_": time }));
+    let found = problems(json!({ "ann": {} }), &flow);
+    let expected = [
+        "ring_group: `strategy` is \"sequential\": set it to one of simultaneous, single, \
+         weighted_random",
+        "ring_group: member 2: `endpoint_type` is \"User\": set it to one of device, user, group",
+        "ring_group: member 3: it names nobody: set `id`",
+        "ring_group: member 3: members have no setting `ID`: remove it",
+        "ring_group: member 4: `timeout` is \"20 s\": set it to a whole number",
+        "ring_group > _ > temporal_route: `timezone` is \"Europe/Wien\": set it to a time zone, \
+         such as Europe/Vienna",
+    ];
+    assert_eq!(found[1..], expected);
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::program::{PROGRAM_MAX_NODES, Program};
+use super::values::wrong_values;
 use crate::modules::{MODULES, Nature, module};
 use crate::routing::pattern;
 
@@ -75,6 +76,7 @@ fn problems_at(program: &Program, index: u32, existing: &BTreeSet<String>) -> Ve
         )];
     };
     let mut texts: Vec<String> = module.problem(node).into_iter().collect();
+    texts.extend(wrong_values(&node.data));
     let is_known =
         |name: &String| name == "skip_module" || module.settings().contains(&name.as_str());
     texts.extend(node.data.keys().filter(|name| !is_known(name)).map(|setting| {

@@ -12,6 +12,7 @@ mod facts;
 mod outcome;
 mod program;
 mod turn;
+mod values;
 
 use serde_json::Value;
 
@@ -27,6 +28,7 @@ pub use outcome::Outcome;
 pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program};
 pub(crate) use program::{flag, number, object, text, texts};
 pub(crate) use turn::Turn;
+pub use values::silent_member;
 
 /// How many modules may follow each other without a step on the channel. Only a callflow that leads
 /// back to itself has more, and it would keep the node busy for ever.
@@ -61,6 +63,13 @@ impl Application {
     #[must_use]
     pub(crate) fn with(mut self, name: &str, value: impl Into<String>) -> Self {
         self.variables.push((name.to_owned(), value.into()));
+        self
+    }
+
+    /// The same if there is a value. Otherwise the variable stays as it is.
+    #[must_use]
+    pub(crate) fn with_some(mut self, name: &str, value: Option<String>) -> Self {
+        self.variables.extend(value.map(|value| (name.to_owned(), value)));
         self
     }
 }

@@ -24,6 +24,7 @@ mod pins;
 mod play;
 mod queue;
 mod record_call;
+mod record_greeting;
 mod resources;
 mod response;
 mod ring_group;
@@ -39,7 +40,7 @@ use crate::engine::{Move, Node, Turn};
 
 pub use caller_list::LIST_ENTRIES;
 pub use conference::room_name;
-pub use queue::{agent_change, queue_name};
+pub use queue::{QUEUE, agent_change, queue_name};
 pub use record_call::RECORDING;
 pub use set_variables::PREFIX;
 pub use voicemail::MESSAGE;
@@ -131,6 +132,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &play::Play,
     &caller_id::PrependCid,
     &record_call::RecordCall,
+    &record_greeting::RecordGreeting,
     &resources::Resources("resources"),
     &response::Response,
     &ring_group::RingGroup,

@@ -6,6 +6,7 @@ use super::transfer::capture;
 use super::{Module, Refers};
 use crate::dial::Target;
 use crate::engine::{Application, Move, Node, Turn, number, object, text};
+use crate::music::{HOLD_MUSIC, account_music};
 use crate::text::is_plain;
 
 /// The places that the switch chooses from if nobody names one.
@@ -59,8 +60,9 @@ impl Module for Park {
         }
         let place = place.replace(' ', ".");
         let reminder = reminder(turn).unwrap_or_default();
+        let music = account_music(turn);
         let argument = format!("fipple_park.lua keep {lot} {place}{reminder}");
-        Move::run(Application::new("lua", argument), "kept")
+        Move::run(Application::new("lua", argument).with_some(HOLD_MUSIC, music), "kept")
     }
 
     fn refers(&self, _: &Node) -> Refers {

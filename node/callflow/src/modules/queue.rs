@@ -6,6 +6,7 @@ use super::do_not_disturb::{remember, say};
 use super::{Module, Refers, needs_id};
 use crate::dial::Target;
 use crate::engine::{Application, Fields, Move, Node, Turn, flag, number, object, text, texts};
+use crate::music::account_music;
 use crate::sound::sound;
 use crate::text::is_plain;
 use crate::users::user_of;
@@ -27,6 +28,10 @@ const INTERVAL_S: u64 = 30;
 
 /// As many queues as fit into one step.
 const QUEUES_MAX: usize = 50;
+
+/// The channel variable with the ID of the caller's last queue, a colon, and the Unix time at which
+/// he entered it. The record of the call has it.
+pub const QUEUE: &str = "fipple_queue";
 
 /// A caller who waits.
 pub(super) struct Member;
@@ -70,7 +75,8 @@ fn wait(turn: &Turn<'_>, queue: &Fields, name: &str) -> Move {
         Some(true) => "always",
         None => "any",
     };
-    let music = sound(turn, text(queue, "moh")).unwrap_or_else(|| "-".to_owned());
+    let music = sound(turn, text(queue, "moh")).or_else(|| account_music(turn));
+    let music = music.unwrap_or_else(|| "-".to_owned());
     let longest = number(queue, "connection_timeout").filter(|seconds| *seconds > 0);
     let mut argument =
         format!("fipple_queue.lua wait {name} {interval} {most} {needs_agent} {music}");
@@ -80,7 +86,8 @@ fn wait(turn: &Turn<'_>, queue: &Fields, name: &str) -> Move {
     argument += &format!(" {} {misses}", realm.unwrap_or("-"));
     let application = Application::new("lua", argument)
         // The caller continues here after that time.
-        .with("fifo_orbit_exten", format!("_continue_:{}", longest.unwrap_or(WAITS_S)));
+        .with("fifo_orbit_exten", format!("_continue_:{}", longest.unwrap_or(WAITS_S)))
+        .with(QUEUE, format!("{}:{}", text(turn.data, "id"), turn.facts.now_ms / 1_000));
     Move::run(application, "waited")
 }
 

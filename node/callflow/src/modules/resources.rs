@@ -71,6 +71,7 @@ impl Module for Resources {
                 recording: None,
                 payer: payer.map(str::to_owned),
                 patience: gateway.patience.filter(|_| !is_emergency),
+                music: None,
             };
             let bridge = Bridge {
                 legs: vec![leg],

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::do_not_disturb::say;
 use super::{Module, Nature, Refers};
 use crate::engine::{Move, Node, Turn, text, texts};
-use crate::time::Moment;
+use crate::time::rule_applies;
 
 pub(super) struct TemporalRoute;
 
@@ -29,7 +29,7 @@ impl Module for TemporalRoute {
             return Move::next();
         }
         texts(turn.data, "rules").fold(say(turn, words, "said"), |then, rule| {
-            then.after_writing(rule, json!({ "enabled": enabled }))
+            then.after_writing(rule, json!({ "enabled": enabled, "enabled_until": null }))
         })
     }
 
@@ -64,20 +64,14 @@ fn branch(turn: &Turn<'_>) -> Option<String> {
         "" => &turn.program.account.timezone,
         zone => zone,
     };
-    let now = Moment::new(turn.facts.now_ms, zone)?;
     let branches = turn.node.children.keys().map(String::as_str);
     let own = branches.filter(|branch| !["_", "rule_set"].contains(branch));
     let named = texts(turn.data, "rules").chain(own).map(|id| (id, id));
     let set = Some((text(turn.data, "rule_set"), "rule_set")).filter(|(id, _)| !id.is_empty());
     let mut all = named.chain(set);
     all.find_map(|(id, branch)| {
-        let document = turn.document(id)?;
-        let mut members = texts(document, "temporal_rules").peekable();
-        let applies = if members.peek().is_none() {
-            now.is_in(document)
-        } else {
-            members.any(|rule| turn.document(rule).is_some_and(|rule| now.is_in(rule)))
-        };
+        let rule = |id: &str| turn.document(id);
+        let applies = rule_applies(rule(id)?, rule, turn.facts.now_ms, zone);
         applies.then(|| branch.to_owned())
     })
 }

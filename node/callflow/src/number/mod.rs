@@ -16,8 +16,13 @@ const NATIONAL_MIN: usize = 7;
 /// The most digits of an international number, as of ITU-T E.164.
 const E164_MAX: usize = 15;
 
-/// What people write between digits.
-const SEPARATORS: [char; 8] = [' ', '-', '.', '/', '(', ')', '\u{a0}', '\u{2011}'];
+/// What people write between digits: also other spaces and dashes, and the invisible marks that
+/// address books put around a copied number.
+const SEPARATORS: &str =
+    " -./()\u{a0}\u{2009}\u{202f}\u{2010}\u{2011}\u{2013}\u{202a}\u{202c}\u{202d}";
+
+/// The countries whose numbers keep their first zero after the country code.
+const KEEP_ZERO: [&str; 2] = ["39", "378"];
 
 /// Turns a number into the one form that callflows are looked up by: `+14155550100`, or an
 /// extension or star code as it was dialled.
@@ -29,8 +34,19 @@ pub fn normalized(text: &str, country_of_account: &str) -> String {
 }
 
 pub(crate) fn normalized_in(text: &str, home: &Country) -> String {
-    let text: String = text.trim().chars().filter(|c| !SEPARATORS.contains(c)).collect();
+    let text: String =
+        without_trunk_zero(text.trim()).chars().filter(|c| !SEPARATORS.contains(*c)).collect();
     international(&text, home).map_or(text, |digits| format!("+{digits}"))
+}
+
+/// `+49 (0)30 1234567` says that the zero is dialled only without the country code.
+fn without_trunk_zero(text: &str) -> String {
+    let Some((before, after)) = text.split_once("(0)") else { return text.to_owned() };
+    let start: String = before.chars().filter(|c| !SEPARATORS.contains(*c)).collect();
+    match start.strip_prefix('+').or_else(|| start.strip_prefix("00")) {
+        Some(code) if !KEEP_ZERO.contains(&code) => format!("{before}{after}"),
+        _ => text.to_owned(),
+    }
 }
 
 /// The digits after the `+`.
@@ -87,6 +103,11 @@ mod tests {
             ("DE", "+49 30 1234567", "+49301234567"),
             ("DE", "0049 (30) 123-4567", "+49301234567"),
             ("DE", "030/1234567", "+49301234567"),
+            ("DE", "+49 (0)30 1234567", "+49301234567"),
+            ("US", "0044 (0) 20 7946 0321", "+442079460321"),
+            ("DE", "(0)30 1234567", "+49301234567"),
+            ("DE", "+39 (0)6 1234 5678", "+390612345678"),
+            ("DE", "\u{202d}+49\u{202f}30 123\u{2013}4567\u{202c}", "+49301234567"),
             ("US", "011 49 30 1234567", "+49301234567"),
             ("US", "(415) 555-0100", "+14155550100"),
             ("US", "1-415-555-0100", "+14155550100"),

@@ -100,7 +100,7 @@ fn numbered<'a>(turn: &Turn<'a>, number: &str) -> Option<Mailbox<'a>> {
 }
 
 /// Plays files, and waits for one key.
-fn menu(files: Vec<String>, memory: impl Into<String>) -> Move {
+pub(super) fn menu(files: Vec<String>, memory: impl Into<String>) -> Move {
     let sound = question(files);
     let mut question = Question::new(&sound, 1, FIRST_DIGIT_MS);
     question.terminators = "none";
@@ -114,19 +114,19 @@ fn ask_for_number(files: Vec<String>, memory: impl Into<String>) -> Move {
 }
 
 /// The folder for the recordings of a mailbox.
-fn folder_of(turn: &Turn<'_>, mailbox: &str) -> Option<String> {
+pub(super) fn folder_of(turn: &Turn<'_>, mailbox: &str) -> Option<String> {
     let is_safe = is_plain(mailbox, "-_") && is_plain(&turn.facts.call, "-");
     folder(turn).filter(|_| is_safe).map(|folder| format!("{folder}/{mailbox}"))
 }
 
 /// Creates a folder. The switch hangs up if it cannot write a recording.
-fn make_folder(folder: String, memory: impl Into<String>) -> Move {
+pub(super) fn make_folder(folder: String, memory: impl Into<String>) -> Move {
     Move::run(Application::new("mkdir", folder), memory)
 }
 
 /// Records until the caller is silent or presses a key. The beep is a part of the step: without it,
 /// nobody would know when to speak.
-fn record(file: &str, longest_s: u64) -> Application {
+pub(super) fn record(file: &str, longest_s: u64) -> Application {
     Application::new("record", format!("{file} {longest_s} {SILENCE}"))
         .with("record_indication", BEEP)
         // Wideband phones would need up to six times as much, and nodes keep files of up to 32 MB.
