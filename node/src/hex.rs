@@ -14,6 +14,13 @@ pub(crate) fn from_hex(text: &str) -> Option<Vec<u8>> {
     pairs.iter().map(|[high, low]| Some(digit(*high)? << 4 | digit(*low)?)).collect()
 }
 
+/// A MAC address as 12 lower-case digits, however people have written it.
+pub(crate) fn mac(text: &str) -> Option<String> {
+    let digits: String = text.chars().filter(|c| !":-. ".contains(*c)).collect();
+    let is_mac = digits.len() == 12 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+    is_mac.then(|| digits.to_ascii_lowercase())
+}
+
 #[cfg(test)]
 mod tests {
     use super::{from_hex, to_hex};

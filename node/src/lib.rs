@@ -23,6 +23,7 @@ pub mod limits;
 pub mod planted;
 pub mod switch;
 
+mod email_address;
 mod emergency;
 mod error;
 mod events;

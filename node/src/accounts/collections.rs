@@ -3,17 +3,21 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use fipple_callflow::engine::silent_member;
 use fipple_crdt::{Entry, Revision, Write};
 use serde_json::{Map, Value, json};
 
 use super::lists::summary;
 use super::numbers::{MAY_ADD, number_of};
 use super::rights::check_from_above;
-use super::types::{ACCOUNT, API_KEY, NUMBER, Naming, RECORDING, TASK, TYPES, Type, WHITELABEL};
+use super::types::{
+    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RECORDING, TASK, TYPES, Type, USER, WHITELABEL,
+    type_of_collection,
+};
 use super::validation::{correct, fill_in, validate};
 use super::{
     Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Reach, Rejection, Requester, database_of,
-    is_id, text_in,
+    is_id, text_in, webhook_login,
 };
 use crate::Error;
 use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, redacted};
@@ -76,7 +80,8 @@ const COMPUTED_FOR_ACCOUNTS: [&str; 5] =
     ["billing_mode", "created", "is_reseller", "reseller_id", "superduper_admin"];
 
 /// The document as clients see it.
-fn show(id: &str, fields: Map<String, Value>) -> Value {
+fn show(id: &str, mut fields: Map<String, Value>) -> Value {
+    webhook_login::hide(&mut fields);
     let times =
         json!({ "created": fields.get("pvt_created"), "modified": fields.get("pvt_modified") });
     let of_account = (text_in(&fields, TYPE_INDEX) == ACCOUNT).then(|| {
@@ -216,7 +221,9 @@ impl Accounts {
                     return Ok(page);
                 }
                 scanned += 1;
-                if is_wanted {
+                if is_wanted && query.is_full {
+                    page.entries.push(show(&entry.document, fields));
+                } else if is_wanted {
                     page.entries.push(summary(kind, &entry.document, fields));
                 }
             }
@@ -297,9 +304,10 @@ impl Accounts {
         };
         correct(place.kind.fields, &mut fields);
         fill_in(place.kind.fields, &mut fields);
-        check(place.kind, &fields)?;
+        check(place.kind, &Map::new(), &fields)?;
         check_claims(place.kind, &Map::new(), &fields)?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
+        self.tidy_new_numbers(place, &Map::new(), &mut fields).await?;
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
         self.check_may_permit(&requester.caller, &Map::new(), &fields).await?;
         self.count_large(&requester.caller, &fields)?;
@@ -379,12 +387,13 @@ impl Accounts {
             }
             merge(&mut after, data.clone());
             correct(place.kind.fields, &mut after);
-            check(place.kind, &after)?;
+            check(place.kind, &before, &after)?;
             reach.check_change(place.kind.name, &before, &after)?;
             check_from_above(&requester.caller, place, &before, &after)?;
             self.check_may_permit(&requester.caller, &before, &after).await?;
             check_claims(place.kind, &before, &after)?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
+            self.tidy_new_numbers(place, &before, &mut after).await?;
             self.complete(place.account, place.kind.name, Some(&before), &mut after).await?;
             let names = changed_names(&before, &after);
             if names.is_empty() {
@@ -427,6 +436,9 @@ impl Accounts {
             let Shown { data: existing, revision } = shown;
             return Err(Rejection::Changed { requested: Value::Null, existing, revision }.into());
         }
+        if place.kind.name == USER {
+            self.disable_phones(requester, place).await?;
+        }
         let write = Write::new(database_of(place.account), place.id, fipple_crdt::Edit::Delete);
         let write = Write { expected, ..write };
         self.write_audited(requester, place, ("delete", Vec::new()), write)
@@ -435,6 +447,19 @@ impl Accounts {
         self.delete_attachments(requester, place).await?;
         Ok(shown)
     }
+
+    /// Without their user, they would go on calling at the account's expense, and without his
+    /// restrictions.
+    async fn disable_phones(&self, requester: &Requester, user: Place<'_>) -> Result<(), Error> {
+        let kind = type_of_collection("devices").ok_or(Rejection::Forbidden)?;
+        let own = Reach::Own(user.id.to_owned());
+        for id in self.all_of(&own, user.account, kind).await?.keys() {
+            let place = Place { kind, id, ..user };
+            let disabled = Map::from_iter([("enabled".to_owned(), false.into())]);
+            self.change(requester, &Reach::All, place, Edit::Patch, disabled, None).await?;
+        }
+        Ok(())
+    }
 }
 
 pub(super) fn unknown(place: Place<'_>) -> Rejection {
@@ -442,11 +467,27 @@ pub(super) fn unknown(place: Place<'_>) -> Rejection {
 }
 
 /// Checks the fields of a document. Encrypted secrets are checked as `(secret)`.
-fn check(kind: &Type, fields: &Map<String, Value>) -> Result<(), Rejection> {
-    let Value::Object(shown) = redacted(Value::Object(fields.clone())) else { return Ok(()) };
-    validate(kind.fields, &shown)
-        .or_none()
-        .map_or(Ok(()), |problems| Err(Rejection::Invalid(problems)))
+fn check(
+    kind: &Type,
+    before: &Map<String, Value>,
+    after: &Map<String, Value>,
+) -> Result<(), Rejection> {
+    let [before, after] = [before, after].map(|fields| redacted(Value::Object(fields.clone())));
+    let Some(shown) = after.as_object() else { return Ok(()) };
+    let problems = validate(kind.fields, shown).only_new(Some([&before, &after])).or_none();
+    let silent = || {
+        let had = silent_members(&before["flow"]);
+        let new = silent_members(&after["flow"]).into_iter().find(|why| !had.contains(why))?;
+        Some(Problems::one("flow", "invalid", new)).filter(|_| kind.name == CALLFLOW)
+    };
+    problems.or_else(silent).map_or(Ok(()), |problems| Err(Rejection::Invalid(problems)))
+}
+
+/// Why members of the groups in a flow can never ring.
+fn silent_members(step: &Value) -> Vec<String> {
+    let own = step["data"].as_object().and_then(silent_member);
+    let children = step["children"].as_object().into_iter().flat_map(Map::values);
+    own.into_iter().chain(children.flat_map(silent_members)).collect()
 }
 
 /// The fields whose values only one document can have: the kinds that do not declare them would
@@ -484,25 +525,33 @@ fn changed_names(before: &Map<String, Value>, after: &Map<String, Value>) -> Vec
     public.collect()
 }
 
-/// Turns an error of the document store into one that reveals nothing about other documents.
+/// Turns an error of the document store into one that reveals nothing about other accounts.
 pub(super) fn refusal(error: Error, place: Place<'_>) -> Error {
     match error {
-        Error::Documents(fipple_crdt::Error::Taken { index, value, .. }) => match index.as_str() {
-            "sip_username" => Rejection::taken("sip.username", &value).into(),
-            "number" => Rejection::taken("numbers", &value).into(),
-            "account_name" => Rejection::taken("name", &value).into(),
-            "plain_realm" => {
-                let field = if place.kind.name == WHITELABEL { "domain" } else { "realm" };
-                Rejection::taken(field, &value).into()
-            }
-            "plain_username" => Rejection::taken("username", &value).into(),
-            "phone_number" => Rejection::Exists(format!("phone number {value}")).into(),
-            other => Rejection::taken(other, &value).into(),
-        },
+        Error::Documents(fipple_crdt::Error::Taken { index, value, database, document }) => {
+            let field = match index.as_str() {
+                "sip_username" => "sip.username",
+                "number" => "numbers",
+                "account_name" => "name",
+                "plain_realm" if place.kind.name == WHITELABEL => "domain",
+                "plain_realm" => "realm",
+                "plain_username" => "username",
+                "phone_number" => return Rejection::Exists(format!("phone number {value}")).into(),
+                other => other,
+            };
+            let holder = Some(document.as_str()).filter(|_| database == database_of(place.account));
+            Rejection::taken_by(field, &value, holder).into()
+        }
         Error::Documents(fipple_crdt::Error::AlreadyExists { .. }) => {
             Rejection::Exists(format!("{} {}", place.kind.name, place.id)).into()
         }
         Error::Documents(fipple_crdt::Error::NotFound { .. }) => unknown(place).into(),
+        Error::Documents(fipple_crdt::Error::InvalidDocument { reason, .. })
+            if place.kind.name == CALLFLOW && reason.contains("nested") =>
+        {
+            let why = "has too many steps in a row: let a step `callflow` continue in another one";
+            Rejection::Invalid(Problems::one("flow", "invalid", why)).into()
+        }
         Error::Documents(fipple_crdt::Error::InvalidDocument { reason, .. }) => {
             Rejection::Invalid(Problems::one("data", "invalid", reason)).into()
         }
@@ -565,5 +614,15 @@ mod tests {
         let unique = json!({ "message": "already in use", "cause": "desk" });
         let expected = json!({ "sip.username": { "unique": unique } });
         assert_eq!(problems.to_json(), expected);
+    }
+
+    #[test]
+    fn in_the_same_account_it_does() {
+        let kind = type_of_collection("devices").unwrap();
+        let [index, value, database, document] =
+            ["sip_username", "desk", "account.a", "old"].map(str::to_owned);
+        let taken = fipple_crdt::Error::Taken { index, value, database, document };
+        let said = refusal(taken.into(), Place { account: "a", kind, id: "d" }).to_string();
+        assert!(said.contains("sip.username: already in use by the document old"), "{said}");
     }
 }

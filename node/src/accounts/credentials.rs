@@ -14,8 +14,9 @@ use ring::hmac;
 use serde_json::{Map, Value, json};
 use tokio::time::Instant;
 
+use super::field::INHERIT;
 use super::types::{ACCOUNT, API_KEY, USER, WHITELABEL};
-use super::{Accounts, Problems, Rejection, database_of, text_in};
+use super::{Accounts, Problems, Rejection, database_of, text_in, webhook_login};
 use crate::Error;
 use crate::documents::{CLUSTER_DATABASE, HIDDEN};
 use crate::hex::to_hex;
@@ -136,7 +137,15 @@ impl Accounts {
         {
             after.insert(ENABLED_AT.into(), (self.now_ms()? / 1_000).into());
         }
+        if text_in(after, "timezone") == INHERIT {
+            after.remove("timezone");
+        }
         match kind {
+            // A stored PIN is encrypted, so a text is a new one. It opens a locked mailbox.
+            "vmbox" if !["", HIDDEN].contains(&text_in(after, "pin")) => {
+                after.retain(|name, _| name != "locked_until" && name != "wrong_pins");
+            }
+            "webhook" => webhook_login::store(before, after)?,
             ACCOUNT => {
                 let name = plain_name(text_in(after, "name"));
                 after.insert(ACCOUNT_NAME.into(), name.into());

@@ -3,7 +3,12 @@
 
 use std::net::IpAddr;
 
+use fipple_callflow::number::country_of;
+use fipple_callflow::{REGIONS, is_date, is_timezone};
 use serde_json::{Map, Value, json};
+
+use crate::email_address::is_address;
+use crate::hex::mac;
 
 /// A field of a document.
 #[derive(Clone, Copy, Debug)]
@@ -70,6 +75,16 @@ pub enum Form {
     Url,
     /// An IP network, such as 192.0.2.0/24, or a single address.
     Network,
+    /// The name of a time zone.
+    Timezone,
+    /// The code of a country.
+    Country,
+    /// A country or state whose holidays fipple knows.
+    Region,
+    /// A day.
+    Date,
+    /// A MAC address, or nothing.
+    Mac,
 }
 
 /// The value of a field in new documents, if the client sends none.
@@ -84,6 +99,9 @@ pub enum Preset {
     /// A word.
     Word(&'static str),
 }
+
+/// What Monster UI writes for "the time zone of the account".
+pub(super) const INHERIT: &str = "inherit";
 
 /// The default maximum length of a text: enough for a URL with a long query.
 const TEXT_MAX: usize = 2048;
@@ -186,7 +204,9 @@ impl Form {
             text.bytes().all(|byte| byte.is_ascii_alphanumeric() || also.contains(&byte))
         };
         match self {
-            Self::Free => true,
+            Self::Free | Self::Timezone | Self::Country | Self::Region | Self::Date | Self::Mac => {
+                true
+            }
             Self::Realm => all(b".-_") && text.split('.').all(|label| !label.is_empty()),
             Self::Username => all(b"+@.-_"),
             Self::Network => {
@@ -209,13 +229,32 @@ impl Form {
         }
     }
 
+    /// Whether such a text can have an effect. Only new values have to, because older documents and
+    /// imports have others.
+    pub(super) fn is_usable(self, text: &str) -> bool {
+        match self {
+            Self::Email => is_address(text),
+            Self::Timezone => is_timezone(text) || text == INHERIT,
+            Self::Country => country_of(text) == text,
+            Self::Region => text.is_empty() || REGIONS.iter().any(|(code, _)| *code == text),
+            Self::Date => is_date(text),
+            Self::Mac => text.is_empty() || mac(text).is_some(),
+            Self::Free | Self::Realm | Self::Username | Self::Url | Self::Network => true,
+        }
+    }
+
     /// What a text of this form must be, for people.
     pub(super) const fn rule(self) -> &'static str {
         match self {
             Self::Free => "any text",
             Self::Realm => "a domain name",
             Self::Username => "made of letters, digits and + @ . - _",
-            Self::Email => "an email address",
+            Self::Email => "an email address. A mailbox takes several in notify_email_addresses",
+            Self::Timezone => "a time zone such as Europe/Vienna",
+            Self::Country => "the code of a country, such as DE",
+            Self::Region => "a region from GET /v2/accounts/ID/holidays, such as DE-BY",
+            Self::Date => "a day such as 2026-12-24",
+            Self::Mac => "a MAC address such as 80:5e:c0:12:34:56",
             Self::Url => "a URL that starts with http:// or https://",
             Self::Network => "an IP network such as 192.0.2.0/24",
         }
@@ -224,13 +263,45 @@ impl Form {
     /// The form as a regular expression, for JSON Schema.
     pub(super) const fn pattern(self) -> Option<&'static str> {
         match self {
-            Self::Free | Self::Network => None,
             Self::Realm => Some(r"^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$"),
             Self::Username => Some("^[A-Za-z0-9+@._-]*$"),
             Self::Email => Some(r"^[^@\s]+@\S+$"),
             Self::Url => Some(r"^https?://\S+$"),
+            _ => None,
         }
     }
+}
+
+/// The paths of these fields and of those inside them, such as `sip.username`.
+#[cfg(feature = "tasks")]
+pub(super) fn paths_of(fields: &[Field]) -> Vec<String> {
+    let paths = fields.iter().flat_map(|field| {
+        let inner = if let Kind::Object(inner) = field.kind { paths_of(inner) } else { Vec::new() };
+        let inner = inner.into_iter().map(|path| format!("{}.{path}", field.name));
+        std::iter::once(field.name.to_owned()).chain(inner)
+    });
+    paths.collect()
+}
+
+/// Whether a path leads into a field in which clients choose the names.
+#[cfg(feature = "tasks")]
+pub(super) fn is_open_at(fields: &[Field], path: &str) -> bool {
+    let Some((first, rest)) = path.split_once('.') else { return false };
+    fields.iter().filter(|field| field.name == first).any(|field| match field.kind {
+        Kind::Map(_) | Kind::Step | Kind::Object([]) => true,
+        Kind::Object(inner) => is_open_at(inner, rest),
+        _ => false,
+    })
+}
+
+/// Whether a path leads to a flag.
+#[cfg(feature = "tasks")]
+pub(super) fn is_flag_at(fields: &[Field], path: &str) -> bool {
+    let (first, rest) = path.split_once('.').unwrap_or((path, ""));
+    fields.iter().filter(|field| field.name == first).any(|field| match field.kind {
+        Kind::Object(inner) => is_flag_at(inner, rest),
+        kind => matches!(kind, Kind::Flag),
+    })
 }
 
 /// The JSON Schema of an object with these fields.

@@ -21,6 +21,8 @@ pub struct Query {
     pub page_size: usize,
     /// The first ID of the page.
     pub start_key: Option<String>,
+    /// Whether the list has whole documents instead of summaries.
+    pub(super) is_full: bool,
     pub(super) filters: Vec<Filter>,
 }
 
@@ -39,7 +41,7 @@ pub(super) enum Filter {
 
 impl Default for Query {
     fn default() -> Self {
-        Self { page_size: LIST_ROWS_DEFAULT, start_key: None, filters: Vec::new() }
+        Self::first(LIST_ROWS_DEFAULT)
     }
 }
 
@@ -71,6 +73,10 @@ impl Query {
                 }
                 "paginate" if value == "false" => {
                     query.page_size = UNPAGED_ROWS_MAX;
+                    continue;
+                }
+                "full_docs" => {
+                    query.is_full = value == "true";
                     continue;
                 }
                 "start_key" => {
@@ -105,7 +111,7 @@ impl Query {
 
     /// The first documents, without conditions.
     pub(crate) fn first(page_size: usize) -> Self {
-        Self { page_size, start_key: None, filters: Vec::new() }
+        Self { page_size, start_key: None, is_full: false, filters: Vec::new() }
     }
 
     /// Only documents that belong to this user.

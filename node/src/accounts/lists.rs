@@ -5,10 +5,12 @@ use std::collections::BTreeSet;
 use serde_json::{Map, Value, json};
 
 use super::types::{ACCOUNT, Type, USER};
+use super::webhook_login;
 use crate::documents::redacted;
 
 /// A document with the fields that lists show.
-pub(super) fn summary(kind: &Type, id: &str, fields: Map<String, Value>) -> Value {
+pub(super) fn summary(kind: &Type, id: &str, mut fields: Map<String, Value>) -> Value {
+    webhook_login::hide(&mut fields);
     let computed = computed(kind.name, &fields);
     let shown = fields.into_iter().filter(|(name, _)| kind.summary.contains(&name.as_str()));
     let mut shown: Map<_, _> = shown.map(|(name, value)| (name, redacted(value))).collect();

@@ -9,6 +9,8 @@ pub(crate) mod audit;
 pub(crate) mod changes;
 pub(crate) mod collections;
 pub(crate) mod credentials;
+#[cfg(feature = "console")]
+pub(crate) mod example;
 mod family;
 mod field;
 pub(crate) mod filters;
@@ -38,6 +40,7 @@ pub mod types;
 mod validation;
 #[cfg(feature = "console")]
 pub(crate) mod visitors;
+pub(crate) mod webhook_login;
 
 #[cfg(test)]
 mod merging_tests;

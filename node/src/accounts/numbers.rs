@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use super::collections::LIST_BATCH_ROWS;
 use super::types::CALLFLOW;
-use super::{Accounts, Caller, DATABASE, Problems, Rejection, database_of, text_in};
+use super::{Accounts, Caller, DATABASE, Place, Problems, Rejection, database_of, text_in};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
 use crate::emergency;
@@ -119,7 +119,39 @@ impl Accounts {
         problem.map_or(Ok(()), |problem| Err(Rejection::Invalid(problem).into()))
     }
 
-    /// The same for fields that an operator writes into a document without the other checks.
+    /// Stores the new numbers of a call flow without the spaces and brackets that people write, and
+    /// refuses one that another call flow has in another spelling. Only one of them would ring.
+    pub(super) async fn tidy_new_numbers(
+        &self,
+        place: Place<'_>,
+        before: &Map<String, Value>,
+        after: &mut Map<String, Value>,
+    ) -> Result<(), Error> {
+        let had = before.get(NUMBERS).and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+        let numbers = after.get_mut(NUMBERS).and_then(Value::as_array_mut);
+        let numbers = numbers.filter(|_| place.kind.name == CALLFLOW).into_iter().flatten();
+        for number in numbers.filter(|number| !had.contains(number)) {
+            let written = number.as_str().unwrap_or_default();
+            let account = self.account(place.account).await.ok().flatten();
+            let country = account.map(|entry| emergency::country(&entry.fields()));
+            let plain = normalized(written, &country.unwrap_or_default());
+            if plain == written || !is_number(&plain) {
+                continue;
+            }
+            if !written.bytes().all(|byte| byte.is_ascii_digit()) {
+                *number = plain.into();
+                continue;
+            }
+            let database = database_of(place.account);
+            let holders = self.documents().claimants(NUMBER_INDEX, &database, &plain).await?;
+            if let Some(holder) = holders.iter().find(|holder| holder.document != place.id) {
+                return Err(Rejection::taken_by(NUMBERS, written, Some(&holder.document)).into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses emergency numbers in fields that an operator writes without the other checks.
     pub(crate) async fn check_written_numbers(
         &self,
         database: &str,

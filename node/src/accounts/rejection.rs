@@ -76,6 +76,14 @@ impl Rejection {
         Self::Invalid(problem.caused_by(path, "unique", value))
     }
 
+    /// The same, with the ID of the document that has the value, if the caller may learn it.
+    pub(super) fn taken_by(path: &str, value: &str, holder: Option<&str>) -> Self {
+        match (Self::taken(path, value), holder) {
+            (Self::Invalid(problems), Some(holder)) => Self::Invalid(problems.held_by(holder)),
+            (taken, _) => taken,
+        }
+    }
+
     /// For a field that the caller may not change.
     pub(super) fn read_only(path: &str) -> Self {
         Self::Invalid(Problems::one(path, "forbidden", "you are not allowed to change this"))

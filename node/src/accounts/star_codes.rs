@@ -28,7 +28,7 @@ const fn feature(
 }
 
 /// The codes that Kazoo uses, and `**` for pickup, as many phones have it on a key.
-const FEATURES: [Feature; 17] = [
+const FEATURES: [Feature; 18] = [
     feature(("*0EXT", r"^\*0(\d+)$"), "speak to an extension", "intercom", ("", "")),
     feature(
         ("**EXT", r"^\*\*(\d+)$"),
@@ -62,6 +62,7 @@ const FEATURES: [Feature; 17] = [
         ("action", "update"),
     ),
     feature(("*76", "*76"), "do not disturb: on or off", "do_not_disturb", ("action", "toggle")),
+    feature(("*77", "*77"), "record a greeting", "record_greeting", ("", "")),
     feature(("*78", "*78"), "do not disturb: on", "do_not_disturb", ("action", "activate")),
     feature(("*79", "*79"), "do not disturb: off", "do_not_disturb", ("action", "deactivate")),
     feature(("*97", "*97"), "listen to your messages", "voicemail", ("action", "check")),

@@ -144,7 +144,9 @@ impl Accounts {
             correct(kind.fields, &mut fields);
         }
         let problems = match (kind, redacted(Value::Object(fields.clone()))) {
-            (Some(kind), Value::Object(shown)) => validate(kind.fields, &shown).or_none(),
+            (Some(kind), Value::Object(shown)) => {
+                validate(kind.fields, &shown).only_new(None).or_none()
+            }
             _ => None,
         };
         // Better an extension that nobody reaches than a lost call flow.

@@ -6,6 +6,9 @@ use serde_json::{Map, Value, json};
 
 use super::field::{Field, Kind, STEP};
 
+/// The rule that a value breaks which could have no effect.
+const UNUSABLE: &str = "format";
+
 /// The errors in a document, by field (such as `sip.username`) and by the rule that it breaks. The
 /// JSON has the form of Kazoo's Crossbar.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,6 +45,23 @@ impl Problems {
         Value::Object(self.0.clone())
     }
 
+    /// Leaves out the values that have no effect but are not new. Without `change`, none is new.
+    pub(super) fn only_new(mut self, change: Option<[&Value; 2]>) -> Self {
+        self.0.retain(|path, rules| {
+            let pointer = format!("/{}", path.replace('.', "/"));
+            let is_new =
+                |[before, after]: [&Value; 2]| before.pointer(&pointer) != after.pointer(&pointer);
+            rules.get(UNUSABLE).is_none() || change.is_some_and(is_new)
+        });
+        self
+    }
+
+    /// Names the document that has the value of a field already.
+    pub(super) fn held_by(mut self, holder: &str) -> Self {
+        self.0.values_mut().for_each(|rules| rules["unique"]["holder"] = holder.into());
+        self
+    }
+
     /// `None` if there are no errors.
     pub(super) fn or_none(self) -> Option<Self> {
         (!self.0.is_empty()).then_some(self)
@@ -56,6 +76,9 @@ impl fmt::Display for Problems {
         for (place, (path, problem)) in rules.enumerate() {
             let separator = if place == 0 { "" } else { "; " };
             write!(f, "{separator}{path}: {}", problem["message"].as_str().unwrap_or_default())?;
+            if let Some(holder) = problem["holder"].as_str() {
+                write!(f, " by the document {holder}")?;
+            }
         }
         Ok(())
     }
@@ -173,6 +196,8 @@ fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
                 wrong("maxLength", format!("must have at most {max} characters"), json!(max));
             } else if !form.fits(text) {
                 wrong("pattern", format!("must be {}", form.rule()), json!(form.pattern()));
+            } else if !form.is_usable(text) {
+                wrong(UNUSABLE, format!("must be {}", form.rule()), Value::Null);
             }
         }
         (Kind::Word(words), Value::String(text)) => {
@@ -283,6 +308,21 @@ mod tests {
             "sip.username pattern",
         ];
         assert_eq!(found, expected);
+    }
+
+    #[test]
+    fn a_value_without_an_effect_is_refused_only_if_it_is_new() {
+        let fields = type_of_collection("users").unwrap().fields;
+        let user = json!({
+            "first_name": "Ann", "last_name": "Lee", "timezone": "Europe/Wien", "email": "a@x,b@x",
+        });
+        let before = json!({ "email": "a@x,b@x" });
+        let found =
+            |change| validate(fields, user.as_object().unwrap()).only_new(change).to_string();
+        let zone = "timezone: must be a time zone such as Europe/Vienna";
+        assert_eq!(found(Some([&before, &user])), zone);
+        assert!(found(Some([&Value::Null, &user])).contains("notify_email_addresses"));
+        assert_eq!(found(None), "");
     }
 
     #[test]

@@ -11,6 +11,7 @@ use tokio::time::{Instant, timeout};
 
 use super::account_request::AccountRequest;
 use super::outcome::Failure;
+use super::proxies::UNBUFFERED;
 use super::recheck::Recheck;
 use crate::Error;
 use crate::accounts::{Caller, Problems, Reach, Rejection};
@@ -90,8 +91,12 @@ pub(super) async fn listen(request: AccountRequest) -> Result<Response, Failure>
     };
     let content_type = if has_lines { "application/x-ndjson" } else { "text/event-stream" };
     let body = Body::from_stream(stream::try_unfold(client, Client::next));
-    let headers =
-        [(CONTENT_TYPE, content_type), (CACHE_CONTROL, "no-store"), (CONNECTION, "close")];
+    let headers = [
+        (CONTENT_TYPE, content_type),
+        (CACHE_CONTROL, "no-store"),
+        (CONNECTION, "close"),
+        UNBUFFERED,
+    ];
     Ok((headers, body).into_response())
 }
 

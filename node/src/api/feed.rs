@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::account_request::AccountRequest;
 use super::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
 use super::outcome::{Failure, Success};
+use super::proxies::UNBUFFERED;
 use super::recheck::Recheck;
 use crate::Error;
 use crate::accounts::filters::API_PAGE_ROWS_MAX;
@@ -52,7 +53,9 @@ pub(super) async fn changes(request: AccountRequest) -> Result<Response, Failure
                 heartbeat,
             };
             let lines = Body::from_stream(stream::try_unfold(listener, Listener::next));
-            return Ok(([(CONTENT_TYPE, "application/x-ndjson")], lines).into_response());
+            return Ok(
+                ([(CONTENT_TYPE, "application/x-ndjson"), UNBUFFERED], lines).into_response()
+            );
         }
         _ => {
             let why = "must be one of normal, longpoll, continuous";

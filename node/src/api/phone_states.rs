@@ -15,7 +15,7 @@ use super::state::ApiState;
 use super::switches::ask_all;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Below, Query, Reach, Rejection};
-use crate::directory::{notes_command, read_notes};
+use crate::directory::{Stranger, notes_command, read_notes, read_strangers, strangers_command};
 
 /// How many accounts are on a page of `/v2/phones`. Each page asks the switches for all phones.
 const PAGE_ACCOUNTS: usize = 2_000;
@@ -100,6 +100,13 @@ impl Registrations {
     }
 }
 
+/// The unknown logins that the switches have refused lately: in an account's realm, or in the
+/// realms that no account has.
+pub(super) async fn strangers(state: &ApiState, account: Option<&str>) -> Vec<Stranger> {
+    let answers = ask_all(state, &strangers_command(account)).await.into_values();
+    answers.flatten().flatten().flat_map(|answer| read_strangers(account, &answer)).collect()
+}
+
 fn is_enabled(device: &Map<String, Value>) -> bool {
     device.get("enabled") != Some(&Value::Bool(false))
 }
@@ -119,6 +126,7 @@ struct Phone {
     account_id: String,
     account: Value,
     name: Value,
+    username: Value,
     enabled: bool,
     #[serde(flatten)]
     state: PhoneState,
@@ -141,7 +149,12 @@ pub(super) async fn list(
     let registrations = Registrations::ask(&state).await;
     let phones = page.entries.into_iter().map(|account| phones_of(&state, &registrations, account));
     let phones: Vec<_> = stream::iter(phones).buffered(ACCOUNTS_AT_ONCE).try_concat().await?;
-    Ok(Success::ok(&phones)?.next(page.next_start_key.filter(|_| account.is_none())))
+    let mut refused = strangers(&state, None).await;
+    if account.is_some() {
+        refused.extend(strangers(&state, account.as_deref()).await);
+    }
+    let success = Success::ok(&phones)?.with("refused_logins", serde_json::json!(refused));
+    Ok(success.next(page.next_start_key.filter(|_| account.is_none())))
 }
 
 async fn phones_of(
@@ -157,6 +170,7 @@ async fn phones_of(
         account_id: id.to_owned(),
         account: account["name"].clone(),
         name: device.get("name").cloned().unwrap_or_default(),
+        username: device.get("sip").map(|sip| sip["username"].clone()).unwrap_or_default(),
         enabled: is_enabled(device),
         state,
     };

@@ -4,25 +4,30 @@ use std::sync::Arc;
 
 use axum::Extension;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
-use axum::http::header::CONTENT_TYPE;
+use axum::http::header::{CONTENT_TYPE, USER_AGENT};
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 
 use super::server::Peer;
 use super::state::ApiState;
+use crate::provisioning::Asking;
 
 /// `GET /provision/{account}/{key}/{file}`
 pub(super) async fn file(
     State(state): State<Arc<ApiState>>,
     Extension(peer): Extension<Peer>,
     Path((account, key, name)): Path<(String, String, String)>,
+    headers: HeaderMap,
 ) -> Response {
     // A proxy on this machine may have spoken HTTPS with the phone.
     if !peer.is_encrypted && !peer.address.ip().is_loopback() {
         let advice = "use https: the configuration has a password\n";
         return (StatusCode::FORBIDDEN, advice).into_response();
     }
-    match state.phones.provisioning.file(&account, &key, &name).await {
+    let agent = headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
+    let address = peer.address.ip().to_string();
+    let asking = Asking { account: &account, key: &key, file: &name, agent, address };
+    match state.phones.provisioning.file(&asking).await {
         Ok(Some(file)) => ([(CONTENT_TYPE, file.content_type)], file.text).into_response(),
         // Whoever guesses learns nothing.
         Ok(None) => StatusCode::NOT_FOUND.into_response(),

@@ -4,12 +4,17 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, HeaderName};
 use axum::middleware::Next;
 use axum::response::Response;
 
 use super::server::Peer;
 use super::state::ApiState;
+
+/// The header with which nginx passes each line of a response on at once. Otherwise it waits until
+/// its buffer is full.
+pub(super) const UNBUFFERED: (HeaderName, &str) =
+    (HeaderName::from_static("x-accel-buffering"), "no");
 
 /// Replaces the proxy's address with the client's. Otherwise one client with a wrong password would
 /// lock out all others behind the same proxy.

@@ -314,7 +314,7 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
 /// Sends all records that a search finds, page by page.
 fn as_csv(records: Records, search: Search, owners: Owners) -> Response {
     let search = Search { limit: PAGE_MAX, ..search };
-    let rest = Some((Some(csv::heading(&COLUMNS)), search));
+    let rest = Some((Some(format!("{}{}", csv::BYTE_ORDER_MARK, csv::heading(&COLUMNS))), search));
     let pages = stream::try_unfold(rest, move |rest| {
         let (records, owners) = (records.clone(), owners.clone());
         async move {

@@ -27,7 +27,7 @@ const PATCH: Method = Method::PATCH;
 const DELETE: Method = Method::DELETE;
 
 /// The parameters of lists under `/v2/accounts`.
-const LIST: &[&str] = &["PageSize", "StartKey", "HasKey", "CreatedFrom"];
+const LIST: &[&str] = &["PageSize", "StartKey", "HasKey", "CreatedFrom", "FullDocs"];
 
 /// Those of lists of call records there.
 const CDRS: &[&str] = &[

@@ -9,6 +9,7 @@ mod addresses;
 mod book;
 mod gateway;
 mod service;
+pub(crate) mod state;
 #[cfg(test)]
 mod tests;
 
@@ -22,7 +23,7 @@ use crate::documents::Documents;
 use book::Book;
 
 pub(crate) use addresses::Network;
-pub(crate) use gateway::{ADDRESSES, Place, gateways, problem, registers};
+pub(crate) use gateway::{ADDRESSES, Place, problem};
 
 /// The name of an account's database is this prefix and the account's ID.
 const ACCOUNT_DATABASE: &str = "account.";

@@ -5,6 +5,7 @@ use std::path::Path;
 use serde_json::json;
 
 use super::arguments::Check;
+use super::client::Client;
 use super::output::{print, print_json};
 use crate::Error;
 use crate::config::{CONFIG_FILE, Config, Settings, SwitchSettings};
@@ -12,8 +13,19 @@ use crate::net::Host;
 use crate::switch::{Finding, SwitchConfig, Verdict, check};
 
 /// Checks the switch, prints the findings, and fails if something is missing.
-pub(super) async fn run(data_dir: &Path, arguments: Check, json: bool) -> Result<(), Error> {
-    let config = wanted(data_dir, &arguments)?;
+pub(super) async fn run(
+    data_dir: &Path,
+    client: Option<Client>,
+    arguments: Check,
+    json: bool,
+) -> Result<(), Error> {
+    let config = match wanted(data_dir, &arguments) {
+        Err(unknown @ Error::Usage(_)) => {
+            let switch = address_at_node(client, &arguments.switch).await.ok_or(unknown)?;
+            wanted(data_dir, &Check { switch, password: arguments.password })?
+        }
+        other => other?,
+    };
     let host = Host::without_data().map_err(Error::io("start the check"))?;
     let findings = check(&host, &config).await;
     if json {
@@ -25,6 +37,13 @@ pub(super) async fn run(data_dir: &Path, arguments: Check, json: bool) -> Result
         true => Err(Error::SwitchNotReady { switch: arguments.switch }),
         false => Ok(()),
     }
+}
+
+/// The address of a switch that the running node knows, such as from `--switch`.
+async fn address_at_node(client: Option<Client>, name: &str) -> Option<String> {
+    let switches = client?.get("/v2/cluster/switches").await.ok()?;
+    let switch = switches.as_array()?.iter().find(|switch| switch["name"] == name)?;
+    switch["address"].as_str().map(str::to_owned)
 }
 
 /// The switch from the node's configuration, or from the command line if it is not in there.

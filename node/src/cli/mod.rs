@@ -14,6 +14,8 @@ mod daemon;
 pub(crate) mod documents;
 mod edit;
 mod events;
+#[cfg(feature = "console")]
+mod example;
 mod features;
 mod files;
 mod flow;
@@ -129,7 +131,9 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Ca(Ca::Rotate) => belonging::rotate_authority(&client()?, json).await,
         Command::Switches => listings::switches(&client()?, json).await,
         Command::Switch(Switch::Install(wanted)) => install::install(&data_dir, wanted).await,
-        Command::Switch(Switch::Check(switch)) => check::run(&data_dir, switch, json).await,
+        Command::Switch(Switch::Check(switch)) => {
+            check::run(&data_dir, client().ok(), switch, json).await
+        }
         Command::Calls { command: None | Some(Calls::List) } => {
             listings::calls(&client()?, json).await
         }

@@ -9,6 +9,7 @@ use super::listings::list;
 use super::output::{print, print_json};
 use super::phones::{find_account, text};
 use super::table::{Table, counted, or_dash};
+use crate::accounts::people;
 use crate::net::Host;
 use crate::{Error, generated};
 
@@ -111,10 +112,8 @@ impl Settings {
 
 /// `Ada Lovelace`, or `van Gogh, Vincent`.
 fn split_name(name: &str) -> Result<(&str, &str), Error> {
-    let reversed = name.split_once(',').map(|(last, first)| (first, last));
-    let parts = reversed.or_else(|| name.trim().rsplit_once(' '));
     let advice = "write the first and the last name, such as 'Ada Lovelace' or 'van Gogh, Vincent'";
-    parts.map(|(first, last)| (first.trim(), last.trim())).ok_or(Error::Usage(advice.to_owned()))
+    people::split_name(name).ok_or(Error::Usage(advice.to_owned()))
 }
 
 fn name_of(person: &Value) -> String {

@@ -1,7 +1,7 @@
 //! `fipple account create`, `fipple phone add` and `fipple phones`.
 
 use clap::{Args, Subcommand};
-use fipple_callflow::number::country_of;
+use fipple_callflow::number::{country_of, normalized};
 use fipple_callflow::system_timezone;
 use serde_json::{Value, json};
 
@@ -39,6 +39,10 @@ pub(super) enum Account {
         /// The account's name or ID
         account: String,
     },
+    /// Add an example company: a main number with hours, holidays, night service and a menu
+    #[cfg(feature = "console")]
+    #[command(after_help = super::example::HELP)]
+    Example(super::example::Example),
     /// Limit the simultaneous calls through carriers. Emergency calls do not count
     #[command(after_help = LIMIT_EXAMPLES)]
     Limit {
@@ -79,6 +83,13 @@ pub(super) enum Phone {
     Add(Add),
     /// Let a desk phone fetch its configuration again, after a reset or a replacement
     Provision(super::provision::Again),
+    /// Remove a phone, and the extension that rings only this phone
+    Remove {
+        /// The account's name or ID
+        account: String,
+        /// The phone's username, name or ID
+        phone: String,
+    },
 }
 
 #[derive(Args)]
@@ -109,6 +120,8 @@ pub(super) async fn account(
         Account::Create { name, realm, timezone } => (name, realm, timezone),
         Account::Limit { account, calls } => return limit(client, &account, calls, json).await,
         Account::Features { account } => return super::features::add(client, &account, json).await,
+        #[cfg(feature = "console")]
+        Account::Example(wanted) => return super::example::add(client, wanted, json).await,
         Account::Provision(site) => return super::provision::site(client, host, site, json).await,
     };
     let timezone = timezone.unwrap_or_else(system_timezone);
@@ -126,8 +139,9 @@ pub(super) async fn account(
         ),
         country => format!("Its time zone is {timezone}, and people dial as in {country}."),
     };
+    let word = quoted(&name);
     print(&format!(
-        "created account {name}, {id}\n{place}\nTo add a phone:  fipple phone add {name} 101"
+        "created account {name}, {id}\n{place}\nTo add a phone:  fipple phone add {word} 101"
     ))
 }
 
@@ -155,6 +169,7 @@ pub(super) async fn phone(
     let Add { account, extension, name, number, mac } = match command {
         Phone::Add(add) => add,
         Phone::Provision(again) => return super::provision::again(client, again, json).await,
+        Phone::Remove { account, phone } => return remove(client, &account, &phone, json).await,
     };
     let account = find_account(client, &account).await?;
     let path = format!("/v2/accounts/{}", segment(text(&account, "id")));
@@ -163,6 +178,15 @@ pub(super) async fn phone(
     let mut numbers = std::iter::once(&extension).chain(&number);
     if let Some(why) = numbers.find_map(|number| emergency::refusal(number, &country)) {
         return Err(Error::Usage(why));
+    }
+    let is_number = |text: &&String| {
+        let plain = normalized(text, &country);
+        let digits = plain.trim_start_matches('+');
+        !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
+    };
+    if let Some(wrong) = number.iter().find(|text| !is_number(text)) {
+        let advice = "write it like +13125550100";
+        return Err(Error::Usage(format!("{wrong:?} is not a phone number: {advice}")));
     }
     let password = generated::password(&*host.random, generated::PHONE_PASSWORD_LENGTH)?;
     let mut device = json!({
@@ -199,6 +223,56 @@ pub(super) async fn phone(
     ))
 }
 
+/// The device with this username, name or ID.
+pub(super) async fn find_phone(
+    client: &Client,
+    account: &Value,
+    wanted: &str,
+) -> Result<Value, Error> {
+    let path = format!("/v2/accounts/{}/devices?paginate=false", segment(text(account, "id")));
+    let devices = client.get(&path).await?;
+    let found = ["id", "username", "name"].map(|field| {
+        list(&devices).filter(|device| text(device, field) == wanted).collect::<Vec<_>>()
+    });
+    let listing = format!("To list them:  fipple phones {}", quoted(text(account, "name")));
+    match found.iter().find(|some| !some.is_empty()).map(Vec::as_slice) {
+        Some([device]) => Ok((*device).clone()),
+        Some(_) => Err(Error::Usage(format!("several phones are {wanted:?}: name the username"))),
+        None => Err(Error::Usage(format!("there is no phone {wanted:?}. {listing}"))),
+    }
+}
+
+/// `fipple phone remove`
+async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Result<(), Error> {
+    let account = find_account(client, account).await?;
+    let phone = find_phone(client, &account, wanted).await?;
+    let (path, id) =
+        (format!("/v2/accounts/{}", segment(text(&account, "id"))), text(&phone, "id"));
+    let delete = async |collection: &str, id: &str| {
+        let path = format!("{path}/{collection}/{}", segment(id));
+        client.send_for_data(hyper::Method::DELETE, &path).await
+    };
+    let mut removed = delete("devices", id).await?;
+    let mut lines = vec![format!("removed the phone {}", text(&phone, "name"))];
+    let callflows = client.get(&format!("{path}/callflows?paginate=false&full_docs=true")).await?;
+    let (mut deleted, mut kept) = (Vec::new(), Vec::new());
+    for callflow in list(&callflows).filter(|one| one["flow"].to_string().contains(id)) {
+        let (flow, name) = (&callflow["flow"], text(callflow, "name"));
+        let is_last = flow["children"].as_object().is_none_or(serde_json::Map::is_empty);
+        if flow["module"] == "device" && is_last {
+            delete("callflows", text(callflow, "id")).await?;
+            let numbers = list(&callflow["numbers"]).filter_map(Value::as_str);
+            lines.extend(numbers.map(|number| format!("{number} rings nobody")));
+            deleted.push(text(callflow, "id"));
+        } else {
+            lines.push(format!("the callflow {name} still names it: choose another phone there"));
+            kept.push(text(callflow, "id"));
+        }
+    }
+    (removed["deleted_callflows"], removed["named_by"]) = (json!(deleted), json!(kept));
+    if json { print_json(&removed) } else { print(&lines.join("\n")) }
+}
+
 /// Lists phones, and where each is registered.
 pub(super) async fn phones(
     client: &Client,
@@ -212,23 +286,29 @@ pub(super) async fn phones(
         }
         None => Some(String::new()),
     };
-    let mut phones = Vec::new();
+    let (mut phones, mut refused) = (Vec::new(), Value::Null);
     while let Some(wanted) = query {
         let page = client.get_envelope(&format!("/v2/phones{wanted}")).await?;
         query = page["next"].as_str().map(|next| format!("?after={}", segment(next)));
+        refused = page["refused_logins"].clone();
         phones.extend(list(&page["data"]).map(|phone| {
             let now = |field: &str| Some(&phone[field]).filter(|_| phone["registered"] == true);
             json!({
                 "account": phone["account"],
                 "name": phone["name"],
+                "username": phone["username"],
                 "id": phone["device_id"],
                 "switch": now("switch"),
                 "address": now("address"),
                 "enabled": phone["enabled"],
-                "problem": problem(phone, client.now_ms()),
+                "problem": problem(phone, &refused, client.now_ms()),
             })
         }));
     }
+    phones.sort_by_cached_key(|phone| {
+        let username = text(phone, "username");
+        (text(phone, "account").to_lowercase(), username.len(), username.to_owned())
+    });
     if json {
         return print_json(&phones.into());
     }
@@ -242,13 +322,24 @@ pub(super) async fn phones(
         let cell = |field: &str| or_dash(phone[field].as_str());
         let state = state.to_owned();
         let (switch, address) = (cell("switch"), cell("address"));
-        table.row([cell("account"), cell("name"), state, switch, address, cell("problem")]);
+        let name = match (text(phone, "username"), cell("name")) {
+            (username, name) if username.is_empty() || username == name => name,
+            (username, name) => format!("{username} {name}"),
+        };
+        table.row([cell("account"), name, state, switch, address, cell("problem")]);
     }
-    print(&table.render())
+    print(&table.render())?;
+    for login in list(&refused) {
+        let [username, realm, address] = ["username", "realm", "address"].map(|at| text(login, at));
+        let unknown = if login["is_realm_known"] == true { "username" } else { "realm" };
+        let when = moment(login["at_ms"].as_u64().unwrap_or_default(), client.now_ms());
+        eprintln!("refused {when} from {address}: {username}@{realm} has an unknown {unknown}");
+    }
+    Ok(())
 }
 
 /// Why a phone cannot be reached, and what to do about it.
-fn problem(state: &Value, now_ms: u64) -> Option<String> {
+fn problem(state: &Value, refused: &Value, now_ms: u64) -> Option<String> {
     let when = || {
         let since_ms = state["since_ms"].as_u64().unwrap_or_default();
         moment(since_ms, now_ms)
@@ -262,7 +353,19 @@ fn problem(state: &Value, now_ms: u64) -> Option<String> {
         "logged_out" => format!("logged out {}", when()),
         "silent" => format!("stopped answering {}: check its power and network", when()),
         "switch_unreachable" => format!("no node reaches its switch {}", text(state, "switch")),
-        "never_registered" => "never registered: enter the switch's address on it".to_owned(),
+        "never_registered" => {
+            let is_it = |login: &&Value| {
+                login["username"] == state["username"] && login["is_realm_known"] == false
+            };
+            match list(refused).find(is_it) {
+                Some(login) => format!(
+                    "a phone at {} has the wrong realm {}: enter that of the account",
+                    text(login, "address"),
+                    text(login, "realm")
+                ),
+                None => "never registered: enter the switch's address on it".to_owned(),
+            }
+        }
         _ => return None,
     })
 }
@@ -275,10 +378,16 @@ pub(super) async fn find_account(client: &Client, wanted: &str) -> Result<Value,
     };
     list(&accounts).find(is_it).cloned().ok_or_else(|| {
         Error::Usage(format!(
-            "there is no account {wanted:?}. To create it:  fipple account create {wanted} --realm \
-             REALM"
+            "there is no account {wanted:?}. To create it:  fipple account create {} --realm REALM",
+            quoted(wanted)
         ))
     })
+}
+
+/// A name as one word for the shell.
+pub(super) fn quoted(name: &str) -> String {
+    let is_plain = name.chars().all(|letter| letter.is_alphanumeric() || "-_.".contains(letter));
+    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
 }
 
 /// The text in a field; empty if there is none.

@@ -2,12 +2,11 @@
 //! configuration.
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::client::{Client, segment};
-use super::listings::list;
 use super::output::{print, print_json};
-use super::phones::find_account;
+use super::phones::{find_account, find_phone};
 use crate::Error;
 use crate::hex::to_hex;
 use crate::net::Host;
@@ -42,7 +41,7 @@ pub(super) struct Site {
 pub(super) struct Again {
     /// The account's name or ID
     account: String,
-    /// The phone's name or ID
+    /// The phone's username, name or ID
     phone: String,
     /// Its MAC address, if the phone has been replaced
     #[arg(long, value_name = "MAC", value_parser = mac)]
@@ -88,12 +87,7 @@ pub(super) async fn again(client: &Client, wanted: Again, json: bool) -> Result<
     let account = find_account(client, &account).await?;
     let path =
         format!("/v2/accounts/{}/devices", segment(account["id"].as_str().unwrap_or_default()));
-    let devices = client.get(&format!("{path}?paginate=false")).await?;
-    let is_it = |device: &&Value| device["id"] == *phone || device["name"] == *phone;
-    let device = list(&devices).find(is_it).ok_or_else(|| {
-        let name = account["name"].as_str().unwrap_or_default();
-        Error::Usage(format!("there is no phone {phone:?}. To list them:  fipple phones {name}"))
-    })?;
+    let device = find_phone(client, &account, &phone).await?;
     let mut change = json!({ "provision": { "secret": null, "since_ms": null } });
     if let Some(mac) = mac {
         change["mac_address"] = mac.into();

@@ -34,6 +34,7 @@ UTC unless you name a zone.
 Examples:
   fipple records
   fipple records --since 30d --csv > december.csv
+  fipple records --since 30d --account Office --excel > december.csv
   fipple records --number 4711 --since 7d --timezone Europe/Berlin
   fipple records --account Office --user 'Ann Lee' --missed
   fipple records --find lee
@@ -76,6 +77,10 @@ pub(super) struct Wanted {
     /// Print CSV instead of a table
     #[arg(long)]
     csv: bool,
+    /// Print a file for spreadsheets: one row for each call, with names and the account's time
+    #[cfg(feature = "console")]
+    #[arg(long, requires = "account", conflicts_with_all = ["follow", "csv"])]
+    excel: bool,
     /// Only the records of this account, by its name or ID
     #[arg(long, value_name = "ACCOUNT")]
     account: Option<String>,
@@ -196,6 +201,10 @@ pub(super) async fn show(client: &Client, mut wanted: Wanted, json: bool) -> Res
     };
     let since_ms = time("--since", &wanted.since)?;
     let until_ms = time("--until", &wanted.until)?;
+    #[cfg(feature = "console")]
+    if wanted.excel {
+        return spreadsheet(client, &wanted, since_ms, until_ms).await;
+    }
     let form = match (json, wanted.csv) {
         (true, _) => Form::Json,
         (false, true) => Form::Csv,
@@ -234,6 +243,24 @@ pub(super) async fn show(client: &Client, mut wanted: Wanted, json: bool) -> Res
             _ => return Ok(()),
         }
     }
+}
+
+/// `fipple records --excel`
+#[cfg(feature = "console")]
+async fn spreadsheet(
+    client: &Client,
+    wanted: &Wanted,
+    since_ms: Option<u64>,
+    until_ms: Option<u64>,
+) -> Result<(), Error> {
+    let times = [("from", since_ms), ("to", until_ms.map(|until_ms| until_ms.saturating_sub(1)))];
+    let times = times.into_iter().filter_map(|(name, at_ms)| {
+        Some(format!("&created_{name}={}", at_ms? / 1_000 + GREGORIAN_1970_S))
+    });
+    let (account, query) = (segment(wanted.account.as_deref().unwrap_or_default()), wanted.query());
+    let path =
+        format!("/v2/accounts/{account}/calls?accept=csv{query}{}", times.collect::<String>());
+    client.download(&path, &mut std::io::stdout()).await.map(drop)
 }
 
 /// Prints new records until the command is stopped.

@@ -8,9 +8,11 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_protocol::esl::{Event, names};
+use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
+use super::phone::is_name;
 use super::{Directory, device_of_registration};
 use crate::Error;
 use crate::net::Clock;
@@ -18,6 +20,14 @@ use crate::switch::service::{SwitchApi, SwitchService};
 
 /// The realm of the notes in the hash is this prefix and the account's ID.
 const REALM: &str = "fipple_phones.";
+
+/// The realm of the notes about unknown logins is this prefix and the ID of the account whose realm
+/// they named, or `none`.
+const STRANGERS: &str = "fipple_strangers.";
+
+/// How many of these notes an account has. Scanners try thousands of names, so a new one replaces
+/// the note in its slot.
+const STRANGER_SLOTS: u8 = 16;
 
 /// Notes that wait for the switch. Strangers who guess passwords cause one each, so further ones
 /// are dropped.
@@ -58,6 +68,17 @@ pub(crate) struct Absence {
     pub(crate) address: String,
 }
 
+/// A login that no phone has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Stranger {
+    pub(crate) username: String,
+    pub(crate) realm: String,
+    /// False if no account has the realm.
+    pub(crate) is_realm_known: bool,
+    pub(crate) at_ms: u64,
+    pub(crate) address: String,
+}
+
 #[derive(Debug)]
 struct Note {
     /// The name of the registration, or the username and the realm that the phone sent.
@@ -89,13 +110,24 @@ impl Absences {
     }
 
     async fn write(&self, api: &SwitchApi, note: Note) -> Result<(), Error> {
-        let phone = match note.phone {
-            Ok(phone) => Some(phone),
-            Err((user, realm)) => self.directory.device_with(&realm, &user).await?,
-        };
-        // Only accounts' phones are noted, so the hash has at most one note for each.
-        let Some((account, device)) = phone else { return Ok(()) };
         let Absence { reason, at_ms, address } = note.absence;
+        let (account, device) = match note.phone {
+            Ok(phone) => phone,
+            Err((user, realm)) => match self.directory.device_with(&realm, &user).await? {
+                Some(phone) => phone,
+                None if is_name(&user) && is_name(&realm) => {
+                    let account = self.directory.account_of(&realm).await?;
+                    let slot = md5::compute(format!("{user}@{realm}"))[0] % STRANGER_SLOTS;
+                    let (place, text) = (
+                        strangers_of(account.as_deref()),
+                        format!("{at_ms} {user} {realm} {address}"),
+                    );
+                    api.run(&format!("hash insert/{place}/{slot}/{text}")).await?;
+                    return Ok(());
+                }
+                None => return Ok(()),
+            },
+        };
         let text = format!("{} {at_ms} {address}", reason.word());
         api.run(&format!("hash insert/{REALM}{account}/{device}/{text}")).await?;
         Ok(())
@@ -171,6 +203,29 @@ pub(crate) fn read_notes(account: &str, answer: &str) -> BTreeMap<String, Absenc
         Some((device.to_owned(), Absence { reason, at_ms, address }))
     };
     answer.lines().filter_map(note).collect()
+}
+
+fn strangers_of(account: Option<&str>) -> String {
+    format!("{STRANGERS}{}", account.unwrap_or("none"))
+}
+
+/// The command with which a switch tells the unknown logins in an account's realm, or in the realms
+/// that no account has.
+pub(crate) fn strangers_command(account: Option<&str>) -> String {
+    format!("hash_dump db {}", strangers_of(account))
+}
+
+/// The logins in its answer.
+pub(crate) fn read_strangers(account: Option<&str>, answer: &str) -> Vec<Stranger> {
+    let beginning = format!("D/{}_", strangers_of(account));
+    let stranger = |line: &str| {
+        let (_, text) = line.strip_prefix(&beginning)?.split_once('/')?;
+        let mut words = text.split_whitespace().map(str::to_owned);
+        let (at_ms, username, realm) = (words.next()?.parse().ok()?, words.next()?, words.next()?);
+        let (address, is_realm_known) = (words.next().unwrap_or_default(), account.is_some());
+        Some(Stranger { username, realm, is_realm_known, at_ms, address })
+    };
+    answer.lines().filter_map(stranger).collect()
 }
 
 #[cfg(test)]

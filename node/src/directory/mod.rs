@@ -35,7 +35,9 @@ use book::Book;
 use phone::{Phone, is_name, name_of_device};
 use request::Request;
 
-pub(crate) use absences::{Absences, notes_command, read_notes};
+pub(crate) use absences::{
+    Absences, Stranger, notes_command, read_notes, read_strangers, strangers_command,
+};
 pub(crate) use answer::NOT_FOUND;
 pub(crate) use changes::{log_out, read_configuration};
 pub(crate) use locations::{Addresses, Locations};

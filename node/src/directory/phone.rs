@@ -14,6 +14,9 @@ const CONTEXT: &str = "fipple_phones";
 /// The parameter that says how to call a phone.
 const DIAL_STRING: &str = "dial-string";
 
+/// The variable with which the switch insists on SRTP.
+const SECURE_MEDIA: &str = "rtp_secure_media";
+
 /// The longest text that a call gets from a document, in characters. What phones show is shorter.
 const TEXT_MAX_CHARACTERS: usize = 128;
 
@@ -98,6 +101,11 @@ impl Phone<'_> {
         lamp(self.device.1, self.owner, text(self.account.1, &["realm"])?)
     }
 
+    fn needs_encryption(&self) -> bool {
+        let media = self.device.1.get("media");
+        media.is_some_and(|media| media["encryption"]["enforce_security"] == true)
+    }
+
     /// The variables that the phone's calls carry.
     pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
         let caller = |which, what| self.setting(&["caller_id", which, what]);
@@ -125,6 +133,7 @@ impl Phone<'_> {
             ),
             ("timezone", self.setting(&["timezone"])),
             ("presence_id", self.lamp()),
+            (SECURE_MEDIA, self.needs_encryption().then(|| "mandatory".to_owned())),
             ("fipple_call_recording", queue_recording(self.device.1, self.owner, self.account.1)),
         ];
         let fixed = [
@@ -150,7 +159,11 @@ impl Phone<'_> {
                 variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));
                 format!("sofia/external/{name}@{address}")
             }
-            None => self.addressed(format!("${{sofia_contact(*/{name})}}")),
+            None => {
+                variables
+                    .extend(self.needs_encryption().then(|| format!("{SECURE_MEDIA}=mandatory")));
+                self.addressed(format!("${{sofia_contact(*/{name})}}"))
+            }
         };
         let variables = variables.join(",");
         let variables = if variables.is_empty() { variables } else { format!("{{{variables}}}") };
@@ -206,6 +219,14 @@ mod tests {
 
     fn fields(value: Value) -> Map<String, Value> {
         value.as_object().unwrap().clone()
+    }
+
+    #[test]
+    fn a_phone_that_must_encrypt_does_so_in_both_directions() {
+        let device = fields(json!({ "media": { "encryption": { "enforce_security": true } } }));
+        let phone = Phone { account: ("a", &Map::new()), owner: None, device: ("d", &device) };
+        assert!(phone.variables().contains(&(SECURE_MEDIA, "mandatory".to_owned())));
+        assert!(phone.dial_string(None, "").unwrap().starts_with("{rtp_secure_media=mandatory}"));
     }
 
     #[test]

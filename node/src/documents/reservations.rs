@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_crdt::{Edit, Store, Write};
+use fipple_crdt::{Edit, Revision, Store, Write};
 use fipple_protocol::NodeId;
 use fipple_protocol::ownership::{Candidate, owner};
 use minicbor::{Decode, Encode};
@@ -53,8 +53,26 @@ pub(super) struct Reservations {
     last: u64,
     /// Who waits for the answers, by the node that was asked and the number of the question.
     waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Option<Claim>>>,
-    /// Values that were promised lately: by index and value, for whom and until when.
-    promised: BTreeMap<(String, String), (Claim, Instant)>,
+    /// Values that were promised lately, by index and value.
+    promised: BTreeMap<(String, String), Promise>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+struct Promise {
+    claim: Claim,
+    /// The revision that the document had then; none if it was new.
+    revision: Option<Revision>,
+    until: Instant,
+}
+
+impl Promise {
+    /// A promise ends when its document is written or deleted. From then on, the index says who has
+    /// the value.
+    fn is_void(&self, store: &Store) -> bool {
+        let Claim { database, document, .. } = &self.claim;
+        store.is_deleted(database, document).unwrap_or(false)
+            || self.claim.revision(store) != self.revision
+    }
 }
 
 impl Reservations {
@@ -67,17 +85,24 @@ impl Reservations {
 
     /// Promises these values, unless one of them is another document's, which is returned. Beside
     /// each stands who has it.
-    fn promise(&mut self, claims: Vec<(Claim, Option<Claim>)>, now: Instant) -> Option<Claim> {
-        self.promised.retain(|_, (_, until)| *until > now);
+    fn promise(
+        &mut self,
+        claims: Vec<(Claim, Option<Claim>)>,
+        revision: Option<Revision>,
+        now: Instant,
+    ) -> Option<Claim> {
+        self.promised.retain(|_, promise| promise.until > now);
         for (claim, owner) in &claims {
-            let promised = self.promised.get(&claim.key()).map(|(promised, _)| promised);
+            let promised = self.promised.get(&claim.key()).map(|promise| &promise.claim);
             if let Some(other) = owner.as_ref().or(promised).filter(|other| *other != claim) {
                 return Some(other.clone());
             }
         }
         if self.promised.len() + claims.len() <= RESERVATIONS_MAX {
-            let promised =
-                claims.into_iter().map(|(claim, _)| (claim.key(), (claim, now + RESERVATION)));
+            let until = now + RESERVATION;
+            let promised = claims
+                .into_iter()
+                .map(|(claim, _)| (claim.key(), Promise { claim, revision, until }));
             self.promised.extend(promised);
         }
         None
@@ -94,6 +119,10 @@ impl Claim {
             ..self.clone()
         });
         Ok((self, owner))
+    }
+
+    fn revision(&self, store: &Store) -> Option<Revision> {
+        store.get(&self.database, &self.document).ok().flatten().map(|entry| entry.revision)
     }
 
     /// Whether a member may write the document that wants the value.
@@ -192,21 +221,19 @@ impl Documents {
     pub(super) async fn promise(&self, claims: Vec<Claim>) -> Result<Option<Claim>, Error> {
         let earlier: Vec<_> = {
             let promised = &self.reservations().promised;
-            claims.iter().filter_map(|claim| Some(promised.get(&claim.key())?.0.clone())).collect()
+            claims.iter().filter_map(|claim| promised.get(&claim.key()).cloned()).collect()
         };
         let look = move |store: &Store| {
-            let is_void =
-                |one: &Claim| store.is_deleted(&one.database, &one.document).unwrap_or(false);
-            let void: Vec<_> = earlier.iter().filter(|one| is_void(one)).cloned().collect();
+            let void: Vec<_> = earlier.iter().filter(|one| one.is_void(store)).cloned().collect();
+            let revision = claims.first().and_then(|claim| claim.revision(store));
             let claims = claims.iter().cloned().map(|claim| claim.with_owner(store));
-            Ok((claims.collect::<Result<_, _>>()?, void))
+            Ok((claims.collect::<Result<_, _>>()?, revision, void))
         };
-        let (claims, void) = self.on_store_thread(look).await?;
-        // A promise ends when its document is deleted.
+        let (claims, revision, void) = self.on_store_thread(look).await?;
         if !void.is_empty() {
-            self.reservations().promised.retain(|_, (claim, _)| !void.contains(claim));
+            self.reservations().promised.retain(|_, promise| !void.contains(promise));
         }
-        Ok(self.reservations().promise(claims, Instant::now()))
+        Ok(self.reservations().promise(claims, revision, Instant::now()))
     }
 }
 
@@ -272,7 +299,7 @@ mod tests {
         let mut reservations = Reservations::default();
         let mut promise = |claim: Claim| {
             let claims = vec![claim.with_owner(&store).unwrap()];
-            reservations.promise(claims, Instant::now())
+            reservations.promise(claims, None, Instant::now())
         };
         let taken = promise(claim("account.1", "support", "100")).unwrap();
         assert_eq!(taken.document, "sales");

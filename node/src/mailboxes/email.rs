@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::mailer::{Letter, Letters};
 use super::template::fill;
+use crate::email_address::addresses;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
 use crate::sounds::{SoundId, Sounds, seconds};
@@ -29,8 +30,8 @@ pub(super) async fn letters(
     let account = outbox.fields(database, account).await?.unwrap_or_default();
     let mailbox = outbox.fields(database, text(&message, "mailbox_id")).await?.unwrap_or_default();
     let owner = outbox.fields(database, text(&mailbox, "owner_id")).await?.unwrap_or_default();
-    let receivers = receivers(&mailbox, &owner);
-    if receivers.is_empty() {
+    let (receivers, unreadable) = receivers(&mailbox, &owner);
+    if receivers.is_empty() && unreadable.is_empty() {
         return Ok(None);
     }
     let hash = message.get("sound").and_then(|sound| sound.get("hash")?.as_str());
@@ -46,20 +47,30 @@ pub(super) async fn letters(
     };
     let letters = receivers.into_iter().map(letter).collect::<Result<_, _>>()?;
     let is_deleted = mailbox.get("delete_after_notify") == Some(&Value::Bool(true));
-    Ok(Some(Letters { letters, afterwards: is_deleted.then(|| json!({ "folder": "deleted" })) }))
+    let afterwards = is_deleted.then(|| json!({ "folder": "deleted" }));
+    let mailbox = Some(text(&message, "mailbox_id").to_owned());
+    Ok(Some(Letters { letters, unreadable, mailbox, afterwards }))
 }
 
 fn no_sound() -> Problem {
     Problem::Later("no node that works has the recording".to_owned())
 }
 
-/// Who wants the messages of a mailbox.
-fn receivers(mailbox: &Fields, owner: &Fields) -> Vec<Mailbox> {
+/// Who wants the messages of a mailbox, and what stands there that is no address.
+fn receivers(mailbox: &Fields, owner: &Fields) -> (Vec<Mailbox>, Vec<String>) {
     let wants = owner.get("vm_to_email_enabled") != Some(&Value::Bool(false));
     let own = Some(text(owner, "email")).filter(|_| wants);
     let others = mailbox.get("notify_email_addresses").and_then(Value::as_array);
     let others = others.into_iter().flatten().filter_map(Value::as_str);
-    own.into_iter().chain(others).filter_map(|address| address.parse().ok()).collect()
+    let (mut receivers, mut unreadable) = (Vec::new(), Vec::new());
+    for address in own.into_iter().chain(others).flat_map(addresses) {
+        match address.parse() {
+            Ok(receiver) if receivers.contains(&receiver) => {}
+            Ok(receiver) => receivers.push(receiver),
+            Err(_) => unreadable.push(address.to_owned()),
+        }
+    }
+    (receivers, unreadable)
 }
 
 /// What an email is about.
@@ -145,11 +156,14 @@ mod tests {
         let mailbox = fields(json!({ "notify_email_addresses": ["b@example.com", "nobody"] }));
         let owner = fields(json!({ "email": "a@example.com" }));
         let names = |owner: &Fields| {
-            let all = receivers(&mailbox, owner);
+            let (all, unreadable) = receivers(&mailbox, owner);
+            assert_eq!(unreadable, ["nobody"]);
             all.iter().map(|one| one.email.to_string()).collect::<Vec<_>>()
         };
         assert_eq!(names(&owner), ["a@example.com", "b@example.com"]);
         let quiet = fields(json!({ "email": "a@example.com", "vm_to_email_enabled": false }));
         assert_eq!(names(&quiet), ["b@example.com"]);
+        let two = fields(json!({ "email": "c@example.com,b@example.com" }));
+        assert_eq!(names(&two), ["c@example.com", "b@example.com"]);
     }
 }

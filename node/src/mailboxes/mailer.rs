@@ -12,6 +12,9 @@ use crate::outbox::{Outbox, text};
 use crate::outside::Problem;
 use crate::sounds::Sounds;
 
+/// The longest `email_problem` of a mailbox, in characters: room for a few answers of a server.
+const PROBLEM_MAX: usize = 1_000;
+
 /// An email to one receiver.
 pub(super) struct Letter {
     pub(super) receiver: String,
@@ -19,8 +22,13 @@ pub(super) struct Letter {
 }
 
 /// The emails about a document.
+#[derive(Default)]
 pub(super) struct Letters {
     pub(super) letters: Vec<Letter>,
+    /// What was meant as a receiver, and is no address.
+    pub(super) unreadable: Vec<String>,
+    /// The mailbox that shows who did not get the email.
+    pub(super) mailbox: Option<String>,
     /// How the document changes when they have been sent.
     pub(super) afterwards: Option<Value>,
 }
@@ -49,14 +57,18 @@ impl Mailer {
         } else {
             email::letters(&self.outbox, &self.sounds, place, &server.sender).await?
         };
-        let Some(Letters { mut letters, afterwards }) = letters else { return Ok(()) };
+        let Some(Letters { mut letters, unreadable, mailbox, afterwards }) = letters else {
+            return Ok(());
+        };
+        let mut refusals: Vec<_> =
+            unreadable.iter().map(|text| format!("{text}: not an email address")).collect();
         // Receivers that could not be reached last time.
         if let Some(only) = entry.content.get("only").and_then(Value::as_array) {
             letters.retain(|letter| only.iter().any(|receiver| *receiver == *letter.receiver));
         }
         let outcomes = server.send(&self.outbox.host, &letters).await;
         let has_arrived = outcomes.iter().any(Result::is_ok);
-        let (mut left, mut problem) = (Vec::new(), None);
+        let (mut left, mut problem) = (Vec::new(), refusals.first().cloned().map(Problem::Final));
         for (letter, outcome) in letters.into_iter().zip(outcomes) {
             match outcome {
                 Ok(()) => {}
@@ -66,6 +78,7 @@ impl Mailer {
                         account, document, receiver = letter.receiver, problem = %refused,
                         "an email was refused"
                     );
+                    refusals.push(format!("{}: {refused}", letter.receiver));
                     problem.get_or_insert(refused);
                 }
                 Err(later) => {
@@ -73,6 +86,10 @@ impl Mailer {
                     problem = Some(later);
                 }
             }
+        }
+        let is_complete = left.is_empty() && !entry.content.contains_key("only");
+        if let Some(mailbox) = mailbox.filter(|_| is_complete || !refusals.is_empty()) {
+            self.show_refusals(&database, &mailbox, &refusals).await?;
         }
         if has_arrived && !left.is_empty() {
             self.send_rest(entry, left).await?;
@@ -83,6 +100,22 @@ impl Mailer {
             self.outbox.change(&database, document, change).await?;
         }
         Ok(())
+    }
+
+    /// Writes into a mailbox who did not get its last message. The same again makes no history.
+    async fn show_refusals(
+        &self,
+        database: &str,
+        mailbox: &str,
+        refusals: &[String],
+    ) -> Result<(), Error> {
+        let problem: String = refusals.join("; ").chars().take(PROBLEM_MAX).collect();
+        let present = self.outbox.fields(database, mailbox).await?.unwrap_or_default();
+        if text(&present, "email_problem") == problem {
+            return Ok(());
+        }
+        let problem = Some(problem).filter(|problem| !problem.is_empty());
+        self.outbox.change(database, mailbox, json!({ "email_problem": problem })).await
     }
 
     /// Puts the receivers into the queue again that could not be reached.
@@ -103,5 +136,5 @@ fn as_written(entry: &Entry, sender: &Mailbox) -> Result<Letters, Problem> {
     let email = Message::builder().from(sender.clone()).to(receiver);
     let message = email.subject(subject.replace(['\r', '\n'], " ")).body(words.to_owned());
     let message = message.map_err(|error| Problem::Final(error.to_string()))?;
-    Ok(Letters { letters: vec![Letter { receiver: to.to_owned(), message }], afterwards: None })
+    Ok(Letters { letters: vec![Letter { receiver: to.to_owned(), message }], ..Letters::default() })
 }

@@ -36,7 +36,7 @@ pub(super) async fn letters(
     let message = email(sender, receiver.clone(), (&account, &user), &link)?;
     let letters = vec![Letter { receiver: receiver.email.to_string(), message }];
     // The link itself is only in the email.
-    Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })) }))
+    Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })), ..Letters::default() }))
 }
 
 /// The address of the web interface with the end of the link.

@@ -1,13 +1,15 @@
-//! Gives desk phones their configuration over HTTPS: login, switch and lamps.
+//! Gives desk phones their configuration over HTTPS: login, keys, clock and telephone book.
 //!
 //! A new phone asks with the key of its account, which all phones of a site get by DHCP, and its
 //! MAC address. Its configuration has a key that belongs to this phone alone. From then on, the
-//! account's key gets nothing for this MAC address: nobody can fetch another phone's password.
+//! account's key gets no secrets for this MAC address: nobody can fetch another phone's password.
 
 mod brands;
+mod clock;
 #[cfg(feature = "console")]
 pub(crate) mod linphone;
 mod phone;
+mod waiting;
 
 use fipple_callflow::user_of;
 use fipple_crdt::{Edit, Write};
@@ -18,9 +20,10 @@ use crate::Error;
 use crate::documents::{Documents, TYPE_INDEX};
 use crate::hex::to_hex;
 use crate::net::Host;
-use brands::Brand;
+use brands::{BOOK, Brand};
+use clock::Clock;
 pub(crate) use phone::mac_address;
-use phone::{Phone, lamps, mac_in};
+use phone::{Phone, keys, mac_in};
 
 /// How long a new phone can use the account's key, in milliseconds: phones restart a few times and
 /// fetch several files until they are set up.
@@ -31,6 +34,12 @@ const KEY_BYTES: usize = 16;
 
 /// How many devices to read at once while looking for a MAC address.
 const PAGE: usize = 100;
+
+/// The most names in a telephone book. The smallest phones hold so many.
+const BOOK_MAX: usize = 500;
+
+/// The most digits of an extension.
+const EXTENSION_MAX: usize = 6;
 
 type Fields = Map<String, Value>;
 
@@ -48,6 +57,17 @@ pub(crate) struct File {
     pub(crate) text: String,
 }
 
+/// What a phone asks for, and what is known about it.
+pub(crate) struct Asking<'a> {
+    pub(crate) account: &'a str,
+    pub(crate) key: &'a str,
+    pub(crate) file: &'a str,
+    /// Its `User-Agent`.
+    pub(crate) agent: &'a str,
+    /// Its IP address.
+    pub(crate) address: String,
+}
+
 /// Whom a key belongs to.
 enum Holder {
     Account,
@@ -61,48 +81,54 @@ impl Provisioning {
 
     /// The file that a phone asks for by its MAC address. None if there is no such file, or the key
     /// is not the right one.
-    pub(crate) async fn file(
-        &self,
-        account: &str,
-        key: &str,
-        name: &str,
-    ) -> Result<Option<File>, Error> {
-        let database = format!("account.{account}");
-        let Some(mac) = mac_in(name) else { return Ok(None) };
+    pub(crate) async fn file(&self, asking: &Asking<'_>) -> Result<Option<File>, Error> {
+        let Asking { account, key, file, agent, .. } = *asking;
+        let (database, wanted) = (format!("account.{account}"), mac_in(file));
+        if wanted.is_none() && file != BOOK {
+            return Ok(None);
+        }
         let Some(account_fields) = self.read(&database, account).await? else { return Ok(None) };
-        let Some(holder) = self.holder(&database, &account_fields, key).await? else {
-            return Ok(None);
-        };
-        let found = match &holder {
-            Holder::Device(device) => {
-                let fields = self.read(&database, device).await?;
-                let fields = fields.filter(|fields| mac_address(fields) == Some(mac.clone()));
-                fields.map(|fields| (device.clone(), fields))
+        let (fields, own_key) = match (self.holder(&database, &account_fields, key).await?, &wanted)
+        {
+            (Some(Holder::Device(device)), _) => {
+                (self.read(&database, &device).await?.unwrap_or_default(), Some(key.to_owned()))
             }
-            Holder::Account => self.find(&database, &mac).await?,
+            (Some(Holder::Account), Some(mac)) => self.admit(&database, mac, asking).await?,
+            _ => return Ok(None),
         };
-        let Some((device, fields)) = found else { return Ok(None) };
-        let own_key = match holder {
-            Holder::Device(_) => key.to_owned(),
-            Holder::Account => match self.enrol(&database, &device, &fields).await? {
-                Some(own) => own,
-                None => {
-                    tracing::warn!(
-                        %account, %device, %mac,
-                        "a phone that is set up asks for its configuration with the account's key. \
-                         If it was reset, run `fipple phone provision`"
-                    );
-                    return Ok(None);
-                }
-            },
-        };
-        let Some(phone) =
-            self.phone(&database, (account, &account_fields), &fields, &own_key).await?
-        else {
+        let mac = mac_address(&fields).filter(|own| wanted.is_none_or(|wanted| wanted == *own));
+        let Some(brand) = mac.and_then(|mac| Brand::of(&fields, &mac, agent)) else {
             return Ok(None);
         };
-        let brand = Brand::of(&fields, &mac);
-        Ok(brand.and_then(|brand| brand.file(&phone, name)))
+        let Some(own_key) = own_key else { return Ok(brand.file(None, file)) };
+        let phone = self.phone(asking, &account_fields, &fields, &own_key).await?;
+        Ok(phone.and_then(|phone| brand.file(Some(&phone), file)))
+    }
+
+    /// The device that a phone with the account's key is, and its own key if it may learn that.
+    /// Otherwise it waits for an admin.
+    async fn admit(
+        &self,
+        database: &str,
+        mac: &str,
+        asking: &Asking<'_>,
+    ) -> Result<(Fields, Option<String>), Error> {
+        let Some((device, fields)) = self.find(database, mac).await? else {
+            self.note(database, mac, asking).await?;
+            return Ok((Fields::new(), None));
+        };
+        let own_key = self.enrol(database, &device, &fields).await?;
+        if own_key.is_some() {
+            self.forget(asking.account, mac).await?;
+        } else {
+            tracing::warn!(
+                account = asking.account, %device, %mac,
+                "a phone that is set up asks for its configuration with the account's key. If it \
+                 was reset, run `fipple phone provision`"
+            );
+            self.note(database, mac, asking).await?;
+        }
+        Ok((fields, own_key))
     }
 
     /// Who has this key. It is `SECRET` for an account and `DEVICE.SECRET` for a phone, so that a
@@ -164,11 +190,12 @@ impl Provisioning {
 
     async fn phone(
         &self,
-        database: &str,
-        (account, account_fields): (&str, &Fields),
+        asking: &Asking<'_>,
+        account_fields: &Fields,
         fields: &Fields,
         key: &str,
     ) -> Result<Option<Phone>, Error> {
+        let (account, database) = (asking.account, &format!("account.{}", asking.account));
         let text = |fields: &Fields, path: [&str; 2]| {
             fields.get(path[0]).and_then(|one| one.get(path[1])?.as_str()).map(str::to_owned)
         };
@@ -179,7 +206,14 @@ impl Provisioning {
             None => return Ok(None),
         };
         let user = self.read(database, user_of(fields)).await?;
-        let names = user.map(|user| {
+        let inherited = |name: &str| {
+            let levels = [Some(fields), user.as_ref(), Some(account_fields)].into_iter().flatten();
+            let mut values = levels.filter_map(|level| level.get(name)?.as_str());
+            values.find(|value| !["", "inherit"].contains(value)).unwrap_or_default()
+        };
+        let language = inherited("language").split(['-', '_']).next().unwrap_or_default();
+        let model = text(fields, ["provision", "endpoint_model"]);
+        let names = user.as_ref().map(|user| {
             let part = |name: &str| user.get(name).and_then(Value::as_str).unwrap_or_default();
             format!("{} {}", part("first_name"), part("last_name")).trim().to_owned()
         });
@@ -192,8 +226,30 @@ impl Provisioning {
             realm: realm.to_owned(),
             switch: text(account_fields, ["provision", "registrar"]).unwrap_or_default(),
             url: format!("{}/provision/{account}/{key}/", base.trim_end_matches('/')),
-            lamps: lamps(account, fields),
+            model: model.as_deref().unwrap_or(asking.agent).to_ascii_uppercase(),
+            language: language.to_ascii_lowercase(),
+            clock: Clock::of(inherited("timezone"), self.host.clock.unix_ms()),
+            keys: keys(account, fields),
+            book: self.book(database).await?,
         }))
+    }
+
+    /// The callflows with a name and an extension: people, groups and rooms.
+    async fn book(&self, database: &str) -> Result<Vec<(String, String)>, Error> {
+        let callflows = self.documents.find_all(database, TYPE_INDEX, "callflow").await?;
+        let is_extension = |number: &&str| {
+            number.len() <= EXTENSION_MAX && number.bytes().all(|byte| byte.is_ascii_digit())
+        };
+        let entry = |callflow: Fields| {
+            let numbers = callflow.get("numbers")?.as_array()?.iter().filter_map(Value::as_str);
+            let extension = numbers.filter(is_extension).min_by_key(|one| (one.len(), *one))?;
+            let name = callflow.get("name")?.as_str().filter(|name| !name.is_empty())?;
+            Some((name.to_owned(), extension.to_owned()))
+        };
+        let mut book: Vec<_> = callflows.iter().filter_map(|one| entry(one.fields())).collect();
+        book.sort_unstable();
+        book.truncate(BOOK_MAX);
+        Ok(book)
     }
 
     async fn find(&self, database: &str, mac: &str) -> Result<Option<(String, Fields)>, Error> {

@@ -69,6 +69,11 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         && !is_outbound
         && !record.carrier.is_empty()
         && first_of(&["last_bridge_to", "bridge_uuid", "conference_name"]).is_none();
+    if let Some((queue, since_s)) = text(fipple_callflow::QUEUE).split_once(':') {
+        let times = text("fifo_epoch_start_bridge").parse::<u64>().ok().zip(since_s.parse().ok());
+        record.queue = queue.to_owned();
+        record.queue_wait_seconds = times.map(|(taken_s, since_s)| taken_s.saturating_sub(since_s));
+    }
     read_quality(&mut record, text);
     record.compute();
     // Other programs that read the switch's records get these numbers too. They count the seconds

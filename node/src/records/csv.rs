@@ -2,6 +2,9 @@
 
 use serde_json::Value;
 
+/// Tells Excel that a file is in UTF-8.
+pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
+
 /// A line with these fields of a JSON object.
 pub(crate) fn line(object: &Value, columns: &[&str]) -> String {
     let cells: Vec<_> = columns.iter().map(|column| cell(&object[*column])).collect();
@@ -13,7 +16,7 @@ pub(crate) fn heading(columns: &[&str]) -> String {
     columns.join(",") + "\r\n"
 }
 
-fn cell(value: &Value) -> String {
+pub(super) fn cell(value: &Value) -> String {
     let text = match value {
         Value::Null => return String::new(),
         Value::String(text) => text.clone(),
@@ -28,7 +31,7 @@ fn cell(value: &Value) -> String {
         _ => false,
     };
     let text = if is_formula { format!("'{text}") } else { text };
-    if text.contains([',', '"', '\r', '\n']) {
+    if text.contains([',', ';', '"', '\r', '\n']) {
         format!("\"{}\"", text.replace('"', "\"\""))
     } else {
         text

@@ -16,6 +16,8 @@ mod messages;
 mod record;
 mod script;
 mod service;
+#[cfg(feature = "console")]
+pub(crate) mod spreadsheet;
 pub(crate) mod steps;
 #[cfg(test)]
 mod tests;

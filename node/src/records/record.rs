@@ -66,6 +66,12 @@ pub(crate) struct Record {
     /// Whether a caller from outside reached only a menu, a queue or a mailbox.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) unattended: bool,
+    /// The ID of the last queue in which the caller has waited; empty if there was none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) queue: String,
+    /// How long he waited there until an agent answered; none if nobody did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) queue_wait_seconds: Option<u64>,
     /// Who ended the call: `caller`, `callee` or `system`; empty if the switch does not say.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) hung_up_by: String,
@@ -190,6 +196,7 @@ impl Record {
             &mut self.request,
             &mut self.hangup_cause,
             &mut self.disposition,
+            &mut self.queue,
             &mut self.hung_up_by,
             &mut self.source,
             &mut self.node,

@@ -48,6 +48,9 @@ pub(crate) fn of_call(line: &str) -> Vec<String> {
     if !record.device.is_empty() {
         words.push(format!("d{}", record.device));
     }
+    if !record.queue.is_empty() {
+        words.push(format!("q{}", record.queue));
+    }
     let names = [&record.caller_id_name, &record.callee_id_name].map(|name| parts(name));
     let mut names: Vec<_> = names.into_iter().flatten().take(NAME_PARTS_MAX).collect();
     names.sort_unstable();
@@ -70,6 +73,12 @@ pub(crate) fn call(id: &str) -> Vec<Term> {
 /// Finds the legs of any of these devices.
 pub(crate) fn devices<'a>(devices: impl Iterator<Item = &'a str>) -> Vec<Term> {
     devices.map(|device| Term::whole(format!("d{device}"))).collect()
+}
+
+/// Finds the callers who have waited in a queue.
+#[cfg(feature = "console")]
+pub(crate) fn queue(id: &str) -> Vec<Term> {
+    vec![Term::whole(format!("q{id}"))]
 }
 
 /// Finds calls that nobody took.

@@ -6,6 +6,7 @@ use std::io::Cursor;
 use rubato::audioadapter_buffers::direct::InterleavedSlice;
 use rubato::{Fft, FixedSync, Resampler};
 use symphonia::core::codecs::audio::AudioDecoderOptions;
+use symphonia::core::errors::Error;
 use symphonia::core::formats::probe::Hint;
 use symphonia::core::formats::{FormatOptions, TrackType};
 use symphonia::core::io::MediaSourceStream;
@@ -27,19 +28,31 @@ const CHUNK_FRAMES: usize = 1_024;
 /// # Errors
 /// What is wrong with it.
 pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
+    let unsupported = match foreign_format(&file) {
+        Some(name) => format!("it is {name}. Save it as WAV (PCM) or MP3"),
+        None => "it is not a WAV, MP3, Ogg Vorbis or M4A file. Save it as one of these".to_owned(),
+    };
+    let has_open_length = matches!(file.get(4..8), Some([_, _, 0xff, 0xff | 0x7f] | [0, 0, 0, 0]));
     let stream = MediaSourceStream::new(Box::new(Cursor::new(file)), Default::default());
     let (format, metadata) = (FormatOptions::default(), MetadataOptions::default());
     let mut reader = symphonia::default::get_probe()
         .probe(&Hint::new(), stream, format, metadata)
-        .map_err(|_| "it is not a WAV, MP3, Ogg Vorbis or M4A file".to_owned())?;
+        .map_err(|_| unsupported.clone())?;
     let track = reader.default_track(TrackType::Audio).ok_or("it contains no sound")?;
     let codec = track.codec_params.as_ref().and_then(|parameters| parameters.audio());
     let decoder = symphonia::default::get_codecs()
         .make_audio_decoder(codec.ok_or("it contains no sound")?, &AudioDecoderOptions::default());
-    let mut decoder = decoder.map_err(|error| error.to_string())?;
+    let mut decoder = decoder.map_err(|_| unsupported)?;
     let track = track.id;
     let (mut sound, mut frames) = (None, Vec::<f32>::new());
-    while let Some(packet) = reader.next_packet().map_err(|error| error.to_string())? {
+    loop {
+        let packet = match reader.next_packet() {
+            Ok(Some(packet)) => packet,
+            Ok(None) => break,
+            // A program that writes into a pipe cannot go back to enter the length.
+            Err(Error::IoError(_)) if has_open_length => break,
+            Err(_) => return Err("it is damaged or incomplete. Save it again".to_owned()),
+        };
         if packet.track_id != track {
             continue;
         }
@@ -56,6 +69,24 @@ pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
     }
     let sound = sound.filter(|sound| sound.added > 0).ok_or("it contains no sound")?;
     Ok(wav::pcm(RATE, sound.finish()?))
+}
+
+/// The name of a format that people have, and that the node cannot decode.
+fn foreign_format(file: &[u8]) -> Option<&'static str> {
+    let begins =
+        |place: usize, bytes: &[u8]| file.get(place..).is_some_and(|rest| rest.starts_with(bytes));
+    let formats: [(usize, &[u8], &str); 8] = [
+        (28, b"OpusHead", "Opus, as messengers record it"),
+        (20, b"\x31\0", "WAV with GSM, as Asterisk records it"),
+        (20, b"\x11\0", "WAV with ADPCM"),
+        (20, b"\x02\0", "WAV with ADPCM"),
+        (0, b"\x1a\x45\xdf\xa3", "WebM"),
+        (0, b"#!AMR", "AMR"),
+        (0, b"fLaC", "FLAC"),
+        (0, b"\x30\x26\xb2\x75", "WMA"),
+    ];
+    let mut found = formats.into_iter().filter(|(place, ..)| *place != 20 || begins(0, b"RIFF"));
+    found.find(|(place, bytes, _)| begins(*place, bytes)).map(|(.., name)| name)
 }
 
 /// Sound that is resampled piece by piece: all of a long file at its own rate takes 180 MB.
@@ -139,6 +170,23 @@ mod tests {
         assert!((438..=442).contains(&waves), "{waves}");
         let loudest = samples.iter().max().unwrap();
         assert!((18_000..22_000).contains(loudest), "{loudest}");
+    }
+
+    #[test]
+    fn a_file_from_a_pipe_is_complete_although_it_names_no_length() {
+        let mut piped = tone(16_000);
+        piped[4..8].fill(0xff);
+        piped[42..46].fill(0xff);
+        let converted = convert(piped).unwrap();
+        assert!(converted.len().abs_diff(tone(16_000).len()) < 100, "{}", converted.len());
+    }
+
+    #[test]
+    fn a_format_that_the_node_lacks_is_named() {
+        let mut gsm = tone(8_000);
+        gsm[20] = 0x31;
+        assert!(convert(gsm).unwrap_err().starts_with("it is WAV with GSM"));
+        assert!(convert(b"#!AMR\n".repeat(99)).unwrap_err().contains("AMR. Save it as WAV"));
     }
 
     #[test]

@@ -15,8 +15,9 @@ use serde_json::Value;
 use tokio::time::{Instant, timeout};
 
 use super::address::is_public;
-use super::request::{Target, request, target};
+use super::request::{Secrets, Target, request, target};
 use crate::Error;
+use crate::accounts::webhook_login::URL_PASSWORD;
 use crate::carriers::Network;
 use crate::documents::CLUSTER_DATABASE;
 use crate::outbox::{Fields, Outbox, text};
@@ -67,9 +68,13 @@ impl WebClient {
         id: &str,
         event: &Fields,
     ) -> Result<(), Problem> {
-        let secret = self.outbox.secret(database, webhook.get("secret")).await?;
+        let password = webhook.get(URL_PASSWORD).and_then(|stored| stored.get("secret"));
+        let secrets = Secrets {
+            key: self.outbox.secret(database, webhook.get("secret")).await?,
+            password: self.outbox.secret(database, password).await?,
+        };
         let (target, uri) = target(text(webhook, "uri"))?;
-        let request = request(webhook, secret.as_deref(), &uri, id, event)?;
+        let request = request(webhook, &secrets, &uri, id, event)?;
         let answer = timeout(SEND_TIMEOUT, self.exchange(target, request)).await;
         let Answer { status, pause } = answer.map_err(|_| Problem::TimedOut)??;
         // A redirect could lead anywhere.

@@ -2,10 +2,13 @@
 
 use std::fmt::Write;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use http_body_util::Full;
 use hyper::body::Bytes;
-use hyper::header::{CONTENT_TYPE, HOST};
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, USER_AGENT};
 use hyper::{Method, Request, Uri};
+use percent_encoding::percent_decode_str;
 use ring::hmac::{HMAC_SHA256, Key, sign};
 use serde_json::{Map, Value};
 
@@ -18,6 +21,18 @@ const ID: &str = "x-fipple-event";
 
 /// `sha256=` and the HMAC of the body, with the webhook's `secret`.
 const SIGNATURE: &str = "x-fipple-signature";
+
+/// Some firewalls refuse requests without one.
+const AGENT: &str = concat!("fipple/", env!("CARGO_PKG_VERSION"));
+
+/// The secrets of a webhook, in plain text.
+#[derive(Default)]
+pub(super) struct Secrets {
+    /// The key for the signature.
+    pub(super) key: Option<String>,
+    /// The password of the URL, unless the URL itself has it.
+    pub(super) password: Option<String>,
+}
 
 /// Where a request goes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,7 +62,7 @@ pub(super) fn target(url: &str) -> Result<(Target, Uri), Problem> {
 /// The request about an event, in the format that the webhook wants.
 pub(super) fn request(
     webhook: &Fields,
-    secret: Option<&str>,
+    secrets: &Secrets,
     uri: &Uri,
     id: &str,
     event: &Fields,
@@ -71,15 +86,21 @@ pub(super) fn request(
         }
     };
     let mut request = Request::builder().method(method).uri(path).header(ID, id);
+    request = request.header(USER_AGENT, AGENT).header(ACCEPT, "*/*");
     if let Some(authority) = uri.authority() {
-        // Without a username.
-        let host = authority.as_str().rsplit('@').next().unwrap_or_default();
+        let (login, host) = authority.as_str().rsplit_once('@').unwrap_or(("", authority.as_str()));
         request = request.header(HOST, host);
+        if !login.is_empty() {
+            let (user, password) = login.split_once(':').unwrap_or((login, ""));
+            let login = format!("{user}:{}", secrets.password.as_deref().unwrap_or(password));
+            let login = STANDARD.encode(percent_decode_str(&login).collect::<Vec<_>>());
+            request = request.header(AUTHORIZATION, format!("Basic {login}"));
+        }
     }
     if !kind.is_empty() {
         request = request.header(CONTENT_TYPE, kind);
     }
-    if let Some(secret) = secret {
+    if let Some(secret) = &secrets.key {
         let signature = sign(&Key::new(HMAC_SHA256, secret.as_bytes()), body.as_bytes());
         request = request.header(SIGNATURE, format!("sha256={}", to_hex(signature.as_ref())));
     }
@@ -135,7 +156,10 @@ mod tests {
         let event = fields(json!({ "caller_id_name": "O'Brien & Co", "duration_seconds": 7 }));
         let (_, uri) = target("https://user@a.example/hook?x=1").unwrap();
         let webhook = fields(json!({ "format": "json", "custom_data": { "site": "A" } }));
-        let sent = request(&webhook, Some("secret"), &uri, "id", &event).unwrap();
+        let secrets = Secrets { key: Some("secret".into()), password: Some("p%40ss".into()) };
+        let sent = request(&webhook, &secrets, &uri, "id", &event).unwrap();
+        // printf 'user:p@ss' | base64
+        assert_eq!(sent.headers()["authorization"], "Basic dXNlcjpwQHNz");
         assert_eq!((sent.method().as_str(), sent.uri().path()), ("POST", "/hook"));
         assert_eq!(sent.headers()["host"], "a.example");
         let signature = sent.headers()[SIGNATURE].to_str().unwrap().to_owned();
@@ -146,7 +170,7 @@ mod tests {
         assert_eq!(signature, format!("sha256={}", to_hex(expected.as_ref())));
 
         let webhook = fields(json!({ "http_verb": "get" }));
-        let sent = request(&webhook, None, &uri, "id", &event).unwrap();
+        let sent = request(&webhook, &Secrets::default(), &uri, "id", &event).unwrap();
         let query = "x=1&caller_id_name=O%27Brien%20%26%20Co&duration_seconds=7";
         assert_eq!(sent.uri().query(), Some(query));
     }

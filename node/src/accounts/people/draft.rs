@@ -9,7 +9,7 @@ use crate::Error;
 use crate::accounts::types::Type;
 use crate::accounts::{Accounts, Edit, Place, Reach, Requester, database_of};
 
-pub(super) struct Draft<'a> {
+pub(in crate::accounts) struct Draft<'a> {
     pub(super) accounts: &'a Accounts,
     requester: &'a Requester,
     account: &'a str,
@@ -22,12 +22,16 @@ fn fields(value: Value) -> Fields {
 }
 
 impl<'a> Draft<'a> {
-    pub(super) fn new(accounts: &'a Accounts, requester: &'a Requester, account: &'a str) -> Self {
+    pub(in crate::accounts) fn new(
+        accounts: &'a Accounts,
+        requester: &'a Requester,
+        account: &'a str,
+    ) -> Self {
         Self { accounts, requester, account, written: Vec::new() }
     }
 
     /// Changes some fields of a document, or creates one if there is none. Returns its ID.
-    pub(super) async fn write(
+    pub(in crate::accounts) async fn write(
         &mut self,
         collection: &str,
         present: Option<Document<'_>>,
@@ -48,7 +52,7 @@ impl<'a> Draft<'a> {
     }
 
     /// Takes everything back if the result is an error.
-    pub(super) async fn finish<T>(self, result: Result<T, Error>) -> Result<T, Error> {
+    pub(in crate::accounts) async fn finish<T>(self, result: Result<T, Error>) -> Result<T, Error> {
         let Self { accounts, requester, account, written } = self;
         for (kind, id, before) in written.into_iter().rev().filter(|_| result.is_err()) {
             let (action, edit) = match before {
@@ -59,7 +63,7 @@ impl<'a> Draft<'a> {
                 (Place { account, kind, id: &id }, Write::new(database_of(account), &id, edit));
             let undone = accounts.write_audited(requester, place, (action, Vec::new()), write);
             if let Err(error) = undone.await {
-                tracing::error!(%error, account, id, "cannot take back half a change of a person");
+                tracing::error!(%error, account, id, "cannot take back half a change");
             }
         }
         result

@@ -3,7 +3,7 @@
 //! A person is no document of its own. `office` finds the documents that belong together,
 //! `saving` and `phones` write them, all or nothing by way of `draft`, and `removal` deletes them.
 
-mod draft;
+pub(super) mod draft;
 mod office;
 mod phones;
 mod removal;
@@ -20,12 +20,19 @@ use crate::Error;
 use office::Office;
 
 pub(crate) use phones::PhoneLogin;
-pub(crate) use saving::Saved;
+pub(crate) use saving::{Saved, Wanted};
 
 type Fields = Map<String, Value>;
 
 fn kind(collection: &str) -> Result<&'static Type, Rejection> {
     type_of_collection(collection).ok_or_else(|| Rejection::Unknown(collection.to_owned()))
+}
+
+/// The first and the last name in `Ada Lovelace`, or in `van Gogh, Vincent`.
+pub(crate) fn split_name(name: &str) -> Option<(&str, &str)> {
+    let reversed = name.split_once(',').map(|(last, first)| (first, last));
+    let (first, last) = reversed.or_else(|| name.trim().rsplit_once(' '))?;
+    Some((first.trim(), last.trim()))
 }
 
 /// The value at a path of fields; null if there is none.

@@ -32,15 +32,16 @@ impl Draft<'_> {
     pub(super) async fn add_phone(
         &mut self,
         office: &Office,
-        user: &str,
-        name: &str,
+        (user, name): (&str, &str),
         extension: &str,
+        mac: Option<&str>,
     ) -> Result<String, Error> {
         let further = (2..).map(|number: u32| format!("{extension}-{number}"));
         let mut usernames = std::iter::once(extension.to_owned()).chain(further);
         let username = usernames.find(|name| !office.has_sip_username(name));
         let sip = json!({ "username": username, "password": self.phone_password()? });
-        self.write("devices", None, json!({ "name": name, "owner_id": user, "sip": sip })).await
+        let phone = json!({ "name": name, "owner_id": user, "sip": sip, "mac_address": mac });
+        self.write("devices", None, phone).await
     }
 }
 
@@ -61,7 +62,8 @@ impl Accounts {
         let Some(phone) = phone else {
             let missing = || invalid("extension", "required", "a phone or a mailbox needs one");
             let extension = person.extension().ok_or_else(missing)?;
-            return draft.add_phone(&office, id, &label(&full_name(person.user)), extension).await;
+            let name = label(&full_name(person.user));
+            return draft.add_phone(&office, (id, &name), extension, None).await;
         };
         let present = person.phones.iter().find(|(own, _)| *own == phone);
         let present = present.ok_or_else(|| Rejection::Unknown(format!("phone {phone:?}")))?;

@@ -42,6 +42,8 @@ pub(crate) struct Wanted {
     password: Option<String>,
     /// Whether he is to have a phone. New people get one.
     phone: Option<bool>,
+    /// The MAC address of his new phone.
+    mac_address: Option<String>,
 }
 
 /// What has become of a person.
@@ -170,6 +172,9 @@ impl Saving<'_> {
         if pin.as_ref().is_some_and(|pin| !is_digits(pin, 4..=15)) {
             return Err(invalid("pin", "pattern", "must have 4 to 15 digits"));
         }
+        if self.wanted.mac_address.is_some() && !self.wants_phone() {
+            return Err(invalid("mac_address", "forbidden", "is only for a new phone"));
+        }
         let person = self.person.as_ref();
         if pin.is_some() && !self.has_voicemail() && person.is_none_or(|one| one.mailbox.is_none())
         {
@@ -216,7 +221,9 @@ impl Saving<'_> {
             }
         }
         if let Some(extension) = self.numbers.extension.as_ref().filter(|_| self.wants_phone()) {
-            saved.phone = Some(draft.add_phone(self.office, &saved.id, &name, extension).await?);
+            let (owner, mac) = ((saved.id.as_str(), name.as_str()), &self.wanted.mac_address);
+            saved.phone =
+                Some(draft.add_phone(self.office, owner, extension, mac.as_deref()).await?);
         }
         Ok(saved)
     }

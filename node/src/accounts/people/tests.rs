@@ -188,3 +188,73 @@ async fn removing_a_person_removes_all_of_his_and_nothing_of_others() {
     assert_eq!(callflows[&all]["flow"]["data"]["endpoints"], json!([{ "id": jan }]));
     assert!(callflows[&main].is_object() && callflows.as_object().unwrap().len() == 3);
 }
+
+#[tokio::test]
+async fn deleting_only_the_user_disables_his_phone_and_no_other() {
+    let company = Company::new("people-user-deleted").await;
+    let (eva, jan) = (company.add("Eva", json!({})).await, company.add("Jan", json!({})).await);
+    let place = Place { account: &company.id, kind: kind("users"), id: &eva };
+    company.lab.delete(&by(Caller::Operator), &Reach::All, place, None).await.unwrap();
+    let phones = company.all("devices").await;
+    let is_enabled = |owner: &str| {
+        let mut all = phones.as_object().unwrap().values();
+        all.find(|phone| phone["owner_id"] == owner).unwrap()["enabled"] != false
+    };
+    assert_eq!([is_enabled(&eva), is_enabled(&jan)], [false, true]);
+}
+
+#[tokio::test]
+async fn only_a_new_pin_opens_a_locked_mailbox() {
+    let company = Company::new("people-locked").await;
+    company.add("Eva", json!({})).await;
+    let (id, _) = company.only("vmboxes").await;
+    company.patch("vmboxes", &id, json!({ "locked_until": 99_999_999_999_u64 })).await;
+    company.patch("vmboxes", &id, json!({ "name": "Eve", "pin": "(secret)" })).await;
+    assert!(company.only("vmboxes").await.1["locked_until"].is_u64());
+    company.patch("vmboxes", &id, json!({ "pin": "8642" })).await;
+    assert_eq!(company.only("vmboxes").await.1.get("locked_until"), None);
+}
+
+#[tokio::test]
+async fn an_extension_is_free_as_soon_as_it_was_changed() {
+    let company = Company::new("people-swap").await;
+    let eva = company.add("Eva", json!({ "extension": "200", "phone": false })).await;
+    company.save(Some(&eva), json!({ "extension": "201" })).await.unwrap();
+    let jan = json!({ "first_name": "Jan", "last_name": "Weber", "extension": "200" });
+    assert_eq!(company.save(None, jan).await.unwrap()["extension"], "200");
+}
+
+#[tokio::test]
+async fn the_example_is_added_whole_or_not_at_all() {
+    let company = Company::new("people-example").await;
+    let eva = company.add("Eva", json!({})).await;
+    let add = async |wanted: Value| {
+        let wanted = serde_json::from_value(wanted).unwrap();
+        company.lab.add_example(&by(Caller::Operator), &company.id, wanted).await
+    };
+    // The number is checked last.
+    let before = company.everything().await;
+    rejection(add(json!({ "extension": "110" })).await);
+    assert_eq!(company.everything().await, before);
+    assert_eq!(company.all("temporal_rules").await, json!({}));
+
+    let main = add(json!({ "number": "030 23125 100" })).await.unwrap();
+    assert_eq!(main["numbers"], json!(["100", "+493023125100"]));
+    assert_eq!(company.only("groups").await.1["endpoints"], json!({ eva: { "type": "user" } }));
+    let rules = company.all("temporal_rules").await;
+    assert!(rules.as_object().unwrap().values().any(|rule| rule["region"] == "DE"), "{rules}");
+}
+
+#[tokio::test]
+async fn a_callflow_that_is_too_long_is_refused_with_a_way_out() {
+    let company = Company::new("people-long-callflow").await;
+    let create = async |steps: usize| {
+        let step = |next| json!({ "module": "noop", "data": {}, "children": { "_": next } });
+        let flow = (1..steps).fold(json!({ "module": "hangup", "data": {} }), |next, _| step(next));
+        let data = fields(json!({ "numbers": [format!("2{steps}")], "flow": flow }));
+        let (requester, kind) = (by(Caller::Operator), kind("callflows"));
+        company.lab.create(&requester, &Reach::All, &company.id, kind, None, data).await
+    };
+    create(15).await.unwrap();
+    assert!(rejection(create(16).await).to_string().contains("continue in another one"));
+}

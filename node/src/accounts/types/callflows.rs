@@ -3,7 +3,7 @@
 use super::shared::{ANY_TEXT, ID, INTEGER_MAX, LANGUAGE, OWNER, name};
 use super::{CALLFLOW, Type, kind};
 use crate::accounts::field::{
-    Field, Form, Kind, Preset, flag, integer, list, map, object, step, text, text_of, word,
+    Field, Form, Kind, Preset, flag, formed, integer, list, map, object, step, text, text_of, word,
 };
 
 static DIALED: Kind = Kind::Text { min: 1, max: 36, form: Form::Free };
@@ -150,12 +150,36 @@ pub(super) const QUEUES: Type = kind(
 );
 
 static DAY: Kind = Kind::Integer { min: 1, max: 31 };
-static WEEKDAY: Kind =
-    Kind::Word(&["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]);
-static RULE_FIELDS: [Field; 11] = [
+/// Monster UI writes `wensday`, and expects it back.
+static WEEKDAY: Kind = Kind::Word(&[
+    "monday",
+    "tuesday",
+    "wednesday",
+    "wensday",
+    "thursday",
+    "friday",
+    "saturday",
+    "sunday",
+]);
+static CLOSURE: Kind = Kind::Object(&[
+    text_of("name", "Why the office is closed", 0, 128),
+    formed("from", "The first day, such as 2026-12-24", 10, 10, Form::Date).required(),
+    formed("until", "The last day, if there are several", 10, 10, Form::Date),
+    flag("yearly", "Whether it is closed on these days each year"),
+]);
+const BY_HAND: Field = flag("enabled", "Overrides the times: always on or always off");
+const BY_HAND_UNTIL: Field =
+    integer("enabled_until", "When `enabled` ends, in Gregorian seconds", 0, INTEGER_MAX);
+static RULE_FIELDS: [Field; 14] = [
     name("The name"),
-    word("cycle", "How the rule repeats", &["date", "daily", "weekly", "monthly", "yearly"])
-        .required(),
+    word(
+        "cycle",
+        "How the rule repeats",
+        &["date", "daily", "weekly", "monthly", "yearly", "holidays"],
+    )
+    .required(),
+    formed("region", "For holidays: whose public holidays, such as DE-BY", 0, 6, Form::Region),
+    list("closures", "For holidays: further days", &CLOSURE),
     integer("interval", "Repeat every so many cycles", 1, 1_000).or(Preset::Integer(1)),
     list("days", "The days of the month", &DAY),
     list("wdays", "The days of the week", &WEEKDAY),
@@ -168,7 +192,8 @@ static RULE_FIELDS: [Field; 11] = [
     integer("start_date", "The first day, in Gregorian seconds", 0, INTEGER_MAX),
     integer("time_window_start", "The start, in seconds after midnight", 0, 86_400),
     integer("time_window_stop", "The end, in seconds after midnight", 0, 86_400),
-    flag("enabled", "Overrides the rule: always on or always off"),
+    BY_HAND,
+    BY_HAND_UNTIL,
 ];
 pub(super) const TEMPORAL_RULES: Type = kind(
     ("temporal_rule", "temporal_rules"),
@@ -178,8 +203,12 @@ pub(super) const TEMPORAL_RULES: Type = kind(
     &["name", "cycle"],
 );
 
-static RULE_SET_FIELDS: [Field; 2] =
-    [name("The name"), list("temporal_rules", "The IDs of the time rules", &ID)];
+static RULE_SET_FIELDS: [Field; 4] = [
+    name("The name"),
+    list("temporal_rules", "The IDs of the time rules", &ID),
+    BY_HAND,
+    BY_HAND_UNTIL,
+];
 pub(super) const TEMPORAL_RULES_SETS: Type = kind(
     ("temporal_rule_set", "temporal_rules_sets"),
     ("a set of time rules", "sets of time rules"),

@@ -8,6 +8,7 @@ mod numbers;
 mod people;
 mod programs;
 mod shared;
+mod stored_only;
 mod tenants;
 
 use serde_json::{Value, json};
@@ -128,7 +129,26 @@ impl Type {
         schema["$schema"] = json!("https://json-schema.org/draft/2020-12/schema");
         schema["title"] = json!(self.collection);
         schema["description"] = json!(self.about);
+        stored_only::mark(self.collection, &mut schema);
         schema
+    }
+
+    /// The paths of its fields, such as `sip.username`.
+    #[cfg(feature = "tasks")]
+    pub(crate) fn paths(&self) -> Vec<String> {
+        super::field::paths_of(self.fields)
+    }
+
+    /// Whether a path leads into a field in which clients choose the names.
+    #[cfg(feature = "tasks")]
+    pub(crate) fn is_open_at(&self, path: &str) -> bool {
+        super::field::is_open_at(self.fields, path)
+    }
+
+    /// Whether a path leads to a flag.
+    #[cfg(feature = "tasks")]
+    pub(crate) fn is_flag_at(&self, path: &str) -> bool {
+        super::field::is_flag_at(self.fields, path)
     }
 }
 

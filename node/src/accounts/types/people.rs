@@ -127,7 +127,7 @@ static DEVICE_FIELDS: [Field; 21] = [
     ),
     OWNER,
     ENABLED,
-    text_of("mac_address", "The MAC address", 0, 17),
+    formed("mac_address", "The MAC address", 0, 17, Form::Mac),
     object(
         "media",
         "Codecs and encryption",
@@ -169,6 +169,7 @@ static DEVICE_FIELDS: [Field; 21] = [
         "Provisioning of a desk phone",
         &[
             text("endpoint_brand", "grandstream, polycom, snom or yealink"),
+            text("endpoint_model", "Such as GXP2170. Without it, the phone names its model"),
             object("combo_keys", "What the phone's keys do, by their number", &[]),
             text("secret", "The phone's own key (write-only)"),
             integer("since_ms", "When it got that key, in Unix milliseconds", 0, INTEGER_MAX),
@@ -209,7 +210,7 @@ pub(super) const GROUPS: Type = kind(
 );
 
 static ADDRESS: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
-static MAILBOX_FIELDS: [Field; 12] = [
+static MAILBOX_FIELDS: [Field; 13] = [
     name("The name"),
     text_of("mailbox", "The mailbox number, unique in the account", 1, 30).required(),
     text_of("pin", "The PIN (write-only)", 4, 15),
@@ -220,6 +221,7 @@ static MAILBOX_FIELDS: [Field; 12] = [
     flag("skip_instructions", "Whether to skip the instructions"),
     flag("delete_after_notify", "Whether to delete messages after sending them by email"),
     list("notify_email_addresses", "More email addresses to send messages to", &ADDRESS),
+    text("email_problem", "Who did not get the last message by email, and why. The node sets it"),
     object(
         "media",
         "Greetings",

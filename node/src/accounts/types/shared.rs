@@ -1,7 +1,7 @@
 //! Fields that several kinds of documents have.
 
 use crate::accounts::field::{
-    Field, Form, Kind, Preset, flag, integer, list, map, object, text, text_of, word,
+    Field, Form, Kind, Preset, flag, formed, integer, list, map, object, text, text_of, word,
 };
 
 /// The largest integer that JavaScript can represent exactly.
@@ -71,7 +71,7 @@ pub(super) const DO_NOT_DISTURB: Field =
 pub(super) const ENABLED: Field = flag("enabled", "Whether it is active").or(Preset::Flag(true));
 pub(super) const OWNER: Field = text_of("owner_id", "The ID of the user that it belongs to", 1, 64);
 pub(super) const TIMEZONE: Field =
-    text_of("timezone", "The time zone, such as America/Chicago", 3, 64);
+    formed("timezone", "The time zone, such as America/Chicago", 3, 64, Form::Timezone);
 pub(super) const LANGUAGE: Field =
     text_of("language", "The language of prompts, such as en-us", 2, 35);
 pub(super) const fn name(about: &'static str) -> Field {

@@ -21,7 +21,13 @@ static ACCOUNT_FIELDS: [Field; 24] = [
     ENABLED,
     TIMEZONE,
     LANGUAGE,
-    text("country", "How people there dial, such as DE. Without it, the time zone tells"),
+    formed(
+        "country",
+        "How people there dial, such as DE. Without it, the time zone tells",
+        0,
+        2048,
+        Form::Country,
+    ),
     text("org", "The full name of the organization"),
     CALLER_ID,
     CALL_RESTRICTION,
@@ -85,7 +91,7 @@ static LIMITS_FIELDS: [Field; 8] = [
     flag("allow_prepay", STORED),
 ];
 /// Monster UI and Kazoo's clients write these fields together with the others.
-const STORED: &str = "Kept for programs that bill calls. It limits nothing";
+const STORED: &str = "For programs that bill calls";
 pub(super) const LIMITS: Type = Type {
     naming: Naming::Single("limits"),
     ..kind(

@@ -3,11 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use axum::body::Body;
 use axum::http::Method;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
+use futures_util::{StreamExt, stream};
 use serde_json::{Map, Value, json};
 
 use super::legs::{Call, Leg, calls_of};
+use super::timezone;
 use crate::accounts::{Reach, Rejection};
 use crate::api::account_request::AccountRequest;
 use crate::api::log_pages::log_page;
@@ -17,6 +21,7 @@ use crate::api::route::Access::AccountUser;
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
 use crate::log::{Key, Search};
+use crate::records::spreadsheet::Spreadsheet;
 use crate::records::{Record, words};
 
 const ALL: &str = "/v2/accounts/{account_id}/calls";
@@ -31,7 +36,10 @@ pub(super) fn routes() -> Vec<Route> {
     let get = Method::GET;
     vec![
         account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")
-            .describe("A search can find a call again on the next page, by another of its legs.")
+            .describe(
+                "A search can find a call again on the next page, by another of its legs. With \
+                 `accept=csv`, the response is a file for spreadsheets with all calls that fit.",
+            )
             .parameters(&["PageSize", "StartKey", "RecordText", "RecordUser", "RecordMissed"])
             .returns(List("Call")),
         account_route(
@@ -64,11 +72,42 @@ async fn past(request: AccountRequest) -> Result<Response, Failure> {
         search.terms.insert(0, of_devices(&owners(&request).await?, user));
     }
     (search.calls_only, search.limit) = (search.terms.is_empty(), search.limit.min(PAGE_CALLS));
+    if request.parameter("accept") == Some("csv") {
+        return spreadsheet(request, search).await;
+    }
     let page = request.state.records.page(search).await?;
-    let mut calls = named(&request, with_other_legs(&request, page.records).await?).await?;
+    log_page(&request, &entries(&request, page.records).await?, page.next, &page.unanswered)
+}
+
+/// The calls of a page of records.
+async fn entries(request: &AccountRequest, found: Vec<Record>) -> Result<Vec<Value>, Failure> {
+    let mut calls = named(request, with_other_legs(request, found).await?).await?;
     calls.retain(|call| call.is_missed || request.parameter("missed") != Some("true"));
-    let entries: Vec<_> = calls.iter().map(|call| json!(call)).collect();
-    log_page(&request, &entries, page.next, &page.unanswered)
+    Ok(calls.iter().map(|call| json!(call)).collect())
+}
+
+/// Sends all calls that a search finds, page by page.
+async fn spreadsheet(request: AccountRequest, search: Search) -> Result<Response, Failure> {
+    let country = request.state.accounts.country(request.account()).await?;
+    let sheet = Spreadsheet::new(&country, timezone(&request).await?);
+    let heading = stream::iter([Ok(sheet.heading())]);
+    let search = Some(Search { limit: PAGE_CALLS, ..search });
+    let pages = stream::try_unfold((request, sheet, search, Vec::new()), async |state| {
+        let (request, sheet, Some(search), last_page) = state else { return Ok(None) };
+        let page = request.state.records.page(search.clone()).await?;
+        let calls = entries(&request, page.records).await?;
+        let new = calls.iter().filter(|call| !last_page.contains(&call["id"]));
+        let rows: String = new.map(|call| sheet.row(call)).collect();
+        let next = page.next.map(|before| Search { before, ..search });
+        let ids = calls.iter().map(|call| call["id"].clone()).collect();
+        Ok::<_, Failure>(Some((rows, (request, sheet, next, ids))))
+    });
+    let body = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));
+    let headers = [
+        (CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (CONTENT_DISPOSITION, "attachment; filename=\"calls.csv\""),
+    ];
+    Ok((headers, Body::from_stream(body)).into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}`

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 
 /// Nothing inline, nothing from elsewhere, and no other page can frame the console.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
-    img-src 'self' data:; connect-src 'self'; media-src 'self'; base-uri 'none'; \
+    img-src 'self' data:; connect-src 'self'; media-src 'self' blob:; base-uri 'none'; \
     form-action 'none'; frame-ancestors 'none'";
 
 const INDEX: &str = "/console/index.html";

@@ -2,16 +2,30 @@
 //! beside the others. Programs can use them too. The pages themselves are in `node/console`.
 
 mod calls;
+mod carriers;
 mod certificate;
+mod example;
 pub(super) mod files;
+mod hours;
 mod legs;
 pub(super) mod listener;
 mod operators;
 mod people;
 mod phone_setup;
+mod phones;
+mod queues;
 mod session;
+mod webhooks;
 
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value};
+
+use super::account_request::AccountRequest;
+use super::crossbar::kind;
+use super::outcome::Failure;
 use super::route::Route;
+use crate::accounts::{Place, Reach};
 
 pub(super) fn routes() -> Vec<Route> {
     let all = [
@@ -21,6 +35,27 @@ pub(super) fn routes() -> Vec<Route> {
         people::routes(),
         phone_setup::routes(),
         calls::routes(),
+        phones::routes(),
+        hours::routes(),
+        queues::routes(),
+        carriers::routes(),
+        webhooks::routes(),
+        example::routes(),
     ];
     all.into_iter().flatten().collect()
+}
+
+/// All documents of a collection in the request's account, by their IDs, whoever asks.
+async fn all_of(
+    request: &AccountRequest,
+    collection: &str,
+) -> Result<BTreeMap<String, Map<String, Value>>, Failure> {
+    Ok(request.state.accounts.all_of(&Reach::All, request.account(), kind(collection)?).await?)
+}
+
+/// The time zone of the request's account.
+async fn timezone(request: &AccountRequest) -> Result<String, Failure> {
+    let place = Place::of_account(request.account());
+    let account = request.state.accounts.stored(&Reach::All, place).await?;
+    Ok(account.get("timezone").and_then(Value::as_str).unwrap_or("UTC").to_owned())
 }

@@ -45,11 +45,11 @@ fn part(request: &AccountRequest, place: usize) -> Option<&str> {
     request.path.get(place).map(String::as_str)
 }
 
-/// Goes on if the client leaves, so that no half of a person remains.
-async fn to_the_end(
+/// Goes on if the client leaves, so that no half of a change remains.
+pub(super) async fn to_the_end(
     work: impl Future<Output = Result<Response, Failure>> + Send + 'static,
 ) -> Result<Response, Failure> {
-    let message = "The request has failed. Look at the person before you repeat it.";
+    let message = "The request has failed. Look at the result before you repeat it.";
     let failed = |_| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message);
     tokio::spawn(work).await.map_err(failed)?
 }

@@ -75,7 +75,7 @@ pub(super) fn routes() -> Vec<Route> {
 type Users = BTreeMap<String, Map<String, Value>>;
 
 /// The queues in which a user is an agent.
-fn queues_of(user: &Map<String, Value>) -> Vec<&str> {
+pub(in crate::api) fn queues_of(user: &Map<String, Value>) -> Vec<&str> {
     let queues = user.get("queues").and_then(Value::as_array);
     queues.into_iter().flatten().filter_map(Value::as_str).collect()
 }
@@ -131,12 +131,12 @@ async fn members(request: &AccountRequest, users: &Users) -> Result<BTreeSet<Str
 
 /// The usernames in a switch's description of a queue, where each phone is the text of an element:
 /// `>{...}user/101@acme.example</member>`.
-fn phones_in(answer: &str) -> Vec<String> {
+pub(in crate::api) fn phones_in(answer: &str) -> Vec<String> {
     let phones = answer.split("</member>").filter_map(|part| part.rsplit_once("user/"));
     phones.filter_map(|(_, phone)| Some(phone.split_once('@')?.0.to_owned())).collect()
 }
 
-fn username(device: &Map<String, Value>) -> &str {
+pub(in crate::api) fn username(device: &Map<String, Value>) -> &str {
     device.get("sip").and_then(|sip| sip.get("username")?.as_str()).unwrap_or_default()
 }
 

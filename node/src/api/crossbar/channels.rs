@@ -11,7 +11,7 @@ use super::{below, text};
 use crate::accounts::{Problems, Rejection};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
+use crate::api::route::Access::{AccountAdmin, AccountUser};
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
 use crate::api::state::ApiState;
@@ -51,11 +51,11 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(
             method,
             &below(&format!("{owner}/{{id}}/quickcall/{{number}}")),
-            AccountAdmin,
+            AccountUser,
             quickcall,
             "Ring a phone, and let it dial a number",
         )
-        .describe("POST responds when the phone is answered, GET at once.")
+        .describe("Users can ring their own phones. POST responds after the answer, GET at once.")
         .accepts("Empty")
         .errors(&[409, 503])
     };

@@ -4,7 +4,7 @@
 // Builds for routers have the files, but not the routes.
 #![cfg_attr(not(feature = "crossbar"), allow(dead_code))]
 
-mod agents;
+pub(super) mod agents;
 mod apps;
 mod branding;
 mod carriers;
@@ -86,7 +86,7 @@ fn below(rest: &str) -> String {
     format!("/v2/accounts/{{account_id}}/{rest}")
 }
 
-fn kind(collection: &str) -> Result<&'static Type, Failure> {
+pub(super) fn kind(collection: &str) -> Result<&'static Type, Failure> {
     let unknown = || Rejection::Unknown(collection.to_owned());
     Ok(type_of_collection(collection).ok_or_else(unknown)?)
 }

@@ -3,6 +3,11 @@
 //! The node that starts a task carries it out. If that node dies, somebody can start the task
 //! again, at any node: it continues where it was.
 
+mod columns;
+#[cfg(feature = "console")]
+mod people;
+mod sheet;
+
 use std::sync::Arc;
 
 use axum::http::header::CONTENT_TYPE;
@@ -10,7 +15,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use csv::{ReaderBuilder, StringRecord, Trim, Writer};
+use csv::Writer;
 use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::{Map, Value, json};
 
@@ -24,6 +29,7 @@ use crate::api::route::Access::{AccountAdmin, LoggedIn};
 use crate::api::route::Content::{Data, Other};
 use crate::api::route::{Route, account_route};
 use crate::api::state::ApiState;
+use sheet::{Row, Sheet};
 
 /// The largest file, in bytes: all nodes of the account store it.
 const INPUT_MAX_BYTES: usize = 128 * 1024;
@@ -42,6 +48,9 @@ const SILENT_S: u64 = 60;
 /// What a task does with each line.
 const CREATE: &str = "create";
 const DELETE: &str = "delete";
+
+/// The category that creates people, each with a phone, a mailbox and an extension.
+const PEOPLE: &str = "people";
 
 pub(super) fn routes() -> Vec<Route> {
     let one = below("tasks/{id}");
@@ -113,8 +122,15 @@ async fn catalogue(_: AccountRequest) -> Result<Response, Failure> {
             },
         })
     };
+    let people = json!({ CREATE: {
+        "description": "Create people, each with a phone, a mailbox and an extension",
+        "expected_content": "text/csv",
+        "mandatory": [],
+        "optional": columns::PEOPLE.map(|(name, _)| name),
+    } });
+    let people = cfg!(feature = "console").then(|| (PEOPLE.to_owned(), people));
     let tasks: Map<_, _> =
-        kinds().map(|kind| (kind.collection.to_owned(), actions(kind))).collect();
+        kinds().map(|kind| (kind.collection.to_owned(), actions(kind))).chain(people).collect();
     Ok(Success::ok(&json!({ "tasks": tasks }))?.into_response())
 }
 
@@ -122,21 +138,18 @@ fn invalid(path: &str, why: impl Into<String>) -> Failure {
     Rejection::Invalid(Problems::one(path, "invalid", why)).into()
 }
 
-/// The lines of a file, after the one with the names of the fields.
-fn read(file: &[u8]) -> Result<(StringRecord, Vec<StringRecord>), Failure> {
-    // Spreadsheets put a byte order mark before the first name.
-    let file = file.strip_prefix(b"\xef\xbb\xbf").unwrap_or(file);
-    let unreadable = |error: csv::Error| invalid("csv", error.to_string());
-    let mut reader = ReaderBuilder::new().trim(Trim::All).from_reader(file);
-    let names = reader.headers().map_err(unreadable)?.clone();
-    let rows = reader.records().collect::<Result<Vec<_>, _>>().map_err(unreadable)?;
-    if rows.is_empty() {
-        return Err(invalid("csv", "needs a line with the names of the fields, and others below"));
-    }
+/// The field of each column of a file, and its rows.
+fn read(file: &[u8], category: &str, action: &str) -> Result<(Vec<String>, Vec<Row>), Failure> {
+    let Sheet { mut headings, rows } = Sheet::read(file).map_err(|why| invalid("csv", why))?;
     if rows.len() > ROWS_MAX {
         return Err(invalid("csv", format!("has more than {ROWS_MAX} lines: split the file")));
     }
-    Ok((names, rows))
+    // People delete with the list that they have exported.
+    for heading in headings.iter_mut().filter(|_| action == DELETE) {
+        *heading = if heading.eq_ignore_ascii_case("id") { "id" } else { "" }.to_owned();
+    }
+    let kind = kinds().find(|kind| kind.collection == category);
+    Ok((columns::fields_of(kind, &headings).map_err(|why| invalid("csv", why))?, rows))
 }
 
 /// Writes records as a CSV file.
@@ -167,7 +180,9 @@ async fn add(request: AccountRequest) -> Result<Response, Failure> {
     let [category, action] = ["category", "action"].map(|name| request.parameter(name));
     let category = category.unwrap_or_default();
     let unknown = || Rejection::Unknown(format!("task category {category:?}: see GET /v2/tasks"));
-    kinds().find(|kind| kind.collection == category).ok_or_else(unknown)?;
+    if !(cfg!(feature = "console") && category == PEOPLE && action == Some(CREATE)) {
+        kinds().find(|kind| kind.collection == category).ok_or_else(unknown)?;
+    }
     let action = action.filter(|action| [CREATE, DELETE].contains(action));
     let action = action.ok_or_else(|| invalid("action", "must be create or delete"))?;
     let file = if request.is_upload() {
@@ -177,7 +192,7 @@ async fn add(request: AccountRequest) -> Result<Response, Failure> {
         let records: Option<Vec<_>> = records.and_then(|all| serde_json::from_value(all).ok());
         written(&records.ok_or_else(|| invalid("records", "must be a list of objects"))?)?
     };
-    let (_, rows) = read(&file)?;
+    let (_, rows) = read(&file, category, action)?;
     let now_s = request.state.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
     let task = json!({
         "category": category,
@@ -226,7 +241,7 @@ async fn start(request: AccountRequest) -> Result<Response, Failure> {
         text(task, "status") == "executing" && number(task, "progress_timestamp") + SILENT_S > now_s
     };
     let tasks = accounts.all_of(&Reach::All, place.account, place.kind).await?;
-    if tasks.values().any(is_running) || text(&task, "status") == "success" {
+    if tasks.values().any(is_running) || number(&task, "end_timestamp") > 0 {
         let message = "The task is done, or a task of the account is running. Wait for its end.";
         return Err(Failure::new(StatusCode::CONFLICT, "already_started", message));
     }
@@ -292,7 +307,10 @@ impl Run {
     async fn work(&self, task: Map<String, Value>) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
         let input = accounts.attachment(self.place()?, "input").await?;
-        let (names, rows) = read(&STANDARD.decode(input.data).unwrap_or_default())?;
+        let input = STANDARD.decode(input.data).unwrap_or_default();
+        let category = text(&task, "category");
+        let (fields, rows) = read(&input, category, text(&task, "action"))?;
+        let kind = kinds().find(|kind| kind.collection == category);
         let [mut succeeded, mut failed] =
             ["success_count", "failure_count"].map(|name| number(&task, name));
         let done = usize::try_from(succeeded + failed).unwrap_or_default();
@@ -301,8 +319,8 @@ impl Run {
             _ => lines(vec![vec!["row".to_owned(), "id".to_owned(), "error".to_owned()]])?,
         };
         for (place, row) in rows.iter().enumerate().skip(done) {
-            let outcome = self.change(&task, &names, row).await;
-            let number = (place + 1).to_string();
+            let outcome = self.change(&task, columns::document(kind, &fields, &row.cells)).await;
+            let number = row.number.to_string();
             let line = match outcome {
                 Ok(id) => {
                     succeeded += 1;
@@ -351,21 +369,22 @@ impl Run {
     async fn change(
         &self,
         task: &Map<String, Value>,
-        names: &StringRecord,
-        row: &StringRecord,
+        mut fields: Map<String, Value>,
     ) -> Result<String, String> {
-        let kind = kind(text(task, "category")).map_err(|failure| failure.message)?;
-        let mut fields = Map::new();
-        for (name, value) in names.iter().zip(row).filter(|(_, value)| !value.is_empty()) {
-            set(&mut fields, name, value);
+        let (accounts, account) = (&self.state.accounts, self.account.as_str());
+        let reach = accounts.reach(&self.requester.caller, account).await;
+        let reach = reach.map_err(|error| Failure::from(error).message)?;
+        #[cfg(feature = "console")]
+        if text(task, "category") == PEOPLE {
+            let saved =
+                accounts.save_person(&self.requester, account, None, people::wanted(fields)?);
+            return Ok(saved.await.map_err(|error| Failure::from(error).message)?.id);
         }
+        let kind = kind(text(task, "category")).map_err(|failure| failure.message)?;
         let id = match fields.remove("id") {
             Some(Value::String(id)) => id,
             _ => String::new(),
         };
-        let (accounts, account) = (&self.state.accounts, self.account.as_str());
-        let reach = accounts.reach(&self.requester.caller, account).await;
-        let reach = reach.map_err(|error| Failure::from(error).message)?;
         let changed = if text(task, "action") == DELETE {
             let place = Place { account, kind, id: &id };
             accounts.delete(&self.requester, &reach, place, None).await
@@ -375,39 +394,5 @@ impl Run {
         };
         let changed = changed.map_err(|error| Failure::from(error).message)?;
         Ok(changed.data["id"].as_str().unwrap_or_default().to_owned())
-    }
-}
-
-/// Sets a field, such as `sip.username`. Lists and objects are written as JSON.
-fn set(fields: &mut Map<String, Value>, name: &str, value: &str) {
-    match name.split_once('.') {
-        Some((first, rest)) => {
-            let inner = fields.entry(first).or_insert_with(|| json!({}));
-            if let Some(inner) = inner.as_object_mut() {
-                set(inner, rest, value);
-            }
-        }
-        None if value.starts_with(['{', '[']) => {
-            let parsed = serde_json::from_str(value).unwrap_or_else(|_| value.into());
-            fields.insert(name.to_owned(), parsed);
-        }
-        None => drop(fields.insert(name.to_owned(), value.into())),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_line_becomes_a_document() {
-        let file = b"\xef\xbb\xbfname,sip.username,numbers\r\n\"Desk, 1\",d1,\"[\"\"100\"\"]\"\r\n";
-        let (names, rows) = read(file).unwrap();
-        let mut fields = Map::new();
-        names.iter().zip(&rows[0]).for_each(|(name, value)| set(&mut fields, name, value));
-        let expected =
-            json!({ "name": "Desk, 1", "sip": { "username": "d1" }, "numbers": ["100"] });
-        assert_eq!(Value::Object(fields), expected);
-        assert!(read(b"name\r\n").is_err() && read(b"a,b\r\n1\r\n").is_err());
     }
 }

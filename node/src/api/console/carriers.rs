@@ -1,0 +1,49 @@
+//! `/v2/accounts/{account_id}/resources/status`: whether carriers are up, and why not.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use serde_json::Value;
+
+use super::all_of;
+use crate::accounts::{Place, Reach};
+use crate::api::account_request::AccountRequest;
+use crate::api::outcome::{Failure, Success};
+use crate::api::route::Access::AccountAdmin;
+use crate::api::route::Content::List;
+use crate::api::route::{Route, account_route};
+use crate::api::switches::{ask_all, ask_attached};
+use crate::carriers::state::{GATEWAYS, Switches, reason_commands, running, states_of_carrier};
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/resources/status";
+    vec![
+        account_route(Method::GET, path, AccountAdmin, status, "List the states of the gateways")
+            .returns(List("GatewayState"))
+            .errors(&[503]),
+    ]
+}
+
+async fn status(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let mut switches = Switches::new();
+    for (switch, answer) in ask_attached(state, GATEWAYS).await? {
+        let mut gateways = running(&answer);
+        gateways.retain(|name, _| name.starts_with(account));
+        for (command, gateway) in reason_commands(&mut gateways) {
+            let answer = ask_all(state, &command).await.remove(&switch).flatten();
+            gateway.explain(&answer.and_then(Result::ok).unwrap_or_default());
+        }
+        switches.insert(switch, gateways);
+    }
+    let fields = state.accounts.stored(&Reach::All, Place::of_account(account)).await?;
+    let emergency = fields.get("pvt_emergency_gateway").unwrap_or(&Value::Null);
+    let mut states = Vec::new();
+    for (id, carrier) in all_of(&request, "resources").await? {
+        for mut state in states_of_carrier((account, &id), &carrier, &switches) {
+            state["is_for_emergencies"] = (state["gateway"] == *emergency).into();
+            state["resource_id"] = id.as_str().into();
+            states.push(state);
+        }
+    }
+    Ok(Success::ok(&states)?.into_response())
+}

@@ -1,0 +1,32 @@
+//! `/v2/accounts/{account_id}/example`: an example company to start from.
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+
+use super::people::to_the_end;
+use crate::api::account_request::AccountRequest;
+use crate::api::outcome::{Failure, Success};
+use crate::api::route::Access::AccountAdmin;
+use crate::api::route::{Route, account_route};
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/example";
+    vec![
+        account_route(Method::PUT, path, AccountAdmin, add, "Add an example company")
+            .describe(
+                "A main number with hours, holidays, night service, a menu, a group, a queue and a \
+                 mailbox. If anything is refused, nothing is added.",
+            )
+            .takes("Example")
+            .creates("callflows"),
+    ]
+}
+
+async fn add(request: AccountRequest) -> Result<Response, Failure> {
+    to_the_end(async move {
+        let (accounts, requester) = (&request.state.accounts, request.requester()?);
+        let callflow = accounts.add_example(&requester, request.account(), request.data()?).await?;
+        Ok(Success::ok(&callflow)?.status(StatusCode::CREATED).into_response())
+    })
+    .await
+}

@@ -1,0 +1,44 @@
+//! `fipple account example`.
+
+use clap::Args;
+use serde_json::json;
+
+use super::client::{Client, segment};
+use super::output::{print, print_json};
+use super::phones::{find_account, text};
+use crate::Error;
+
+pub(super) const HELP: &str = "\
+The main number is open from Monday to Friday, 9:00 to 17:00, with a lunch break. Callers press 1 to
+ring everybody, or 2 for a queue. At other times, on public holidays and during night service, they
+leave a message. Change all of it in the console, on the page Numbers.
+
+Examples:
+  fipple account example Office
+  fipple account example Office --number '+49 30 123456'";
+
+#[derive(Args)]
+pub(super) struct Example {
+    /// The account's name or ID
+    account: String,
+    /// The extension of the main number and its mailbox
+    #[arg(long, default_value = "100")]
+    extension: String,
+    /// The number that people outside call
+    #[arg(long)]
+    number: Option<String>,
+}
+
+pub(super) async fn add(client: &Client, wanted: Example, json: bool) -> Result<(), Error> {
+    let Example { account, extension, number } = wanted;
+    let account = find_account(client, &account).await?;
+    let path = format!("/v2/accounts/{}/example", segment(text(&account, "id")));
+    let callflow = client.put(&path, json!({ "extension": extension, "number": number })).await?;
+    if json {
+        return print_json(&callflow);
+    }
+    print(&format!(
+        "added the main number {extension}. Dial it to try it.\nDial *80 for night service, and \
+         *81 to end it.\nRecord the greetings and check the hours in the console:  fipple console"
+    ))
+}

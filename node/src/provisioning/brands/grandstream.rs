@@ -1,0 +1,114 @@
+//! Grandstream: XML with numbered settings, the P-values.
+
+use super::super::phone::{Function, Key, Phone};
+use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
+
+const LANGUAGES: [&str; 9] = ["cs", "de", "en", "es", "fr", "it", "nl", "pl", "pt"];
+
+/// How many fixed keys each model has. Their functions have other numbers than those of the keys
+/// after them. The GRP series uses the numbers of the latter for all keys.
+const FIXED_KEYS: [(&str, u32); 8] = [
+    ("GRP", 0),
+    ("GXP176", 6),
+    ("GXP178", 8),
+    ("GXP2130", 3),
+    ("GXP2135", 8),
+    ("GXP2140", 4),
+    ("GXP2160", 6),
+    ("GXP2170", 12),
+];
+
+/// Every other model has at least so many.
+const USUAL_FIXED_KEYS: u32 = 2;
+
+fn file(settings: impl IntoIterator<Item = (u32, String)>) -> String {
+    // P145 lets DHCP name another server.
+    let settings = settings.into_iter().chain([(145, "0".to_owned())]);
+    let lines = settings.map(|(at, value)| format!("<P{at}>{}</P{at}>\n", escaped(&value)));
+    let lines: String = lines.collect();
+    format!(
+        "{XML}<gs_provision version=\"1\">\n<config version=\"1\">\n\
+         {lines}</config>\n</gs_provision>\n"
+    )
+}
+
+pub(super) fn without_dhcp() -> String {
+    file([])
+}
+
+pub(super) fn configuration(phone: &Phone) -> String {
+    let (host, port) = phone.switch();
+    // The phone wants the protocol and the address apart.
+    let (scheme, url) = phone.url.split_once("://").unwrap_or(("https", &phone.url));
+    let (protocol, book_protocol) = if scheme == "http" { ("1", "1") } else { ("2", "3") };
+    let (url, minutes) = (url.trim_end_matches('/'), FETCH_MINUTES.to_string());
+    let always = [
+        (271, "1"),
+        (270, phone.name.as_str()),
+        (3, &phone.name),
+        (35, &phone.username),
+        (36, &phone.username),
+        (34, &phone.password),
+        (47, &phone.realm),
+        (48, &format!("{host}:{port}")),
+        (33, MAILBOX),
+        (212, protocol),
+        (237, url),
+        // Ask again every so many minutes.
+        (194, "1"),
+        (193, &minutes),
+        // The telephone book.
+        (330, book_protocol),
+        (331, url),
+        (332, &minutes),
+    ];
+    let mut settings: Vec<_> = always.map(|(at, value)| (at, value.to_owned())).into();
+    settings.extend(LANGUAGES.contains(&&*phone.language).then(|| (1362, phone.language.clone())));
+    if let Some(clock) = phone.clock {
+        settings.extend([(30, TIME_SERVER.into()), (64, "customize".into()), (246, clock.posix())]);
+    }
+    let known = FIXED_KEYS.iter().find(|(model, _)| phone.model.contains(model));
+    let fixed = known.map_or(USUAL_FIXED_KEYS, |(_, keys)| *keys);
+    for place in 1..=phone.keys.last().map_or(0, |key| key.place) {
+        match phone.keys.iter().find(|key| key.place == place) {
+            Some(key) => settings.extend(key_settings(key, place <= fixed)),
+            // The phone drops all keys after one that is missing.
+            None if place > fixed.max(USUAL_FIXED_KEYS) => {
+                settings.push((numbers_of(place)[0], "-1".to_owned()));
+            }
+            None => {}
+        }
+    }
+    file(settings)
+}
+
+/// The P-values of a key: its function, account, label and target.
+fn numbers_of(place: u32) -> [u32; 4] {
+    match place - 1 {
+        index @ 0..6 => [1363, 1364, 1465, 1466].map(|first| first + 2 * index),
+        index => [23_800, 23_801, 23_802, 23_803].map(|first| first + 4 * (index - 6)),
+    }
+}
+
+fn key_settings(key: &Key, is_fixed: bool) -> impl Iterator<Item = (u32, String)> {
+    let function = match (key.function, is_fixed) {
+        (Function::Lamp, true) => "11",
+        (Function::Lamp, false) => "1",
+        (Function::SpeedDial, true) => "10",
+        (Function::SpeedDial, false) => "0",
+        (Function::None, _) => "-1",
+    };
+    let values = [function, "0", &key.label, &key.target].map(str::to_owned);
+    numbers_of(key.place).into_iter().zip(values)
+}
+
+pub(super) fn book(phone: &Phone) -> String {
+    let entries = phone.book.iter().map(|(name, number)| {
+        format!(
+            "<Contact><FirstName>{}</FirstName><Phone type=\"Work\"><phonenumber>{number}\
+             </phonenumber><accountindex>0</accountindex></Phone></Contact>\n",
+            escaped(name)
+        )
+    });
+    format!("{XML}<AddressBook>\n{}</AddressBook>\n", entries.collect::<String>())
+}

@@ -1,0 +1,85 @@
+//! Snom: one XML file with the settings, the keys and the telephone book.
+
+use super::super::clock::{Change, Clock, Summer};
+use super::super::phone::{Function, Phone};
+use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
+
+const LANGUAGES: [(&str, &str); 7] = [
+    ("de", "Deutsch"),
+    ("en", "English"),
+    ("es", "Español"),
+    ("fr", "Francais"),
+    ("it", "Italiano"),
+    ("nl", "Nederlands"),
+    ("pl", "Polski"),
+];
+
+fn setting(name: &str, value: &str) -> String {
+    format!("<{name} perm=\"RW\">{}</{name}>\n", escaped(value))
+}
+
+fn file(settings: &str, others: &str) -> String {
+    // The stored address comes first, and ends the search if it answers.
+    let order = setting("provisioning_order", "redirection:stop pnp:stop dhcp:stop tr69:stop");
+    format!(
+        "{XML}<settings>\n<phone-settings>\n{order}{settings}</phone-settings>\n{others}</settings>\n"
+    )
+}
+
+pub(super) fn without_dhcp() -> String {
+    file("", "")
+}
+
+pub(super) fn configuration(phone: &Phone) -> String {
+    let (host, port) = phone.switch();
+    let login = [
+        ("user_active", "on"),
+        ("user_realname", &phone.name),
+        ("user_idle_text", &phone.name),
+        ("user_name", &phone.username),
+        ("user_pname", &phone.username),
+        ("user_pass", &phone.password),
+        ("user_host", &phone.realm),
+        ("user_outbound", &format!("{host}:{port}")),
+        ("user_mailbox", MAILBOX),
+    ]
+    .map(|(name, value)| format!("<{name} idx=\"1\" perm=\"R\">{}</{name}>\n", escaped(value)));
+    let mut settings = login.concat();
+    // The phone fills in its MAC address.
+    settings += &setting("setting_server", &format!("{}snom-{{mac}}.xml", phone.url));
+    settings += &setting("settings_refresh_timer", &(FETCH_MINUTES * 60).to_string());
+    settings.extend(phone.language_in(&LANGUAGES).map(|name| setting("language", name)));
+    settings.extend(phone.clock.map(clock));
+    let keys = phone.keys.iter().map(|key| {
+        let value = match key.function {
+            Function::Lamp => format!("blf sip:{}@{}|{}", key.target, phone.realm, key.pickup()),
+            Function::SpeedDial => format!("speed {}", key.target),
+            Function::None => "none".to_owned(),
+        };
+        let (index, label, value) = (key.place - 1, escaped(&key.label), escaped(&value));
+        format!(
+            "<fkey idx=\"{index}\" context=\"active\" label=\"{label}\" perm=\"R\">{value}</fkey>\n"
+        )
+    });
+    let book = phone.book.iter().enumerate().map(|(index, (name, number))| {
+        format!(
+            "<item context=\"active\" type=\"colleagues\" index=\"{index}\"><name>{}</name>\
+             <number>{number}</number></item>\n",
+            escaped(name)
+        )
+    });
+    let (keys, book) = (keys.collect::<String>(), book.collect::<String>());
+    let others =
+        format!("<functionKeys>\n{keys}</functionKeys>\n<tbook e=\"2\">\n{book}</tbook>\n");
+    file(&settings, &others)
+}
+
+fn clock(Clock { offset_s, summer }: Clock) -> String {
+    let day = |Change { month, week, weekday, hour }: Change| {
+        format!("{month:02}.{week:02}.{weekday:02} {hour:02}:00:00")
+    };
+    let rule = |Summer { shift_s, start, end }| format!("{shift_s} {} {}", day(start), day(end));
+    setting("ntp_server", TIME_SERVER)
+        + &setting("utc_offset", &offset_s.to_string())
+        + &setting("dst", &summer.map(rule).unwrap_or_default())
+}

@@ -1,0 +1,98 @@
+//! Yealink: lines of `name = value`.
+
+use super::super::clock::{Change, Clock, hours};
+use super::super::phone::{Function, Phone};
+use super::{BOOK, FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
+
+const LANGUAGES: [(&str, &str); 7] = [
+    ("de", "German"),
+    ("en", "English"),
+    ("es", "Spanish"),
+    ("fr", "French"),
+    ("it", "Italian"),
+    ("pl", "Polish"),
+    ("pt", "Portuguese"),
+];
+
+fn line(name: &str, value: &str) -> String {
+    format!("{name} = {}\n", value.chars().filter(|c| !c.is_control()).collect::<String>())
+}
+
+pub(super) fn without_dhcp() -> String {
+    format!("#!version:1.0.0.1\n{}", line("static.auto_provision.dhcp_option.enable", "0"))
+}
+
+pub(super) fn configuration(phone: &Phone) -> String {
+    let (host, port) = phone.switch();
+    let mut text = without_dhcp();
+    let mut set = |name: &str, value: &str| text.push_str(&line(name, value));
+    for (name, value) in [
+        ("account.1.enable", "1"),
+        ("account.1.label", &phone.name),
+        ("account.1.display_name", &phone.name),
+        ("account.1.user_name", &phone.username),
+        ("account.1.auth_name", &phone.username),
+        ("account.1.password", &phone.password),
+        ("account.1.sip_server.1.address", &phone.realm),
+        ("account.1.sip_server.1.port", port),
+        ("account.1.outbound_proxy_enable", "1"),
+        ("account.1.outbound_proxy.1.address", host),
+        ("account.1.outbound_proxy.1.port", port),
+        ("account.1.subscribe_mwi", "1"),
+        ("voice_mail.number.1", MAILBOX),
+        ("static.auto_provision.server.url", &phone.url),
+        ("static.auto_provision.repeat.enable", "1"),
+        ("static.auto_provision.repeat.minutes", &FETCH_MINUTES.to_string()),
+        ("features.remote_phonebook.enable", "1"),
+        ("remote_phonebook.data.1.name", &phone.realm),
+        ("remote_phonebook.data.1.url", &format!("{}{BOOK}", phone.url)),
+    ] {
+        set(name, value);
+    }
+    if let Some(language) = phone.language_in(&LANGUAGES) {
+        set("lang.gui", language);
+    }
+    if let Some(Clock { offset_s, summer }) = phone.clock {
+        set("local_time.ntp_server1", TIME_SERVER);
+        set("local_time.time_zone", &if offset_s == 0 { "0".into() } else { hours(offset_s) });
+        set("local_time.summer_time", if summer.is_some() { "1" } else { "0" });
+        if let Some(summer) = summer {
+            let day = |Change { month, week, weekday, hour }: Change| {
+                format!("{month}/{week}/{weekday}/{hour}")
+            };
+            // By weekday, not by date.
+            set("local_time.dst_time_type", "1");
+            set("local_time.start_time", &day(summer.start));
+            set("local_time.end_time", &day(summer.end));
+            set("local_time.offset_time", &(summer.shift_s / 60).to_string());
+        }
+    }
+    for key in &phone.keys {
+        let kind = match key.function {
+            Function::Lamp => "16",
+            Function::SpeedDial => "13",
+            Function::None => "0",
+        };
+        for (name, value) in [
+            ("type", kind),
+            ("line", "1"),
+            ("value", &key.target),
+            ("label", &key.label),
+            ("extension", &key.pickup()),
+        ] {
+            set(&format!("linekey.{}.{name}", key.place), value);
+        }
+    }
+    text
+}
+
+pub(super) fn book(phone: &Phone) -> String {
+    let entries = phone.book.iter().map(|(name, number)| {
+        let name = escaped(name);
+        format!(
+            "<DirectoryEntry><Name>{name}</Name><Telephone>{number}</Telephone></DirectoryEntry>\n"
+        )
+    });
+    let entries: String = entries.collect();
+    format!("{XML}<YealinkIPPhoneDirectory>\n{entries}</YealinkIPPhoneDirectory>\n")
+}
