@@ -30,8 +30,11 @@ function note(isSilent) {
 function refusal(status, answer) {
   const details = Object.entries(answer.data ?? {}).filter(([, rules]) => rules instanceof Object);
   const fields = (status === 400 ? details : []).map(([field, rules]) => {
-    const messages = Object.values(rules).map((rule) => capital(told(rule.message ?? "")));
-    return [field, messages.join(" ")];
+    const messages = Object.values(rules).map(
+      (rule) => capital(told(rule.message ?? "")) + (rule.cause ? `: ${rule.cause}` : ""),
+    );
+    // An entry of a list is wrong in the field with the whole list.
+    return [field.replace(/\.\d+$/, ""), messages.join(" ")];
   });
   const text = answer.data?.message ?? answer.message ?? t`The node has refused this.`;
   const message = fields.map(([, why]) => why).join(" ") || capital(told(text));
@@ -39,18 +42,20 @@ function refusal(status, answer) {
 }
 
 /**
- * Sends a request, and returns the whole answer.
+ * Sends a request, and returns the whole answer. `data` can be a file.
  * @param {string} method @param {string} path @param {unknown} [data] @param {number} [seconds]
+ * @param {Record<string, string>} [headers]
  * @returns {Promise<any>}
  */
-export async function exchange(method, path, data, seconds = PATIENCE_S) {
+export async function exchange(method, path, data, seconds = PATIENCE_S, headers = {}) {
+  const file = data instanceof Blob && data;
   let response, text;
   try {
     response = await fetch(path, {
       method,
       cache: "no-store",
-      headers: { "Content-Type": "application/json" },
-      body: data === undefined ? undefined : JSON.stringify({ data }),
+      headers: { ...(!file && { "Content-Type": "application/json" }), ...headers },
+      body: file || (data === undefined ? undefined : JSON.stringify({ data })),
       signal: AbortSignal.timeout(seconds * 1000),
     });
     text = await response.text();

@@ -2,13 +2,27 @@
 import { useChanges } from "./changes.js";
 import { follow } from "./events.js";
 import { Calls } from "./pages/calls.js";
+import { Carriers } from "./pages/carriers.js";
+import { Conferences } from "./pages/conferences.js";
+import { Email } from "./pages/email.js";
 import { FirstRun } from "./pages/first-run.js";
+import { Greetings } from "./pages/greetings.js";
+import { Groups } from "./pages/groups.js";
 import { Home } from "./pages/home.js";
+import { Hours } from "./pages/hours.js";
 import { Https } from "./pages/https.js";
 import { Login } from "./pages/login.js";
+import { Machines } from "./pages/machines.js";
+import { Me } from "./pages/me.js";
+import { Messages } from "./pages/messages.js";
+import { Numbers } from "./pages/numbers.js";
 import { Office } from "./pages/office.js";
 import { Operators } from "./pages/operators.js";
 import { People } from "./pages/people.js";
+import { Phones } from "./pages/phones.js";
+import { Queues, Wallboard } from "./pages/queues.js";
+import { Updates } from "./pages/updates.js";
+import { Webhooks } from "./pages/webhooks.js";
 import { Frame, Silence } from "./parts/frame.js";
 import { account, isAdmin, isOperator, keepSession, session } from "./session.js";
 import { html, render, useEffect } from "./ui.js";
@@ -17,17 +31,33 @@ import { language, t } from "./words.js";
 /** The pages that the reader may open. @returns {import("./parts/frame.js").Page[]} */
 function pages() {
   const calls = { path: "/calls", icon: "call", name: t`Calls`, Content: Calls };
-  if (!isAdmin()) return [calls];
+  const me = { path: "/me", icon: "me", name: t`Me`, Content: Me };
+  if (!isAdmin()) return [me, calls];
   const system = [
-    { path: "/https", icon: "lock", name: t`HTTPS`, Content: Https, isSystem: true },
-    { path: "/operators", icon: "key", name: t`Operators`, Content: Operators, isSystem: true },
+    { path: "/machines", icon: "machines", name: t`Machines`, Content: Machines },
+    { path: "/updates", icon: "update", name: t`Updates`, Content: Updates },
+    { path: "/email", icon: "email", name: t`Email`, Content: Email },
+    { path: "/https", icon: "lock", name: t`HTTPS`, Content: Https },
+    { path: "/operators", icon: "key", name: t`Operators`, Content: Operators },
   ];
   return [
     { path: "/", icon: "home", name: t`Home`, Content: Home },
     calls,
     { path: "/people", icon: "people", name: t`People`, Content: People },
+    { path: "/phones", icon: "phone", name: t`Phones`, Content: Phones },
+    { path: "/numbers", icon: "route", name: t`Numbers`, Content: Numbers },
+    { path: "/hours", icon: "clock", name: t`Hours`, Content: Hours },
+    { path: "/greetings", icon: "sound", name: t`Greetings`, Content: Greetings },
+    { path: "/messages", icon: "voicemail", name: t`Messages`, Content: Messages },
+    { path: "/groups", icon: "group", name: t`Groups`, Content: Groups },
+    { path: "/queues", icon: "queue", name: t`Queues`, Content: Queues },
+    { path: "/conferences", icon: "room", name: t`Conferences`, Content: Conferences },
+    { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },
+    { path: "/webhooks", icon: "hook", name: t`Webhooks`, Content: Webhooks },
     { path: "/office", icon: "office", name: t`Office`, Content: Office },
-    ...(isOperator() ? system : []),
+    ...(isOperator() ? system.map((page) => ({ ...page, isSystem: true })) : []),
+    // An admin who looks at another office is nobody there.
+    ...(session.account_id === account.id ? [me] : []),
   ];
 }
 
@@ -39,6 +69,8 @@ function App() {
   const code = /^#(\w{4}-\w{4}-\w{4})$/.exec(location.hash)?.[1];
   if (!session.role || code) return html`<${Login} key=${code ?? ""} code=${code} />`;
   if (isOperator() && (!account || location.pathname === "/welcome")) return html`<${FirstRun} />`;
+  const [, queue] = /^\/wallboard\/(.+)/.exec(location.pathname) ?? [];
+  if (queue) return html`<${Wallboard} id=${queue} />`;
   return html`<${Frame} pages=${pages()} />`;
 }
 

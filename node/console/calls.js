@@ -43,17 +43,20 @@ export const talkOf = (call) =>
   answeredLegs(call).reduce((sum, leg) => sum + leg.ended_at_ms - leg.answered_at_ms, 0);
 
 /**
- * Callers from outside who reached nobody, and with whom nobody has spoken since.
- * @param {Call[]} calls The latest first.
+ * Callers who reached nobody, and with whom nobody has spoken since. By default, outside ones.
+ * @param {Call[]} calls The latest first. @param {(caller: Leg) => boolean} [counts]
  */
-export function notCalledBack(calls) {
+export function notCalledBack(calls, counts = (caller) => !caller.device_id) {
   // The same number comes with and without the code of its country.
   const digits = (/** @type {Leg} */ leg) => leg.number.slice(-8);
   const [settled, waiting] = [new Set(), []];
   for (const call of calls) {
     const [caller] = call.legs;
-    if (call.is_missed && !caller.device_id && !settled.has(digits(caller))) waiting.push(call);
-    if (call.is_missed) settled.add(digits(caller));
+    // A colleague who has reached the mailbox has missed the person, too.
+    const isMissed =
+      call.is_missed || (call.legs.length > 1 && !answeredLegs(call).length && caller.ended_at_ms);
+    if (isMissed && counts(caller) && !settled.has(digits(caller))) waiting.push(call);
+    if (isMissed) settled.add(digits(caller));
     if (answeredLegs(call).length) call.legs.forEach((leg) => settled.add(digits(leg)));
   }
   return waiting;

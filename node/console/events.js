@@ -19,7 +19,8 @@ for (const what of ["create", "answer", "bridge", "unbridge", "park", "destroy"]
 }
 for (const what of ["registered", "unregistered"]) CONCERNS[`device_${what}`] = /\/devices\/status/;
 for (const what of ["created", "edited", "deleted"]) {
-  CONCERNS[`doc_${what}`] = /\/(people|devices|vmboxes|recordings|phone_numbers)/;
+  CONCERNS[`doc_${what}`] =
+    /\/(people|users|devices|vmboxes|recordings|phone_numbers|hours)|full_docs/;
 }
 
 /**

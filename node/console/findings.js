@@ -23,6 +23,9 @@ const buttons = () => ({
   emergency_caller_id: { text: t`Enter the number`, href: "/office" },
   external_caller_id: { text: t`Enter the number`, href: "/office" },
   unlimited_calls: { text: t`Set a limit`, href: "/office" },
+  conflicts: { text: t`Decide`, href: "/machines" },
+  email: { text: t`Open Email`, href: "/email" },
+  webhook: { text: t`Open Webhooks`, href: "/webhooks" },
   https: { text: t`Open HTTPS`, href: "/https" },
   https_port: { text: t`Open HTTPS`, href: "/https" },
 });
@@ -61,9 +64,10 @@ function ofPhones(people, states) {
 /**
  * The most urgent first.
  * @param {{ notices: Notice[], people: Person[], states: Map<string, PhoneState>,
- *   numbers: Record<string, { used_by?: string }>, switches?: Switch[] }} known
+ *   numbers: Record<string, { used_by?: string }>, switches?: Switch[], greetings: Doc[],
+ *   mailboxes: Doc[] }} known
  */
-export function findingsOf({ notices, people, states, numbers, switches }) {
+export function findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes }) {
   const found = [...notices.map(ofNotice), ...ofPhones(people, states)];
   if (switches?.length === 0) found.unshift(noSwitch());
   if (!people.length && !states.size) {
@@ -81,7 +85,25 @@ export function findingsOf({ notices, people, states, numbers, switches }) {
       tone: "warn",
       title: t`${idle.length} numbers lead nowhere`,
       effect: t`Whoever calls ${list(idle.slice(0, NAMED_MAX))} hears that it does not exist.`,
-      button: { text: t`Choose a person`, href: "/people" },
+      button: { text: t`Choose what happens`, href: "/numbers" },
+    });
+  }
+  for (const { id, name } of greetings.filter(({ sound, path }) => !sound && !path)) {
+    found.push({
+      key: id,
+      tone: "warn",
+      title: t`The greeting “${name}” is not recorded`,
+      effect: t`Callers hear a standard text instead, or nothing.`,
+      button: { text: t`Record it`, href: `/greetings/${id}` },
+    });
+  }
+  for (const { id, name, email_problem } of mailboxes.filter((box) => box.email_problem)) {
+    found.push({
+      key: id,
+      tone: "warn",
+      title: t`Somebody gets no emails from the mailbox ${name}`,
+      effect: email_problem,
+      button: { text: t`Open the mailbox`, href: `/messages/${id}` },
     });
   }
   return found;

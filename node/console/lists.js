@@ -58,6 +58,8 @@ export function useMessages() {
         id: message.media_id,
         call: message.call_id,
         who: message.caller_id_name || message.caller_id_number,
+        number: message.caller_id_number,
+        mailbox: box,
         where: boxes.find(({ id }) => id === box)?.name ?? "",
         at_ms: fromGregorian(message.timestamp),
         is_new: message.folder === "new",

@@ -34,6 +34,9 @@ export const day = (ms) => (isToday(ms) ? t`Today` : formats.day.format(ms));
 /** @param {number} seconds */
 export const fromGregorian = (seconds) => (seconds - GREGORIAN_S) * 1000;
 
+/** @param {number} ms */
+export const toGregorian = (ms) => Math.floor(ms / 1000) + GREGORIAN_S;
+
 /** A length as phones show it: 0:07, 12:40, 1:02:03. @param {number} ms */
 export function span(ms) {
   const seconds = Math.max(0, Math.round(ms / 1000));

@@ -15,7 +15,10 @@ interface Account {
   name: string;
   timezone?: string;
   caller_id?: { external?: { number?: string } };
-  provision?: { registrar?: string };
+  provision?: { registrar?: string; url?: string };
+  realm?: string;
+  language?: string;
+  music_on_hold?: { media_id?: string };
 }
 
 interface Person {
@@ -60,6 +63,7 @@ interface PhoneState {
   registered: boolean;
   address: string | null;
   reason?: string;
+  since_ms?: number | null;
 }
 
 interface Leg {
@@ -102,10 +106,20 @@ interface Member {
   name: string;
   state: "alive" | "draining" | "down";
   role: "full" | "edge";
+  zone: string;
+  local: boolean;
+  address: string;
+  version: string;
+  started_at_ms: number;
+  round_trip_ms: number | null;
+  calls: number | null;
 }
 
 interface Switch {
   name: string;
+  zone: string;
+  address: string;
+  state: string;
   attached_to: string | null;
   reachable_from: string[];
 }
@@ -118,6 +132,8 @@ interface Sound {
   where: string;
   at_ms: number;
   is_new: boolean;
+  number?: string;
+  mailbox?: string;
   path: string;
 }
 
@@ -129,6 +145,92 @@ interface Finding {
   effect: string;
   remedy?: string;
   button?: { text: string; href: string };
+}
+
+/** A document of an account. /v2/schemas has the fields of each kind. */
+interface Doc {
+  [field: string]: any;
+}
+
+/** What the form of a document gets. A new document has none. */
+interface FormProperties {
+  document?: Doc;
+  saved?: (document: Doc) => void;
+  beside?: View;
+}
+
+/** A time rule or a set of them, with `collection`, `kind` and `members`. */
+type Times = Doc;
+
+/** For each day from Monday, its periods in seconds after midnight. */
+type Week = number[][][];
+
+interface Closure {
+  name: string;
+  from: string;
+  until?: string;
+  yearly?: boolean;
+}
+
+interface Step {
+  module: string;
+  data: Doc;
+  children?: Record<string, Step>;
+  /** Changes to the document of a menu that are not saved yet. */
+  menu?: { greeting?: string; hunt?: boolean };
+}
+
+interface Draft {
+  name: string;
+  numbers: string[];
+  flow?: Step;
+}
+
+/** The documents that steps can name. */
+interface Things {
+  lists: Record<string, Doc[]>;
+  get: (id: string) => Doc | undefined;
+  name: (id: string) => string;
+}
+
+/** A branch of a step that chooses. */
+interface Arm {
+  branch: string;
+  label: string;
+  detail?: string;
+  /** What happens if it has no step. */
+  empty?: string;
+  /** The time rule that chooses it. */
+  rule?: string;
+}
+
+type AboutStep<T> = (step: Step, things: Things) => T;
+
+/** A kind of step. */
+interface Kind {
+  id?: string;
+  /** A new step gets the first of these modules, and `data`. */
+  modules: string[];
+  data?: Doc;
+  /** Whether a step with such a module is of this kind. */
+  fits?: (step: Step) => boolean;
+  icon: string;
+  tone: string;
+  name: string;
+  about: string;
+  title: AboutStep<string>;
+  detail?: AboutStep<string>;
+  wrong?: AboutStep<string | false>;
+  /** The collection that `id` chooses from, or the setting with a number. */
+  refers?: string;
+  text?: string;
+  /** When the call goes on after a step that rings. */
+  after?: string;
+  arms?: AboutStep<Arm[]>;
+  isLast?: boolean;
+  /** Its part of a sentence: what happens, or what the caller does. */
+  says?: AboutStep<string>;
+  does?: AboutStep<string>;
 }
 
 /** What `html` returns, or anything else that a page can show. */

@@ -120,6 +120,8 @@ function make({ nodes }, space) {
 const actions = Symbol("what to do on events");
 function act(event) {
   this[actions][event.type]?.call?.(this, event);
+  // A browser can fill in several fields within one frame.
+  if (waiting.size && this === event.target && ["input", "change"].includes(event.type)) flush();
 }
 const point = (ref, node) => {
   if (ref) ref.current = node;

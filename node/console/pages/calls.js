@@ -8,7 +8,7 @@ import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
 import { Player } from "../parts/player.js";
 import { below, isAdmin } from "../session.js";
-import { clock, day, span } from "../times.js";
+import { clock, day, span, toGregorian } from "../times.js";
 import { html, useEffect, useState } from "../ui.js";
 import { t } from "../words.js";
 import { CallPanel } from "./call.js";
@@ -40,6 +40,7 @@ export function Calls({ id }) {
             <h1>${t`Calls`}</h1>
             <p>${live?.length ? t`${live.length} calls now` : t`Nobody is on the phone.`}</p>
           </div>
+          <${Download} />
         </header>
         ${hasGaps && html`<${Gaps} />`}
         ${live?.length > 0 && html`<${Live} calls=${live} chosen=${id} />`}
@@ -60,6 +61,26 @@ export function Calls({ id }) {
         <${CallPanel} key=${id} id=${id} live=${live.find((one) => one.id === id)} />`
       }
     </div>`;
+}
+
+/** The calls of the last month and of this one, for a spreadsheet. */
+function Download() {
+  const { run, isBusy, refusal } = useAction();
+  const save = async () => {
+    const today = new Date();
+    const since = toGregorian(new Date(today.getFullYear(), today.getMonth() - 1, 1).getTime());
+    // The session does not count for a link that the browser follows.
+    const response = await fetch(below(`calls?accept=csv&created_from=${since}`));
+    if (!response.ok) throw new Error((await response.json()).message);
+    const href = URL.createObjectURL(await response.blob());
+    Object.assign(document.createElement("a"), { href, download: "calls.csv" }).click();
+    URL.revokeObjectURL(href);
+  };
+  return html`
+    <button onClick=${() => run(save)} title=${t`The calls of this month and the last one`}>
+      ${isBusy ? t`Loading…` : t`Spreadsheet`}
+    </button>
+    <${Refused} refusal=${refusal} />`;
 }
 
 const Gaps = () => html`<p class="refused">${t`Calls may be missing: a node does not answer.`}</p>`;

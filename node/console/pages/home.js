@@ -1,6 +1,7 @@
 // Is everything well, and what needs a hand?
 import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
+import { useDocuments } from "../documents.js";
 import { findingsOf, reserveOf } from "../findings.js";
 import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
 import { FindingRow } from "../parts/finding.js";
@@ -19,8 +20,9 @@ export function Home() {
   const { data: notices, refusal } = useAnswer(isOperator() ? "/v2/notices" : below("notices"), 10);
   const [people, states, { members, switches }] = [usePeople(), usePhoneStates(), useMachines()];
   const numbers = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
+  const [greetings = [], mailboxes = []] = [useDocuments("media"), useDocuments("vmboxes")];
   if (!notices || !people || !states) return html`<${Waiting} refusal=${refusal} />`;
-  const found = findingsOf({ notices, people, states, numbers, switches });
+  const found = findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes });
   const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone)) ?? "good";
   return html`
     <div class="page">

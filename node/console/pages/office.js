@@ -1,11 +1,15 @@
 // What applies to the whole office.
 import { ask } from "../api.js";
+import { MediaField } from "../parts/choices.js";
 import { Field, Form, ZoneField } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { account, below, isOperator, openAccount } from "../session.js";
 import { useAnswer } from "../store.js";
 import { html } from "../ui.js";
-import { t } from "../words.js";
+import { locale, t } from "../words.js";
+
+/** Those that desk phones have. The switch speaks those whose sounds it has. */
+const LANGUAGES = ["de-de", "en-us", "es-es", "fr-fr", "it-it", "nl-nl", "pl-pl", "pt-pt"];
 
 export function Office() {
   const { data: limits, refusal } = useAnswer(isOperator() && below("limits"));
@@ -15,6 +19,8 @@ export function Office() {
     await ask("PATCH", `/v2/accounts/${account.id}`, {
       name,
       timezone,
+      language: values.language || null,
+      music_on_hold: { media_id: values.music || null },
       caller_id: { external: { number: number.replace(/\(0\)|[^+\d]/g, "") || null } },
       provision: { registrar: registrar.trim() || null },
     });
@@ -22,6 +28,12 @@ export function Office() {
       await ask("PATCH", below("limits"), { resource_consuming_calls: calls ? +calls : null });
     await openAccount(account.id);
   };
+  const names = new Intl.DisplayNames(locale, { type: "language" });
+  const codes = [...new Set([...LANGUAGES, account.language].filter(Boolean))];
+  const languages = codes.map((code) => [
+    code,
+    LANGUAGES.includes(code) ? names.of(code.slice(0, 2)) : code,
+  ]);
   const most = limits?.resource_consuming_calls;
   return html`
     <div class="page narrow">
@@ -30,6 +42,10 @@ export function Office() {
         <${Form} submit=${save} button=${t`Save`}>
           <${Field} name="name" label=${t`Name of the office`} initial=${account.name} required />
           <${ZoneField} initial=${account.timezone ?? "UTC"} />
+          <${Field} name="language" label=${t`Language of prompts and desk phones`}
+            options=${[["", t`As they come`], ...languages]} initial=${account.language} />
+          <${MediaField} name="music" label=${t`Music on hold`} none=${t`The switch's own music`}
+            initial=${account.music_on_hold?.media_id} />
           <${Field} name="number" type="tel" label=${t`Main number`}
             pattern=${"\\+[\\d \\(\\)\\/\\-]{6,}"}
             initial=${account.caller_id?.external?.number}

@@ -5,6 +5,7 @@ import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
+import { PeopleImport } from "./people-import.js";
 import { PersonPanel } from "./person.js";
 import { Removed } from "./person-removal.js";
 
@@ -48,6 +49,7 @@ export function People({ id }) {
       <div class="page">
         <header class="head">
           <div><h1>${t`People`}</h1></div>
+          <a class="button" href="/people/import">${t`Import a list`}</a>
           <a class="button main" href="/people/new">
             <${Icon} name="plus" size="16" />${t`Add a person`}
           </a>
@@ -59,8 +61,10 @@ export function People({ id }) {
             : html`<p class="empty">${t`Add yourself first.`}</p>`
         }
       </div>
+      ${id === "import" && html`<${PeopleImport} />`}
       ${
         id &&
+        id !== "import" &&
         html`
         <${PersonPanel} key=${id} id=${id} added=${added?.id === id ? added : undefined}
           onAdded=${setAdded} onRemoved=${setRemoved} />`

@@ -1,6 +1,7 @@
 // One form for a person: name, numbers, mailbox and rights. Below it, the phones.
 import { go } from "../address.js";
 import { ask } from "../api.js";
+import { entriesIn } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, usePhoneStates } from "../lists.js";
 import { Copy } from "../parts/copy.js";
@@ -60,10 +61,7 @@ function PersonForm({ person, save, beside }) {
   // Only what was edited is sent, so that it undoes nobody else's change.
   const saved = useRef({ ...person, pin: "", password: "" });
   const submit = async (/** @type {Record<string, any>} */ values) => {
-    values.numbers = values.numbers
-      .split(/[,;]/)
-      .map((one) => one.trim())
-      .filter(Boolean);
+    values.numbers = entriesIn(values.numbers);
     const isEdited = ([name, value]) =>
       `${value}` !== `${saved.current[name]}` &&
       (value !== "" || !["pin", "password"].includes(name));
@@ -151,6 +149,7 @@ function Phones({ person, path, shown, show }) {
         </p>
         ${isConnected && id !== shown && html`<${Ring} device=${id} />`}
         <div class="buttons">
+          <a class="button" href="/phones/${id}">${t`Keys and settings`}</a>
           <button onClick=${again}>${t`Set up again`}</button>
           <button class="danger" onClick=${() => confirm(t`Remove the phone`, remove)}>
             ${t`Remove the phone`}

@@ -32,16 +32,22 @@ export function Panel({ title, about, back, children }) {
     </section>`;
 }
 
-/** @param {{ label: string, close: () => void, kind?: string, children: View }} properties */
-export function Dialog({ label, close, kind, children }) {
+/**
+ * With `keepsInput`, a click beside it does not close it.
+ * @param {{ label: string, close: () => void, kind?: string, keepsInput?: boolean,
+ *   children: View }} properties
+ */
+export function Dialog({ label, close, kind, keepsInput, children }) {
   const dialog = useRef();
   useEffect(() => {
     const shown = dialog.current;
     shown.showModal();
+    shown.querySelector("input")?.focus();
     // This gives the focus back.
     return () => shown.close();
   }, []);
-  const clicked = (/** @type {MouseEvent} */ event) => event.target === dialog.current && close();
+  const clicked = (/** @type {MouseEvent} */ event) =>
+    event.target === dialog.current && !keepsInput && close();
   return html`
     <dialog class=${kind} ref=${dialog} aria-label=${label} onClose=${close} onClick=${clicked}>
       <div>${children}</div>

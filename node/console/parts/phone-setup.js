@@ -1,22 +1,18 @@
 // Gets a phone from its settings to its first ring.
-import { ask } from "../api.js";
 import { useNow } from "../changes.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, usePeople, usePhoneStates } from "../lists.js";
-import { below } from "../session.js";
 import { html, useMemo } from "../ui.js";
 import { t } from "../words.js";
 import { Copy } from "./copy.js";
 import { useAction } from "./form.js";
+import { dialFrom } from "./phone-call.js";
 
 /** After this time without a sign of the phone, the page says what to check. */
 const HINT_AFTER_MS = 30_000;
 
 /** The star code that opens a person's own mailbox. */
 const MAILBOX = "*97";
-
-/** Longer than the node lets a phone ring, in seconds. */
-const RINGING_S = 40;
 
 /** @param {{ phone: PhoneSettings, pin?: string }} properties */
 export function PhoneSetup({ phone, pin }) {
@@ -85,16 +81,13 @@ export function Ring({ device, callsColleague }) {
     phones.every(({ id }) => id !== device);
   const colleague = callsColleague && people.find(isOther);
   if (callsColleague && !(colleague && states.get(device)?.registered)) return undefined;
-  const number = encodeURIComponent(colleague ? colleague.extension : MAILBOX);
-  const path = below(`devices/${device}/quickcall/${number}?cid-name=fipple`);
-  const outcome = refusal?.status === 409 ? t`Nobody has answered.` : refusal?.message;
+  const call = () => dialFrom(device, colleague ? colleague.extension : MAILBOX);
+  const outcome = isDone ? t`Answered. The phone works.` : refusal?.message;
   return html`
     <div class="buttons">
-      <button type="button" onClick=${() => run(() => ask("POST", path, {}, RINGING_S))}>
+      <button type="button" onClick=${() => run(call)}>
         ${colleague ? t`Call ${nameOf(colleague)} from it` : t`Ring it`}
       </button>
-      <span role="status">
-        ${isBusy ? t`It rings. Pick it up.` : isDone ? t`Answered. The phone works.` : outcome}
-      </span>
+      <span role="status">${isBusy ? t`It rings. Pick it up.` : outcome}</span>
     </div>`;
 }

@@ -1,14 +1,36 @@
 // Plays messages and recordings.
 import { clock, day } from "../times.js";
-import { html } from "../ui.js";
-import { t } from "../words.js";
+import { html, useRef, useState } from "../ui.js";
+import { locale, t } from "../words.js";
 
-/** @param {Sound & { title?: string }} sound */
-export const Player = ({ who, where, at_ms, is_new, path, title = `${who} → ${where}` }) => html`
-  <li class="sound">
-    <div>
-      <strong>${title}</strong>${is_new && html`<span class="count">${t`new`}</span>`}
-      <small>${day(at_ms)}, ${clock(at_ms)}</small>
-    </div>
-    <audio controls preload="none" src=${path} aria-label=${title} />
-  </li>`;
+const SPEEDS = [1, 1.5, 2];
+
+/** How far a click jumps, in seconds: enough to hear a phone number again. */
+const JUMP_S = 10;
+
+/** @param {Sound & { title?: string, onEnded?: () => void, children?: View }} sound */
+export function Player({ who, where, at_ms, is_new, path, title = `${who} → ${where}`, ...rest }) {
+  const [audio, [speed, setSpeed]] = [useRef(), useState(1)];
+  const jump = (/** @type {number} */ seconds, /** @type {string} */ label) => html`
+    <button class="quiet" title=${label} onClick=${() => (audio.current.currentTime += seconds)}>
+      ${seconds > 0 ? "+" : "−"}${JUMP_S} s
+    </button>`;
+  const faster = () =>
+    setSpeed((audio.current.playbackRate = SPEEDS[(SPEEDS.indexOf(speed) + 1) % SPEEDS.length]));
+  return html`
+    <li class="sound">
+      <div>
+        <strong>${title}</strong>${is_new && html`<span class="count">${t`new`}</span>`}
+        <small>${day(at_ms)}, ${clock(at_ms)}</small>
+      </div>
+      <audio controls preload="none" src=${path} aria-label=${title} ref=${audio}
+        onEnded=${rest.onEnded} />
+      <div class="buttons">
+        ${jump(-JUMP_S, t`${JUMP_S} seconds back`)}${jump(JUMP_S, t`${JUMP_S} seconds forward`)}
+        <button class="quiet" title=${t`Speed`} onClick=${faster}>
+          ${speed.toLocaleString(locale)}×
+        </button>
+        ${rest.children}
+      </div>
+    </li>`;
+}

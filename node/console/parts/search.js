@@ -1,31 +1,49 @@
-// Finds people and pages by typing.
+// Finds things by typing.
 import { go } from "../address.js";
+import { useDocuments } from "../documents.js";
 import { nameOf, usePeople } from "../lists.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Icon } from "./icon.js";
 import { Dialog } from "./layers.js";
 
-const SHOWN_MAX = 9;
+const SHOWN_MAX = 12;
 
 /** @param {string} text */
 const plain = (text) => text.toLowerCase().replaceAll(" ", "");
 
 /** @param {{ pages: import("./frame.js").Page[], close: () => void }} properties */
 export function Search({ pages, close }) {
-  const [[text, chosen], setState] = useState(["", 0]);
   const people = (usePeople() ?? []).map((person) => ({
     path: `/people/${person.id}`,
     icon: "people",
     name: nameOf(person),
     hint: [person.extension, ...person.numbers].join(", "),
   }));
-  const all = [...pages.map((page) => ({ ...page, hint: "" })), ...people];
+  const numbers = (useDocuments("callflows") ?? [])
+    .filter(({ owner_id, featurecode }) => !owner_id && !featurecode)
+    .map(({ id, name = "", numbers: own = [] }) => ({
+      path: `/numbers/${id}`,
+      icon: "route",
+      name,
+      hint: own.join(", "),
+    }));
+  const all = [...pages.map((page) => ({ ...page, hint: "" })), ...people, ...numbers];
+  return html`<${Finder} label=${t`A person, a number or a page`} all=${all} close=${close}
+    pick=${({ path }) => go(path)} />`;
+}
+
+/**
+ * @template {{ icon: string, name: string, hint: string }} T
+ * @param {{ label: string, all: T[], pick: (one: T) => void, close: () => void }} properties
+ */
+export function Finder({ label, all, pick, close }) {
+  const [[text, chosen], setState] = useState(["", 0]);
   const found = all.filter((one) => plain(one.name + one.hint).includes(plain(text)));
   const shown = found.slice(0, SHOWN_MAX);
-  const open = (/** @type {{ path: string }} */ { path }) => {
+  const open = (/** @type {T} */ one) => {
     close();
-    go(path);
+    pick(one);
   };
   const pressed = (/** @type {KeyboardEvent} */ event) => {
     const step = { ArrowDown: 1, ArrowUp: -1, Enter: 0 }[event.key];
@@ -34,15 +52,14 @@ export function Search({ pages, close }) {
     if (step) setState([text, (chosen + step + shown.length) % shown.length]);
     else open(shown[chosen]);
   };
-  const label = t`A person, a number or a page`;
   return html`
-    <${Dialog} label=${t`Search`} close=${close} kind="search">
+    <${Dialog} label=${label} close=${close} kind="search">
       <input placeholder=${label} aria-label=${label} onKeyDown=${pressed}
         onInput=${(event) => setState([event.target.value, 0])} />
       <ul>
         ${shown.map(
           (one, place) => html`
-          <li key=${one.path}>
+          <li key=${one.name + one.hint}>
             <button aria-current=${place === chosen} onClick=${() => open(one)}>
               <${Icon} name=${one.icon} size="16" />${one.name}<small>${one.hint}</small>
             </button>

@@ -1,0 +1,184 @@
+// What happens to the calls of a number, as a tree that people edit.
+import { go } from "../address.js";
+import { entriesIn } from "../documents.js";
+import { Deletion } from "../parts/collection.js";
+import { Refused, useAction } from "../parts/form.js";
+import { Icon } from "../parts/icon.js";
+import { Finder } from "../parts/search.js";
+import { account } from "../session.js";
+import { html, useEffect, useMemo, useRef, useState } from "../ui.js";
+import { t } from "../words.js";
+import * as edit from "./edit.js";
+import { useQuestion } from "./question.js";
+import { CONFLICT, differs, draftOf, saveCallflow } from "./saving.js";
+import { Settings } from "./settings.js";
+import { kindOf, kinds } from "./steps.js";
+import { Tree } from "./tree.js";
+
+/** How many changes can be undone. */
+const UNDO_MAX = 100;
+
+/** What is not saved yet, by account and callflow. It stays while people look at other pages. */
+const unsaved = new Map();
+addEventListener("beforeunload", (event) => unsaved.size && event.preventDefault());
+
+/** A draft with its history. While it has no changes, it follows the callflow. */
+function useDraft(/** @type {string} */ name, /** @type {Draft} */ stored) {
+  const [state, setState] = useState(unsaved.get(name));
+  const { base = stored, draft = stored, past = [], future = [] } = state ?? {};
+  const set = (/** @type {object} */ next) => {
+    const whole = next && { base, draft, past, future, ...next };
+    if (whole && differs(base, whole.draft)) unsaved.set(name, whole);
+    else unsaved.delete(name);
+    setState(whole);
+  };
+  return {
+    base,
+    draft,
+    isChanged: differs(base, draft),
+    change: (/** @type {Partial<Draft>} */ fields) =>
+      set({ draft: { ...draft, ...fields }, past: [...past, draft].slice(-UNDO_MAX), future: [] }),
+    keep: (/** @type {Draft} */ next) => set({ draft: next }),
+    reset: () => set(undefined),
+    undo:
+      past.length > 0 &&
+      (() => set({ draft: past.at(-1), past: past.slice(0, -1), future: [draft, ...future] })),
+    redo:
+      future.length > 0 &&
+      (() => set({ draft: future[0], past: [...past, draft], future: future.slice(1) })),
+  };
+}
+
+/** A new callflow has no ID. @param {{ callflow: Doc, things: Things }} properties */
+export function Editor({ callflow, things }) {
+  const { id } = callflow;
+  const stored = useMemo(() => draftOf(callflow), [JSON.stringify(callflow)]);
+  const { base, draft, isChanged, change, keep, reset, undo, redo } = useDraft(
+    `${account.id}/${id}`,
+    stored,
+  );
+  const [[chosen, choose], [adding, add], saving] = [useState(), useState(), useAction()];
+  const { flow } = draft;
+  const { places, line } = useQuestion(flow, things);
+  const save = (overwrites = false) =>
+    saving.run(async () => {
+      const saved = await saveCallflow({ id, base, draft, things, overwrites, keep });
+      reset();
+      if (!id) go(`/numbers/${saved.id}`, { replace: true });
+    });
+  useEffect(() => {
+    const pressed = (/** @type {KeyboardEvent & { target: Element }} */ event) => {
+      const history = !event.target.closest("input") && (event.shiftKey ? redo : undo);
+      const action = { s: () => isChanged && save(), z: history }[event.key.toLowerCase()];
+      if (!action || !(event.ctrlKey || event.metaKey) || event.target.closest("dialog")) return;
+      event.preventDefault();
+      action();
+    };
+    addEventListener("keydown", pressed);
+    return () => removeEventListener("keydown", pressed);
+  });
+  const close = (/** @type {string[]} */ place) => {
+    choose(undefined);
+    const card = `[data-place="${CSS.escape(edit.key(place))}"]`;
+    requestAnimationFrame(() => /** @type {HTMLElement} */ (document.querySelector(card))?.focus());
+  };
+  const remove = (/** @type {string[]} */ place) => {
+    if (edit.at(flow, place)) change({ flow: edit.remove(flow, place) });
+    close(place);
+  };
+  const move = (/** @type {string[]} */ from, /** @type {string[]} */ to) => {
+    change({ flow: edit.move(flow, from, to) });
+    choose(undefined);
+  };
+  const insert = (/** @type {Kind} */ { modules: [module], data = {} }) => {
+    change({ flow: edit.insert(flow, adding, { module, data, children: {} }) });
+    choose(adding);
+  };
+  const step = chosen && edit.at(flow, chosen);
+  const choices = Object.values(kinds()).map((kind) => ({ ...kind, hint: kind.about }));
+  return html`
+    <div class=${step ? "editor open" : "editor"}>
+      <header>
+        <h1 class="unseen">${draft.name || t`Add a number`}</h1>
+        <a class="button quiet" href="/numbers" aria-label=${t`All numbers`}>
+          <${Icon} name="left" />
+        </a>
+        <label class="field">${t`Name`}<input value=${draft.name}
+          onInput=${(event) => change({ name: event.target.value })} /></label>
+        <${Numbers} numbers=${draft.numbers} change=${(numbers) => change({ numbers })} />
+        <div class="buttons">
+          <button class="quiet" onClick=${undo} disabled=${!undo} aria-label=${t`Undo`}>
+            <${Icon} name="undo" />
+          </button>
+          <button class="quiet" onClick=${redo} disabled=${!redo} aria-label=${t`Redo`}>
+            <${Icon} name="redo" />
+          </button>
+          <${Deletion} collection="callflows" document=${id && callflow} back="/numbers"
+            about=${t`Callers will hear that the number does not exist.`} afterwards=${reset} />
+          <button class=${isChanged ? "main" : ""} onClick=${() => save()} disabled=${!isChanged}
+            aria-disabled=${Boolean(saving.isBusy)}>
+            ${isChanged || !id ? t`Save` : t`Saved`}
+          </button>
+        </div>
+        ${isChanged && html`<${Refused} refusal=${saving.refusal} />`}
+        ${
+          isChanged &&
+          saving.refusal?.status === CONFLICT &&
+          html`
+          <button onClick=${() => save(true)}>${t`Save my version`}</button>
+          <button onClick=${reset}>${t`Show the other version`}</button>`
+        }
+      </header>
+      ${line}
+      <${Tree} ...${{ flow, things, places, chosen, choose, add, remove, move }} />
+      ${
+        step &&
+        html`
+        <${StepPanel} key=${edit.key(chosen)} step=${step} close=${() => close(chosen)}
+          remove=${() => remove(chosen)}>
+          <${Settings} step=${step} things=${things}
+            change=${(next) => change({ flow: edit.put(flow, chosen, next) })} />
+        </${StepPanel}>`
+      }
+      ${
+        adding &&
+        html`<${Finder} label=${t`What should happen here?`} all=${choices} pick=${insert}
+          close=${() => add(undefined)} />`
+      }
+    </div>`;
+}
+
+/** @param {{ numbers: string[], change: (numbers: string[]) => void }} properties */
+function Numbers({ numbers, change }) {
+  // What people type stays as it is, such as a comma at the end.
+  const [typed, setTyped] = useState("");
+  const type = (/** @type {{ target: HTMLInputElement }} */ { target: { value } }) => {
+    setTyped(value);
+    change(entriesIn(value));
+  };
+  const text = `${entriesIn(typed)}` === `${numbers}` ? typed : numbers.join(", ");
+  return html`
+    <label class="field numbers">${t`Extension and outside numbers`}<input value=${text}
+      placeholder="100, +44 20 7946 0100" onInput=${type} /></label>`;
+}
+
+/** @param {{ step: Step, close: () => void, remove: () => void, children: View }} properties */
+function StepPanel({ step, close, remove, children }) {
+  const heading = useRef();
+  useEffect(() => heading.current.focus(), []);
+  const pressed = (/** @type {KeyboardEvent} */ event) =>
+    event.key === "Escape" && !document.querySelector("dialog[open]") && close();
+  return html`
+    <section class="panel" aria-labelledby="panel-title" onKeyDown=${pressed}>
+      <header>
+        <h2 id="panel-title" tabindex="-1" ref=${heading}>${kindOf(step).name}</h2>
+        <button class="quiet" onClick=${close} aria-label=${t`Close`}>
+          <${Icon} name="close" />
+        </button>
+      </header>
+      ${children}
+      <div class="buttons">
+        <button class="danger" onClick=${remove}>${t`Remove this step`}</button>
+      </div>
+    </section>`;
+}

@@ -1,0 +1,255 @@
+// The kinds of steps, in plain words. docs/callflows.md describes their modules.
+import { aboutTimes } from "../hours.js";
+import { list, t } from "../words.js";
+
+export const KEYS = [..."123456789*0#"];
+
+/** How long phones ring unless a step says otherwise, in seconds. */
+export const RINGING_S = 20;
+
+/** How many names a step lists. */
+const NAMED_MAX = 3;
+
+/** Whom a step rings, whichever module it has. @param {Step} step @returns {Doc[]} */
+export function membersOf({ module, data }) {
+  if (module === "ring_group") return data.endpoints ?? [];
+  return data.id ? [{ id: data.id, endpoint_type: module }] : [];
+}
+
+/** @param {Step} step */
+export const ringTime = (step) =>
+  Number(membersOf(step)[0]?.timeout ?? step.data.timeout ?? RINGING_S);
+
+/** @param {Step} step @param {Things} things */
+function ringing(step, things) {
+  const names = membersOf(step).map(({ id }) => things.name(id));
+  if (names.length <= NAMED_MAX) return list(names) || t`nobody`;
+  return t`${names.slice(0, 2).join(", ")} and ${names.length - 2} others`;
+}
+
+/** The rules of a step in the order in which they count. @param {Step} step @returns {string[]} */
+export function rulesIn({ data, children = {} }) {
+  const named = Object.keys(children).filter((branch) => !["_", "rule_set"].includes(branch));
+  return [...new Set([...(data.rules ?? []), ...named])];
+}
+
+/** The ID of a menu's greeting. `menu` has what is not saved yet. @returns {string | undefined} */
+export const greetingOf = (/** @type {Step} */ step, /** @type {Things} */ things) =>
+  step.menu?.greeting ?? things.get(step.data.id)?.media?.greeting;
+
+/** The name of what a step refers to. @param {Step} step @param {Things} things */
+const named = (step, things) => things.name(step.data.id);
+
+/** @param {Step} step @param {Things} things @returns {Arm[]} */
+function armsOfHours(step, things) {
+  const arm = (/** @type {string} */ id, branch = id) => ({
+    branch,
+    rule: id,
+    label: things.name(id),
+    detail: things.get(id) ? aboutTimes(things.get(id)) : t`This was deleted.`,
+    empty: t`As at any other time`,
+  });
+  const set = step.data.rule_set ? [arm(step.data.rule_set, "rule_set")] : [];
+  const arms = [...rulesIn(step).map((id) => arm(id)), ...set];
+  return [...arms, { branch: "_", label: arms.length ? t`Any other time` : t`Always` }];
+}
+
+/** @param {Step} step @returns {Arm[]} */
+function armsOfMenu({ children = {} }) {
+  const others = { max_retries: t`Wrong keys`, _: t`Anything else` };
+  const keys = Object.keys(children).filter((branch) => /^[\d*#]+$/.test(branch));
+  const place = (/** @type {string} */ key) => KEYS.indexOf(key[0]);
+  return [
+    ...keys
+      .toSorted((one, other) => place(one) - place(other))
+      .map((branch) => ({ branch, label: t`Presses ${branch}` })),
+    { branch: "timeout", label: t`Presses nothing`, empty: t`The menu repeats` },
+    ...Object.keys(others)
+      .filter((branch) => children[branch])
+      .map((branch) => ({ branch, label: others[branch] })),
+  ];
+}
+
+/** @returns {Record<string, Kind>} */
+export const kinds = () => ({
+  ring: {
+    modules: ["ring_group", "user", "device"],
+    data: { endpoints: [], timeout: RINGING_S },
+    icon: "call",
+    tone: "people",
+    name: t`Ring people`,
+    about: t`One or more phones, at once or in turn`,
+    title: (step, things) => t`Ring ${ringing(step, things)}`,
+    detail: (step) =>
+      step.data.strategy === "single"
+        ? t`in turn, ${ringTime(step)} seconds each`
+        : t`for ${ringTime(step)} seconds`,
+    after: t`Nobody answers`,
+    wrong(step, things) {
+      if (!membersOf(step).length) return t`Choose who rings.`;
+      return membersOf(step).some(({ id }) => !things.get(id)) && t`A member was deleted.`;
+    },
+    says: (step, things) => t`it rings at ${ringing(step, things)}`,
+  },
+  queue: {
+    modules: ["acdc_member"],
+    refers: "queues",
+    icon: "queue",
+    tone: "people",
+    name: t`Wait in a queue`,
+    about: t`Music until an agent is free`,
+    title: (step, things) => t`Wait in the queue ${named(step, things)}`,
+    after: t`Nobody is free`,
+    does: (step, things) => t`waits in the queue ${named(step, things)}`,
+  },
+  outside: {
+    modules: ["resources", "offnet"],
+    text: "to_did",
+    icon: "outside",
+    tone: "people",
+    name: t`Call an outside number`,
+    about: t`Such as a mobile phone`,
+    title: ({ data }) => (data.to_did ? t`Call ${data.to_did}` : t`Call the dialled number`),
+    after: t`Nobody answers`,
+    says: ({ data }) => (data.to_did ? t`it rings at ${data.to_did}` : t`it rings outside`),
+  },
+  voicemail: {
+    modules: ["voicemail"],
+    fits: ({ data }) => data.action !== "check",
+    refers: "vmboxes",
+    icon: "voicemail",
+    tone: "talk",
+    isLast: true,
+    name: t`Take a message`,
+    about: t`Into a mailbox`,
+    title: (step, things) => t`Take a message for ${named(step, things)}`,
+    does: (step, things) => t`leaves a message for ${named(step, things)}`,
+  },
+  play: {
+    modules: ["play"],
+    fits: ({ data }) => !data.id?.includes("://"),
+    refers: "media",
+    icon: "sound",
+    tone: "talk",
+    name: t`Play a greeting`,
+    about: t`Such as “We are closed”`,
+    title: (step, things) => t`Play “${named(step, things)}”`,
+    does: (step, things) => t`hears “${named(step, things)}”`,
+  },
+  menu: {
+    modules: ["menu"],
+    icon: "menu",
+    tone: "choose",
+    name: t`Let the caller choose`,
+    about: t`A menu: press 1 for this, 2 for that`,
+    title: () => t`Let the caller choose`,
+    detail: (step, things) => `“${things.name(greetingOf(step, things))}”`,
+    arms: armsOfMenu,
+    wrong(step, things) {
+      if (!things.get(greetingOf(step, things))) return t`Choose a greeting.`;
+      return !armsOfMenu(step).some(({ branch }) => /^[\d*#]/.test(branch)) && t`Choose the keys.`;
+    },
+  },
+  hours: {
+    modules: ["temporal_route"],
+    fits: ({ data }) => !data.action,
+    data: { rules: [] },
+    icon: "clock",
+    tone: "choose",
+    name: t`Depending on the time`,
+    about: t`Opening hours, holidays, night service`,
+    title: () => t`Depending on the time`,
+    arms: armsOfHours,
+  },
+  conference: {
+    modules: ["conference"],
+    refers: "conferences",
+    icon: "room",
+    tone: "talk",
+    isLast: true,
+    name: t`Join a conference`,
+    about: t`A room where callers meet`,
+    title: (step, things) => t`Join the conference ${named(step, things)}`,
+    does: (step, things) => t`joins the conference ${named(step, things)}`,
+  },
+  record: {
+    modules: ["record_call"],
+    fits: ({ data }) => data.action !== "stop",
+    data: { action: "start", announce: true },
+    icon: "record",
+    tone: "talk",
+    name: t`Record the call`,
+    about: t`From here on`,
+    title: () => t`Record the call`,
+    detail: ({ data }) => (data.announce ? t`and tell the caller` : ""),
+    says: () => t`the recording begins`,
+  },
+  callflow: {
+    modules: ["callflow"],
+    refers: "callflows",
+    icon: "route",
+    tone: "choose",
+    isLast: true,
+    name: t`Go on as for another number`,
+    about: t`Use its steps`,
+    title: (step, things) => t`Go on as for ${named(step, things)}`,
+    says: (step, things) => t`the call goes on as for ${named(step, things)}`,
+  },
+  transfer: {
+    modules: ["transfer"],
+    fits: ({ data }) => "target" in data,
+    data: { target: "" },
+    text: "target",
+    icon: "route",
+    tone: "choose",
+    isLast: true,
+    name: t`Dial another number`,
+    about: t`As if the caller had dialled it`,
+    title: ({ data }) => t`Dial ${data.target || "…"}`,
+    wrong: ({ data }) => !data.target && t`Enter a number.`,
+    says: ({ data }) => t`the call goes on as for ${data.target}`,
+  },
+  hangup: {
+    modules: ["hangup"],
+    icon: "hangup",
+    tone: "end",
+    isLast: true,
+    name: t`Hang up`,
+    about: t`The call ends`,
+    title: () => t`Hang up`,
+    says: () => t`the call ends`,
+  },
+});
+
+/** Other modules stay as they are, and show their settings. @param {Step} step @returns {Kind} */
+export function kindOf(step) {
+  const fits = ([, kind]) => kind.modules.includes(step.module) && (kind.fits?.(step) ?? true);
+  const [id, kind] = Object.entries(kinds()).find(fits) ?? [];
+  const name = step.module.replaceAll("_", " ");
+  const other = { modules: [], icon: "more", tone: "end", name, about: "", title: () => name };
+  return id ? { ...kind, id } : { ...other, says: () => t`the special step “${name}” runs` };
+}
+
+/** What a step lacks. @param {Step} step @param {Things} things */
+export function faultOf(step, things) {
+  const { refers, wrong } = kindOf(step);
+  if (!refers || things.get(step.data.id)) return wrong?.(step, things);
+  return step.data.id ? t`This was deleted.` : t`Choose which one.`;
+}
+
+/** The branches of a step side by side, if it has several. @returns {Arm[] | undefined} */
+export function armsOf(/** @type {Step} */ step, /** @type {Things} */ things) {
+  const { arms, after } = kindOf(step);
+  if (arms) return arms(step, things);
+  const labels = { USER_BUSY: t`Busy`, NO_ANSWER: t`Nobody answers` };
+  const others = Object.keys(step.children ?? {}).filter((branch) => branch !== "_");
+  const own = others.map((branch) => ({ branch, label: labels[branch] ?? branch }));
+  return own.length ? [...own, { branch: "_", label: after ? t`Otherwise` : t`Then` }] : undefined;
+}
+
+/** Programs leave out empty parts of a step. @param {Step} step @returns {Step} */
+export function completed({ data = {}, children = {}, ...rest }) {
+  const steps = Object.entries(children).filter(([, child]) => child?.module);
+  const below = steps.map(([branch, child]) => [branch, completed(child)]);
+  return { ...rest, data, children: Object.fromEntries(below) };
+}

@@ -1,0 +1,95 @@
+// The form of holidays: those of a country, and the office's own closures.
+import { save } from "../documents.js";
+import { readCalendar, regionName } from "../hours.js";
+import { Field, Form, Refused, useAction } from "../parts/form.js";
+import { Icon } from "../parts/icon.js";
+import { Waiting } from "../parts/layers.js";
+import { below } from "../session.js";
+import { useData } from "../store.js";
+import { html, useState } from "../ui.js";
+import { locale, t, told } from "../words.js";
+
+/** @param {string} day */
+const dayText = (day) =>
+  new Date(day).toLocaleDateString(locale, { dateStyle: "medium", timeZone: "UTC" });
+
+/** @param {FormProperties} properties */
+export function HolidaysForm({ document: rule, saved, beside }) {
+  const [region, setRegion] = useState(rule?.region ?? "");
+  const [closures, setClosures] = useState(rule?.closures ?? []);
+  const regions = useData(below("holidays"));
+  const days = useData(region && below(`holidays/${region}`));
+  const reading = useAction();
+  if (!regions) return html`<${Waiting} />`;
+  const options = regions
+    .map((/** @type {{ id: string }} */ one) => [one.id, regionName(one)])
+    .toSorted(([, one], [, other]) => one.localeCompare(other, locale));
+  const submit = async (/** @type {{ name: string }} */ { name }) => {
+    const own = closures.map((one) => ({ ...one, until: one.until || undefined }));
+    const fields = { name, cycle: "holidays", region, closures: own };
+    saved(await save("temporal_rules", rule?.id, fields));
+  };
+  const read = async (/** @type {File} */ file) => {
+    const found = readCalendar(await file.text());
+    if (!found.length) throw new Error(t`This file has no events. Export the calendar as .ics.`);
+    const today = new Date().toJSON().slice(0, 10);
+    const isNew = (/** @type {Closure} */ one) =>
+      (one.yearly || (one.until ?? one.from) >= today) &&
+      closures.every(({ from, name }) => from !== one.from || name !== one.name);
+    setClosures([...closures, ...found.filter(isNew)]);
+  };
+  return html`
+    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+      <${Field} name="name" label=${t`Name`} initial=${rule?.name ?? t`Holidays`} required
+        first=${!rule} />
+      <${Field} name="region" label=${t`Public holidays of`} initial=${region}
+        options=${[["", t`No country`], ...options]}
+        onChange=${(event) => setRegion(event.target.value)} />
+      ${
+        days &&
+        html`
+        <ul class="holidays">
+          ${days.map(({ date, name }) => html`<li><time>${dayText(date)}</time>${told(name)}</li>`)}
+        </ul>`
+      }
+      ${closures.map(
+        (closure, place) => html`
+        <${ClosureFields} closure=${closure}
+          change=${(next) => setClosures(closures.with(place, next).filter(Boolean))} />`,
+      )}
+      <div class="buttons">
+        <button type="button" onClick=${() => setClosures([...closures, { name: "", from: "" }])}>
+          ${t`Add days of your own`}
+        </button>
+      </div>
+      <${Field} name="calendar" type="file" accept=".ics,text/calendar"
+        label=${t`Add the events of a calendar file`}
+        onChange=${(event) => reading.run(() => read(event.target.files[0]))} />
+      <${Refused} refusal=${reading.refusal} />
+    </${Form}>`;
+}
+
+/** @param {{ closure: Closure, change: (closure?: Closure) => void }} properties */
+function ClosureFields({ closure, change }) {
+  const input = (/** @type {string} */ name, /** @type {string} */ label, rest = {}) => html`
+    <label class="field">${label}<input ...${rest} value=${closure[name] ?? ""}
+      onInput=${(event) => change({ ...closure, [name]: event.target.value })} /></label>`;
+  return html`
+    <fieldset class="closure" aria-label=${closure.name || t`Closed`}>
+      ${input("name", t`Reason`)}
+      <div class="pair">
+        ${input("from", t`First day`, { type: "date", required: true })}
+        ${input("until", t`Last day`, { type: "date", min: closure.from })}
+      </div>
+      <div class="buttons">
+        <label class="check">
+          <input type="checkbox" checked=${Boolean(closure.yearly)}
+            onChange=${(event) => change({ ...closure, yearly: event.target.checked })} />
+          ${t`Every year`}
+        </label>
+        <button type="button" class="danger" aria-label=${t`Remove`} onClick=${() => change()}>
+          <${Icon} name="close" size="16" />
+        </button>
+      </div>
+    </fieldset>`;
+}

@@ -1,0 +1,74 @@
+// The form of opening hours.
+import { ask, Refusal } from "../api.js";
+import { pathOf, reread, save } from "../documents.js";
+import { DAY_S, WEEKDAYS, dayName, periodsText, readPeriods, rulesOf, weekOf } from "../hours.js";
+import { Field, Form } from "../parts/form.js";
+import { below } from "../session.js";
+import { html, useState } from "../ui.js";
+import { t } from "../words.js";
+
+const WORKDAYS = 5;
+const USUAL = WEEKDAYS.map((_, day) => (day < WORKDAYS ? [[9 * 3600, 17 * 3600]] : []));
+
+/**
+ * New rules replace the old ones in one change of their set, so no call meets half a week.
+ * @param {Times | undefined} times @param {string} name @param {Week} week
+ */
+async function saveWeek(times, name, week) {
+  const rules = rulesOf(week);
+  if (times?.collection === "temporal_rules") {
+    if (rules.length === 1) return save("temporal_rules", times.id, { name, ...rules[0] });
+    throw new Error(t`Another program has made this rule, and it has room for one period only. Add
+      new opening hours for more.`);
+  }
+  const create = (/** @type {object} */ rule) =>
+    ask("PUT", below("temporal_rules"), { name, ...rule });
+  const ids = (await Promise.all(rules.map(create))).map(({ id }) => id);
+  const set = await save("temporal_rules_sets", times?.id, { name, temporal_rules: ids });
+  // Another program may use a rule that has a name of its own.
+  const old = (times?.members ?? []).filter((rule) => rule.name === times.name);
+  await Promise.all(old.map(({ id }) => ask("DELETE", pathOf("temporal_rules", id))));
+  await reread("temporal_rules");
+  return set;
+}
+
+/** @param {{ periods: number[][] }} properties */
+function Bar({ periods }) {
+  const percent = (/** @type {number} */ seconds) => `${(100 * seconds) / DAY_S}%`;
+  const part = (/** @type {number[]} */ [from, until]) => {
+    const width = percent((until > from ? until : DAY_S) - from);
+    return html`<i style=${{ left: percent(from), width }} />`;
+  };
+  return html`<div class="day-bar" aria-hidden="true">${periods.map(part)}</div>`;
+}
+
+/** @param {FormProperties & { document?: Times }} properties */
+export function WeekForm({ document: times, saved, beside }) {
+  const [texts, setTexts] = useState((times ? weekOf(times.members) : USUAL).map(periodsText));
+  const submit = async (/** @type {{ name: string }} */ { name }) => {
+    const week = texts.map(readPeriods);
+    const wrong = WEEKDAYS.filter((_, day) => !week[day]);
+    const why = t`Write it like 9:00-12:30, 13:30-17:00.`;
+    if (wrong.length) throw new Refusal(why, 400, Object.fromEntries(wrong.map((at) => [at, why])));
+    saved(await saveWeek(times, name, week));
+  };
+  const copy = () => setTexts(texts.map((text, day) => (day < WORKDAYS ? texts[0] : text)));
+  return html`
+    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+      <${Field} name="name" label=${t`Name`} initial=${times?.name ?? t`Open`} required
+        first=${!times} />
+      <p class="hint">${t`For a lunch break, write two periods: 9:00-12:30, 13:30-17:00.`}</p>
+      <div class="week">
+        ${WEEKDAYS.map(
+          (name, day) => html`
+          <${Field} name=${name} label=${dayName(day, "long")} value=${texts[day]}
+            placeholder=${t`closed`} autocomplete="off"
+            onInput=${(event) => setTexts(texts.with(day, event.target.value))} />
+          <${Bar} periods=${readPeriods(texts[day]) ?? []} />`,
+        )}
+      </div>
+      <div class="buttons">
+        <button type="button" onClick=${copy}>${t`Copy Monday to all workdays`}</button>
+      </div>
+    </${Form}>`;
+}

@@ -1,0 +1,138 @@
+// Who connects the office with the public telephone network.
+import { ask } from "../api.js";
+import { ensureCallflow, entriesIn, reread, save, useDocuments } from "../documents.js";
+import { Collection, Deletion } from "../parts/collection.js";
+import { Field, Form } from "../parts/form.js";
+import { Waiting } from "../parts/layers.js";
+import { PhoneCall } from "../parts/phone-call.js";
+import { account, below, isOperator } from "../session.js";
+import { useData } from "../store.js";
+import { html, useRef } from "../ui.js";
+import { capital, t, told } from "../words.js";
+
+/** @returns {Doc[] | undefined} */
+const useGateways = () => useData(below("resources/status"), 3);
+
+/** A document with the fields that only operators see. @param {string} id */
+const storedPath = (id) => `/v2/databases/account.${account.id}/documents/${id}`;
+
+/** @param {Doc} gateway @returns {[string, string]} A tone and a text. */
+const stateOf = ({ state }) =>
+  ({
+    registered: ["good", t`Registered`],
+    up: ["good", t`Up`],
+    registering: ["warn", t`Registering`],
+    missing: ["warn", t`Not on the switch yet`],
+    disabled: ["", t`Disabled`],
+    unusable: ["bad", t`A setting is wrong`],
+  })[state] ?? ["bad", t`Down`];
+
+/** @param {{ id?: string }} properties */
+export function Carriers({ id }) {
+  const gateways = useGateways() ?? [];
+  const rowOf = (/** @type {Doc} */ carrier) => {
+    const states = gateways.filter(({ resource_id }) => resource_id === carrier.id).map(stateOf);
+    const [tone, state] = states.find(([own]) => own !== "good") ?? states[0] ?? [];
+    return { about: carrier.gateways?.[0]?.server, tone, state };
+  };
+  return html`
+    <${Collection} path="/carriers" id=${id} title=${t`Carriers`} rowOf=${rowOf}
+      documents=${useDocuments("resources")} adding=${{ new: t`Add a carrier` }} Details=${Details}
+      empty=${t`Without a carrier, the phones reach only each other.`} />`;
+}
+
+/** @param {FormProperties} properties */
+function Details({ document: carrier, saved }) {
+  const [all, number] = [useGateways(), useRef()];
+  const stored = useData(isOperator() && carrier && storedPath(carrier.id));
+  if (carrier && isOperator() && !(stored && all)) return html`<${Waiting} />`;
+  const gateways = (all ?? []).filter(({ resource_id }) => resource_id === carrier?.id);
+  const row = (/** @type {Doc} */ gateway) => html`
+    <li class="phone tone-${stateOf(gateway)[0]}">
+      <p class="connection">
+        <span class="dot" /><strong>${stateOf(gateway)[1]}</strong>${gateway.switch}
+      </p>
+      ${gateway.why && html`<p>${capital(told(gateway.why))}</p>`}
+    </li>`;
+  const typed = async () => {
+    if (!number.current.value.trim()) throw new Error(t`Enter a number.`);
+    return number.current.value.replace(/\(0\)|[^+\d]/g, "");
+  };
+  return html`
+    ${gateways.length > 0 && html`<ul class="rows">${gateways.map(row)}</ul>`}
+    <${CarrierForm} carrier=${carrier} addresses=${stored?.pvt_addresses ?? []} saved=${saved}
+      takesEmergencies=${gateways.some((one) => one.is_for_emergencies)} />
+    ${
+      carrier &&
+      html`
+      <h3>${t`Test call`}</h3>
+      <label class="field">
+        ${t`A number outside, such as your mobile phone`}<input type="tel" ref=${number} />
+      </label>
+      <${PhoneCall} number=${typed} button=${t`Call it`}
+        answered=${t`It dials. Calls shows the result.`} />`
+    }`;
+}
+
+/**
+ * @param {{ carrier?: Doc, addresses: string[], takesEmergencies: boolean,
+ *   saved: (carrier: Doc) => void }} properties
+ */
+function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
+  const [[gateway = {}, ...others], id] = [carrier?.gateways ?? [], useRef(carrier?.id)];
+  const setEmergencies = (/** @type {string | null} */ name) =>
+    ask("PATCH", storedPath(account.id), { pvt_emergency_gateway: name });
+  const submit = async (/** @type {Record<string, any>} */ values) => {
+    const [, server, port] = /^(?:sips?:)?\[?(.*?)\]?(?::(\d+))?$/.exec(values.server.trim());
+    const username = values.username.trim() || undefined;
+    const password = username && (values.password || gateway.password);
+    const own = { ...gateway, server, port, username, password, ping: values.ping };
+    const fields = { name: values.name, enabled: values.enabled, gateways: [own, ...others] };
+    const written = await save("resources", id.current, fields);
+    id.current = written.id;
+    await ensureCallflow("no_match", "Outside", { module: "resources", data: {} });
+    if (isOperator()) {
+      const allowed = new Set([...entriesIn(values.addresses), ...(username ? [] : [server])]);
+      await ask("PATCH", storedPath(written.id), { pvt_addresses: [...allowed] });
+      const states = await ask("GET", below("resources/status"));
+      const name = states.find(({ resource_id }) => resource_id === written.id)?.gateway;
+      if (values.emergencies && !name)
+        throw new Error(t`No switch is attached to take emergency calls.`);
+      if (values.emergencies !== takesEmergencies)
+        await setEmergencies(values.emergencies ? name : null);
+    }
+    await reread("resources|notices");
+    saved(written);
+  };
+  const about = takesEmergencies ? t`Emergency calls go through it.` : "";
+  const deletion = html`<${Deletion} collection="resources" document=${carrier} back="/carriers"
+    about=${about}
+    afterwards=${takesEmergencies && isOperator() ? () => setEmergencies(null) : undefined} />`;
+  const present = gateway.server && [gateway.server, gateway.port].filter(Boolean).join(":");
+  return html`
+    <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
+      <${Field} name="name" label=${t`Name`} initial=${carrier?.name} required first=${!carrier} />
+      <${Field} name="server" label=${t`Server`} initial=${present} required
+        hint=${t`Your carrier may call it the registrar or the SIP domain.`} />
+      <div class="pair">
+        <${Field} name="username" label=${t`Username`} initial=${gateway.username}
+          autocomplete="off"
+          hint=${t`Leave it empty if the carrier knows your address.`} />
+        <${Field} name="password" type="password" label=${t`Password`} autocomplete="new-password"
+          hint=${gateway.password && t`Leave it empty to keep it.`} />
+      </div>
+      ${
+        isOperator() &&
+        html`
+        <${Field} name="addresses" label=${t`Addresses that its calls come from`}
+          initial=${addresses.join(", ")}
+          hint=${t`Needed without a username. Such as 198.51.100.0/24.`} />
+        <${Field} name="emergencies" type="checkbox" initial=${takesEmergencies}
+          label=${t`Send the emergency calls of this office through it`} />`
+      }
+      <${Field} name="ping" type="checkbox" label=${t`Check regularly whether it answers`}
+        initial=${gateway.ping !== false} />
+      <${Field} name="enabled" type="checkbox" label=${t`Use this carrier`}
+        initial=${carrier?.enabled !== false} />
+    </${Form}>`;
+}

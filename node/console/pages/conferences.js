@@ -1,0 +1,22 @@
+// Rooms where callers meet.
+import { useDocuments } from "../documents.js";
+import { ConferenceForm } from "../forms/conference.js";
+import { Collection, withDeletion } from "../parts/collection.js";
+import { html } from "../ui.js";
+import { t } from "../words.js";
+
+const Details = withDeletion(ConferenceForm, "conferences", "/conferences");
+
+/** @param {{ id?: string }} properties */
+export function Conferences({ id }) {
+  const [rooms, callflows = []] = [useDocuments("conferences"), useDocuments("callflows")];
+  const rowOf = (/** @type {Doc} */ room) => {
+    const own = callflows.filter(({ flow }) => JSON.stringify(flow).includes(room.id));
+    const about = own.flatMap(({ numbers = [] }) => numbers).join(", ");
+    return { about, state: !own.length && t`No number leads here`, tone: "warn" };
+  };
+  return html`
+    <${Collection} path="/conferences" id=${id} title=${t`Conferences`} documents=${rooms}
+      about=${t`Callers enter a room through a step of a number.`} rowOf=${rowOf}
+      adding=${{ new: t`Add a conference` }} empty=${t`No conferences.`} Details=${Details} />`;
+}

@@ -1,0 +1,56 @@
+// The mail server that takes voicemail and notices for all offices.
+import { ask } from "../api.js";
+import { Field, Form } from "../parts/form.js";
+import { Waiting } from "../parts/layers.js";
+import { refresh, useAnswer } from "../store.js";
+import { html } from "../ui.js";
+import { t } from "../words.js";
+
+const PATH = "/v2/databases/cluster/documents/email";
+
+export function Email() {
+  const { data: settings, refusal } = useAnswer(PATH);
+  if (!settings && refusal?.status !== 404) return html`<${Waiting} refusal=${refusal} />`;
+  const save = async (/** @type {Record<string, string>} */ values) => {
+    await ask(settings ? "PATCH" : "PUT", PATH, {
+      ...values,
+      password: values.password || undefined,
+    });
+    await refresh(/email/);
+  };
+  const ways = [
+    ["", t`As the port suggests`],
+    ["starttls", "STARTTLS"],
+    ["tls", "TLS"],
+    ["none", t`None`],
+  ];
+  return html`
+    <div class="page narrow">
+      <header class="head">
+        <div>
+          <h1>${t`Email`}</h1>
+          <p>${t`This server sends voicemail and notices. Home tells you if it fails.`}</p>
+        </div>
+      </header>
+      <div class="card">
+        <${Form} submit=${save} button=${t`Save`}>
+          <div class="pair">
+            <${Field} name="server" label=${t`Server`} initial=${settings?.server} required
+              placeholder="smtp.example.com:587" pattern=${"[\\w.\\-]+(:\\d+)?"} />
+            <${Field} name="encryption" label=${t`Encryption`} options=${ways}
+              initial=${settings?.encryption} />
+          </div>
+          <div class="pair">
+            <${Field} name="username" label=${t`Username`} initial=${settings?.username}
+              autocomplete="off" />
+            <${Field} name="password" type="password" label=${t`Password`}
+              autocomplete="new-password"
+              hint=${settings?.password && t`Leave it empty to keep it.`} />
+          </div>
+          <${Field} name="from" label=${t`Sender`} initial=${settings?.from} required
+            pattern=${"[^<>@]*<[^@\\s]+@[^@\\s]+>|[^<>@\\s]+@[^<>@\\s]+"}
+            placeholder="phones@example.com" />
+        </${Form}>
+      </div>
+    </div>`;
+}

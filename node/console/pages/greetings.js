@@ -1,0 +1,17 @@
+// What callers hear: greetings, announcements and music.
+import { useDocuments } from "../documents.js";
+import { GreetingForm, isRecorded } from "../forms/greeting.js";
+import { Collection, withDeletion } from "../parts/collection.js";
+import { html } from "../ui.js";
+import { t } from "../words.js";
+
+/** @param {Doc} media */
+const rowOf = (media) => ({ tone: "warn", state: !isRecorded(media) && t`Not recorded yet` });
+
+const Details = withDeletion(GreetingForm, "media", "/greetings");
+
+/** @param {{ id?: string }} properties */
+export const Greetings = ({ id }) => html`
+  <${Collection} path="/greetings" id=${id} title=${t`Greetings`} documents=${useDocuments("media")}
+    about=${t`For menus, announcements, mailboxes and music on hold.`} rowOf=${rowOf}
+    adding=${{ new: t`Add a greeting` }} empty=${t`No greetings.`} Details=${Details} />`;

@@ -1,0 +1,141 @@
+// The nodes and switches of the cluster, zone by zone.
+import { ask } from "../api.js";
+import { reserveOf } from "../findings.js";
+import { useMachines } from "../lists.js";
+import { Copy } from "../parts/copy.js";
+import { Refused, useAction } from "../parts/form.js";
+import { Confirm, Waiting } from "../parts/layers.js";
+import { accounts } from "../session.js";
+import { refresh, useData } from "../store.js";
+import { html, useState } from "../ui.js";
+import { t } from "../words.js";
+
+/** @param {Member} member @param {string} action */
+const act = (member, action) =>
+  ask("POST", `/v2/cluster/members/${member.id}`, { action }, 60).then(() => refresh(/cluster/));
+
+export function Machines() {
+  const [{ members, switches }, adding] = [useMachines(), useAction()];
+  if (!members || !switches) return html`<${Waiting} />`;
+  const zones = [...new Set([...members, ...switches].map(({ zone }) => zone))].toSorted();
+  const seed = members.find(({ local }) => local).address;
+  const add = () => adding.run(() => ask("POST", "/v2/cluster/tokens", {}));
+  const zone = (/** @type {string} */ name) => html`
+    <section class="card" key=${name}>
+      <header><h2>${t`Zone ${name}`}</h2></header>
+      <ul class="zone">
+        ${members
+          .filter((one) => one.zone === name)
+          .map((one) => html`<${Node} key=${one.id} node=${one} />`)}
+        ${switches
+          .filter((one) => one.zone === name)
+          .map((one) => html`<${SwitchRow} key=${one.name} row=${one} members=${members} />`)}
+      </ul>
+    </section>`;
+  return html`
+    <div class="page">
+      <header class="head">
+        <div><h1>${t`Machines`}</h1><p>${reserveOf(members, switches)}</p></div>
+        <button class="main" onClick=${add}>${t`Add a node`}</button>
+      </header>
+      <${Refused} refusal=${adding.refusal} />
+      <div role="status">${
+        adding.result &&
+        html`
+        <div class="card">
+          <p>${t`Run this on the new machine. It works once, within an hour.`}</p>
+          <${Copy} text="fipple node --seed ${seed} --token ${adding.result.token}" />
+        </div>`
+      }</div>
+      <${Conflicts} />${zones.map(zone)}
+    </div>`;
+}
+
+/** @param {{ node: Member }} properties */
+function Node({ node }) {
+  const [{ run, refusal }, [isAsking, setAsking]] = [useAction(), useState(false)];
+  const [tone, state] = {
+    alive: ["good", t`runs`],
+    draining: ["warn", t`hands over its work`],
+    down: ["bad", t`does not answer`],
+  }[node.state];
+  const facts = [
+    state,
+    node.role === "edge" && t`edge`,
+    node.state !== "down" && t`${node.calls ?? 0} calls`,
+    node.round_trip_ms > 0 && t`${Math.ceil(node.round_trip_ms)} ms away`,
+  ];
+  const [action, text] =
+    node.state === "alive" ? ["drain", t`Hand over its work`] : ["resume", t`Resume`];
+  return html`
+    <li class="line tone-${tone}">
+      <span class="dot" />
+      <span class="who">
+        <strong>${node.name}</strong><small>${facts.filter(Boolean).join(" · ")}</small>
+      </span>
+      ${node.local && html`<button onClick=${() => run(() => act(node, action))}>${text}</button>`}
+      ${
+        node.state === "down" &&
+        html`<button class="danger" onClick=${() => setAsking(true)}>${t`Remove`}</button>`
+      }
+      <${Refused} refusal=${refusal} />
+      ${
+        isAsking &&
+        html`
+        <${Confirm} title=${t`Remove ${node.name}?`} button=${t`Remove`}
+          action=${() => act(node, "remove")} close=${() => setAsking(false)}>
+          <p>${t`It cannot come back, except as a new node with an empty data directory.`}</p>
+        </${Confirm}>`
+      }
+    </li>`;
+}
+
+/** @param {{ row: Switch, members: Member[] }} properties */
+function SwitchRow({ row: { name, attached_to, address, state }, members }) {
+  const node = members.find(({ id }) => id === attached_to)?.name;
+  const reasons = {
+    refused: t`It refuses the password or the address of the nodes.`,
+    not_running: t`FreeSWITCH does not run there.`,
+    shut_down: t`FreeSWITCH does not run there.`,
+    crashed: t`FreeSWITCH has crashed.`,
+    silent: t`It does not answer.`,
+    unreachable: t`The nodes that know it are down.`,
+  };
+  const text = node ? t`switch, controlled by ${node}` : t`switch, takes no calls`;
+  return html`
+    <li class="line tone-${node ? "good" : "bad"}">
+      <span class="dot" />
+      <span class="who"><strong>${name}</strong><small>${text} · ${address}</small></span>
+      ${reasons[state]}
+    </li>`;
+}
+
+/** Numbers and names that two sites have given away while they were cut off from each other. */
+function Conflicts() {
+  const [conflicts = [], { run, refusal }] = [useData("/v2/cluster/conflicts", 15), useAction()];
+  const keep = ({ index, value }, { database, document }) =>
+    ask("POST", "/v2/cluster/conflicts", { index, value, database, document }).then(() =>
+      refresh(),
+    );
+  return html`
+    ${conflicts.map(
+      (conflict) => html`
+      <section class="card" key=${conflict.index + conflict.value}>
+        <header><h2>${t`${conflict.value} was given away twice. Who keeps it?`}</h2></header>
+        <div class="buttons">
+          ${conflict.documents.map(
+            (one) => html`<${Claimant} ...${one} choose=${() => run(() => keep(conflict, one))} />`,
+          )}
+        </div>
+      </section>`,
+    )}
+    <${Refused} refusal=${refusal} />`;
+}
+
+/** @param {{ database: string, document: string, choose: () => void }} properties */
+function Claimant({ database, document, choose }) {
+  const fields = useData(`/v2/databases/${database}/documents/${encodeURIComponent(document)}`);
+  const office = accounts.find(({ id }) => database === `account.${id}`)?.name ?? database;
+  const name = fields?.name ?? fields?.last_name ?? document;
+  return html`<button onClick=${choose}>${name} (${office})</button>`;
+}

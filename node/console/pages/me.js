@@ -1,0 +1,107 @@
+// What everybody does for himself: missed calls, messages, forwarding, password and PIN.
+import { notCalledBack, partyOf } from "../calls.js";
+import { pathOf, save, useDocuments } from "../documents.js";
+import { connectionOf } from "../findings.js";
+import { EmailProblem } from "../forms/mailbox.js";
+import { usePastCalls, usePhoneStates } from "../lists.js";
+import { useBoard } from "../parts/board.js";
+import { Field, Form } from "../parts/form.js";
+import { Waiting } from "../parts/layers.js";
+import { CallBack, MessageList } from "../parts/messages.js";
+import { session } from "../session.js";
+import { useAnswer } from "../store.js";
+import { clock, day } from "../times.js";
+import { html } from "../ui.js";
+import { t } from "../words.js";
+
+/** How many missed calls are listed. Calls has all. */
+const MISSED_MAX = 8;
+
+/** @param {Doc[] | undefined} documents */
+const own = (documents) => documents?.filter(({ owner_id }) => owner_id === session.owner_id);
+
+export function Me() {
+  const { data: user, refusal } = useAnswer(pathOf("users", session.owner_id), 15);
+  const [boxes, phones = []] = [own(useDocuments("vmboxes")), own(useDocuments("devices"))];
+  const states = usePhoneStates();
+  if (!user || !boxes) return html`<${Waiting} refusal=${refusal} />`;
+  const phone = (/** @type {Doc} */ { id, sip }) => html`
+    <p key=${id} class="connection tone-${states?.get(id)?.registered ? "good" : "warn"}">
+      <span class="dot" />${sip?.username}: ${connectionOf(states?.get(id))}
+    </p>`;
+  return html`
+    <div class="page narrow">
+      <header class="head">
+        <div><h1>${user.first_name} ${user.last_name}</h1>${states && phones.map(phone)}</div>
+        ${user.queues?.map((id) => html`<${BoardLink} key=${id} id=${id} />`)}
+      </header>
+      <h2>${t`Missed calls`}</h2><${Missed} />
+      <h2>${t`Messages`}</h2>
+      <${EmailProblem} mailbox=${boxes[0]} />
+      <${MessageList} mailboxes=${boxes.map(({ id }) => id)} />
+      <h2>${t`Settings`}</h2>
+      <div class="card"><${Settings} user=${user} box=${boxes[0]} /></div>
+    </div>`;
+}
+
+/** @param {{ id: string }} properties */
+function BoardLink({ id }) {
+  const name = useBoard(id).data?.name;
+  return name && html`<a class="button" href="/wallboard/${id}">${t`Wallboard of ${name}`}</a>`;
+}
+
+function Missed() {
+  const { data: calls, refusal } = usePastCalls(`page_size=100&user=${session.owner_id}`);
+  if (!calls) return html`<${Waiting} refusal=${refusal} />`;
+  const isFromOther = (/** @type {Leg} */ caller) => caller.user_id !== session.owner_id;
+  const missed = notCalledBack(calls, isFromOther).slice(0, MISSED_MAX);
+  if (!missed.length) return html`<p class="hint">${t`Nobody among the latest callers.`}</p>`;
+  return html`
+    <ul class="rows">
+      ${missed.map(
+        ({ id, legs: [caller] }) => html`
+        <li key=${id} class="line">
+          <span class="who">
+            <strong>${partyOf(caller)}</strong>
+            <small>${day(caller.started_at_ms)}, ${clock(caller.started_at_ms)}</small>
+          </span>
+          <${CallBack} number=${caller.number} />
+        </li>`,
+      )}
+    </ul>`;
+}
+
+/** @param {{ user: Doc, box?: Doc }} properties */
+function Settings({ user, box }) {
+  const submit = async (/** @type {Record<string, any>} */ values) => {
+    const { is_forwarded, number, is_quiet, pin, password } = values;
+    if (is_forwarded && !number.trim()) throw new Error(t`Enter the number to forward to.`);
+    if (pin) await save("vmboxes", box.id, { pin });
+    await save("users", user.id, {
+      call_forward: { enabled: is_forwarded, number: number.trim() },
+      do_not_disturb: { enabled: is_quiet },
+      password: password || undefined,
+    });
+  };
+  const unchanged = t`Leave it empty to keep it.`;
+  return html`
+    <${Form} submit=${submit} button=${t`Save`}>
+      <${Field} name="is_quiet" type="checkbox" label=${t`Do not disturb`}
+        initial=${user.do_not_disturb?.enabled} />
+      <${Field} name="is_forwarded" type="checkbox" label=${t`Forward my calls`}
+        initial=${user.call_forward?.enabled} />
+      <${Field} name="number" type="tel" label=${t`Forward them to`}
+        pattern=${"[+\\d \\(\\)\\/.\\-]+"}
+        initial=${user.call_forward?.number}
+        hint=${t`On a phone outside, press 1 to take the call.`} />
+      <div class="pair">
+        ${
+          box &&
+          html`<${Field} name="pin" label=${t`New mailbox PIN`} inputmode="numeric"
+            pattern=${"\\d{4,15}"} autocomplete="off" hint=${unchanged} />`
+        }
+        <${Field} name="password" type="password" label=${t`New password`} minlength="10"
+          autocomplete="new-password" hint=${t`At least 10 characters. You then log in again.`} />
+      </div>
+    </${Form}>`;
+}

@@ -1,0 +1,108 @@
+// Every number and extension, and what happens right now if somebody calls it.
+import { go } from "../address.js";
+import { ask } from "../api.js";
+import { courseOf } from "../flow/course.js";
+import { all } from "../flow/edit.js";
+import { Editor } from "../flow/editor.js";
+import { draftOf } from "../flow/saving.js";
+import { faultOf } from "../flow/steps.js";
+import { useThings } from "../flow/things.js";
+import { useApplying } from "../hours.js";
+import { Field, Form } from "../parts/form.js";
+import { Icon } from "../parts/icon.js";
+import { Dialog, Waiting } from "../parts/layers.js";
+import { account, below } from "../session.js";
+import { refresh, useData } from "../store.js";
+import { html, useState } from "../ui.js";
+import { language, t } from "../words.js";
+
+/** @param {{ id?: string }} properties */
+export function Numbers({ id }) {
+  const things = useThings();
+  if (!things) return html`<${Waiting} />`;
+  if (!id) return html`<${List} things=${things} />`;
+  const number = new URLSearchParams(location.search).get("number");
+  const callflow = id === "new" ? { numbers: number ? [number] : [] } : things.get(id);
+  if (callflow) return html`<${Editor} key=${id} callflow=${callflow} things=${things} />`;
+  return html`
+    <div class="page">
+      <header class="head"><div><h1>${t`Numbers`}</h1><p>${t`This was deleted.`}</p></div></header>
+    </div>`;
+}
+
+/** @param {{ things: Things }} properties */
+function List({ things }) {
+  const [now, [isAdding, setAdding]] = [useApplying(), useState(false)];
+  const owned = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
+  const idle = Object.keys(owned).filter((number) => !owned[number].used_by);
+  const isInner = (/** @type {Doc} */ one) => one.featurecode || one.numbers?.includes("no_match");
+  const shown = things.lists.callflows.filter((one) => !isInner(one));
+  const { shared = [], personal = [] } = Object.groupBy(shown, (one) =>
+    one.owner_id ? "personal" : "shared",
+  );
+  const row = (/** @type {Doc} */ callflow) => {
+    const { name, numbers, flow } = draftOf(callflow);
+    const isBroken = all(flow).some(([step]) => faultOf(step, things));
+    return html`
+      <li key=${callflow.id}>
+        <a href="/numbers/${callflow.id}">
+          <span class="where"><strong>${name}</strong><small>${numbers.join(", ")}</small></span>
+          <span class="says">
+            ${now && courseOf(flow, things, now).sentence}
+            ${isBroken && html`<small class="fault">${t`A step is not complete.`}</small>`}
+          </span>
+        </a>
+      </li>`;
+  };
+  const idleRow = (/** @type {string} */ number) => html`
+    <li key=${number}>
+      <a href="/numbers/new?number=${encodeURIComponent(number)}">
+        <span class="where"><strong>${number}</strong></span>
+        <span class="says fault">${t`Leads nowhere: callers hear that it does not exist.`}</span>
+      </a>
+    </li>`;
+  return html`
+    <div class="page">
+      <header class="head">
+        <div><h1>${t`Numbers`}</h1><p>${t`What happens if somebody calls right now.`}</p></div>
+        <button onClick=${() => setAdding(true)}>${t`Start from an example`}</button>
+        <a class="button main" href="/numbers/new">
+          <${Icon} name="plus" size="16" />${t`Add a number`}
+        </a>
+      </header>
+      ${
+        idle.length + shared.length
+          ? html`<ul class="rows numbers">${idle.map(idleRow)}${shared.map(row)}</ul>`
+          : html`<p class="empty">${t`The office has no main number yet.`}</p>`
+      }
+      ${
+        personal.length > 0 &&
+        html`<h2>${t`People`}</h2><ul class="rows numbers">${personal.map(row)}</ul>`
+      }
+      ${isAdding && html`<${Example} close=${() => setAdding(false)} />`}
+    </div>`;
+}
+
+/** @param {{ close: () => void }} properties */
+function Example({ close }) {
+  const submit = async (/** @type {object} */ values) => {
+    const { id } = await ask("PUT", below("example"), { ...values, language }, 30);
+    await refresh();
+    go(`/numbers/${id}`);
+  };
+  const cancel = html`<button type="button" onClick=${close}>${t`Cancel`}</button>`;
+  return html`
+    <${Dialog} label=${t`Start from an example`} kind="confirm" close=${close}>
+      <h2>${t`Start from an example`}</h2>
+      <p>${t`You get a main number with opening hours, a lunch break, holidays, night service, a
+        menu, a group, a queue and a mailbox. Then you change what does not fit.`}</p>
+      <${Form} submit=${submit} button=${t`Add`} beside=${cancel}>
+        <div class="pair">
+          <${Field} name="extension" label=${t`Extension`} initial="100" inputmode="numeric"
+            pattern=${"\\d{2,6}"} required />
+          <${Field} name="number" type="tel" label=${t`Outside number`}
+            initial=${account.caller_id?.external?.number} />
+        </div>
+      </${Form}>
+    </${Dialog}>`;
+}

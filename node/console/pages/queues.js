@@ -1,0 +1,62 @@
+// Queues, and their wallboards.
+import { ask } from "../api.js";
+import { pathOf, reread, useDocuments } from "../documents.js";
+import { QueueForm, agentsOf } from "../forms/queue.js";
+import { Board, useBoard } from "../parts/board.js";
+import { Collection, Deletion } from "../parts/collection.js";
+import { Refused, useAction } from "../parts/form.js";
+import { Silence } from "../parts/frame.js";
+import { html, useEffect } from "../ui.js";
+import { t } from "../words.js";
+
+/** @param {{ id?: string }} properties */
+export function Queues({ id }) {
+  const users = useDocuments("users");
+  const rowOf = (/** @type {Doc} */ queue) => {
+    const count = users && agentsOf(users, queue).length;
+    return {
+      about: count > 0 && t`${count} agents`,
+      state: count === 0 && t`No agents`,
+      tone: "warn",
+    };
+  };
+  return html`
+    <${Collection} path="/queues" id=${id} title=${t`Queues`} documents=${useDocuments("queues")}
+      about=${t`Callers wait with music until an agent is free.`} rowOf=${rowOf}
+      adding=${{ new: t`Add a queue` }} empty=${t`No queues.`} Details=${Details} />`;
+}
+
+/** @param {FormProperties} properties */
+function Details({ document: queue, saved }) {
+  const { run, refusal } = useAction();
+  const actionFor = (/** @type {Doc} */ { id, name, status }) => {
+    const isOut = status === "logged_out";
+    const change = { status: isOut ? "login" : "logout", queue_id: queue.id };
+    const send = () =>
+      ask("POST", `${pathOf("agents", id)}/status`, change).then(() => reread("queues"));
+    return html`
+      <button onClick=${() => run(send)}
+        aria-label=${isOut ? t`Log in ${name}` : t`Log out ${name}`}>
+        ${isOut ? t`Log in` : t`Log out`}
+      </button>`;
+  };
+  return html`
+    ${
+      queue &&
+      html`
+      <${Board} queue=${queue.id} actionFor=${actionFor} /><${Refused} refusal=${refusal} />
+      <div class="buttons"><a class="button" href="/wallboard/${queue.id}">${t`Wallboard`}</a></div>
+      <h3>${t`Settings`}</h3>`
+    }
+    <${QueueForm} document=${queue} saved=${saved}
+      beside=${html`<${Deletion} collection="queues" document=${queue} back="/queues" />`} />`;
+}
+
+/** For a screen on the wall: large, and without navigation. @param {{ id: string }} properties */
+export function Wallboard({ id }) {
+  const name = useBoard(id).data?.name ?? t`Wallboard`;
+  useEffect(() => {
+    document.title = name;
+  }, [name]);
+  return html`<main class="wall"><${Silence} /><h1>${name}</h1><${Board} queue=${id} /></main>`;
+}

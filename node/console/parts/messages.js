@@ -1,0 +1,74 @@
+// Voicemail messages, the unheard ones first.
+import { ask } from "../api.js";
+import { useMessages } from "../lists.js";
+import { session } from "../session.js";
+import { refresh } from "../store.js";
+import { html, useRef, useState } from "../ui.js";
+import { t } from "../words.js";
+import { Refused, useAction } from "./form.js";
+import { Waiting } from "./layers.js";
+import { dialFrom, useConnectedPhones } from "./phone-call.js";
+import { Player } from "./player.js";
+
+/** How many are drawn at first, and with each click for more. */
+const SHOWN = 10;
+
+/**
+ * Rings the reader's own phone, which then dials. Without one, it is a link for the browser.
+ * @param {{ number: string }} properties
+ */
+export function CallBack({ number }) {
+  const phone = useConnectedPhones().find(
+    ({ owner_id }) => owner_id && owner_id === session.owner_id,
+  );
+  const { run, isBusy, refusal } = useAction();
+  if (!/^\+?\d+$/.test(number)) return undefined;
+  if (!phone) return html`<a class="button" href="tel:${number}">${t`Call back`}</a>`;
+  return html`
+    <button onClick=${() => run(() => dialFrom(phone.id, number))}>${t`Call back`}</button>
+    <span role="status">${isBusy ? t`It rings. Pick it up.` : refusal?.message}</span>`;
+}
+
+/** @param {{ mailboxes?: string[] }} properties */
+export function MessageList({ mailboxes }) {
+  const [all, [count, setCount], { run, refusal }] = [useMessages(), useState(SHOWN), useAction()];
+  // A message keeps its place while somebody listens to it.
+  const wasNew = useRef(new Set()).current;
+  const [deleted, setDeleted] = useState();
+  if (!all) return html`<${Waiting} />`;
+  all.filter(({ is_new }) => is_new).forEach(({ id }) => wasNew.add(id));
+  const messages = all
+    .filter(({ mailbox }) => mailboxes?.includes(mailbox) ?? true)
+    .toSorted((one, other) => +wasNew.has(other.id) - +wasNew.has(one.id));
+  const file = (/** @type {Sound} */ message, /** @type {string} */ folder) =>
+    run(async () => {
+      await ask("POST", message.path.replace(/\/raw$/, ""), { folder });
+      setDeleted(folder === "deleted" ? message : undefined);
+      await refresh(/messages/);
+    });
+  const row = (/** @type {Sound} */ message) => html`
+    <${Player} key=${message.id} ...${message}
+      onEnded=${() => message.is_new && file(message, "saved")}>
+      <${CallBack} number=${message.number} />
+      <button class="danger" onClick=${() => file(message, "deleted")}>${t`Delete`}</button>
+    </${Player}>`;
+  return html`
+    <${Refused} refusal=${refusal} />
+    <div role="status">${
+      deleted &&
+      html`
+      <p class="buttons">
+        ${t`The message from ${deleted.who} was deleted.`}
+        <button onClick=${() => file(deleted, "saved")}>${t`Undo`}</button>
+      </p>`
+    }</div>
+    ${
+      messages.length
+        ? html`<ul class="rows">${messages.slice(0, count).map(row)}</ul>`
+        : html`<p class="empty">${t`No messages.`}</p>`
+    }
+    ${
+      messages.length > count &&
+      html`<button onClick=${() => setCount(count + SHOWN)}>${t`Show earlier ones`}</button>`
+    }`;
+}
