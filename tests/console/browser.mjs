@@ -93,6 +93,28 @@ export async function fill(page, values) {
   }
 }
 
+/** Chooses in lists by their labels. */
+export async function choose(page, values) {
+  for (const [label, text] of Object.entries(values)) {
+    const list = page.getByLabel(label, { exact: true }).and(page.locator("select")).last();
+    await list.selectOption({ label: text });
+  }
+}
+
+/** Ticks boxes by the beginning of their labels. */
+export async function tick(page, ...labels) {
+  for (const label of labels) {
+    await page.getByRole("checkbox", { name: label }).last().check();
+  }
+}
+
+/** Opens a page from the navigation, and then an entry of its list. */
+export async function visit(page, name, entry) {
+  await page.getByRole("navigation").getByRole("link", { name, exact: true }).click();
+  await page.getByRole("heading", { name, exact: true, level: 1 }).waitFor();
+  if (entry) await page.locator("main .rows a", { hasText: entry }).first().click();
+}
+
 /** Types into the field with the focus and those after it, and presses Enter. */
 export async function typeIn(page, ...texts) {
   for (const [place, text] of texts.entries()) {

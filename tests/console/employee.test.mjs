@@ -58,6 +58,10 @@ browserTest("an employee", async ({ lab, open, step }) => {
     await audit(page);
     await fill(page, { Büro: "praxis" });
     await press(page, "Anmelden");
+    await sees(page, "Verpasste Anrufe");
+    await sees(page, "Jan Weber");
+    await audit(page);
+    await press(page, "Anrufe");
     await sees(page, "Niemand telefoniert.");
     assert.equal(await page.getByRole("link", { name: "Personen" }).count(), 0);
   });
@@ -144,7 +148,7 @@ browserTest("an employee", async ({ lab, open, step }) => {
 
   await step("a copy of the cookie ends with her logout", async () => {
     const copy = await open({ storageState: await page.context().storageState() });
-    await copy.goto(node.url);
+    await copy.goto(`${node.url}/calls`);
     await sees(copy, "Nobody is on the phone.");
     await press(page, "Abmelden");
     await page.getByRole("button", { name: "Anmelden" }).waitFor();

@@ -1,13 +1,19 @@
-// Real nodes and an emulated switch, all on loopback.
+// Real nodes and a switch, all on loopback. The switch is emulated unless a test asks for a real
+// one.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 
-const { CONSOLE_FIPPLE, CONSOLE_SIMULATOR } = process.env;
+const { CONSOLE_FIPPLE, CONSOLE_SIMULATOR, FIPPLE_TEST_FREESWITCH } = process.env;
+
+// fipple rejects it, because it is no setting.
+delete process.env.FIPPLE_TEST_FREESWITCH;
 
 export async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
@@ -35,6 +41,7 @@ export class Lab {
   nodes = [];
   #processes = [];
   #switch;
+  #real;
 
   /** Starts a program. Its output goes into a file in the folder. */
   spawn(name, program, words, env = {}) {
@@ -44,11 +51,34 @@ export class Lab {
     return this.#processes.at(-1);
   }
 
+  /**
+   * Takes the switch in FIPPLE_TEST_FREESWITCH, if there is one. Returns its phones and its
+   * carrier, with the methods of tests/phones/remote.py.
+   */
+  async takeRealSwitch() {
+    if (!FIPPLE_TEST_FREESWITCH) return undefined;
+    const script = fileURLToPath(new URL("../phones/remote.py", import.meta.url));
+    const env = { ...process.env, FIPPLE_TEST_FREESWITCH };
+    const python = spawn("python3", [script], { stdio: ["pipe", "pipe", "inherit"], env });
+    this.#processes.push(python);
+    const lines = createInterface({ input: python.stdout })[Symbol.asyncIterator]();
+    const peers = async (...request) => {
+      python.stdin.write(`${JSON.stringify(request)}\n`);
+      const { result, error } = JSON.parse((await lines.next()).value);
+      if (error) throw new Error(`${request.join(" ")}: ${error}`);
+      return result;
+    };
+    this.#real = { ...(await peers("about")), peers };
+    process.env.FIPPLE_SWITCH_PASSWORD = this.#real.password;
+    return this.#real;
+  }
+
   /** Starts a node for each name, and the switch. `settings` gives each further flags. */
   async start(names, { settings = () => [], env } = {}) {
-    this.switchAddress = `127.0.0.1:${await freePort()}`;
+    this.switchAddress = this.#real?.address ?? `127.0.0.1:${await freePort()}`;
     for (const [place, name] of names.entries()) {
-      const node = new Node(name, join(this.folder, name), await freePort(), await freePort());
+      const api = (place === 0 && this.#real?.api) || `127.0.0.1:${await freePort()}`;
+      const node = new Node(name, join(this.folder, name), api, await freePort());
       const words = [...node.words(), ...settings(place)];
       const isEdge = words.includes("edge");
       // An edge is in another zone than the switch.
@@ -67,8 +97,16 @@ export class Lab {
     await this.connectPhones([]);
   }
 
-  /** Starts the switch anew, with phones that have these settings. They answer by themselves. */
+  /** Connects phones that have these settings. They answer by themselves. */
   async connectPhones(phones) {
+    if (this.#real) for (const phone of phones) await this.#real.peers("register", phone);
+    else await this.#restartSwitch(phones);
+    const status = () =>
+      this.nodes[0].ask("POST", "/v2/cluster/switches/fs1/api", { command: "status" });
+    await eventually("a node is attached", status);
+  }
+
+  async #restartSwitch(phones) {
     if (this.#switch) await kill(this.#switch);
     const words = ["switch", "--listen", this.switchAddress];
     words.push(...this.nodes.flatMap((node) => ["--node", node.api]));
@@ -76,9 +114,6 @@ export class Lab {
       ...phones.flatMap((one) => ["--phone", `${one.username}:${one.password}@${one.realm}`]),
     );
     this.#switch = this.spawn("switch", CONSOLE_SIMULATOR, words);
-    const status = () =>
-      this.nodes[0].ask("POST", "/v2/cluster/switches/fs1/api", { command: "status" });
-    await eventually("a node is attached", status);
   }
 
   /** After a failure, the logs stay. */
@@ -97,8 +132,8 @@ export async function kill(child) {
 }
 
 class Node {
-  constructor(name, folder, apiPort, port) {
-    Object.assign(this, { name, folder, api: `127.0.0.1:${apiPort}`, listen: `127.0.0.1:${port}` });
+  constructor(name, folder, api, port) {
+    Object.assign(this, { name, folder, api, listen: `127.0.0.1:${port}` });
     this.url = `http://${this.api}`;
   }
 

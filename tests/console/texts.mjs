@@ -6,11 +6,16 @@ const NODE = fileURLToPath(new URL("../../node/", import.meta.url));
 
 /** The node's files whose sentences the console shows. */
 const SOURCES = [
+  "../callflow/src/holidays.rs",
   "accounts/operators.rs",
   "accounts/passwords.rs",
   "accounts/people/saving.rs",
   "accounts/rejection.rs",
   "accounts/validation.rs",
+  "api/crossbar/tasks/columns.rs",
+  "api/crossbar/tasks/people.rs",
+  "api/crossbar/tasks/sheet.rs",
+  "carriers/state.rs",
   "emergency.rs",
   "https/acme.rs",
   "https/certificate.rs",
@@ -23,6 +28,7 @@ const SOURCES = [
   "notices/members.rs",
   "notices/sound.rs",
   "notices/warnings.rs",
+  "sounds/converting.rs",
   "stories/telling.rs",
   "stories/wording.rs",
 ];
@@ -55,7 +61,8 @@ export function ofNode() {
       .split("#[cfg(test)]")[0]
       .replace(/^\s*\/\/.*$/gm, "")
       // Neither the log nor commands for the switch reach the console.
-      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*/g, "");
+      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*|"(sofia|hash) .*"/g, "")
+      .replaceAll(`'"'`, "");
     return [...code.matchAll(/"((?:\\[^]|[^"\\])*)"/g)].map(([, text]) => {
       const plain = text.replace(/\\\n\s*/g, "").replaceAll('\\"', '"');
       const holes = numbered(plain.replaceAll("{{", "\0"), /\{[\w:.?]*\}/g);

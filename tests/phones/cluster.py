@@ -39,6 +39,13 @@ class Switch:
         length, _, rest = answer.partition("Content-Length: ")[2].partition("\n\n")
         return rest[: int(length)].strip()
 
+    def asked(self):
+        """The addresses at which the switch asks for phones."""
+        bindings = self.ask("xml_locate configuration configuration name xml_curl.conf")
+        found = re.findall(r'name="gateway-url" value="http://(127\.[\d.]+:\d+)/', bindings)
+        assert found, "the switch asks no node on this machine: run `fipple switch install`"
+        return found
+
     def settings(self):
         """What fipple.toml says about it."""
         return (
@@ -89,16 +96,9 @@ class Cluster:
         """Runs an API command on the switch."""
         return self.run("api", "fs1", *command.split())["result"].strip()
 
-    def asked(self):
-        """The addresses at which the switch asks for phones."""
-        bindings = self.switch.ask("xml_locate configuration configuration name xml_curl.conf")
-        found = re.findall(r'name="gateway-url" value="http://(127\.[\d.]+:\d+)/', bindings)
-        assert found, "the switch asks no node on this machine: run `fipple switch install`"
-        return found
-
     def start(self):
         """Starts the nodes, which serve phones at the addresses that the switch knows."""
-        self.rest.update(zip(NODES, self.asked(), strict=False))
+        self.rest.update(zip(NODES, self.switch.asked(), strict=False))
         self.run("init", "--name", "a", node="a")
         self.start_node("a")
         wait_for("the node attaches", lambda: self.attached() == "a")

@@ -45,6 +45,7 @@ SOUNDS = {
     "ambulance": (2050,),
     "second ambulance": (2200,),
     "stranger": (2350,),
+    "music": (2950,),
 }
 
 SILENCE, OTHER = "silence", "speech or music"

@@ -76,7 +76,7 @@ def prepare(cluster, program):
     command = [program, "switch", "install", "--data-dir", cluster.folder]
     for option, name in folders.items():
         command += [option, cluster.switch.ask(f"global_getvar {name}")]
-    for address in cluster.asked():
+    for address in cluster.switch.asked():
         command += ["--node", f"http://{address}"]
     subprocess.run(command, check=True, capture_output=True, env=ENVIRONMENT)
     for reload in ["reloadxml", "sofia profile internal rescan"]:

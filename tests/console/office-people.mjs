@@ -1,0 +1,110 @@
+// The office test: people, their phones, and the carrier.
+import assert from "node:assert/strict";
+import { audit, choose, fill, phoneOn, press, sees, visit } from "./browser.mjs";
+
+const COLLEAGUES = [
+  ["Jörg", "Müller"],
+  ["Eva", "Roth"],
+  ["Jan", "Weber"],
+  ["Zoë", "Özdemir"],
+  ["Tim", "Braun"],
+  ["Lea", "Koch"],
+  ["Ali", "Yilmaz"],
+  ["Mia", "Wolf"],
+  ["Ben", "Schäfer"],
+  ["Ida", "Lang"],
+  ["Max", "Berg"],
+];
+
+/** As Excel saves it in Germany, with a row that cannot become a person. */
+function spreadsheet() {
+  const rows = COLLEAGUES.map((name) => `${name.join(";")};;`);
+  const all = ["Vorname;Nachname;Durchwahl;E-Mail", ...rows, "Otto;Not;112;", ";;;", ""];
+  const buffer = Buffer.from(all.join("\r\n"), "latin1");
+  return { name: "Personal.csv", mimeType: "application/vnd.ms-excel", buffer };
+}
+
+export async function buildPeople({ lab, step, page, real, node }) {
+  const phones = [];
+
+  await step("the office gets its first person", async () => {
+    await page.goto(node.run("console").link);
+    await fill(page, { Name: "ute", Password: "a long password" });
+    await press(page, "Continue");
+    // A real switch remembers the phones of earlier runs.
+    await fill(page, { "Name of the office": `Praxis ${process.pid}` });
+    await press(page, "Continue");
+    await fill(page, { "First name": "Ute", "Last name": "Lind" });
+    await press(page, "Continue");
+    phones.push(await phoneOn(page));
+    await press(page, "Done");
+  });
+
+  await step("eleven more come from a spreadsheet", async () => {
+    await visit(page, "People");
+    await press(page, "Import a list");
+    await page.getByLabel("File").setInputFiles(spreadsheet());
+    await press(page, "Import");
+    await sees(page, "11 of 12 people were added.");
+    await sees(page, /^Row 13: .*112 is an emergency number/);
+    await sees(page, "Zoë Özdemir");
+    await audit(page);
+    for (const name of COLLEAGUES.slice(0, 3)) {
+      await visit(page, "People", name.join(" "));
+      await sees(page, `Extension ${101 + phones.length}`);
+      await press(page, "Set up again");
+      phones.push(await phoneOn(page));
+    }
+    await lab.connectPhones(phones);
+  });
+
+  await step("a new desk phone waits, is accepted, and gets its keys", async () => {
+    await visit(page, "Phones");
+    await page.getByText("Let desk phones set themselves up").click();
+    await fill(page, {
+      "HTTPS address of the nodes": "https://phones.example",
+      "Address of the switch": phones[0].server,
+    });
+    await press(page, "Create the address");
+    const address = new URL(await page.locator("details code").innerText());
+    const headers = { "User-Agent": "Yealink SIP-T46S 66.86.0.15" };
+    const ask = (path) => fetch(`${node.url}${path}805ec0123456.cfg`, { headers });
+    assert.equal((await ask(address.pathname)).status, 404);
+    await sees(page, "Yealink SIP-T46S");
+    await audit(page);
+    await choose(page, { "Whose phone is it?": "Tim Braun (106)" });
+    await press(page, "Accept");
+    await page.getByText("A new phone waits").waitFor({ state: "detached" });
+    const first = await (await ask(address.pathname)).text();
+    assert.match(first, /user_name = 106\n/);
+    await visit(page, "Phones", "Tim Braun");
+    await sees(page, "The switch has seen no phone with this username");
+    await choose(page, { "Key 2": "Eva Roth" });
+    await press(page, "Save");
+    await sees(page, "Saved");
+    await audit(page);
+    const own = new URL(/server\.url = (\S+)/.exec(first)[1]).pathname.replace(/\/?$/, "/");
+    assert.match(await (await ask(own)).text(), /linekey\.2\.value = 103\n/);
+  });
+
+  await step("a carrier keeps its password when it is changed", async () => {
+    await visit(page, "Carriers");
+    await press(page, "Add a carrier");
+    const Server = real?.carrier ?? "127.0.0.1:9";
+    await fill(page, { Name: "Telco", Server, Username: "telco", Password: "carrier secret" });
+    await press(page, "Save");
+    await sees(page, "Test call");
+    await fill(page, { Name: "Stadtnetz" });
+    await press(page, "Save");
+    await page.locator(".rows a", { hasText: "Stadtnetz" }).waitFor();
+    if (real) await sees(page, "Registered");
+    await audit(page);
+  });
+
+  await step("Jörg gets a login", async () => {
+    await visit(page, "People", "Jörg Müller");
+    await fill(page, { "Login name": "joerg", "Login password": "his long password" });
+    await press(page, "Save");
+    await sees(page, "Saved");
+  });
+}
