@@ -58,9 +58,13 @@ browserTest("an employee", async ({ lab, open, step }) => {
     await audit(page);
     await fill(page, { Büro: "praxis" });
     await press(page, "Anmelden");
-    await sees(page, "Verpasste Anrufe");
-    await sees(page, "Jan Weber");
+    // She has spoken to Jan since he left his message.
+    await sees(page, "Niemand unter den letzten Anrufern.");
     await audit(page);
+    await press(page, "Löschen");
+    await sees(page, "Keine Nachrichten.");
+    await press(page, "Rückgängig");
+    await sees(page, "→ Ute Müller");
     await press(page, "Anrufe");
     await sees(page, "Niemand telefoniert.");
     assert.equal(await page.getByRole("link", { name: "Personen" }).count(), 0);

@@ -195,10 +195,40 @@ export async function buildNumbers({ step, page, node, open }) {
     await audit(page);
   });
 
+  await step("a number is built from nothing, with all that its steps need", async () => {
+    const dialog = page.getByRole("dialog");
+    async function create(button, values, ...ticked) {
+      await press(page, button);
+      await fill(dialog, values);
+      await tick(dialog, ...ticked);
+      await press(dialog, "Save");
+      await dialog.waitFor({ state: "detached" });
+    }
+    await press(page, "Add a number");
+    await fill(page, { Name: "Laboratory", "Extension and outside numbers": "300" });
+    await addStep(page, "ring people");
+    await create("Add a group", { Name: "Technicians" }, "Lea Koch", "Max Berg");
+    await addStep(page, "wait in a queue");
+    await create("Add a queue", { Name: "Results" }, "Ida Lang");
+    await addStep(page, "take a message");
+    await create("Add a mailbox", { Name: "Lab", "Number of the mailbox": "300" });
+    await press(page, "Close");
+    await stepCalled(page, "Wait in the queue").dragTo(page.locator("[data-joint='']"));
+    await choose(page, { Answer: "and nobody answers" });
+    await answer("waits in the queue Results → it rings at Technicians → the caller leaves");
+    await stepCalled(page, "Wait in the queue").press("a");
+    await page.keyboard.type("depending\n");
+    await create("Opening hours", { Name: "Break", Monday: "10-10:15" });
+    await create("Holidays", { Name: "Lab holidays" });
+    await create("Night service", { Name: "Lab closed", "Dial this to switch it on": "*82" });
+    await saveNumber(page);
+    await audit(page);
+  });
+
   await step("the command line finds no fault in what the console has made", async () => {
     const [{ id }] = await node.ask("GET", "/v2/accounts");
-    const all = await node.ask("GET", `/v2/accounts/${id}/callflows?full_docs=true`);
-    for (const name of ["Main number", "Team meeting"]) {
+    const all = await node.ask("GET", `/v2/accounts/${id}/callflows?full_docs=true&paginate=false`);
+    for (const name of ["Main number", "Team meeting", "Laboratory"]) {
       const file = join(node.folder, "callflow.json");
       writeFileSync(file, JSON.stringify(all.find((one) => one.name === name)));
       assert.deepEqual(node.run("flow", "check", file, "--account", id).problems, []);

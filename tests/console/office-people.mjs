@@ -1,5 +1,7 @@
 // The office test: people, their phones, and the carrier.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { audit, choose, fill, phoneOn, press, sees, visit } from "./browser.mjs";
 
 const COLLEAGUES = [
@@ -46,7 +48,7 @@ export async function buildPeople({ lab, step, page, real, node }) {
     await page.getByLabel("File").setInputFiles(spreadsheet());
     await press(page, "Import");
     await sees(page, "11 of 12 people were added.");
-    await sees(page, /^Row 13: .*112 is an emergency number/);
+    await sees(page, /^Row 13: .*112 is an emergency number.* Choose another one/);
     await sees(page, "Zoë Özdemir");
     await audit(page);
     for (const name of COLLEAGUES.slice(0, 3)) {
@@ -98,6 +100,9 @@ export async function buildPeople({ lab, step, page, real, node }) {
     await press(page, "Save");
     await page.locator(".rows a", { hasText: "Stadtnetz" }).waitFor();
     if (real) await sees(page, "Registered");
+    const [[{ id }], file] = [await node.ask("GET", "/v2/accounts"), join(node.folder, "export")];
+    node.run("export", id, file, "--secrets");
+    assert.match(readFileSync(file, "utf8"), /"password":"carrier secret"/);
     await audit(page);
   });
 

@@ -11,6 +11,9 @@ import { t, told } from "../words.js";
 const EXAMPLE = `Name,Extension,Email,Number,MAC address
 Ada Lindqvist,101,ada@example.com,+44 20 7946 0101,80:5e:c0:12:34:56`;
 
+/** What precedes the sentence in an error. */
+const FIELD = /^invalid data: \w+: (?=[^a-z])/;
+
 export function PeopleImport() {
   const [id, setId] = useState();
   const start = async (/** @type {{ csv: File }} */ { csv }) => {
@@ -45,7 +48,7 @@ function Progress({ path }) {
     fetch(`${path}/output`).then(async (response) => {
       // The rows without an ID have failed.
       const rows = [...(await response.text()).matchAll(/^(\d+),,"?(.*?)"?$/gm)];
-      setFailures(rows.map(([, row, why]) => [row, why.replaceAll('""', '"')]));
+      setFailures(rows.map(([, row, why]) => [row, why.replaceAll('""', '"').replace(FIELD, "")]));
     });
   }, [hasEnded]);
   const [added, all] = [task?.success_count ?? 0, task?.total_count ?? 0];

@@ -39,6 +39,10 @@ const INPUT_MAX_BYTES: usize = 128 * 1024;
 const ROWS_MAX: usize = 1_000;
 const ERROR_MAX_CHARACTERS: usize = 100;
 
+/// So many errors can be longer, and keep their advice. People read only the first ones.
+const LONG_ERRORS: u64 = 50;
+const LONG_ERROR_MAX_CHARACTERS: usize = 300;
+
 /// After how many lines a task notes its progress. If its node dies, so many may be tried again.
 const NOTED_ROWS: usize = 50;
 
@@ -328,8 +332,11 @@ impl Run {
                 }
                 Err(problem) => {
                     failed += 1;
-                    let problem = problem.chars().take(ERROR_MAX_CHARACTERS).collect();
-                    vec![number, String::new(), problem]
+                    let most = match failed <= LONG_ERRORS {
+                        true => LONG_ERROR_MAX_CHARACTERS,
+                        false => ERROR_MAX_CHARACTERS,
+                    };
+                    vec![number, String::new(), problem.chars().take(most).collect()]
                 }
             };
             output.extend(lines(vec![line])?);
