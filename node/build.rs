@@ -1,18 +1,55 @@
-//! Compresses the files of the web console, and writes the table from which the node serves them.
+//! Compresses the texts that the program carries: see `src/packed.rs`. For the web console, it also
+//! writes the table from which the node serves its files.
 
-fn main() -> std::io::Result<()> {
-    println!("cargo::rerun-if-changed=build.rs");
+#![expect(clippy::disallowed_methods, reason = "it runs in the build, not in a node")]
+
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+/// The folders with these texts, and how the names of their files end.
+const PACKED: [(&str, &str); 4] = [
+    ("deploy/freeswitch", ".xml"),
+    ("deploy/freeswitch/scripts", ".lua"),
+    ("node/src/api", ".html"),
+    ("node/src/api", ".json"),
+];
+
+const BEST_COMPRESSION: u8 = 10;
+
+fn main() -> io::Result<()> {
+    let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
+    pack(&out)?;
     #[cfg(feature = "console")]
-    console::embed()?;
+    console::embed(&out)?;
+    Ok(())
+}
+
+fn pack(out: &Path) -> io::Result<()> {
+    // The simulator's node runs this script from its own folder.
+    let here = env::current_dir()?;
+    let root = here.ancestors().find(|folder| folder.join("deploy").is_dir());
+    let root = root.ok_or(io::ErrorKind::NotFound)?;
+    for (folder, ending) in PACKED {
+        println!("cargo::rerun-if-changed={}", root.join(folder).display());
+        for entry in fs::read_dir(root.join(folder))? {
+            let path = entry?.path();
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            if name.ends_with(ending) {
+                let text = fs::read_to_string(&path)?;
+                let packed =
+                    miniz_oxide::deflate::compress_to_vec(text.as_bytes(), BEST_COMPRESSION);
+                fs::write(out.join(format!("{name}.deflate")), packed)?;
+            }
+        }
+    }
     Ok(())
 }
 
 #[cfg(feature = "console")]
-#[expect(clippy::disallowed_methods, reason = "it runs in the build, not in a node")]
 mod console {
+    use std::fs;
     use std::io::{self, Write};
-    use std::path::{Path, PathBuf};
-    use std::{env, fs};
+    use std::path::Path;
 
     use flate2::write::GzEncoder;
     use flate2::{Compression, Crc};
@@ -44,9 +81,8 @@ mod console {
         Ok(())
     }
 
-    pub(super) fn embed() -> io::Result<()> {
+    pub(super) fn embed(out: &Path) -> io::Result<()> {
         println!("cargo::rerun-if-changed={FOLDER}");
-        let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
         let mut paths = Vec::new();
         gather(FOLDER, &mut paths)?;
         paths.sort();

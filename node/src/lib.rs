@@ -39,6 +39,7 @@ mod notices;
 mod outbox;
 #[cfg(any(feature = "s3", feature = "webhooks"))]
 mod outside;
+mod packed;
 mod provisioning;
 mod questions;
 mod records;

@@ -13,12 +13,13 @@ use super::outcome::{Failure, Success};
 use super::route::{Access, Content, Handler, Route};
 use super::state::ApiState;
 use crate::accounts::types::TYPES;
+use crate::packed::{Packed, packed};
 
 /// Everything in `/openapi.json` that does not follow from the table of routes.
-const SCHEMAS: &str = include_str!("openapi.json");
+const SCHEMAS: Packed = packed!("openapi.json");
 
 /// Shows `/openapi.json` in a browser. Loads nothing from other servers.
-const DOCS: &str = include_str!("docs.html");
+const DOCS: Packed = packed!("docs.html");
 
 /// The errors of routes outside of accounts: the status, the name of the response in
 /// `/openapi.json`, and its description with the words for programs.
@@ -77,7 +78,7 @@ pub(super) async fn document(State(state): State<Arc<ApiState>>) -> impl IntoRes
 pub(super) async fn docs() -> impl IntoResponse {
     let policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
                   connect-src 'self'";
-    ([(header::CONTENT_SECURITY_POLICY, policy)], Html(DOCS))
+    ([(header::CONTENT_SECURITY_POLICY, policy)], Html(DOCS.text()))
 }
 
 /// Builds the response of `GET /v2`.
@@ -92,7 +93,7 @@ pub(super) fn list_of(routes: &[Route]) -> Value {
 /// Builds the response of `GET /openapi.json`.
 pub(super) fn document_of(routes: &[Route]) -> Bytes {
     // A test checks that this is JSON.
-    let mut document: Value = serde_json::from_str(SCHEMAS).unwrap_or_default();
+    let mut document: Value = serde_json::from_str(&SCHEMAS.text()).unwrap_or_default();
     for kind in &TYPES {
         let mut schema = kind.schema();
         if let Some(schema) = schema.as_object_mut() {

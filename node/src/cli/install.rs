@@ -100,8 +100,8 @@ fn copy(scripts: Option<&Path>, dialplan: Option<&Path>) -> Result<Vec<String>, 
     let mut disk = Disk::default();
     if let Some(directory) = scripts {
         check(directory)?;
-        for (name, text) in SCRIPTS {
-            disk.put(&directory.join(name), Present::Replace, text, None)?;
+        for (name, file) in SCRIPTS {
+            disk.put(&directory.join(name), Present::Replace, &file.text(), None)?;
         }
         disk.report.push(
             "Running calls use the new scripts from their next step on, without a reload.".into(),
@@ -109,8 +109,8 @@ fn copy(scripts: Option<&Path>, dialplan: Option<&Path>) -> Result<Vec<String>, 
     }
     if let Some(directory) = dialplan {
         check(directory)?;
-        for (name, present, text) in DIALPLAN {
-            disk.put(&directory.join(name), present, text, None)?;
+        for (name, present, file) in DIALPLAN {
+            disk.put(&directory.join(name), present, &file.text(), None)?;
         }
         disk.change(&directory.join(FLOWS), |text| Some(choosable_flow(text)))?;
         let stock = directory.join("default.xml");
@@ -154,8 +154,8 @@ mod tests {
         assert!(both().contains(INCLUDE));
         fs::write(directory.join("default.xml"), INCLUDE).unwrap();
         assert!(!both().contains(INCLUDE));
-        for (name, text) in SCRIPTS {
-            assert_eq!(fs::read_to_string(directory.join(name)).unwrap(), text);
+        for (name, file) in SCRIPTS {
+            assert_eq!(fs::read_to_string(directory.join(name)).unwrap(), file.text());
         }
         assert_eq!(fs::read_to_string(&theirs).unwrap(), "theirs");
         let refused = copy(Some(&directory.join("scirpts")), None).unwrap_err().to_string();

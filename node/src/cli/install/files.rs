@@ -1,5 +1,7 @@
 //! The files that `fipple switch install` writes. `deploy/freeswitch/README.md` describes them.
 
+use crate::packed::{Packed, packed};
+
 /// What happens to a file that is already there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Present {
@@ -12,38 +14,23 @@ pub(super) enum Present {
 }
 
 /// The scripts of this version. A node checks for the first four when it attaches.
-pub(super) const SCRIPTS: [(&str, &str); 16] = [
-    ("fipple_step.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_step.lua")),
-    ("fipple_fence.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_fence.lua")),
-    (
-        "fipple_watchdog.lua",
-        include_str!("../../../../deploy/freeswitch/scripts/fipple_watchdog.lua"),
-    ),
-    (
-        "fipple_fallback.lua",
-        include_str!("../../../../deploy/freeswitch/scripts/fipple_fallback.lua"),
-    ),
-    ("fipple_legs.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_legs.lua")),
-    (
-        "fipple_arrival.lua",
-        include_str!("../../../../deploy/freeswitch/scripts/fipple_arrival.lua"),
-    ),
-    ("fipple_park.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_park.lua")),
-    ("fipple_phones.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_phones.lua")),
-    ("fipple_pickup.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_pickup.lua")),
-    ("fipple_pins.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_pins.lua")),
-    ("fipple_queue.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_queue.lua")),
-    ("fipple_record.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_record.lua")),
-    (
-        "fipple_records.lua",
-        include_str!("../../../../deploy/freeswitch/scripts/fipple_records.lua"),
-    ),
-    ("fipple_lamps.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_lamps.lua")),
-    ("fipple_sounds.lua", include_str!("../../../../deploy/freeswitch/scripts/fipple_sounds.lua")),
-    (
-        "fipple_carriers.lua",
-        include_str!("../../../../deploy/freeswitch/scripts/fipple_carriers.lua"),
-    ),
+pub(super) const SCRIPTS: [(&str, Packed); 16] = [
+    ("fipple_step.lua", packed!("fipple_step.lua")),
+    ("fipple_fence.lua", packed!("fipple_fence.lua")),
+    ("fipple_watchdog.lua", packed!("fipple_watchdog.lua")),
+    ("fipple_fallback.lua", packed!("fipple_fallback.lua")),
+    ("fipple_legs.lua", packed!("fipple_legs.lua")),
+    ("fipple_arrival.lua", packed!("fipple_arrival.lua")),
+    ("fipple_park.lua", packed!("fipple_park.lua")),
+    ("fipple_phones.lua", packed!("fipple_phones.lua")),
+    ("fipple_pickup.lua", packed!("fipple_pickup.lua")),
+    ("fipple_pins.lua", packed!("fipple_pins.lua")),
+    ("fipple_queue.lua", packed!("fipple_queue.lua")),
+    ("fipple_record.lua", packed!("fipple_record.lua")),
+    ("fipple_records.lua", packed!("fipple_records.lua")),
+    ("fipple_lamps.lua", packed!("fipple_lamps.lua")),
+    ("fipple_sounds.lua", packed!("fipple_sounds.lua")),
+    ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
 ];
 
 /// The name of the file with the extension that hands calls to fipple, relative to the dialplan
@@ -52,9 +39,9 @@ pub(super) const FLOWS: &str = "default/00_fipple.xml";
 
 /// What runs the steps of calls on a switch without mod_lua, and the extension that sends calls to
 /// fipple. They are relative to the dialplan directory.
-pub(super) const DIALPLAN: [(&str, Present, &str); 2] = [
-    ("fipple.xml", Present::Replace, include_str!("../../../../deploy/freeswitch/fipple_step.xml")),
-    (FLOWS, Present::Keep, include_str!("../../../../deploy/freeswitch/fipple.xml")),
+pub(super) const DIALPLAN: [(&str, Present, Packed); 2] = [
+    ("fipple.xml", Present::Replace, packed!("fipple_step.xml")),
+    (FLOWS, Present::Keep, packed!("fipple.xml")),
 ];
 
 /// The name of the file with the settings of the site, relative to the configuration directory.
@@ -64,42 +51,14 @@ pub(super) const SITE: &str = "dialplan/fipple/site.xml";
 pub(super) const NODES: &str = "autoload_configs/xml_curl.conf.xml";
 
 /// What phones need. The files are relative to the configuration directory.
-pub(super) const PHONES: [(&str, Present, &str); 9] = [
-    (SITE, Present::Keep, include_str!("../../../../deploy/freeswitch/site.xml")),
-    (
-        "dialplan/fipple_phones.xml",
-        Present::Replace,
-        include_str!("../../../../deploy/freeswitch/phones.xml"),
-    ),
-    (
-        "dialplan/public/00_fipple_carriers.xml",
-        Present::Replace,
-        include_str!("../../../../deploy/freeswitch/carriers.xml"),
-    ),
-    (
-        "sip_profiles/external/fipple.xml",
-        Present::Replace,
-        include_str!("../../../../deploy/freeswitch/gateways.xml"),
-    ),
-    (
-        "directory/fipple_phones.xml",
-        Present::Replace,
-        include_str!("../../../../deploy/freeswitch/directory.xml"),
-    ),
-    (
-        "sip_profiles/fipple/internal.xml",
-        Present::Replace,
-        include_str!("../../../../deploy/freeswitch/profile.xml"),
-    ),
-    (
-        "sip_profiles/fipple/external.xml",
-        Present::Replace,
-        include_str!("../../../../deploy/freeswitch/external.xml"),
-    ),
-    (
-        "autoload_configs/json_cdr.conf.xml",
-        Present::Save,
-        include_str!("../../../../deploy/freeswitch/json_cdr.conf.xml"),
-    ),
-    (NODES, Present::Save, include_str!("../../../../deploy/freeswitch/xml_curl.conf.xml")),
+pub(super) const PHONES: [(&str, Present, Packed); 9] = [
+    (SITE, Present::Keep, packed!("site.xml")),
+    ("dialplan/fipple_phones.xml", Present::Replace, packed!("phones.xml")),
+    ("dialplan/public/00_fipple_carriers.xml", Present::Replace, packed!("carriers.xml")),
+    ("sip_profiles/external/fipple.xml", Present::Replace, packed!("gateways.xml")),
+    ("directory/fipple_phones.xml", Present::Replace, packed!("directory.xml")),
+    ("sip_profiles/fipple/internal.xml", Present::Replace, packed!("profile.xml")),
+    ("sip_profiles/fipple/external.xml", Present::Replace, packed!("external.xml")),
+    ("autoload_configs/json_cdr.conf.xml", Present::Save, packed!("json_cdr.conf.xml")),
+    (NODES, Present::Save, packed!("xml_curl.conf.xml")),
 ];

@@ -31,17 +31,17 @@ pub(super) fn install(
     random: &dyn Random,
 ) -> Result<Vec<String>, Error> {
     let (mut disk, conf) = (Disk::default(), &folders.conf);
-    for (name, text) in SCRIPTS {
-        disk.put(&folders.scripts.join(name), Present::Replace, text, None)?;
+    for (name, file) in SCRIPTS {
+        disk.put(&folders.scripts.join(name), Present::Replace, &file.text(), None)?;
     }
-    for (name, present, text) in DIALPLAN {
-        disk.put(&conf.join("dialplan").join(name), present, text, None)?;
+    for (name, present, file) in DIALPLAN {
+        disk.put(&conf.join("dialplan").join(name), present, &file.text(), None)?;
     }
     let flows = conf.join("dialplan").join(FLOWS);
     disk.change(&flows, |text| Some(choosable_flow(text)))?;
     let event_socket = conf.join("autoload_configs/event_socket.conf.xml");
-    for (name, present, text) in PHONES {
-        let path = conf.join(name);
+    for (name, present, file) in PHONES {
+        let (path, text) = (conf.join(name), &file.text());
         let before = read(&path)?.filter(|_| present == Present::Save).unwrap_or_default();
         if name == NODES && choices.nodes.is_empty() && before.contains("fipple") {
             disk.put(&path, Present::Keep, text, None)?;
@@ -83,14 +83,14 @@ pub(super) fn install(
 /// Removes everything that [`install`] has written, and restores what was there before.
 pub(super) fn remove(folders: &Folders) -> Result<Vec<String>, Error> {
     let (mut disk, conf) = (Disk::default(), &folders.conf);
-    for (name, text) in SCRIPTS {
-        disk.remove(&folders.scripts.join(name), Present::Replace, text)?;
+    for (name, file) in SCRIPTS {
+        disk.remove(&folders.scripts.join(name), Present::Replace, &file.text())?;
     }
-    for (name, present, text) in DIALPLAN {
-        disk.remove(&conf.join("dialplan").join(name), present, text)?;
+    for (name, present, file) in DIALPLAN {
+        disk.remove(&conf.join("dialplan").join(name), present, &file.text())?;
     }
-    for (name, present, text) in PHONES {
-        disk.remove(&conf.join(name), present, text)?;
+    for (name, present, file) in PHONES {
+        disk.remove(&conf.join(name), present, &file.text())?;
     }
     for (name, _) in CHANGES {
         disk.undo(&conf.join(name), undo)?;
