@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { audit, choose, fill, phoneOn, press, sees, visit } from "./browser.mjs";
+import { audit, choose, fill, phoneOn, press, sees, tick, visit } from "./browser.mjs";
+import { eventually } from "./lab.mjs";
 
 const COLLEAGUES = [
   ["Jörg", "Müller"],
@@ -104,6 +105,17 @@ export async function buildPeople({ lab, step, page, real, node }) {
     node.run("export", id, file, "--secrets");
     assert.match(readFileSync(file, "utf8"), /"password":"carrier secret"/);
     await audit(page);
+  });
+
+  // No test dials an emergency number here: a real switch may have a real gateway for it.
+  await step("the carrier takes the office's emergency calls", async () => {
+    await tick(page, "Send the emergency calls");
+    await press(page, "Save");
+    const [{ id }] = await node.ask("GET", "/v2/accounts");
+    await eventually("the office has the gateway", async () => {
+      const [gateway] = await node.ask("GET", `/v2/accounts/${id}/resources/status`);
+      return gateway.is_for_emergencies;
+    });
   });
 
   await step("Jörg gets a login", async () => {

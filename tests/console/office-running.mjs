@@ -58,7 +58,7 @@ export async function runOffice({ step, page, open, node }) {
     await audit(page);
   });
 
-  await step("Jörg forwards his calls, and can ring only his own phone", async () => {
+  await step("Jörg changes his settings, and can ring only his own phone", async () => {
     const phoneOf = (person) => below(`devices/${person.phones[0].id}`);
     const his = await open();
     await his.goto(node.url);
@@ -80,6 +80,12 @@ export async function runOffice({ step, page, open, node }) {
       (await node.ask("GET", below("calls/live"))).find(({ legs }) => legs[1]?.answered_at_ms),
     );
     await node.ask("POST", below(`channels/${call.id}`), { action: "hangup" });
+    await fill(his, { "New password": "his second password" });
+    await press(his, "Save");
+    await his.getByRole("button", { name: "Log in" }).waitFor();
+    await fill(his, { Name: "joerg", Password: "his second password" });
+    await press(his, "Log in");
+    await sees(his, "Missed calls");
   });
 
   await step("the calls of the month open in a spreadsheet", async () => {
@@ -92,6 +98,24 @@ export async function runOffice({ step, page, open, node }) {
       return file.includes("Jörg Müller") && file;
     });
     assert.equal(text[0], "\uFEFF");
+  });
+
+  await step("a phone that is removed by a command leaves the page", async () => {
+    const door = node.run("phone", "add", id, "190");
+    await visit(page, "Phones", "190");
+    const removed = node.run("phone", "remove", id, door.username);
+    assert.equal(removed.deleted_callflows.length, 1);
+    await sees(page, "This was deleted.");
+  });
+
+  await step("a deleted carrier takes no emergency calls", async () => {
+    await visit(page, "Carriers", "Stadtnetz");
+    await sees(page, "Test call");
+    await press(page, "Delete");
+    await press(page.getByRole("dialog"), "Delete");
+    await sees(page, "Without a carrier");
+    const stored = () => node.ask("GET", `/v2/databases/account.${id}/documents/${id}`);
+    await eventually("its gateway is gone", async () => !(await stored()).pvt_emergency_gateway);
   });
 
   await step("deleting something in use names the numbers that lose it", async () => {

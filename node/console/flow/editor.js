@@ -64,7 +64,8 @@ export function Editor({ callflow, things }) {
     saving.run(async () => {
       const saved = await saveCallflow({ id, base, draft, things, overwrites, keep });
       reset();
-      if (!id) go(`/numbers/${saved.id}`, { replace: true });
+      if (!id && location.pathname === "/numbers/new")
+        go(`/numbers/${saved.id}`, { replace: true });
     });
   useEffect(() => {
     const pressed = (/** @type {KeyboardEvent & { target: Element }} */ event) => {

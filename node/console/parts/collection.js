@@ -34,7 +34,9 @@ export function Collection(properties) {
         </a>
       </li>`;
   };
-  const saved = (/** @type {Doc} */ one) => go(`${path}/${one.id}`, { replace: true });
+  // Somebody may have gone to another page before the node answers.
+  const saved = (/** @type {Doc} */ one) =>
+    location.pathname === `${path}/${id}` && go(`${path}/${one.id}`, { replace: true });
   return html`
     <div class=${id ? "split open" : "split"}>
       <div class="page">
