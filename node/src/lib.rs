@@ -7,6 +7,7 @@
 
 pub mod accounts;
 pub mod api;
+mod attached;
 pub mod calls;
 mod carriers;
 mod changes;

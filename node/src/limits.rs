@@ -25,36 +25,46 @@ pub use crate::api::server::{
     API_ACCEPT_RETRY, API_CONNECTIONS_MAX, API_CROWDED_HEADER_READ_TIMEOUT, API_HEADER_MAX_BYTES,
     API_HEADER_READ_TIMEOUT, API_STOP_TIMEOUT, API_TLS_HANDSHAKE_TIMEOUT, API_WRITE_STALL_TIMEOUT,
 };
-pub use crate::calls::appoint::{APPOINT_CONCURRENCY, APPOINT_SINGLY_MAX, APPOINT_TIMEOUT_MS};
-pub use crate::calls::attached::EPOCH_RAISED_PAUSE_MS;
+pub use crate::attached::appoint::{APPOINT_CONCURRENCY, APPOINT_SINGLY_MAX, APPOINT_TIMEOUT_MS};
+pub use crate::attached::claims::EPOCH_MAX;
+pub use crate::attached::clock::CLOCK_SET_BACK_US;
+pub use crate::attached::commands::{CONVERSATION_LEFT_MS, CONVERSATION_LOOK_MS};
+pub use crate::attached::inventory::{INVENTORY_LATE_MS, INVENTORY_SILENT_MS};
+pub use crate::attached::lease::{LEASE_LEFT_SECONDS, LEASE_NODES_PER_COMMAND};
+pub use crate::attached::measure::TAKEOVER_COUNTED_MS;
+pub use crate::attached::outcomes::{
+    BRIDGE_OBSERVED_MS, COMMAND_BEGINS_MS, COMMAND_OBSERVED_MS, DIGITS_AWAITED_MS,
+};
+pub use crate::attached::queue::{COMMANDS_UNSTARTED_MAX, UNSTARTED_FORGOTTEN_MS};
+pub use crate::attached::reach::{OWNER_ANSWER_MS, OWNER_MISSED_MAX, OWNERS_ASKED_MS};
+pub use crate::attached::serving::{
+    EVENTS_CHECK_MS, RECONCILE_INTERVAL_MS, SCRIPTS_INTERVAL_MS, SHOW_CHANNELS_LAG_MS,
+};
+pub use crate::attached::session::GATE_HEARD_MAX;
+pub use crate::attached::spare_cpu::SPARE_CPU_PERCENT;
+pub use crate::attached::standing::UNKNOWN_NODE_GRACE_MS;
+pub use crate::attached::supervisor::{
+    SWITCH_RECONNECT_FIRST_MS, SWITCH_RECONNECT_LONGEST_MS, SWITCH_RESTART_MS, SWITCH_RETURN_MS,
+};
+pub use crate::attached::switch::EPOCH_RAISED_PAUSE_MS;
+pub use crate::attached::table::{TABLE_ENDED_CHANNELS, TABLE_MAX_CHANNELS};
+pub use crate::attached::trace::{
+    TRACE_ANSWER_ENTRIES, TRACE_CALL_BYTES, TRACE_ENTRIES, TRACE_MAX_BYTES,
+};
 pub use crate::calls::attendance::{OWNED_RETURN_MS, OWNED_UNATTENDED_MS};
-pub use crate::calls::channel::CHANNEL_TEXT_MAX_BYTES;
-pub use crate::calls::claims::EPOCH_MAX;
-pub use crate::calls::clock::CLOCK_SET_BACK_US;
-pub use crate::calls::handler::{CONVERSATION_LEFT_MS, CONVERSATION_LOOK_MS};
 pub use crate::calls::listing::{LIST_MAX_CHANNELS, LIST_PAGE_CHANNELS, LIST_TIMEOUT_MS};
 pub use crate::calls::load::{LOAD_INTERVAL, LOAD_TOLD_AT_ONCE};
 pub use crate::calls::locations::LOCATIONS_KEPT;
-pub use crate::calls::measure::TAKEOVER_COUNTED_MS;
-pub use crate::calls::outcomes::{
-    BRIDGE_OBSERVED_MS, COMMAND_BEGINS_MS, COMMAND_OBSERVED_MS, DIGITS_AWAITED_MS,
-};
 pub use crate::calls::owned::{
     FLOW_TIMER_MS, OWNED_ASK_BURST, OWNED_MAX_CALLS, OWNED_QUIET_MS, OWNED_WITH_EDGES_MAX_CALLS,
     STEP_REQUEST_TIMEOUT_MS,
 };
-pub use crate::calls::queue::{COMMANDS_UNSTARTED_MAX, UNSTARTED_FORGOTTEN_MS};
-pub use crate::calls::reach::{OWNER_ANSWER_MS, OWNER_MISSED_MAX, OWNERS_ASKED_MS};
 pub use crate::calls::recovered::LOST_CALLS_MAX;
 pub use crate::calls::route::{
     COMMAND_ATTEMPT_MS, COMMAND_DEADLINE_MS, COMMAND_RETRY_MS, DIGITS_WAIT_SECONDS,
     FIND_TIMEOUT_MS, OUT_OF_REACH_MS,
 };
-pub use crate::calls::table::{TABLE_ENDED_CHANNELS, TABLE_MAX_CHANNELS};
-pub use crate::calls::trace::gather::TRACE_TIMEOUT_MS;
-pub use crate::calls::trace::{
-    TRACE_ANSWER_ENTRIES, TRACE_CALL_BYTES, TRACE_ENTRIES, TRACE_MAX_BYTES,
-};
+pub use crate::calls::trace::TRACE_TIMEOUT_MS;
 pub use crate::calls::{APPOINT_RETRY_MS, DRAIN_TIMEOUT_MS, SHUTDOWN_TIMEOUT_MS};
 pub use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
 pub use crate::cli::documents::CLIENT_PULL_TIMEOUT;
@@ -87,27 +97,16 @@ pub use crate::switch::commands::DTMF_DIGITS_MAX;
 pub use crate::switch::connection::{
     GATE_COMMANDS_RESERVED, SWITCH_OUTGOING_MAX_BYTES, SWITCH_PENDING_COMMANDS, SWITCH_PENDING_JOBS,
 };
+pub use crate::switch::dump::CHANNEL_TEXT_MAX_BYTES;
 pub use crate::switch::fallback::{
     FALLBACK_SECONDS_DEFAULT, FALLBACK_SECONDS_MAX, FALLBACK_SECONDS_MIN,
-    LEASE_GRANULARITY_SECONDS, LEASE_WATCHDOG_SECONDS, NAME_MAX_BYTES, TAKEOVER_WORST_MS,
-};
-pub use crate::switch::inventory::{INVENTORY_LATE_MS, INVENTORY_SILENT_MS};
-pub use crate::switch::lease::{
-    LEASE_LEFT_SECONDS, LEASE_NODES_PER_COMMAND, LEASE_RENEWAL_SECONDS,
+    LEASE_GRANULARITY_SECONDS, LEASE_RENEWAL_SECONDS, LEASE_WATCHDOG_SECONDS, NAME_MAX_BYTES,
+    TAKEOVER_WORST_MS,
 };
 pub use crate::switch::login::{SWITCH_CONNECT_TIMEOUT_MS, SWITCH_LOGIN_TIMEOUT_MS};
 pub use crate::switch::originate::ORIGINATE_TIMEOUT_SECONDS;
-pub use crate::switch::serving::{
-    EVENTS_CHECK_MS, RECONCILE_INTERVAL_MS, SCRIPTS_INTERVAL_MS, SHOW_CHANNELS_LAG_MS,
-};
-pub use crate::switch::session::GATE_HEARD_MAX;
-pub use crate::switch::snapshot::SNAPSHOT_CONCURRENCY;
-pub use crate::switch::spare_cpu::SPARE_CPU_PERCENT;
-pub use crate::switch::standing::UNKNOWN_NODE_GRACE_MS;
-pub use crate::switch::supervisor::{
-    SWITCH_RECONNECT_FIRST_MS, SWITCH_RECONNECT_LONGEST_MS, SWITCH_RESTART_MS, SWITCH_RETURN_MS,
-};
 pub use crate::switch::takeover::SCRIPT_CALLS_MAX;
+pub use crate::switch::takeover::SNAPSHOT_CONCURRENCY;
 pub use crate::terminal::client::{
     CLIENT_ANSWER_MAX_BYTES, CLIENT_ANSWER_TIMEOUT, CLIENT_CONNECT_TIMEOUT,
 };

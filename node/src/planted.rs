@@ -12,7 +12,7 @@ use futures_util::FutureExt;
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::calls::reach::Reach;
+use crate::attached::reach::Reach;
 use crate::events::{Events, Filter, Listening, LiveEvent};
 
 pub(crate) use fipple_cluster::planted::admit;

@@ -11,9 +11,6 @@ use std::path::{Path, PathBuf};
 
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
-/// They share tables until they are split by role: the attached node, the owner, any node.
-const EXCEPTION: [&str; 2] = ["calls", "switch"];
-
 /// Names of the whole crate rather than of a module.
 const SHARED: [&str; 5] = ["error", "lib", "limits", "main", "planted"];
 
@@ -80,16 +77,6 @@ fn reached<'a>(imports: &'a Imports, from: &str) -> BTreeSet<&'a str> {
     reached
 }
 
-/// Removes the one import of the exception that points upwards.
-fn without_exception(mut imports: Imports) -> Imports {
-    let [upper, lower] = EXCEPTION;
-    assert!(
-        imports.get_mut(lower).unwrap().remove(upper),
-        "{lower} no longer imports {upper}: remove the exception"
-    );
-    imports
-}
-
 /// Mermaid's drawing of the imports, without those that follow from others.
 fn drawing(imports: &Imports) -> String {
     let mut drawing = String::from("```mermaid\ngraph TD\n");
@@ -103,14 +90,13 @@ fn drawing(imports: &Imports) -> String {
             }
         }
     }
-    let [upper, lower] = EXCEPTION;
-    drawing.push_str(&format!("    {lower} -.-> {upper}\n```\n"));
+    drawing.push_str("```\n");
     drawing
 }
 
 #[test]
 fn imports_go_in_one_direction_only() {
-    let imports = without_exception(imports());
+    let imports = imports();
     for module in imports.keys() {
         assert!(
             !reached(&imports, module).contains(module.as_str()),
@@ -126,7 +112,7 @@ fn the_architecture_page_draws_the_modules_as_they_are() {
     let page = fs::read_to_string(&path).unwrap();
     let (before, rest) = page.split_once(BEGIN).expect("the page has a place for the drawing");
     let (drawn, after) = rest.split_once(END).expect("the drawing has an end");
-    let expected = drawing(&without_exception(imports()));
+    let expected = drawing(&imports());
     if std::env::var_os("UPDATE_DOCS").is_some() {
         fs::write(&path, format!("{before}{BEGIN}{expected}{END}{after}")).unwrap();
         return;

@@ -8,17 +8,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_protocol::NodeId;
-use fipple_protocol::call::{DecidedStep, Flow, Origin, Place};
+use fipple_protocol::call::{DecidedStep, Origin, Place};
 use fipple_protocol::esl::names;
 use fipple_protocol::peer::{ChannelInfo, Refusal, Request, Response};
 use serde_json::{Map, Value};
 
-use super::channel::{ChannelData, bounded};
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
 use crate::switch::Fallback;
-
-/// The variable with the position and the outcome of the last step.
-pub(crate) const PLACE_VARIABLE: &str = "fipple_place";
+use crate::switch::stored::CALLFLOWS_REALM;
 
 /// Decides the steps of accounts' calls. The owner of a call asks for each step once.
 #[async_trait]
@@ -55,7 +52,7 @@ pub struct SwitchStore<'a> {
 
 impl SwitchStore<'_> {
     /// Where the switch keeps callflows.
-    pub(crate) const CALLFLOWS: &'static str = "fipple_callflow";
+    pub(crate) const CALLFLOWS: &'static str = CALLFLOWS_REALM;
 
     /// Where it keeps when each was last started.
     pub(crate) const STARTS: &'static str = "fipple_started";
@@ -158,27 +155,6 @@ fn fallback_of(task: &str) -> String {
             format!("{extension} {dialplan} {context}")
         }
     }
-}
-
-/// Who makes a call, from the variables that the switch set before it parked; none if the call does
-/// not belong to an account.
-pub(super) fn origin(flow: Option<&str>, data: &impl ChannelData) -> Option<Box<Origin>> {
-    if flow != Some(Flow::ACCOUNT) {
-        return None;
-    }
-    let text = |name| data.variable(name).map(bounded).unwrap_or_default();
-    Some(Box::new(Origin {
-        account: text("fipple_account"),
-        device: text("fipple_device"),
-        carrier: text("fipple_carrier"),
-        realm: text("fipple_realm"),
-        actor: text("fipple_actor"),
-    }))
-}
-
-/// The position that the channel stores.
-pub(super) fn place(data: &impl ChannelData) -> Option<Box<Place>> {
-    data.variable(PLACE_VARIABLE).and_then(|text| Place::read(&text)).map(Box::new)
 }
 
 #[cfg(test)]

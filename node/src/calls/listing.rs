@@ -9,7 +9,7 @@ use fipple_protocol::peer::{ChannelInfo, Request, Response};
 use tokio::task::JoinSet;
 
 use super::Calls;
-use super::peers::Peers;
+use crate::attached::peers::Peers;
 use crate::cluster::{Member, MemberState, Members, SwitchLink};
 use crate::request_id;
 

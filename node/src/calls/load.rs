@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::metrics::CallMetrics;
-use super::peers::Peers;
+use crate::attached::peers::Peers;
 use crate::cluster::{Load, MemberState};
 
 /// How often a node may tell its load on average. Each time is copied to every node: at 100 busy

@@ -4,9 +4,11 @@ use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 
-use super::control_metrics::{ControlMetrics, SwitchControl};
+use crate::attached::control_metrics::ControlMetrics;
+use crate::attached::gate_metrics::GateMetrics;
+use crate::attached::metrics::SwitchMetrics;
 use crate::metrics::{Counter, Family, Gauge};
-use crate::switch::metrics::{GateCounters, GateMetrics};
+use crate::switch::connection::Traffic;
 
 /// Of all switches and calls of this node. Cloning yields the same figures.
 #[derive(Clone, Debug)]
@@ -28,20 +30,6 @@ pub struct CallMetrics {
     pub(crate) command_seconds: Histogram,
     /// Calls that this node owns.
     pub(crate) owned: Gauge,
-}
-
-/// The figures of one switch.
-#[derive(Clone, Debug)]
-pub(crate) struct SwitchMetrics {
-    pub(crate) events: Counter,
-    pub(crate) bytes_received: Counter,
-    pub(crate) gaps: Counter,
-    pub(crate) channels: Gauge,
-    pub(crate) attached: Gauge,
-    pub(crate) attachments: Counter,
-    pub(crate) control: SwitchControl,
-    pub(crate) lease_renewals_failed: Counter,
-    pub(crate) gate: GateCounters,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, EncodeLabelSet)]
@@ -129,9 +117,11 @@ impl CallMetrics {
     pub(crate) fn switch(&self, name: &str) -> SwitchMetrics {
         let label = SwitchLabel { switch: name.to_owned() };
         SwitchMetrics {
-            events: self.events.get_or_create(&label),
-            bytes_received: self.bytes_received.get_or_create(&label),
-            gaps: self.gaps.get_or_create(&label),
+            traffic: Traffic {
+                events: self.events.get_or_create(&label),
+                bytes_received: self.bytes_received.get_or_create(&label),
+                gaps: self.gaps.get_or_create(&label),
+            },
             channels: self.channels.get_or_create(&label),
             attached: self.attached.get_or_create(&label),
             attachments: self.attachments.get_or_create(&label),

@@ -1,44 +1,26 @@
-//! What is done with calls.
+//! Call control on any node.
 //!
-//! The node that is attached to a switch keeps a `table` of its channels and appoints an owner for
-//! every call that fipple controls (`claims`, `appoint`). The owner runs the call's flow (`owned`).
-//! Any node finds any channel and carries a command to it, by way of the call's owner (`route`).
+//! The owner of a call runs its flow (`owned`). Any node finds any channel and carries a command to
+//! it, by way of the call's owner (`route`). `handler` answers other nodes. The module `attached`
+//! has the work of the node that is attached to the call's switch.
 
-pub(crate) mod appoint;
-pub(crate) mod attached;
 pub(crate) mod attendance;
 pub(crate) mod callflow;
-pub(crate) mod channel;
-pub(crate) mod claims;
-pub(crate) mod clock;
 mod config;
 mod control;
-mod control_metrics;
-mod deaths;
-mod fenced;
 pub(crate) mod handler;
-mod keyed;
-mod legs;
 pub(crate) mod listing;
 pub(crate) mod load;
 pub(crate) mod locations;
-pub(crate) mod measure;
-mod merge;
 pub(crate) mod metrics;
-pub(crate) mod outcomes;
 pub(crate) mod owned;
-pub(crate) mod peers;
-pub(crate) mod queue;
-pub(crate) mod reach;
 pub(crate) mod recovered;
 pub(crate) mod route;
 mod scope;
-mod steps;
-pub(crate) mod table;
 pub(crate) mod trace;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -49,29 +31,28 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use self::attached::AttachedSwitch;
-use self::deaths::Deaths;
 use self::locations::Locations;
 use self::owned::OwnedCalls;
-use self::peers::Peers;
-use self::trace::Trace;
 use crate::Error;
+use crate::attached::deaths::Deaths;
+use crate::attached::lock;
+use crate::attached::peers::Peers;
+use crate::attached::standing::has_successor;
+use crate::attached::supervisor::{Intent, Links, Supervisor};
+use crate::attached::switch::AttachedSwitch;
+use crate::attached::trace::Trace;
 use crate::cluster::Cluster;
 use crate::net::Host;
 use crate::switch::gateways::GatewayWatch;
 use crate::switch::service::{Services, SwitchService};
-use crate::switch::standing::has_successor;
-use crate::switch::supervisor::{Intent, Links, Supervisor};
 
+pub use crate::attached::appoint::APPOINT_RETRY_MS;
 pub use callflow::{AccountCall, Callflows, SwitchStore};
 pub use config::CallsConfig;
 pub use listing::Listing;
 pub use metrics::CallMetrics;
 pub use route::{Commanded, Originated};
 pub use trace::CallTrace;
-
-/// The pause after which calls are looked at again that no node would take, in milliseconds.
-pub const APPOINT_RETRY_MS: u64 = 1_000;
 
 /// How long leaving waits for the calls to be handed over, in milliseconds: as long as one round of
 /// appointments for all of them with one retry.
@@ -196,7 +177,9 @@ impl Calls {
                 deaths.clone(),
                 services.clone(),
             );
-            switch.callflows = lock(&inner.callflows).clone();
+            if let Some(callflows) = lock(&inner.callflows).clone() {
+                switch.deciders = Some(Box::new(move |origin| callflows.deciders(origin)));
+            }
             let switch = Arc::new(switch);
             switches.insert(config.name.clone(), switch.clone());
             let supervisor =
@@ -284,10 +267,6 @@ impl Running {
     fn attached(&self) -> impl Iterator<Item = &Arc<AttachedSwitch>> {
         self.switches.values().filter(|switch| switch.is_attached())
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

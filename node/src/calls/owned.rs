@@ -14,13 +14,13 @@ use fipple_protocol::peer::{
 };
 use tokio::time::{Instant, interval};
 
-use super::attached::accepted;
 use super::attendance::{Attendance, Turn, UNKNOWN};
 use super::callflow::{AccountCall, Callflows, SwitchStore};
-use super::peers::Peers;
 use super::recovered::{LostCalls, Progress};
 use super::route::{attached_node, is_attached};
-use super::trace::{Trace, What};
+use crate::attached::peers::Peers;
+use crate::attached::peers::accepted;
+use crate::attached::trace::{Trace, What};
 use crate::calls::attendance::OWNED_UNATTENDED_MS;
 use crate::metrics::Gauge;
 use crate::switch::service::Services;

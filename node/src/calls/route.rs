@@ -12,10 +12,10 @@ use fipple_protocol::peer::{
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use super::attached::accepted;
 use super::locations::{Location, Locations};
-use super::trace::{Part, What};
 use super::{Calls, Running, lock};
+use crate::attached::peers::accepted;
+use crate::attached::trace::{Part, What};
 use crate::cluster::{Member, MemberState, Members, Role, SwitchLink};
 use crate::request_id;
 use crate::switch::Fence;

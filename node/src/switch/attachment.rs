@@ -18,20 +18,19 @@ use super::commands::{
 };
 use super::connection::Connection;
 use super::detection::find_fence;
+use super::dump::ChannelDump;
 use super::fence::{
     Fence, FencedStep, InEpoch, application_name, command_script, fenced, flow_script, join_script,
     judge_run, run_script,
 };
 use super::held_gate::HeldGate;
-use super::originate::{originate_line, originated};
+use super::originate::{ORIGINATE_TIMEOUT_SECONDS, originate_line, originated};
 use super::stored::StoredTexts;
 use super::takeover::UNDEFINED;
-use crate::calls::callflow::PLACE_VARIABLE;
-use crate::calls::channel::{
-    CALL_VARIABLE, ChannelDump, DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE, LEFT_VARIABLE,
+use super::variables::{
+    CALL_VARIABLE, DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE, LEFT_VARIABLE, PLACE_VARIABLE,
     RUN_VARIABLE, running_mark,
 };
-use crate::switch::originate::ORIGINATE_TIMEOUT_SECONDS;
 
 /// How long a command may wait for the switch's reply, in milliseconds. `api` commands that fipple
 /// sends itself take under 1 ms each (`takeover/README.md`); 5 s mean that the connection is dead
@@ -81,7 +80,7 @@ impl Attachment {
     ///
     /// # Errors
     /// If the switch does not answer, or lacks the fence that is configured.
-    pub(super) async fn begin(
+    pub(crate) async fn begin(
         connection: Arc<Connection>,
         gate: Arc<HeldGate>,
         answers: Arc<Mutex<Answers>>,
@@ -125,16 +124,16 @@ impl Attachment {
     }
 
     /// The `Core-UUID` of the switch that runs.
-    pub(super) fn core_uuid(&self) -> &str {
+    pub(crate) fn core_uuid(&self) -> &str {
         &self.core_uuid
     }
 
-    pub(super) fn connection(&self) -> &Connection {
+    pub(crate) fn connection(&self) -> &Connection {
         &self.connection
     }
 
     /// The gate, by which this node may command the switch.
-    pub(super) fn gate(&self) -> &HeldGate {
+    pub(crate) fn gate(&self) -> &HeldGate {
         &self.gate
     }
 
@@ -458,7 +457,7 @@ impl Attachment {
     }
 
     /// The uuids that `show channels` lists.
-    pub(super) async fn show_channels(&self) -> Result<BTreeSet<String>, Refusal> {
+    pub(crate) async fn show_channels(&self) -> Result<BTreeSet<String>, Refusal> {
         let deadline = job_timeout(SWITCH_REPLY_TIMEOUT_MS);
         let list = self.connection.background("show channels as json", deadline).await?;
         listed_uuids(&list)
@@ -504,7 +503,7 @@ pub(crate) fn originate_deadline(originate: &OriginateCommand) -> Duration {
     ring.min(job_timeout(SWITCH_JOB_TIMEOUT_MS))
 }
 
-pub(super) fn job_timeout(timeout_ms: u64) -> Duration {
+pub(crate) fn job_timeout(timeout_ms: u64) -> Duration {
     Duration::from_millis(timeout_ms)
 }
 

@@ -12,12 +12,10 @@ use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
-use super::connection::{Connection, EventSink};
+use super::connection::{Connection, EventSink, Traffic};
 use super::detection::{has_module, has_snippet, missing_script};
 use super::phone_check::phones;
-use super::serving::subscribe;
 use super::{Fallback, SwitchConfig, mend};
-use crate::calls::CallMetrics;
 use crate::net::Host;
 use crate::switch::SHIPPED_PASSWORD;
 
@@ -87,8 +85,7 @@ pub async fn check(host: &Host, config: &SwitchConfig) -> Vec<Finding> {
             hearing.notify_one();
         }
     });
-    let metrics = CallMetrics::default().switch(&config.name);
-    let connection = match Connection::open(host, config, metrics, sink).await {
+    let connection = match Connection::open(host, config, Traffic::default(), sink).await {
         Ok(connection) => connection,
         Err(loss) => {
             let mend = mend::login(&loss, config);
@@ -155,7 +152,7 @@ async fn events(
     let lacking = |detail: String| {
         Finding::lacking("events", Verdict::Missing, detail, [mend::slow_reader(config)])
     };
-    if let Err(loss) = subscribe(connection, &["CHANNEL_PARK"], &[TRIAL]).await {
+    if let Err(loss) = connection.subscribe(&["CHANNEL_PARK"], &[TRIAL]).await {
         return Ok(lacking(loss.to_string()));
     }
     let trial =

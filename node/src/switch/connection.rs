@@ -10,7 +10,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use fipple_protocol::esl::{Command, Decoder, Event, Frame, FrameKind, names};
+use fipple_protocol::esl::{Command, Decoder, Event, EventFormat, Frame, FrameKind, names};
 use fipple_protocol::peer::Refusal;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Notify, oneshot, watch};
@@ -21,8 +21,8 @@ use super::SwitchConfig;
 use super::identifiers::random_uuid;
 use super::login::connect_and_log_in;
 use super::loss::Loss;
-use crate::calls::metrics::SwitchMetrics;
 use crate::cluster::SwitchTrouble;
+use crate::metrics::Counter;
 use crate::net::{BoxStream, Host};
 use crate::switch::attachment::SWITCH_REPLY_TIMEOUT_MS;
 
@@ -42,10 +42,19 @@ pub const SWITCH_OUTGOING_MAX_BYTES: usize = 4 * 1024 * 1024;
 pub const GATE_COMMANDS_RESERVED: usize = 64;
 
 /// Takes the events of a connection, in the reader's task: it must not wait.
-pub(super) type EventSink = Box<dyn FnMut(Event<'_>) + Send>;
+pub(crate) type EventSink = Box<dyn FnMut(Event<'_>) + Send>;
+
+/// What the connections to one switch count.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Traffic {
+    pub(crate) events: Counter,
+    pub(crate) bytes_received: Counter,
+    /// Events that could not be read, stored or forwarded.
+    pub(crate) gaps: Counter,
+}
 
 /// A connection that is logged in. It ends when it is dropped.
-pub(super) struct Connection {
+pub(crate) struct Connection {
     shared: Arc<Shared>,
     /// Reader and writer; dropping the set ends them.
     _tasks: JoinSet<()>,
@@ -54,7 +63,7 @@ pub(super) struct Connection {
 struct Shared {
     switch: String,
     host: Host,
-    metrics: SwitchMetrics,
+    traffic: Traffic,
     queues: Mutex<Queues>,
     /// Bytes wait in `Queues::outgoing`.
     outgoing: Notify,
@@ -83,7 +92,7 @@ enum Permit {
 }
 
 /// A reply that is on its way.
-pub(super) struct Pending {
+pub(crate) struct Pending {
     switch: String,
     reply: oneshot::Receiver<String>,
 }
@@ -93,14 +102,14 @@ impl Connection {
     ///
     /// # Errors
     /// What went wrong.
-    pub(super) async fn open(
+    pub(crate) async fn open(
         host: &Host,
         config: &SwitchConfig,
-        metrics: SwitchMetrics,
+        traffic: Traffic,
         sink: EventSink,
     ) -> Result<Self, Loss> {
         let (stream, decoder) = connect_and_log_in(host, config).await?;
-        Ok(Self::over(stream, decoder, &config.name, host, metrics, sink))
+        Ok(Self::over(stream, decoder, &config.name, host, traffic, sink))
     }
 
     /// A connection over a stream that is logged in. The decoder holds what has come since.
@@ -109,13 +118,13 @@ impl Connection {
         decoder: Decoder,
         switch: &str,
         host: &Host,
-        metrics: SwitchMetrics,
+        traffic: Traffic,
         sink: EventSink,
     ) -> Self {
         let shared = Arc::new(Shared {
             switch: switch.to_owned(),
             host: host.clone(),
-            metrics,
+            traffic,
             queues: Mutex::default(),
             outgoing: Notify::new(),
             lost: watch::Sender::new(None),
@@ -128,7 +137,7 @@ impl Connection {
     }
 
     /// Waits until the connection is lost, and says why.
-    pub(super) async fn lost(&self) -> Loss {
+    pub(crate) async fn lost(&self) -> Loss {
         let mut lost = self.shared.lost.subscribe();
         let loss = match lost.wait_for(Option::is_some).await {
             Ok(loss) => loss.clone(),
@@ -138,14 +147,14 @@ impl Connection {
     }
 
     /// Why the connection is lost, if it is.
-    pub(super) fn loss(&self) -> Option<Loss> {
+    pub(crate) fn loss(&self) -> Option<Loss> {
         self.shared.lost.borrow().clone()
     }
 
     /// Lets commands leave until then and not after, and none where there is no such time; only
     /// those about the gate itself always do. A node that stood still finds this out here, whoever
     /// of it is the first to command.
-    pub(super) fn permit_until(&self, until: Option<Instant>) {
+    pub(crate) fn permit_until(&self, until: Option<Instant>) {
         self.shared.queues().permit = Permit::Until(until);
     }
 
@@ -154,7 +163,7 @@ impl Connection {
     ///
     /// # Errors
     /// Nothing was sent.
-    pub(super) fn send(&self, commands: &[Command<'_>]) -> Result<Vec<Pending>, Refusal> {
+    pub(crate) fn send(&self, commands: &[Command<'_>]) -> Result<Vec<Pending>, Refusal> {
         self.enqueue(commands, false)
     }
 
@@ -163,7 +172,7 @@ impl Connection {
     ///
     /// # Errors
     /// Nothing was sent.
-    pub(super) fn send_for_gate(&self, command: Command<'_>) -> Result<Pending, Refusal> {
+    pub(crate) fn send_for_gate(&self, command: Command<'_>) -> Result<Pending, Refusal> {
         let pending = self.enqueue(&[command], true)?.pop();
         pending.ok_or_else(|| self.shared.unavailable())
     }
@@ -210,7 +219,7 @@ impl Connection {
     ///
     /// # Errors
     /// `TimedOut` if the switch may have it, anything else if it has not.
-    pub(super) async fn command(&self, command: Command<'_>) -> Result<String, Refusal> {
+    pub(crate) async fn command(&self, command: Command<'_>) -> Result<String, Refusal> {
         let mut replies = Vec::new();
         for pending in self.send(&[command])? {
             replies.push(pending.reply().await?);
@@ -218,11 +227,24 @@ impl Connection {
         Ok(replies.pop().unwrap_or_default())
     }
 
+    /// Subscribes to these events.
+    pub(crate) async fn subscribe(&self, names: &[&str], subclasses: &[&str]) -> Result<(), Loss> {
+        let command = Command::Events { format: EventFormat::Plain, names, subclasses };
+        let reply = self.send_for_gate(command)?.reply().await?;
+        if reply.starts_with("+OK") {
+            return Ok(());
+        }
+        Err(Loss::new(
+            SwitchTrouble::Unusable,
+            format_args!("the switch rejected the event subscription: {reply}"),
+        ))
+    }
+
     /// Runs a short API command.
     ///
     /// # Errors
     /// As [`Connection::command`].
-    pub(super) async fn api(&self, line: &str) -> Result<String, Refusal> {
+    pub(crate) async fn api(&self, line: &str) -> Result<String, Refusal> {
         self.command(Command::Api(line)).await
     }
 
@@ -231,7 +253,7 @@ impl Connection {
     ///
     /// # Errors
     /// As [`Connection::command`].
-    pub(super) async fn background(
+    pub(crate) async fn background(
         &self,
         line: &str,
         deadline: Duration,
@@ -280,7 +302,7 @@ impl Pending {
     ///
     /// # Errors
     /// `TimedOut`: whether the switch has the command is not known.
-    pub(super) async fn reply(self) -> Result<String, Refusal> {
+    pub(crate) async fn reply(self) -> Result<String, Refusal> {
         match timeout(Duration::from_millis(SWITCH_REPLY_TIMEOUT_MS), self.reply).await {
             Ok(Ok(reply)) => Ok(reply),
             Ok(Err(_)) => Err(timed_out(&self.switch, "lost the connection before the reply")),
@@ -390,7 +412,7 @@ async fn read_until_lost(
                 );
             }
             Ok(bytes) => {
-                shared.metrics.bytes_received.inc_by(bytes as u64);
+                shared.traffic.bytes_received.inc_by(bytes as u64);
                 decoder.filled(bytes);
             }
             Err(error) => return Loss::of_connection(&error),
@@ -412,7 +434,7 @@ fn take_frame(
         }
         FrameKind::ApiResponse => shared.reply(String::from_utf8_lossy(frame.body()).into_owned()),
         FrameKind::Event(_) => {
-            shared.metrics.events.inc();
+            shared.traffic.events.inc();
             match frame.event() {
                 Ok(event) if event.name().is_some_and(|name| name.is("BACKGROUND_JOB")) => {
                     job_done(shared, event)
@@ -422,7 +444,7 @@ fn take_frame(
                     sink(event);
                 }
                 Err(error) => {
-                    shared.metrics.gaps.inc();
+                    shared.traffic.gaps.inc();
                     tracing::warn!(switch = shared.switch, "cannot read an event: {error}");
                 }
             }

@@ -1,7 +1,6 @@
 use tokio::io::{AsyncBufReadExt, BufReader, DuplexStream};
 
 use super::*;
-use crate::calls::CallMetrics;
 
 /// A switch that says what the test tells it to.
 pub(in crate::switch) struct Script(BufReader<DuplexStream>);
@@ -37,9 +36,9 @@ pub(in crate::switch) fn connected() -> (Connection, Script) {
 
 fn connected_with(sink: EventSink) -> (Connection, Script) {
     let (ours, theirs) = tokio::io::duplex(64 * 1024);
-    let metrics = CallMetrics::default().switch("pbx");
     let host = Host::system(&std::env::temp_dir()).unwrap();
-    let connection = Connection::over(Box::new(ours), Decoder::new(), "pbx", &host, metrics, sink);
+    let connection =
+        Connection::over(Box::new(ours), Decoder::new(), "pbx", &host, Traffic::default(), sink);
     (connection, Script(BufReader::new(theirs)))
 }
 

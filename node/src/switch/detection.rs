@@ -19,7 +19,7 @@ const SCRIPTS: [&str; 4] = ["fipple_step", "fipple_fence", "fipple_watchdog", "f
 ///
 /// # Errors
 /// If the configured one is not there; it says what is missing. Or the switch does not answer.
-pub(super) async fn find_fence(
+pub(crate) async fn find_fence(
     connection: &Connection,
     config: &SwitchConfig,
 ) -> Result<Fence, Refusal> {
@@ -70,7 +70,7 @@ fn say_loudly(config: &SwitchConfig, fence: Fence, reason: &str) -> Fence {
 }
 
 /// What is wrong with the first script that does not answer as it should.
-pub(super) async fn missing_script(connection: &Connection) -> Result<Option<String>, Refusal> {
+pub(crate) async fn missing_script(connection: &Connection) -> Result<Option<String>, Refusal> {
     for script in SCRIPTS {
         let answer = connection.api(&format!("lua {script}.lua version")).await?;
         let version = version_of(script, &answer);
@@ -88,7 +88,7 @@ pub(super) async fn missing_script(connection: &Connection) -> Result<Option<Str
 
 /// Whether the switch has a watchdog, of whatever version. Its tasks continue when the fence gets
 /// worse, and would take the calls from their living owners.
-pub(super) async fn has_watchdog(connection: &Connection) -> Result<bool, Refusal> {
+pub(crate) async fn has_watchdog(connection: &Connection) -> Result<bool, Refusal> {
     let answer = connection.api("lua fipple_watchdog.lua version").await?;
     Ok(version_of("fipple_watchdog", &answer).is_some())
 }
@@ -99,12 +99,12 @@ fn version_of(script: &str, answer: &str) -> Option<u32> {
 }
 
 /// Whether the switch has loaded a module.
-pub(super) async fn has_module(connection: &Connection, module: &str) -> Result<bool, Refusal> {
+pub(crate) async fn has_module(connection: &Connection, module: &str) -> Result<bool, Refusal> {
     Ok(connection.api(&format!("module_exists {module}")).await?.trim() == "true")
 }
 
 /// Whether the dialplan has the snippet that fences steps without scripts.
-pub(super) async fn has_snippet(connection: &Connection) -> Result<bool, Refusal> {
+pub(crate) async fn has_snippet(connection: &Connection) -> Result<bool, Refusal> {
     let context = connection.api("xml_locate dialplan context name fipple").await?;
     Ok(context.contains("fipple_run") || context.contains("fipple::step"))
 }

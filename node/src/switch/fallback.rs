@@ -3,7 +3,10 @@
 use serde::Deserialize;
 
 use super::commands;
-use crate::switch::lease::LEASE_RENEWAL_SECONDS;
+
+/// How often the attached node renews the leases, in seconds: by so much less a lease may last, and
+/// it is one command of a millisecond, whatever the number of calls.
+pub const LEASE_RENEWAL_SECONDS: u64 = 1;
 
 /// The longest name of a node, a zone or a switch, in bytes. People often use host names, whose
 /// labels have at most 63 (RFC 1035, section 2.3.4).

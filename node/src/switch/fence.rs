@@ -167,7 +167,7 @@ pub(super) fn flow_script(call: &str, epoch: u64, flow: &str) -> String {
 }
 
 /// Whether a `take` or `raise` was refused because the gate names another tenure.
-pub(super) fn is_refused_by_gate(answer: &str) -> bool {
+pub(crate) fn is_refused_by_gate(answer: &str) -> bool {
     answer.starts_with("-GATE ")
 }
 

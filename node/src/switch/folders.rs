@@ -3,8 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::SwitchConfig;
-use super::connection::{Connection, EventSink};
-use crate::calls::CallMetrics;
+use super::connection::{Connection, EventSink, Traffic};
 use crate::net::Host;
 
 /// The directories of a switch.
@@ -43,8 +42,7 @@ impl Folders {
 
     async fn ask(host: &Host, config: &SwitchConfig) -> Option<Self> {
         let nobody: EventSink = Box::new(|_event| {});
-        let metrics = CallMetrics::default().switch(&config.name);
-        let connection = Connection::open(host, config, metrics, nobody).await.ok()?;
+        let connection = Connection::open(host, config, Traffic::default(), nobody).await.ok()?;
         let folder = async |name: &str| {
             let told = connection.api(&format!("global_getvar {name}")).await.ok()?;
             Some(PathBuf::from(told.trim())).filter(|path| path.is_absolute())

@@ -9,7 +9,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::Notify;
 
 /// One tenure of this node, for as long as it is attached in it.
-pub(super) struct HeldGate {
+pub(crate) struct HeldGate {
     switch: String,
     key: GateKey,
     tenure: Tenure,
@@ -19,22 +19,22 @@ pub(super) struct HeldGate {
 }
 
 impl HeldGate {
-    pub(super) fn new(switch: &str, key: GateKey, tenure: Tenure, refused: Arc<Notify>) -> Self {
+    pub(crate) fn new(switch: &str, key: GateKey, tenure: Tenure, refused: Arc<Notify>) -> Self {
         Self { switch: switch.to_owned(), key, tenure, is_refused: AtomicBool::new(false), refused }
     }
 
     /// The tenure, which the switch compares with its gate.
-    pub(super) fn tenure(&self) -> Tenure {
+    pub(crate) fn tenure(&self) -> Tenure {
         self.tenure
     }
 
     /// The API command that reads the gate.
-    pub(super) fn read(&self) -> String {
+    pub(crate) fn read(&self) -> String {
         self.key.read()
     }
 
     /// Whether the switch has said that another tenure holds the gate.
-    pub(super) fn is_refused(&self) -> bool {
+    pub(crate) fn is_refused(&self) -> bool {
         self.is_refused.load(Ordering::Relaxed)
     }
 
@@ -42,7 +42,7 @@ impl HeldGate {
     ///
     /// # Errors
     /// If another tenure holds the gate.
-    pub(super) fn check(&self, reply: &str) -> Result<(), Refusal> {
+    pub(crate) fn check(&self, reply: &str) -> Result<(), Refusal> {
         if GateKey::holder(reply) == Holder::Node(self.tenure) {
             Ok(())
         } else {
@@ -52,7 +52,7 @@ impl HeldGate {
 
     /// Has the gate read at once, since the switch has refused this tenure. What whoever asked for
     /// it is told.
-    pub(super) fn refuse(&self) -> Refusal {
+    pub(crate) fn refuse(&self) -> Refusal {
         self.is_refused.store(true, Ordering::Relaxed);
         self.refused.notify_one();
         let detail = "this node has lost the gate".to_owned();

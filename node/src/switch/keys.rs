@@ -5,7 +5,7 @@ use fipple_protocol::peer::Refusal;
 use super::attachment::Attachment;
 use super::commands::{judge, word};
 use super::fence::{Fence, key};
-use crate::calls::channel::{COLLECTED_VARIABLE, FAILED_VARIABLE, KEYS_VARIABLE};
+use super::variables::{COLLECTED_VARIABLE, FAILED_VARIABLE, KEYS_VARIABLE};
 
 impl Attachment {
     /// Whether the switch itself remembers commands by their keys, whichever node is attached.

@@ -13,24 +13,24 @@ const LAST_WORDS: &[u8] = b"shut down";
 
 /// Why a connection could not be made, or ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Loss {
+pub(crate) struct Loss {
     /// What all nodes are told.
-    pub(super) trouble: SwitchTrouble,
+    pub(crate) trouble: SwitchTrouble,
     /// What went wrong and what to look at, for the operator's log.
     detail: String,
 }
 
 impl Loss {
-    pub(super) fn new(trouble: SwitchTrouble, detail: impl fmt::Display) -> Self {
+    pub(crate) fn new(trouble: SwitchTrouble, detail: impl fmt::Display) -> Self {
         Self { trouble, detail: detail.to_string() }
     }
 
-    pub(super) fn shut_down() -> Self {
+    pub(crate) fn shut_down() -> Self {
         Self::new(SwitchTrouble::ShutDown, "the switch is shutting down")
     }
 
     /// A connection that ended by what the switch said, without the event `SHUTDOWN` before.
-    pub(super) fn of_notice(body: &[u8]) -> Self {
+    pub(crate) fn of_notice(body: &[u8]) -> Self {
         let is_unloaded = body.windows(LAST_WORDS.len()).any(|words| words == LAST_WORDS);
         let detail = match is_unloaded {
             true => "somebody has unloaded or reloaded mod_event_socket; calls go on",
@@ -40,7 +40,7 @@ impl Loss {
     }
 
     /// A connection that stood, and broke.
-    pub(super) fn of_connection(error: &io::Error) -> Self {
+    pub(crate) fn of_connection(error: &io::Error) -> Self {
         let trouble = match error.kind() {
             io::ErrorKind::TimedOut
             | io::ErrorKind::HostUnreachable

@@ -4,7 +4,7 @@ use fipple_protocol::call::Flow;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials, Refusal};
 
 use super::commands::{invalid, name, word};
-use crate::calls::channel::{
+use super::variables::{
     DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE, LEFT_VARIABLE, REQUEST_VARIABLE,
 };
 

@@ -43,7 +43,7 @@ pub(crate) trait SwitchService: Send + Sync {
 
 /// Runs API commands on an attached switch.
 #[derive(Clone)]
-pub(crate) struct SwitchApi(pub(super) Arc<Attachment>);
+pub(crate) struct SwitchApi(pub(crate) Arc<Attachment>);
 
 impl SwitchApi {
     /// The whole result of a command, whatever it says.
@@ -56,7 +56,7 @@ impl SwitchApi {
 pub(crate) type Services = Arc<[Arc<dyn SwitchService>]>;
 
 /// Gives an event to the services that need it; false if none does.
-pub(super) fn deliver(services: &Services, switch: &str, event: Event<'_>) -> bool {
+pub(crate) fn deliver(services: &Services, switch: &str, event: Event<'_>) -> bool {
     let (name, subclass) = (event.get(names::EVENT_NAME), event.get(names::EVENT_SUBCLASS));
     let mut is_delivered = false;
     for service in services.iter() {

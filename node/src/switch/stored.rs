@@ -11,7 +11,8 @@ use std::time::Duration;
 use fipple_protocol::peer::Refusal;
 use tokio::time::Instant;
 
-use crate::calls::SwitchStore;
+/// The realm of the switch's hash in which it keeps callflows.
+pub(crate) const CALLFLOWS_REALM: &str = "fipple_callflow";
 
 /// How many names are remembered, of 32 characters each: the callflows that calls start within a
 /// few minutes. Beyond that, all are stored again.
@@ -58,7 +59,7 @@ impl StoredTexts {
 /// What follows the realm of callflows in a command for the switch's hash.
 fn name_in<'a>(command: &'a str, verb: &str) -> Option<&'a str> {
     let key = command.strip_prefix("hash ")?.strip_prefix(verb)?.strip_prefix('/')?;
-    key.strip_prefix(SwitchStore::CALLFLOWS)?.strip_prefix('/')
+    key.strip_prefix(CALLFLOWS_REALM)?.strip_prefix('/')
 }
 
 #[cfg(test)]

@@ -5,14 +5,14 @@ use std::iter::once;
 use fipple_protocol::esl::Command;
 use fipple_protocol::peer::Refusal;
 
-use super::attachment::{Attachment, job_timeout};
+use super::attachment::{Attachment, SWITCH_REPLY_TIMEOUT_MS, job_timeout};
 use super::commands::{judge, word};
 use super::fence::{Fence, Taken, is_refused_by_gate, raise_script, take_script, taken};
-use crate::calls::channel::{
-    CORE_VARIABLE, EPOCH_VARIABLE, FORMAT, FORMAT_VARIABLE, OWNER_VARIABLE,
-};
-use crate::switch::attachment::SWITCH_REPLY_TIMEOUT_MS;
-use crate::switch::snapshot::SNAPSHOT_CONCURRENCY;
+use super::variables::{CORE_VARIABLE, EPOCH_VARIABLE, FORMAT, FORMAT_VARIABLE, OWNER_VARIABLE};
+
+/// `uuid_dump`s that are on their way at once while the table is rebuilt: enough to hide a round
+/// trip of 10 ms at 10,000 commands/s, and answers of 10 KB each stay within 1 MB.
+pub const SNAPSHOT_CONCURRENCY: usize = 64;
 
 /// Calls that one command of the fence script takes or raises at most: each is locked for about a
 /// millisecond, and the last of them waits for all others.
@@ -51,7 +51,7 @@ impl Attachment {
     /// # Errors
     /// If the switch does not answer, or this node has lost its gate; some may have been raised
     /// then.
-    pub(super) async fn raise(&self, calls: &[&str]) -> Result<Vec<Taken>, Refusal> {
+    pub(crate) async fn raise(&self, calls: &[&str]) -> Result<Vec<Taken>, Refusal> {
         if self.fence() != Fence::Strict {
             return self.raise_by_variables(calls).await;
         }
@@ -154,7 +154,7 @@ impl Attachment {
     }
 
     /// The answers to short commands, which go out together.
-    pub(super) async fn ask_all(
+    pub(crate) async fn ask_all(
         &self,
         lines: impl Iterator<Item = String>,
     ) -> Result<Vec<String>, Refusal> {

@@ -5,7 +5,7 @@ use fipple_protocol::peer::{ChannelCommand, ChannelInfo, Refusal};
 use tokio::time::sleep;
 
 use super::world::{FENCES, World};
-use crate::calls::queue::COMMANDS_UNSTARTED_MAX;
+use crate::attached::queue::COMMANDS_UNSTARTED_MAX;
 use crate::switch::Fence;
 
 fn command(json: &str) -> ChannelCommand {

@@ -5,13 +5,13 @@ use fipple_protocol::peer::ChannelCommand;
 use tokio::time::{Instant, sleep};
 
 use super::world::{FENCES, World, applications, id};
+use crate::attached::lock;
+use crate::attached::serving::RECONCILE_INTERVAL_MS;
 use crate::calls::attendance::OWNED_UNATTENDED_MS;
-use crate::calls::lock;
 use crate::calls::route::COMMAND_DEADLINE_MS;
 use crate::cluster::SwitchLink;
 use crate::switch::Fence;
 use crate::switch::connection::SWITCH_PENDING_JOBS;
-use crate::switch::serving::RECONCILE_INTERVAL_MS;
 
 fn set(value: &str) -> ChannelCommand {
     ChannelCommand::Set { name: "mark".to_owned(), value: value.to_owned() }

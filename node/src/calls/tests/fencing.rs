@@ -4,9 +4,9 @@ use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 use tokio::time::sleep;
 
 use super::world::{FENCES, World, applications, id};
+use crate::attached::serving::SCRIPTS_INTERVAL_MS;
 use crate::cluster::SwitchLink;
 use crate::switch::Fence;
-use crate::switch::serving::SCRIPTS_INTERVAL_MS;
 
 #[tokio::test(start_paused = true)]
 async fn the_best_fence_that_is_there_is_used_and_said() {

@@ -6,10 +6,10 @@ use fipple_protocol::peer::{ChannelCommand, ChannelInfo, Refusal};
 use tokio::time::sleep;
 
 use super::world::{FENCES, World, id};
+use crate::attached::gate_metrics::GateCounters;
+use crate::attached::supervisor::SWITCH_RETURN_MS;
 use crate::calls::owned::FLOW_TIMER_MS;
 use crate::cluster::{SwitchLink, SwitchTrouble};
-use crate::switch::metrics::GateCounters;
-use crate::switch::supervisor::SWITCH_RETURN_MS;
 use fipple_protocol::limits::GATE_UNREAD_MS;
 
 fn counters(world: &World, node: NodeId) -> GateCounters {

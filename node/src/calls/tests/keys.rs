@@ -4,7 +4,7 @@ use fipple_protocol::peer::{
 use tokio::time::{Duration, sleep};
 
 use super::world::{World, applications, id};
-use crate::calls::lock;
+use crate::attached::lock;
 use crate::cluster::Handler;
 
 fn key(text: &str) -> IdempotencyKey {

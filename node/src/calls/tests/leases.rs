@@ -5,10 +5,10 @@ use fipple_protocol::peer::ChannelCommand;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::world::{FALLBACK_REACHED, World, id};
-use crate::calls::lock;
+use crate::attached::lease::LEASE_LEFT_SECONDS;
+use crate::attached::lock;
 use crate::switch::Fence;
 use crate::switch::fallback::{FALLBACK_SECONDS_DEFAULT, LEASE_WATCHDOG_SECONDS};
-use crate::switch::lease::LEASE_LEFT_SECONDS;
 
 /// Within this time after the death of all nodes a waiting caller is at the fallback.
 const IN_TIME: Duration = Duration::from_secs(FALLBACK_SECONDS_DEFAULT);

@@ -22,7 +22,7 @@ use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::calls::peers::Peers;
+use crate::attached::peers::Peers;
 use crate::calls::{AccountCall, Callflows, Calls, CallsConfig, lock};
 use crate::cluster::{Handler, Member, MemberState, Members, SwitchFact, SwitchLink};
 use crate::net::{

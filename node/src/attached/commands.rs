@@ -1,0 +1,201 @@
+//! Carries the commands of a call's owner to its channels.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use fipple_protocol::NodeId;
+use fipple_protocol::call::Flow;
+use fipple_protocol::peer::{ChannelCommand, Refusal, unkeyed_id};
+use tokio::time::sleep;
+
+use super::keyed;
+use super::merge::Joining;
+use super::switch::AttachedSwitch;
+use super::trace::{Part, What};
+use crate::switch::attachment::Attachment;
+use crate::switch::commands::{dials, takes_call_by_hand, translate};
+
+/// How long a channel may take to leave its conversation, in milliseconds. FreeSWITCH needs less
+/// than 100.
+pub const CONVERSATION_LEFT_MS: u64 = 1_000;
+
+/// How often it is looked whether it has, in milliseconds.
+pub const CONVERSATION_LOOK_MS: u64 = 10;
+
+/// Makes the ID of the command that parks a channel from that of the command which follows.
+const LEAVES_CONVERSATION: u64 = 0x7061_726b;
+
+/// Runs a command once for its ID, and waits until the switch shows whether it worked.
+pub(crate) async fn run_command(
+    switch: &AttachedSwitch,
+    from: NodeId,
+    channel: &str,
+    command: &ChannelCommand,
+    id: u64,
+) -> Result<String, Refusal> {
+    let outcome = switch.outcomes.observe(id, channel, command);
+    let carried = async {
+        let reply = command_channel(switch, from, channel, command, id).await?;
+        match outcome {
+            Some(outcome) => outcome.known().await.map(|()| reply),
+            None => Ok(reply),
+        }
+    };
+    let answer = keyed::once(switch, id, channel, command, carried).await;
+    let call = switch.call_of(channel);
+    switch.note(&call, What::of_command(id, command, Part::Carried, &answer));
+    if matches!(answer, Err(Refusal::Fenced { .. })) {
+        switch.metrics.control.commands_fenced.inc();
+        // The next attempt needs the call's present epoch.
+        switch.read_again(&call).await;
+    }
+    answer
+}
+
+/// Carries a command to a channel, for the owner of its call only.
+async fn command_channel(
+    switch: &AttachedSwitch,
+    from: NodeId,
+    channel: &str,
+    command: &ChannelCommand,
+    id: u64,
+) -> Result<String, Refusal> {
+    let attachment = switch.attachment()?;
+    {
+        let table = switch.table();
+        let known = table
+            .get(channel)
+            .ok_or_else(|| Refusal::UnknownChannel { channel: channel.to_owned() })?;
+        let owner = table.owner(known);
+        if owner.is_some_and(|owner| owner != from) {
+            return Err(Refusal::NotOwner { owner });
+        }
+    }
+    let joining = Joining::begin_command(switch, channel, command).await?;
+    let result = carry_command(switch, &attachment, channel, command, id).await;
+    if let Some(joining) = joining {
+        joining.end(may_have_run(&result)).await;
+    }
+    result
+}
+
+/// Carries a command to a channel, and ends the flow of its call if it sends that elsewhere.
+async fn carry_command(
+    switch: &AttachedSwitch,
+    attachment: &Arc<Attachment>,
+    channel: &str,
+    command: &ChannelCommand,
+    id: u64,
+) -> Result<String, Refusal> {
+    let facts = (switch, &**attachment);
+    if !takes_call_by_hand(command) {
+        leave_conversation(switch, attachment, channel, command, id).await?;
+        return attachment.command(id, channel, command, &facts).await;
+    }
+    // What the switch will not be asked to do does not touch the flow.
+    translate(channel, command, &facts)?;
+    let begun = { switch.table().begin_by_hand(channel) }?;
+    let Some((epoch, flow)) = begun else {
+        leave_conversation(switch, attachment, channel, command, id).await?;
+        return attachment.command(id, channel, command, &facts).await;
+    };
+    let mut by_hand = ByHand { switch, attachment, channel, epoch, flow, stage: Stage::Begun };
+    if attachment.keeps_keys() && keyed::is_kept(switch, attachment, channel, id).await? {
+        // An earlier attempt, whose answer was lost, has moved the channel. It may follow another
+        // flow there, which has to go on.
+        return Err(Refusal::Repeated { id, started: None });
+    }
+    // Before the command, so that a channel which parks after it with a flow has been asked for it
+    // anew, and that whoever takes the call over from this node does not go on with one on a call
+    // that is elsewhere.
+    by_hand.stage = Stage::EndsFlow;
+    attachment.name_flow(channel, epoch, Flow::PARK).await?;
+    by_hand.stage = Stage::Sent;
+    let result = match leave_conversation(switch, attachment, channel, command, id).await {
+        Ok(()) => attachment.command(id, channel, command, &facts).await,
+        Err(refusal) => Err(refusal),
+    };
+    if !may_have_run(&result) {
+        by_hand.stage = Stage::Begun;
+        // A call that is gone already needs no flow.
+        let _ = attachment.name_flow(channel, epoch, &by_hand.flow).await;
+    }
+    result
+}
+
+/// Takes a channel out of its conversation before it dials somebody else. Otherwise it would run
+/// the second bridge inside the first one, and the phone there would stay connected to nobody.
+async fn leave_conversation(
+    switch: &AttachedSwitch,
+    attachment: &Attachment,
+    channel: &str,
+    command: &ChannelCommand,
+    id: u64,
+) -> Result<(), Refusal> {
+    let talks = || switch.table().get(channel).is_some_and(|known| known.info.bridged_to.is_some());
+    if !dials(command) || !talks() {
+        return Ok(());
+    }
+    let park = unkeyed_id(id ^ LEAVES_CONVERSATION);
+    match attachment.command(park, channel, &ChannelCommand::Park, &(switch, attachment)).await {
+        // An earlier attempt has done so, and perhaps dialled as well.
+        Err(Refusal::Repeated { .. }) => return Ok(()),
+        parked => parked?,
+    };
+    let is_parked = || switch.table().get(channel).is_none_or(|known| known.info.parked);
+    for _ in 0..CONVERSATION_LEFT_MS / CONVERSATION_LOOK_MS {
+        if is_parked() {
+            return Ok(());
+        }
+        sleep(Duration::from_millis(CONVERSATION_LOOK_MS)).await;
+    }
+    // It may still do so, and its flow is over then.
+    let detail = "the switch did not disconnect the other party in time".to_owned();
+    Err(Refusal::TimedOut { detail })
+}
+
+fn may_have_run(result: &Result<String, Refusal>) -> bool {
+    matches!(result, Ok(_) | Err(Refusal::TimedOut { .. } | Refusal::Repeated { .. }))
+}
+
+/// A command that is sending a call elsewhere, even where nobody waits for it any more. Where it is
+/// not known whether it has run, the flow is over: its next step could reach the call at another
+/// place.
+struct ByHand<'a> {
+    switch: &'a AttachedSwitch,
+    attachment: &'a Arc<Attachment>,
+    channel: &'a str,
+    epoch: u64,
+    /// The flow that the call followed.
+    flow: String,
+    stage: Stage,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    /// The switch has not been told anything that counts.
+    Begun,
+    /// The switch is told that the flow is over.
+    EndsFlow,
+    /// The command itself has been sent, or is about to be.
+    Sent,
+}
+
+impl Drop for ByHand<'_> {
+    fn drop(&mut self) {
+        self.switch.table().end_by_hand(self.channel, self.stage == Stage::Sent);
+        if self.stage == Stage::EndsFlow
+            && let Ok(runtime) = tokio::runtime::Handle::try_current()
+        {
+            // The switch may still end the flow of a call that nobody moves. It carries out
+            // commands in their order.
+            let (attachment, channel) = (self.attachment.clone(), self.channel.to_owned());
+            let (epoch, flow) = (self.epoch, std::mem::take(&mut self.flow));
+            runtime.spawn(async move {
+                if let Err(refusal) = attachment.name_flow(&channel, epoch, &flow).await {
+                    tracing::debug!(channel, "cannot restore the call's flow: {refusal}");
+                }
+            });
+        }
+    }
+}

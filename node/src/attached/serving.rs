@@ -1,0 +1,273 @@
+//! What a node does with a switch as long as it is attached to it.
+
+use std::future::{Future, pending};
+use std::pin::Pin;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use fipple_protocol::esl::{Command, EventFormat};
+use fipple_protocol::gate::GateMessage;
+use fipple_protocol::limits::GATE_ANSWER_MS;
+use fipple_protocol::peer::Refusal;
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep};
+
+use super::appoint::keep_calls_owned;
+use super::inventory::Inventory;
+use super::lease::Leases;
+use super::links::{Known, Links};
+use super::reach::watch_owners;
+use super::reconcile::{rebuild, reconcile};
+use super::session::Ears;
+use super::spare_cpu::SpareCpu;
+use super::switch::AttachedSwitch;
+use crate::cluster::{SwitchLink, SwitchTrouble};
+use crate::switch::Fence;
+use crate::switch::attachment::Attachment;
+use crate::switch::connection::{Connection, EventSink};
+use crate::switch::detection::missing_script;
+use crate::switch::held_gate::HeldGate;
+use crate::switch::loss::Loss;
+use crate::switch::service::{SwitchApi, deliver};
+
+/// How often the event connection is proved alive, in milliseconds, by subscribing once more to an
+/// event that it is subscribed to: that is answered like any command, and unlike an `api` delays no
+/// event.
+pub const EVENTS_CHECK_MS: u64 = 10_000;
+
+/// How often the table of channels is compared with the switch, in milliseconds. It finds what no
+/// event told; a `show channels` of 4,000 channels is 3 MB, so once in half a minute costs 0.1
+/// MB/s.
+pub const RECONCILE_INTERVAL_MS: u64 = 30_000;
+
+/// How often a switch without fipple's scripts is asked whether it has them by now, in
+/// milliseconds: each time it writes an error into its log if it has not.
+pub const SCRIPTS_INTERVAL_MS: u64 = 300_000;
+
+/// How long `show channels` may lag behind, in milliseconds: 90 to 400 were seen
+/// (`tests/fixtures/freeswitch/README.md`, "Commands that bite"). After this time the table is
+/// compared once more with what began just before this node attached.
+pub const SHOW_CHANNELS_LAG_MS: u64 = 1_000;
+
+/// The events that change what is known of a channel. FreeSWITCH copies and writes up to 300
+/// headers for each, so `CHANNEL_HANGUP_COMPLETE` is not among them: `CHANNEL_HANGUP` says the
+/// same. Filters would cost more than they save, because the switch looks through all headers for
+/// each (`tests/fixtures/freeswitch/README.md`, "What costs a switch CPU time").
+const EVENTS: &[&str] = &[
+    "CHANNEL_CREATE",
+    "CHANNEL_UUID",
+    "CHANNEL_CALLSTATE",
+    "CHANNEL_ANSWER",
+    "CHANNEL_PARK",
+    "CHANNEL_UNPARK",
+    "CHANNEL_BRIDGE",
+    "CHANNEL_UNBRIDGE",
+    "CHANNEL_EXECUTE",
+    "CHANNEL_EXECUTE_COMPLETE",
+    "DTMF",
+    "CHANNEL_HANGUP",
+    "CHANNEL_DESTROY",
+    "SHUTDOWN",
+];
+
+/// Events that fipple's own scripts in the switch fire, and that nodes send each other over it.
+const SUBCLASSES: &[&str] = &["fipple::step", GateMessage::SUBCLASS, Inventory::SUBCLASS];
+
+/// What an attached node needs.
+#[derive(Clone)]
+pub(super) struct Place {
+    pub(super) switch: Arc<AttachedSwitch>,
+    pub(super) links: Arc<Links>,
+    pub(super) known: Known,
+    pub(super) connection: Arc<Connection>,
+    pub(super) ears: Ears,
+    pub(super) gate: Arc<HeldGate>,
+    /// When this node was started.
+    pub(super) started: Instant,
+}
+
+/// The work of an attached node. It ends at once when this is dropped.
+pub(super) struct Serving {
+    work: Pin<Box<dyn Future<Output = Loss> + Send>>,
+    leases: Arc<OnceLock<Leases>>,
+}
+
+impl Serving {
+    pub(super) fn begin(place: Place) -> Self {
+        let leases = Arc::default();
+        Self { work: Box::pin(serve(place, Arc::clone(&leases))), leases }
+    }
+
+    /// Works until something breaks, and says what.
+    pub(super) async fn broken(&mut self) -> Loss {
+        self.work.as_mut().await
+    }
+
+    /// Stops working. What is to be done when nobody else will renew the leases is left.
+    pub(super) fn stop(self) -> Arc<OnceLock<Leases>> {
+        self.leases
+    }
+}
+
+async fn serve(place: Place, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
+    match attach(&place).await {
+        Ok((attachment, events, leases)) => {
+            let leases = shared_leases.get_or_init(|| leases);
+            keep(&place, &attachment, &events, leases).await
+        }
+        Err(loss) => {
+            if place.gate.is_refused() {
+                // The session reads the gate meanwhile, and ends this if the node has lost it:
+                // nothing is wrong with the switch.
+                sleep(Duration::from_millis(GATE_ANSWER_MS)).await;
+            }
+            loss
+        }
+    }
+}
+
+/// Listens to the switch, reads its channels, and lets commands through.
+async fn attach(place: &Place) -> Result<(Arc<Attachment>, Connection, Leases), Loss> {
+    let Place { switch, connection, .. } = place;
+    let (connection, gate) = (connection.clone(), place.gate.clone());
+    let attachment =
+        Attachment::begin(connection, gate, switch.answers.clone(), &switch.config).await?;
+    let attachment = Arc::new(attachment);
+    switch.table().fenced_by(attachment.fence());
+    let inventory = Arc::new(Inventory::new(switch.clone(), place.gate.tenure().to_string())?);
+    let (hearing, ears, reported) = (switch.clone(), place.ears.clone(), inventory.clone());
+    let sink: EventSink = Box::new(move |event| {
+        let (services, name) = (&hearing.services, &hearing.config.name);
+        services.iter().for_each(|service| service.witness(name, event));
+        if !ears.hear(event) && !reported.hear(event) && !deliver(services, name, event) {
+            hearing.event(event);
+        }
+    });
+    let events =
+        Connection::open(&switch.host, &switch.config, switch.metrics.traffic.clone(), sink)
+            .await?;
+    let (wanted, services) = (EVENTS.iter(), switch.services.iter());
+    let wanted: Vec<_> =
+        wanted.chain(services.clone().flat_map(|service| service.events())).copied().collect();
+    let subclasses = services.flat_map(|service| service.subclasses());
+    let subclasses: Vec<_> = SUBCLASSES.iter().chain(subclasses).copied().collect();
+    events.subscribe(&wanted, &subclasses).await?;
+    let leases = Leases::begin(switch.clone(), attachment.clone(), place.started).await?;
+    #[cfg(feature = "planted")]
+    if switch.host.planted == Some(crate::planted::Planted::AnswersHastily) {
+        switch.attach(attachment.clone());
+        place.links.set(switch, SwitchLink::Attached, &place.known);
+    }
+    if !take_over(switch, &attachment, &inventory, &leases).await? {
+        Box::pin(rebuild(switch, &attachment)).await?;
+    }
+    switch.attach(attachment.clone());
+    place.links.set(switch, SwitchLink::Attached, &place.known);
+    let (channels, fence) = (switch.table().len(), attachment.fence().word());
+    tracing::info!(switch = switch.config.name, channels, fence, "attached");
+    Ok((attachment, events, leases))
+}
+
+/// Takes over all calls at once, and fills the table. False if the switch has no scripts for this.
+async fn take_over(
+    switch: &AttachedSwitch,
+    attachment: &Attachment,
+    inventory: &Inventory,
+    leases: &Leases,
+) -> Result<bool, Refusal> {
+    #[cfg(feature = "planted")]
+    if switch.host.planted == Some(crate::planted::Planted::SnapshotBeforeEpoch) {
+        return Ok(false);
+    }
+    if attachment.fence() != Fence::Strict {
+        return Ok(false);
+    }
+    let taking = inventory.take(attachment, leases);
+    #[cfg(feature = "planted")]
+    let taking = crate::planted::hurry(switch.host.planted, taking);
+    let is_complete = Box::pin(taking).await?;
+    switch.table().forget_ended_partners();
+    Ok(is_complete)
+}
+
+async fn keep(
+    place: &Place,
+    attachment: &Arc<Attachment>,
+    events: &Connection,
+    leases: &Leases,
+) -> Loss {
+    let switch = &place.switch;
+    let api = SwitchApi(attachment.clone());
+    let services = switch.services.iter();
+    let services = services.map(|service| service.serve(&switch.config.name, api.clone()));
+    let ended = |what: &str| Loss::new(SwitchTrouble::Unusable, format_args!("{what} has ended"));
+    tokio::select! {
+        biased;
+        loss = events.lost() => loss,
+        refusal = prove_alive(events) => refusal.into(),
+        // Before owners are appointed: whoever has just come has a lease by then.
+        () = leases.keep() => ended("the task that renews leases"),
+        () = reconcile_forever(switch, attachment) => ended("the task that compares the channels"),
+        () = Box::pin(keep_calls_owned(switch.clone(), place.started)) => {
+            ended("the task that assigns owners")
+        }
+        () = watch_owners(switch.clone()) => ended("the task that looks after call owners"),
+        _ = join_all(services) => ended("the work of other modules"),
+        () = scripts_are_installed(switch, attachment) => {
+            Loss::new(
+                SwitchTrouble::Unusable,
+                "the switch now has fipple's scripts, and the node reattaches to use them",
+            )
+        }
+    }
+}
+
+/// Waits until the switch has the scripts that it lacked when this node attached, and no call that
+/// a new beginning would disturb.
+async fn scripts_are_installed(switch: &AttachedSwitch, attachment: &Attachment) {
+    if attachment.fence() == Fence::Strict || switch.config.fence.is_some() {
+        return pending().await;
+    }
+    loop {
+        sleep(Duration::from_millis(SCRIPTS_INTERVAL_MS)).await;
+        // Who does not answer is found out elsewhere. A call may have come while the switch was
+        // asked.
+        let is_idle = || switch.table().len() == 0;
+        if is_idle()
+            && matches!(missing_script(attachment.connection()).await, Ok(None))
+            && is_idle()
+        {
+            return;
+        }
+    }
+}
+
+/// Asks the event connection for a sign of life, by something that it answers without running an
+/// API command.
+async fn prove_alive(events: &Connection) -> Refusal {
+    loop {
+        sleep(Duration::from_millis(EVENTS_CHECK_MS)).await;
+        let again =
+            Command::Events { format: EventFormat::Plain, names: &["SHUTDOWN"], subclasses: &[] };
+        if let Err(refusal) = events.command(again).await {
+            return refusal;
+        }
+    }
+}
+
+/// Compares the table with the switch for as long as it is polled. A comparison that fails is made
+/// good by the next: whether the switch lives is for others to find out.
+async fn reconcile_forever(switch: &Arc<AttachedSwitch>, attachment: &Arc<Attachment>) {
+    // What began just before the subscription was not in the first list yet.
+    let mut pause_ms = SHOW_CHANNELS_LAG_MS;
+    let mut spare_cpu = SpareCpu::default();
+    loop {
+        sleep(Duration::from_millis(pause_ms)).await;
+        pause_ms = RECONCILE_INTERVAL_MS;
+        if let Err(refusal) = reconcile(switch, attachment).await {
+            let switch = &switch.config.name;
+            tracing::warn!(switch, "cannot compare the channels with the switch: {refusal}");
+        }
+        spare_cpu.check(switch, attachment).await;
+    }
+}

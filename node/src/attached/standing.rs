@@ -1,0 +1,93 @@
+//! What the members say about a switch: who may hold its gate, and who is to take it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use fipple_protocol::NodeId;
+use fipple_protocol::gate::{Cluster, Intent, Standing};
+use fipple_protocol::ownership::{self, Candidate};
+use tokio::time::Instant;
+
+use super::switch::AttachedSwitch;
+use crate::cluster::{Member, MemberState, Members, SwitchFact, SwitchLink};
+
+/// How long a node that nobody has heard of yet counts as alive, in milliseconds from this node's
+/// start: a gate or a call that names it may be its own. A node has met everybody within some
+/// seconds.
+pub const UNKNOWN_NODE_GRACE_MS: u64 = 5_000;
+
+/// The members at one moment, as far as they concern one switch.
+pub(super) struct SwitchMembers<'a> {
+    pub(super) switch: &'a AttachedSwitch,
+    pub(super) members: Arc<Members>,
+    pub(super) intent: Intent,
+    /// When this node was started.
+    pub(super) started: Instant,
+}
+
+/// Whether a node that reports these switches can reach this one.
+fn reaches(switch: &AttachedSwitch, reported: &[SwitchFact]) -> bool {
+    let fact = reported.iter().find(|fact| fact.name == switch.config.name);
+    fact.is_some_and(|fact| fact.link != SwitchLink::Unreachable)
+}
+
+/// The other members that can take over the switch.
+fn successors<'a>(
+    switch: &'a AttachedSwitch,
+    members: &'a Members,
+) -> impl Iterator<Item = &'a Member> {
+    let local = switch.peers.local();
+    let others = members.all.values().filter(move |member| member.id != local);
+    others.filter(|member| members.is_alive(member.id) && reaches(switch, &member.switches))
+}
+
+/// Whether another node can take over the switch.
+pub(crate) fn has_successor(switch: &AttachedSwitch) -> bool {
+    successors(switch, &switch.peers.members().borrow()).next().is_some()
+}
+
+impl SwitchMembers<'_> {
+    /// Nodes that can reach the switch and are to stay, but for this one.
+    fn others(&self) -> impl Iterator<Item = Candidate> {
+        successors(self.switch, &self.members).map(|member| Candidate {
+            node: member.id,
+            weight: member.weight,
+            in_zone: member.zone == self.switch.config.zone,
+        })
+    }
+}
+
+impl Cluster for SwitchMembers<'_> {
+    fn intent(&self) -> Intent {
+        self.intent
+    }
+
+    fn standing(&self, node: NodeId) -> Standing {
+        match self.members.all.get(&node) {
+            Some(member) if member.state == MemberState::Down => Standing::Dead,
+            Some(member) if reaches(self.switch, &member.switches) => Standing::Alive,
+            Some(_) => Standing::OutOfReach,
+            // It may not have been met yet.
+            None if self.started.elapsed() <= Duration::from_millis(UNKNOWN_NODE_GRACE_MS) => {
+                Standing::Alive
+            }
+            None => Standing::Unknown,
+        }
+    }
+
+    fn goes_first(&self) -> bool {
+        let local = self.switch.peers.local();
+        let member = self.members.all.get(&local);
+        let this = Candidate {
+            node: local,
+            weight: member.map_or(1, |member| member.weight),
+            in_zone: member.is_some_and(|member| member.zone == self.switch.config.zone),
+        };
+        let name = self.switch.config.name.as_bytes();
+        ownership::owner(name, self.others().chain([this])) == Some(local)
+    }
+
+    fn has_successor(&self) -> bool {
+        self.others().next().is_some()
+    }
+}

@@ -1,0 +1,343 @@
+//! What a node knows of a switch that it may be attached to.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use fipple_protocol::NodeId;
+use fipple_protocol::esl::{Event, names};
+use fipple_protocol::peer::Refusal;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+use super::claims::{Appointment, Deciders};
+use super::deaths::Deaths;
+use super::keyed::Keys;
+use super::measure::Takeovers;
+use super::metrics::SwitchMetrics;
+use super::outcomes::Outcomes;
+use super::peers::Peers;
+use super::reach::Reach;
+use super::table::{Change, Table};
+use super::trace::{Trace, What, Why, short};
+use crate::net::Host;
+use crate::switch::answers::Answers;
+use crate::switch::attachment::Attachment;
+use crate::switch::commands::SwitchFacts;
+use crate::switch::dump::ChannelDump;
+use crate::switch::fence::InEpoch;
+use crate::switch::service::Services;
+use crate::switch::{Fence, SwitchConfig};
+use fipple_protocol::limits::GATE_CHECK_MS;
+
+/// How long a call is left alone after somebody else has raised its epoch, in milliseconds: until
+/// then this node has read the gate twice, and knows whether the calls are still its to appoint.
+pub const EPOCH_RAISED_PAUSE_MS: u64 = 2 * GATE_CHECK_MS;
+
+/// One configured switch: its table of channels while this node is attached to it, and the way to
+/// it.
+pub(crate) struct AttachedSwitch {
+    pub(crate) config: SwitchConfig,
+    pub(crate) host: Host,
+    pub(crate) metrics: SwitchMetrics,
+    pub(crate) peers: Arc<dyn Peers>,
+    trace: Arc<Trace>,
+    takeovers: Takeovers,
+    keys: Mutex<Keys>,
+    table: Mutex<Table>,
+    attachment: Mutex<Option<Arc<Attachment>>>,
+    /// What became of commands, whichever attachment carried them.
+    pub(crate) answers: Arc<Mutex<Answers>>,
+    /// What becomes of the commands that are being carried.
+    pub(crate) outcomes: Outcomes,
+    /// Calls wait in the table for an owner.
+    pub(crate) unowned: Notify,
+    /// What other modules do with the switch.
+    pub(crate) services: Services,
+    /// Which owners of its calls this node reaches.
+    pub(super) reach: Reach,
+    /// Which nodes can own the calls of accounts.
+    pub(crate) deciders: Option<Box<Deciders>>,
+}
+
+impl AttachedSwitch {
+    pub(crate) fn new(
+        config: SwitchConfig,
+        host: Host,
+        metrics: SwitchMetrics,
+        peers: Arc<dyn Peers>,
+        trace: Arc<Trace>,
+        deaths: Arc<Deaths>,
+        services: Services,
+    ) -> Self {
+        let table = Mutex::new(Table::new(&config.name));
+        Self {
+            config,
+            host,
+            metrics,
+            peers,
+            trace,
+            takeovers: Takeovers::new(deaths),
+            keys: Mutex::default(),
+            table,
+            attachment: Mutex::default(),
+            answers: Arc::default(),
+            outcomes: Outcomes::default(),
+            unowned: Notify::new(),
+            services,
+            reach: Reach::new(),
+            deciders: None,
+        }
+    }
+
+    /// Remembers something of a call on this switch, and counts it.
+    pub(crate) fn note(&self, call: &str, what: What) {
+        self.takeovers.measure(&self.metrics.control, call, &what);
+        self.trace.note_on(&self.config.name, call, what);
+    }
+
+    /// Remembers who is to own a call, and counts it if it was taken from somebody else.
+    pub(super) fn note_owner(
+        &self,
+        call: &str,
+        appointment: &Appointment,
+        why: Why,
+        before: Option<NodeId>,
+    ) {
+        let Appointment { owner, epoch, .. } = *appointment;
+        if let Some(before) = before.filter(|before| *before != owner) {
+            self.metrics.control.takeover(why);
+            if why == Why::OwnerDied {
+                self.takeovers.begin(call, before);
+            }
+        }
+        self.note(call, What::Appointed { owner, epoch, why });
+    }
+
+    /// Remembers something of the switch, which is told with each of its calls.
+    pub(crate) fn note_gate(&self, text: &str) {
+        self.trace.note_switch(&self.config.name, text);
+    }
+
+    /// The commands that came under a key, whichever attachment carried them.
+    pub(super) fn keys(&self) -> MutexGuard<'_, Keys> {
+        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The epoch of a call; none if it is not known.
+    pub(crate) fn epoch(&self, call: &str) -> Option<u64> {
+        self.table().get(call).map(|known| known.info.epoch)
+    }
+
+    /// The call that a channel belongs to; the channel itself where it is not known.
+    pub(super) fn call_of(&self, channel: &str) -> String {
+        let table = self.table();
+        table.get(channel).map_or(channel, |known| table.call_of(known)).to_owned()
+    }
+
+    pub(crate) fn table(&self) -> MutexGuard<'_, Table> {
+        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The way to the switch.
+    ///
+    /// # Errors
+    /// If this node is not attached to it.
+    pub(crate) fn attachment(&self) -> Result<Arc<Attachment>, Refusal> {
+        let attachment = self.attachment.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        attachment.ok_or_else(|| Refusal::SwitchUnavailable {
+            switch: self.config.name.clone(),
+            detail: "this node is not attached to it".to_owned(),
+        })
+    }
+
+    /// Whether this node is attached.
+    pub(crate) fn is_attached(&self) -> bool {
+        self.attachment.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+    }
+
+    /// Lets commands through, now that the table is complete.
+    pub(crate) fn attach(&self, attachment: Arc<Attachment>) {
+        self.metrics.control.fence(attachment.fence());
+        self.note_gate("this node attached to the switch");
+        *self.attachment.lock().unwrap_or_else(PoisonError::into_inner) = Some(attachment);
+        self.metrics.attached.set(1);
+        self.metrics.attachments.inc();
+        self.unowned.notify_one();
+    }
+
+    /// Forgets the channels: from now on another node knows more about them.
+    pub(crate) fn detach(&self) {
+        let before = { self.attachment.lock().unwrap_or_else(PoisonError::into_inner).take() };
+        if before.is_some() {
+            self.note_gate("this node detached from the switch");
+        }
+        self.table().clear();
+        self.takeovers.forget_all();
+        self.metrics.attached.set(0);
+        self.metrics.control.fence(Fence::None);
+        self.metrics.channels.set(0);
+    }
+
+    /// Takes an event of the switch, in the task that reads the socket.
+    pub(crate) fn event(&self, event: Event<'_>) {
+        let (change, channels, fence) = {
+            let mut table = self.table();
+            let change = table.apply(event);
+            (change, table.len(), table.fence())
+        };
+        self.metrics.channels.set(channels as u64);
+        self.follow(change);
+        if let Some(failed) = self.outcomes.hear(fence, event)
+            && let Some(channel) = event.get(names::UNIQUE_ID)
+        {
+            self.note(&self.call_of(&channel.text()), failed);
+        }
+    }
+
+    /// Asks the switch for a channel of which no event has told.
+    pub(crate) async fn learn(&self, uuid: &str) {
+        if let Ok(attachment) = self.attachment()
+            && let Ok(Some(dump)) = attachment.dump(uuid).await
+        {
+            self.refresh(uuid, &dump, false);
+        }
+    }
+
+    /// Takes what `uuid_dump` says of a channel, whose epoch was `raised` before if it was this
+    /// node's to raise.
+    pub(crate) fn refresh(&self, uuid: &str, dump: &ChannelDump, raised: bool) {
+        let change = self.table().refresh(uuid, dump, raised);
+        self.follow(change);
+    }
+
+    /// Asks the switch for a call whose epoch somebody else has raised: who controls it now?
+    pub(crate) async fn read_again(&self, call: &str) {
+        let Ok(attachment) = self.attachment() else { return };
+        match attachment.dump(call).await {
+            Ok(Some(dump)) => {
+                let not_before = Instant::now() + Duration::from_millis(EPOCH_RAISED_PAUSE_MS);
+                let is_claimed =
+                    |table: &Table| table.get(call).is_some_and(|known| known.claim.is_some());
+                let (change, is_ejected) = {
+                    let mut table = self.table();
+                    let was_claimed = is_claimed(&table);
+                    let change = table.read_again(call, &dump, not_before);
+                    (change, was_claimed && !is_claimed(&table))
+                };
+                if is_ejected {
+                    let text =
+                        "the switch took the call from its owner and sent it to the fallback";
+                    self.note(call, What::Lease { text: short(text) });
+                }
+                self.follow(change);
+            }
+            Ok(None) => self.vanished(call),
+            // The next event, question or look at all calls finds the same.
+            Err(refusal) => {
+                tracing::debug!(call, "cannot read the call from the switch again: {refusal}")
+            }
+        }
+    }
+
+    /// Asks the call's own channel how far it has come, and in which flow.
+    pub(crate) async fn read_progress(&self, call: &str) {
+        let Ok(attachment) = self.attachment() else { return };
+        let parked_us = self.table().parked_us(call);
+        let (progress, flow) = tokio::join!(attachment.progress(call), attachment.flow(call));
+        if let Ok(flow) = flow {
+            self.table().note_flow(call, parked_us, flow);
+        }
+        match progress {
+            Ok(Some(progress)) => self.table().note_progress(call, parked_us, &progress),
+            Ok(None) => self.vanished(call),
+            // The owner asks as well, before long.
+            Err(refusal) => tracing::debug!(
+                call,
+                "cannot read from the switch how far the call's flow is: {refusal}"
+            ),
+        }
+    }
+
+    /// Ends a channel that the switch does not know any more.
+    pub(crate) fn vanished(&self, uuid: &str) {
+        let change = self.table().vanished(uuid);
+        if change.tell.is_some() {
+            tracing::info!(
+                switch = self.config.name,
+                channel = uuid,
+                "a call ended, but the switch sent no event about it"
+            );
+            self.metrics.traffic.gaps.inc();
+        }
+        self.follow(change);
+    }
+
+    fn follow(&self, change: Change) {
+        if change.lost {
+            self.metrics.traffic.gaps.inc();
+            tracing::debug!(
+                switch = self.config.name,
+                "cannot control a channel: there are too many channels, or its UUID cannot be used"
+            );
+        }
+        if change.unowned {
+            self.unowned.notify_one();
+        }
+        if change.recorded {
+            self.services.iter().for_each(|service| service.recorded(&self.config.name));
+        }
+        if let Some((_, event)) = &change.tell
+            && let Some(what) = What::of_event(&event.kind)
+        {
+            self.note(&event.call, what);
+        }
+        if let Some((owner, event)) = change.tell
+            && let Err(refusal) = self.peers.send_event(owner, event)
+        {
+            // The owner asks for a snapshot when it has not heard of a step for too long.
+            self.metrics.traffic.gaps.inc();
+            tracing::debug!(
+                switch = self.config.name, %owner,
+                "cannot send an event to the call's owner: {refusal}"
+            );
+        }
+    }
+}
+
+impl SwitchFacts for (&AttachedSwitch, &Attachment) {
+    fn has_channel(&self, uuid: &str) -> bool {
+        self.0.table().get(uuid).is_some()
+    }
+
+    fn is_parked(&self, uuid: &str) -> bool {
+        self.0.table().get(uuid).is_some_and(|channel| channel.info.parked)
+    }
+
+    fn is_bridged(&self, uuid: &str) -> bool {
+        self.0.table().get(uuid).is_some_and(|channel| channel.info.bridged_to.is_some())
+    }
+
+    fn has_application(&self, name: &str) -> bool {
+        self.1.has_application(name)
+    }
+
+    fn fence(&self) -> Fence {
+        self.1.fence()
+    }
+
+    fn in_epochs(&self, channels: &[&str]) -> Vec<InEpoch> {
+        self.0.table().in_epochs(channels)
+    }
+
+    fn epoch_in(&self, uuid: &str) -> Option<InEpoch> {
+        self.0.table().epoch_in(uuid)
+    }
+
+    fn enqueue(&self, uuid: &str, event_uuid: &str) -> Result<(), Refusal> {
+        self.0.table().enqueue(uuid, event_uuid)
+    }
+
+    fn dequeue(&self, uuid: &str, event_uuid: &str) {
+        self.0.table().dequeue(uuid, event_uuid);
+    }
+}
