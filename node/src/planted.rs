@@ -12,7 +12,7 @@ use futures_util::FutureExt;
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::attached::reach::Reach;
+use crate::attached::reach::OwnerReach;
 use crate::events::{Events, Filter, Listening, LiveEvent};
 
 pub(crate) use fipple_cluster::planted::admit;
@@ -34,8 +34,8 @@ pub(crate) async fn hurry<T>(
 }
 
 /// Which owners a node believes to reach.
-pub(crate) fn believed(planted: Option<Planted>, reach: &Reach) -> &Reach {
-    static EVERYBODY: Reach = Reach::new();
+pub(crate) fn believed(planted: Option<Planted>, reach: &OwnerReach) -> &OwnerReach {
+    static EVERYBODY: OwnerReach = OwnerReach::new();
     if planted == Some(Planted::IgnoresReach) { &EVERYBODY } else { reach }
 }
 

@@ -14,7 +14,7 @@ use super::legs::settle;
 use super::merge::follow_bridge;
 use super::peers::accepted;
 use super::standing::UNKNOWN_NODE_GRACE_MS;
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use super::trace::{Fate, What, Why, short};
 use crate::cluster::{MemberState, Members};
 use crate::switch::fence::Taken;
@@ -35,8 +35,8 @@ pub const APPOINT_SINGLY_MAX: usize = 8;
 pub const APPOINT_TIMEOUT_MS: u64 = 2_000;
 
 /// Appoints owners for as long as it is polled: for calls that have just parked, and for those
-/// whose owner died, left or was started anew.
-pub(crate) async fn keep_calls_owned(switch: Arc<AttachedSwitch>, started: Instant) {
+/// whose owner died, left or was restarted.
+pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
     let mut members = switch.peers.members();
     let mut look = interval(Duration::from_millis(APPOINT_RETRY_MS));
     let mut working = JoinSet::new();
@@ -56,7 +56,7 @@ pub(crate) async fn keep_calls_owned(switch: Arc<AttachedSwitch>, started: Insta
             biased;
             Ok(()) = members.changed() => true,
             _ = look.tick() => true,
-            () = switch.unowned.notified() => false,
+            () = switch.work.notified() => false,
             Some(_) = working.join_next() => false,
         };
         if look_at_all {
@@ -70,7 +70,7 @@ pub(crate) async fn keep_calls_owned(switch: Arc<AttachedSwitch>, started: Insta
 
 /// Begins to appoint owners for all calls that wait for one. A single call goes its own, quickest
 /// way; many go together, in one command of the switch for each owner.
-async fn appoint_all(switch: &Arc<AttachedSwitch>, started: Instant, working: &mut JoinSet<()>) {
+async fn appoint_all(switch: &Arc<Switch>, started: Instant, working: &mut JoinSet<()>) {
     let mut waiting = Vec::new();
     while let Some(call) = { switch.table().take_unowned(Instant::now()) } {
         waiting.push(Appointing { switch: switch.clone(), started, call, accepted_by: None });
@@ -81,7 +81,7 @@ async fn appoint_all(switch: &Arc<AttachedSwitch>, started: Instant, working: &m
         let selection = selection(switch, &members, started);
         let mut singly = Vec::new();
         for appointing in waiting {
-            // The table is let go of before one that needs nobody is dropped, which asks for it.
+            // Dropping an `Appointing` locks the table, so release the lock first.
             let decision = switch.table().decide(&appointing.call, &selection, &BTreeSet::new());
             match decision {
                 Some(appointment) if !appointment.written => {
@@ -105,7 +105,7 @@ async fn appoint_all(switch: &Arc<AttachedSwitch>, started: Instant, working: &m
     }
 }
 
-/// Begins some work, and waits for the end of some other where too much is under way.
+/// Starts a task. If too many are running, it first waits for one of them.
 async fn spawn(working: &mut JoinSet<()>, work: impl Future<Output = ()> + Send + 'static) {
     if working.len() >= APPOINT_CONCURRENCY {
         working.join_next().await;
@@ -114,11 +114,7 @@ async fn spawn(working: &mut JoinSet<()>, work: impl Future<Output = ()> + Send 
 }
 
 /// Gives many calls to one owner.
-async fn appoint_group(
-    switch: Arc<AttachedSwitch>,
-    owner: NodeId,
-    group: Vec<(Appointing, Appointment)>,
-) {
+async fn appoint_group(switch: Arc<Switch>, owner: NodeId, group: Vec<(Appointing, Appointment)>) {
     let calls: Vec<_> = group
         .iter()
         .map(|(appointing, appointment)| (appointing.call.as_str(), appointment.epoch))
@@ -152,7 +148,7 @@ async fn appoint_group(
 
 /// An appointment that is on its way, until it has ended well, badly or in a panic.
 struct Appointing {
-    switch: Arc<AttachedSwitch>,
+    switch: Arc<Switch>,
     started: Instant,
     call: String,
     accepted_by: Option<NodeId>,
@@ -172,11 +168,10 @@ impl Appointing {
         self.appoint_other_than(BTreeSet::new()).await;
     }
 
-    /// Offers the call to an owner whom the switch has been asked to name, and looks for another if
-    /// that one refuses.
+    /// Offers the call to the owner that the switch has recorded, and to others if it refuses.
     async fn go_on(mut self, appointment: Appointment, taken: Taken) {
         let owner = appointment.owner;
-        if self.is_written(&appointment, taken).await && !self.is_accepted_by(&appointment).await {
+        if self.record_owner(&appointment, taken).await && !self.offer_to(&appointment).await {
             self.appoint_other_than(BTreeSet::from([owner])).await;
         }
     }
@@ -190,8 +185,7 @@ impl Appointing {
             if !appointment.written {
                 let taken = match self.take(&appointment).await {
                     Ok(taken) => taken,
-                    // Whoever was chosen, it would be the same; the next look at all calls tries
-                    // again.
+                    // Another owner would fail in the same way. The next round tries again.
                     Err(refusal) => {
                         let call = &self.call;
                         self.note_failure(appointment.epoch, &refusal.to_string());
@@ -201,11 +195,11 @@ impl Appointing {
                         );
                     }
                 };
-                if !self.is_written(&appointment, taken).await {
+                if !self.record_owner(&appointment, taken).await {
                     return;
                 }
             }
-            if self.is_accepted_by(&appointment).await {
+            if self.offer_to(&appointment).await {
                 return;
             }
             refused.insert(appointment.owner);
@@ -218,8 +212,8 @@ impl Appointing {
         Ok(taken.into_iter().next().unwrap_or(Taken::Unknown))
     }
 
-    /// Notes what has become of a call in the switch. Whether it stands there now who owns it.
-    async fn is_written(&self, appointment: &Appointment, taken: Taken) -> bool {
+    /// Updates the table with the switch's answer. True if the switch has recorded the owner.
+    async fn record_owner(&self, appointment: &Appointment, taken: Taken) -> bool {
         let Self { switch, call, .. } = self;
         let Appointment { owner, epoch, renewed, .. } = appointment;
         match taken {
@@ -290,12 +284,12 @@ impl Appointing {
 
     /// Offers the call to its owner. False if that one does not take it; a call that is gone is
     /// nobody's.
-    async fn is_accepted_by(&mut self, appointment: &Appointment) -> bool {
+    async fn offer_to(&mut self, appointment: &Appointment) -> bool {
         let Appointment { owner, epoch, written, .. } = *appointment;
         match offer(&self.switch, &self.call, owner).await {
             Ok(running) => {
                 self.accepted_by = Some(owner);
-                // Where it stood there already, this is the first that it hears from this node.
+                // The switch named this owner before this node attached.
                 if written {
                     self.switch
                         .note(&self.call, What::Appointed { owner, epoch, why: Why::AttachedAnew });
@@ -321,8 +315,8 @@ impl Appointing {
     }
 }
 
-/// Tells the owner how its call stands. The step that runs, which it adopts.
-async fn offer(switch: &AttachedSwitch, call: &str, owner: NodeId) -> Result<Option<u32>, Refusal> {
+/// Sends the owner a snapshot of its call. Returns the running step, which the owner adopts.
+async fn offer(switch: &Switch, call: &str, owner: NodeId) -> Result<Option<u32>, Refusal> {
     let gone = || Refusal::UnknownChannel { channel: call.to_owned() };
     let snapshot = switch.table().snapshot(call).ok_or_else(gone)?;
     let running = snapshot.running;
@@ -332,9 +326,8 @@ async fn offer(switch: &AttachedSwitch, call: &str, owner: NodeId) -> Result<Opt
     accepted(response).map(|_| running)
 }
 
-/// Lets a node that may still live look after a call that it has lost. Where this does not arrive
-/// it looks by itself, later.
-pub(super) fn tell_loser(switch: &AttachedSwitch, loser: NodeId, call: &str) {
+/// Makes a call's former owner check it. Without this event, it finds out later by itself.
+pub(super) fn tell_loser(switch: &Switch, loser: NodeId, call: &str) {
     let event = CallEvent {
         switch: switch.config.name.clone(),
         call: call.to_owned(),
@@ -349,11 +342,7 @@ pub(super) fn tell_loser(switch: &AttachedSwitch, loser: NodeId, call: &str) {
     }
 }
 
-fn selection<'a>(
-    switch: &'a AttachedSwitch,
-    members: &'a Members,
-    started: Instant,
-) -> OwnerSelection<'a> {
+fn selection<'a>(switch: &'a Switch, members: &'a Members, started: Instant) -> OwnerSelection<'a> {
     let reach = &switch.reach;
     #[cfg(feature = "planted")]
     let reach = crate::planted::believed(switch.host.planted, reach);

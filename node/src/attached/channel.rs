@@ -22,21 +22,21 @@ const SCOPED_RUN: &str = "scope_variable_fipple_run";
 /// A channel, as the attached node knows it.
 #[derive(Debug)]
 pub(crate) struct Channel {
-    /// What others are told; the owner stands in the claim.
+    /// What other nodes see of it, except the owner, which is in the claim.
     pub(crate) info: ChannelInfo,
     /// Fipple's control of the call, where the channel is the A leg of a call that it controls.
     pub(crate) claim: Option<Claim>,
     /// The channel is in the state or the application `park`, whatever runs on top of it.
     pub(crate) in_park: bool,
-    /// Whether everything is known of the channel: its life was heard from its beginning, or the
-    /// switch was asked. An event in the middle of a life does not say who controls the call.
+    /// This node has seen the channel's first event, or has read it from the switch. Later events
+    /// do not say who controls the call.
     pub(crate) whole: bool,
     /// When the switch last said something about the channel, in microseconds since 1970 by its
     /// clock.
     pub(crate) heard_at_us: u64,
     /// Which execution `info.application` is.
     pub(crate) application_uuid: Option<String>,
-    /// What was put into the channel's own queue and has not begun, and when it was put there.
+    /// Steps and commands that are queued on the channel but have not started, with the time.
     pub(crate) unstarted: Vec<(String, Instant)>,
     /// The call that the channel itself names (`fipple_call`), by whose epoch it is fenced.
     pub(crate) fenced_by: Option<String>,
@@ -53,40 +53,82 @@ pub(crate) struct Channel {
 pub(crate) struct Claim {
     /// The owner that the switch names.
     pub(crate) owner: Option<NodeId>,
-    /// The node that accepted the call from this attachment, and when it was started.
-    pub(crate) accepted: Option<(NodeId, u64)>,
-    /// An appointment is on its way.
-    pub(crate) appointing: bool,
+    pub(crate) control: Control,
     /// The step that the switch has taken and not ended, and the epoch under which it was sent.
     pub(crate) running: Option<(u32, u64)>,
-    /// The call needs a higher epoch before its owner, or another one, goes on with it: what was
-    /// sent before must not count.
-    pub(crate) renew: bool,
+    /// The epoch has to rise before any owner goes on, so that the switch refuses older steps.
+    pub(crate) needs_new_epoch: bool,
     /// See [`CallSnapshot::saved_epoch`](fipple_protocol::peer::CallSnapshot::saved_epoch).
     pub(crate) saved_epoch: Option<u64>,
-    /// Somebody else has raised the epoch: nothing is done about the call before this.
+    /// Somebody else has raised the epoch, and this node leaves the call alone until then.
     pub(crate) not_before: Option<Instant>,
-    /// What the switch answered when fipple's extension set the timer that sends an unclaimed call
-    /// away. Another answer is another timer, and the epoch has to rise once more to stop it.
+    /// The switch's reply when the dialplan set the fallback timer. A different reply means a new
+    /// timer, which only a higher epoch stops.
     pub(crate) timer: Option<String>,
-    /// Which transfer had last moved the channel when it parked. Another one later means that
-    /// somebody has sent the call elsewhere.
+    /// The channel's last transfer when it parked. A later one means that the call was sent away.
     pub(crate) transfer: Option<String>,
-    /// Another transfer has ended the flow, which the channel's variable still names.
-    pub(crate) left_flow: bool,
-    /// The flow that the channel asked for when it parked, whatever has become of it since.
+    /// A transfer has ended the flow, although the channel's variable still names it.
+    pub(crate) was_transferred: bool,
+    /// The flow that the channel asked for when it parked.
     pub(crate) asked_flow: Option<String>,
-    /// When it parked, in microseconds since 1970 by the switch's clock: what was said earlier is
-    /// of a life before.
+    /// When it parked, in microseconds since 1970 by the switch's clock. Older events belong to an
+    /// earlier flow.
     pub(crate) since_us: u64,
     /// A command is sending the call elsewhere.
-    pub(crate) by_hand: bool,
-    /// The channel that a command has told this one to take away from whom it talks to.
+    pub(crate) is_being_moved: bool,
+    /// The channel that this one was commanded to intercept.
     pub(crate) intercepts: Option<String>,
     /// Who makes the call, if it belongs to an account.
     pub(crate) origin: Option<Box<Origin>>,
     /// Where it is in its callflow, if it runs one.
     pub(crate) place: Option<Box<Place>>,
+}
+
+/// How far the attached node is in giving a call to its owner.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Control {
+    /// No node has accepted the call in its present state.
+    #[default]
+    Unowned,
+    /// The call is being offered to a node.
+    Offered {
+        /// Who had accepted it before.
+        former: Option<Acceptance>,
+    },
+    /// A node has accepted it.
+    Owned(Acceptance),
+}
+
+/// A node that has accepted a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Acceptance {
+    pub(crate) node: NodeId,
+    /// After a restart, the node has forgotten the call.
+    pub(crate) started_at_ms: u64,
+}
+
+impl Control {
+    pub(crate) fn is_offered(self) -> bool {
+        matches!(self, Self::Offered { .. })
+    }
+
+    pub(crate) fn acceptance(self) -> Option<Acceptance> {
+        match self {
+            Self::Unowned => None,
+            Self::Offered { former } => former,
+            Self::Owned(acceptance) => Some(acceptance),
+        }
+    }
+
+    /// The state when an offer begins.
+    pub(crate) fn offered(self) -> Self {
+        Self::Offered { former: self.acceptance() }
+    }
+
+    /// The state when the owner's knowledge of the call is outdated.
+    pub(crate) fn unaccepted(self) -> Self {
+        if self.is_offered() { Self::Offered { former: None } } else { Self::Unowned }
+    }
 }
 
 impl Channel {
@@ -178,7 +220,7 @@ impl Channel {
             && claim.transfer.as_deref().unwrap_or_default() != transfer
     }
 
-    /// Reads whether fipple controls the call, from variables that stand in the data.
+    /// Reads whether fipple controls the call, from the variables in the data.
     pub(crate) fn read_claim(&mut self, data: &impl ChannelData) {
         let Some(epoch) = data.variable(EPOCH_VARIABLE).and_then(|epoch| epoch.parse().ok()) else {
             return;
@@ -214,7 +256,7 @@ impl Channel {
         self.claim = Some(Claim {
             owner,
             running: running.filter(|_| !recovered),
-            renew: recovered,
+            needs_new_epoch: recovered,
             saved_epoch: saved_epoch.or(recovered.then_some(epoch)),
             timer: data.variable(TIMER_VARIABLE).map(bounded),
             transfer: data.header(TRANSFER_SOURCE).map(bounded),

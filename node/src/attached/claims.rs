@@ -8,8 +8,8 @@ use fipple_protocol::call::{Flow, Origin};
 use fipple_protocol::ownership;
 use tokio::time::Instant;
 
-use super::channel::Claim;
-use super::reach::Reach;
+use super::channel::{Acceptance, Claim, Control};
+use super::reach::OwnerReach;
 use super::table::Table;
 use crate::cluster::{MemberState, Members};
 
@@ -43,7 +43,7 @@ pub(crate) struct OwnerSelection<'a> {
     /// A node that nobody has heard of may still come; later on it counts as dead.
     pub(crate) unknown_may_live: bool,
     /// Which of the living the attached node reaches.
-    pub(crate) reach: &'a Reach,
+    pub(crate) reach: &'a OwnerReach,
     /// Which nodes can own the calls of accounts.
     pub(crate) deciders: Option<&'a Deciders>,
 }
@@ -74,8 +74,8 @@ impl OwnerSelection<'_> {
 
     /// Whether the call has an owner that knows of it and lives.
     fn is_settled(&self, claim: &Claim) -> bool {
-        !claim.renew
-            && claim.accepted.is_some_and(|(node, started_at_ms)| {
+        !claim.needs_new_epoch
+            && claim.control.acceptance().is_some_and(|Acceptance { node, started_at_ms }| {
                 self.may_keep(node) && self.started_at_ms(node) == started_at_ms
             })
     }
@@ -89,7 +89,7 @@ impl Table {
             let may_come = selection.unknown_may_live
                 && claim.owner.is_some_and(|owner| selection.is_unknown(owner));
             let waits = claim.not_before.is_some_and(|not_before| selection.now < not_before);
-            if !(claim.appointing
+            if !(claim.control.is_offered()
                 || channel.hung_up
                 || may_come
                 || waits
@@ -110,10 +110,10 @@ impl Table {
         while let Some(uuid) = self.unowned.pop_first() {
             if let Some(claim) =
                 self.channels.get_mut(&uuid).and_then(|channel| channel.claim.as_mut())
-                && !claim.appointing
+                && !claim.control.is_offered()
                 && claim.not_before.is_none_or(|not_before| not_before <= now)
             {
-                claim.appointing = true;
+                claim.control = claim.control.offered();
                 return Some(uuid);
             }
         }
@@ -132,8 +132,9 @@ impl Table {
         let epoch = channel.info.epoch;
         let claim = channel.claim.as_ref()?;
         let restarted = claim
-            .accepted
-            .is_some_and(|(node, started_at_ms)| selection.started_at_ms(node) != started_at_ms);
+            .control
+            .acceptance()
+            .is_some_and(|by| selection.started_at_ms(by.node) != by.started_at_ms);
         let next_epoch = next_epoch(epoch);
         let origin = claim.origin.as_ref();
         let deciders = origin.and_then(|origin| selection.deciders?(origin));
@@ -147,8 +148,8 @@ impl Table {
             && !restarted
             && may_own(&owner)
         {
-            let epoch = if claim.renew { next_epoch } else { epoch };
-            let (written, renewed) = (!claim.renew, claim.renew);
+            let epoch = if claim.needs_new_epoch { next_epoch } else { epoch };
+            let (written, renewed) = (!claim.needs_new_epoch, claim.needs_new_epoch);
             return Some(Appointment { owner, epoch, written, renewed, parked_us: claim.since_us });
         }
         let runs_callflow = channel.info.flow.as_deref() == Some(Flow::ACCOUNT);
@@ -157,7 +158,7 @@ impl Table {
             .filter(|candidate| !runs_callflow || selection.members.runs_callflows(candidate.node));
         let ranking = ownership::ranking(call.as_bytes(), candidates);
         let next = ranking.into_iter().chain([selection.local]).find(may_own);
-        let (written, renewed, parked_us) = (false, claim.renew, claim.since_us);
+        let (written, renewed, parked_us) = (false, claim.needs_new_epoch, claim.since_us);
         Some(Appointment { owner: next?, epoch: next_epoch, written, renewed, parked_us })
     }
 
@@ -167,10 +168,10 @@ impl Table {
         let channel = self.channels.get_mut(call)?;
         let claim = channel.claim.as_mut()?;
         channel.info.epoch = appointment.epoch;
-        claim.accepted = None;
+        claim.control = claim.control.unaccepted();
         // Where the call has parked anew meanwhile, its timer may know this epoch already: only the
         // next one stops it.
-        claim.renew &= claim.since_us != appointment.parked_us;
+        claim.needs_new_epoch &= claim.since_us != appointment.parked_us;
         claim.not_before = None;
         let before = claim.owner.replace(appointment.owner);
         before.filter(|before| *before != appointment.owner)
@@ -185,8 +186,9 @@ impl Table {
     ) {
         if let Some(claim) = self.channels.get_mut(call).and_then(|channel| channel.claim.as_mut())
         {
-            claim.appointing = false;
-            claim.accepted = accepted.map(|node| (node, selection.started_at_ms(node)));
+            claim.control = accepted.map_or(Control::Unowned, |node| {
+                Control::Owned(Acceptance { node, started_at_ms: selection.started_at_ms(node) })
+            });
             if accepted.is_some() {
                 claim.saved_epoch = None;
             }
@@ -231,7 +233,7 @@ mod tests {
     }
 
     fn selection(members: &Members, unknown_may_live: bool) -> OwnerSelection<'_> {
-        static REACH: Reach = Reach::new();
+        static REACH: OwnerReach = OwnerReach::new();
         let (now, local, deciders) = (Instant::now(), id(1), None);
         let (zone, reach) = ("west", &REACH);
         OwnerSelection { now, members, zone, local, unknown_may_live, reach, deciders }
@@ -315,9 +317,10 @@ mod tests {
         let appointment =
             table.decide("call", &selection(&members, false), &BTreeSet::new()).unwrap();
         let claim = table.channels.get_mut("call").unwrap().claim.as_mut().unwrap();
-        (claim.since_us, claim.renew) = (claim.since_us + 1, true);
+        (claim.since_us, claim.needs_new_epoch) = (claim.since_us + 1, true);
         table.written("call", &appointment);
-        let is_renewed = |table: &Table| table.channels["call"].claim.as_ref().unwrap().renew;
+        let is_renewed =
+            |table: &Table| table.channels["call"].claim.as_ref().unwrap().needs_new_epoch;
         assert!(
             is_renewed(&table),
             "the timer that was set anew may know the epoch that was written"

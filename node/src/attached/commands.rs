@@ -10,16 +10,16 @@ use tokio::time::sleep;
 
 use super::keyed;
 use super::merge::Joining;
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use super::trace::{Part, What};
 use crate::switch::attachment::Attachment;
-use crate::switch::commands::{dials, takes_call_by_hand, translate};
+use crate::switch::commands::{dials, moves_call, translate};
 
 /// How long a channel may take to leave its conversation, in milliseconds. FreeSWITCH needs less
 /// than 100.
 pub const CONVERSATION_LEFT_MS: u64 = 1_000;
 
-/// How often it is looked whether it has, in milliseconds.
+/// How often the node checks that, in milliseconds.
 pub const CONVERSATION_LOOK_MS: u64 = 10;
 
 /// Makes the ID of the command that parks a channel from that of the command which follows.
@@ -27,7 +27,7 @@ const LEAVES_CONVERSATION: u64 = 0x7061_726b;
 
 /// Runs a command once for its ID, and waits until the switch shows whether it worked.
 pub(crate) async fn run_command(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     from: NodeId,
     channel: &str,
     command: &ChannelCommand,
@@ -54,7 +54,7 @@ pub(crate) async fn run_command(
 
 /// Carries a command to a channel, for the owner of its call only.
 async fn command_channel(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     from: NodeId,
     channel: &str,
     command: &ChannelCommand,
@@ -81,44 +81,43 @@ async fn command_channel(
 
 /// Carries a command to a channel, and ends the flow of its call if it sends that elsewhere.
 async fn carry_command(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     attachment: &Arc<Attachment>,
     channel: &str,
     command: &ChannelCommand,
     id: u64,
 ) -> Result<String, Refusal> {
     let facts = (switch, &**attachment);
-    if !takes_call_by_hand(command) {
+    if !moves_call(command) {
         leave_conversation(switch, attachment, channel, command, id).await?;
         return attachment.command(id, channel, command, &facts).await;
     }
     // What the switch will not be asked to do does not touch the flow.
     translate(channel, command, &facts)?;
-    let begun = { switch.table().begin_by_hand(channel) }?;
+    let begun = { switch.table().begin_move(channel) }?;
     let Some((epoch, flow)) = begun else {
         leave_conversation(switch, attachment, channel, command, id).await?;
         return attachment.command(id, channel, command, &facts).await;
     };
-    let mut by_hand = ByHand { switch, attachment, channel, epoch, flow, stage: Stage::Begun };
+    let mut moving = Move { switch, attachment, channel, epoch, flow, stage: Stage::Begun };
     if attachment.keeps_keys() && keyed::is_kept(switch, attachment, channel, id).await? {
         // An earlier attempt, whose answer was lost, has moved the channel. It may follow another
         // flow there, which has to go on.
         return Err(Refusal::Repeated { id, started: None });
     }
-    // Before the command, so that a channel which parks after it with a flow has been asked for it
-    // anew, and that whoever takes the call over from this node does not go on with one on a call
-    // that is elsewhere.
-    by_hand.stage = Stage::EndsFlow;
+    // End the flow first. A flow that the channel names afterwards is then a new one, and the next
+    // attached node does not continue the old one somewhere else.
+    moving.stage = Stage::EndsFlow;
     attachment.name_flow(channel, epoch, Flow::PARK).await?;
-    by_hand.stage = Stage::Sent;
+    moving.stage = Stage::Sent;
     let result = match leave_conversation(switch, attachment, channel, command, id).await {
         Ok(()) => attachment.command(id, channel, command, &facts).await,
         Err(refusal) => Err(refusal),
     };
     if !may_have_run(&result) {
-        by_hand.stage = Stage::Begun;
+        moving.stage = Stage::Begun;
         // A call that is gone already needs no flow.
-        let _ = attachment.name_flow(channel, epoch, &by_hand.flow).await;
+        let _ = attachment.name_flow(channel, epoch, &moving.flow).await;
     }
     result
 }
@@ -126,7 +125,7 @@ async fn carry_command(
 /// Takes a channel out of its conversation before it dials somebody else. Otherwise it would run
 /// the second bridge inside the first one, and the phone there would stay connected to nobody.
 async fn leave_conversation(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     attachment: &Attachment,
     channel: &str,
     command: &ChannelCommand,
@@ -158,11 +157,10 @@ fn may_have_run(result: &Result<String, Refusal>) -> bool {
     matches!(result, Ok(_) | Err(Refusal::TimedOut { .. } | Refusal::Repeated { .. }))
 }
 
-/// A command that is sending a call elsewhere, even where nobody waits for it any more. Where it is
-/// not known whether it has run, the flow is over: its next step could reach the call at another
-/// place.
-struct ByHand<'a> {
-    switch: &'a AttachedSwitch,
+/// A command that sends a call elsewhere. It cleans up even if it is canceled. If the command may
+/// have run, the flow ends: its next step could reach the call at another place.
+struct Move<'a> {
+    switch: &'a Switch,
     attachment: &'a Arc<Attachment>,
     channel: &'a str,
     epoch: u64,
@@ -181,9 +179,9 @@ enum Stage {
     Sent,
 }
 
-impl Drop for ByHand<'_> {
+impl Drop for Move<'_> {
     fn drop(&mut self) {
-        self.switch.table().end_by_hand(self.channel, self.stage == Stage::Sent);
+        self.switch.table().end_move(self.channel, self.stage == Stage::Sent);
         if self.stage == Stage::EndsFlow
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {

@@ -1,4 +1,4 @@
-//! What a fenced channel says of its steps, and when a call begins anew.
+//! What a fenced channel says of its steps, and when a call starts its flow again.
 
 use fipple_protocol::call::{Flow, Place, parse_step_application, parse_step_uuid};
 use fipple_protocol::esl::{Event, names};
@@ -13,9 +13,9 @@ use crate::switch::fence::InEpoch;
 const STEP_EVENT: &str = "fipple::step";
 
 impl Table {
-    /// Takes the channel's own word of a step. The end of the applications around it proves
-    /// nothing: a step that is refused ends like one that was done.
-    pub(super) fn step_ended(&mut self, uuid: &str, event: Event<'_>) -> Change {
+    /// Takes the channel's report on a step. The end of the script proves nothing: it also ends
+    /// after refusing the step.
+    pub(super) fn on_step(&mut self, uuid: &str, event: Event<'_>) -> Change {
         if !self.fence().checks_steps()
             || !event.get(names::EVENT_SUBCLASS).is_some_and(|name| name.is(STEP_EVENT))
         {
@@ -38,7 +38,7 @@ impl Table {
         }
         // The step of a command has a key for a number, and is nobody's business here.
         let (Some(step), Some(epoch), Some(result)) = (step, number("Epoch"), result) else {
-            return Change { unowned: is_outdated, ..Change::default() };
+            return Change { needs_work: is_outdated, ..Change::default() };
         };
         if is_old {
             return Change::default();
@@ -56,8 +56,9 @@ impl Table {
         if place.is_some() {
             claim.place.clone_from(&place);
         }
-        let change = self.tell(uuid, CallEventKind::Step { step, epoch, result, done, place });
-        Change { unowned: is_outdated, ..change }
+        let change =
+            self.notify_owner(uuid, CallEventKind::Step { step, epoch, result, done, place });
+        Change { needs_work: is_outdated, ..change }
     }
 
     /// The channels that a command for these names to the fence: each itself, which keeps the
@@ -89,7 +90,7 @@ impl Table {
         says_so.then(|| InEpoch::new(&call.info.uuid, Some(call.info.epoch)))
     }
 
-    /// The next call of which the switch knows something newer.
+    /// The next call that has to be read again.
     pub(super) fn take_outdated(&mut self) -> Option<String> {
         self.outdated.pop_first()
     }
@@ -114,13 +115,13 @@ impl Channel {
         };
         let (epoch, done, flow) = known;
         // A flow that a command has ended stays ended until the channel asks for one again.
-        let is_over = flow.as_deref() == Some(Flow::PARK) && !before.left_flow;
+        let is_over = flow.as_deref() == Some(Flow::PARK) && !before.was_transferred;
         let known_flow = if is_over { &flow } else { &before.asked_flow };
         let other_flow =
             claim.asked_flow != *known_flow && claim.asked_flow.as_deref() != Some(Flow::PARK);
         // The extension has set a timer again: it ends with a higher epoch, or sends the call away.
         let timed_anew = claim.timer.is_some() && claim.timer != before.timer;
-        if self.info.done >= done && !other_flow && !claim.renew && !timed_anew {
+        if self.info.done >= done && !other_flow && !claim.needs_new_epoch && !timed_anew {
             (self.info.epoch, self.info.done, self.info.flow) = (epoch, done, flow);
             self.claim = Some(before);
             return false;
@@ -128,21 +129,20 @@ impl Channel {
         // It was sent away, and has come back into an extension that hands it over once more.
         self.info.epoch = self.info.epoch.max(epoch);
         claim.owner = claim.owner.or(before.owner);
-        claim.appointing = before.appointing;
+        claim.control = before.control.unaccepted();
         claim.saved_epoch = claim.saved_epoch.or(before.saved_epoch);
         claim.running = None;
-        claim.renew = true;
+        claim.needs_new_epoch = true;
         true
     }
 }
 
 impl Claim {
-    /// What a claim that was just read is worth: where channels are fenced, what its owner had sent
-    /// before this node came must be refused first, and elsewhere the channel knows of no running
-    /// step.
+    /// Completes a claim that was just read. A fenced call needs a new epoch, so that the switch
+    /// refuses what was sent before this node attached. Other channels mark no running step.
     pub(super) fn settle_for(&mut self, fence: Fence, raised: bool) {
         if fence.checks_steps() {
-            self.renew |= self.owner.is_some() && !raised;
+            self.needs_new_epoch |= self.owner.is_some() && !raised;
         } else {
             self.running = None;
         }

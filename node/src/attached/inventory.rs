@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
 use super::lease::Leases;
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use super::trace::What;
 use crate::switch::attachment::{Attachment, SWITCH_JOB_TIMEOUT_MS, job_timeout};
 use crate::switch::dump::{ChannelDump, HEADERS};
@@ -35,10 +35,10 @@ const SUBCLASS: &str = "fipple::channels";
 
 /// What the attached node hears of the channels that were there before it.
 pub(super) struct Inventory {
-    switch: Arc<AttachedSwitch>,
+    switch: Arc<Switch>,
     /// The value of the gate, which the events repeat.
     gate: String,
-    /// Stands after each value. Callers choose some of the values, and cannot guess this.
+    /// Follows each value. Callers choose some of the values, and cannot guess this.
     separator: String,
     /// How many events have come.
     events: watch::Sender<u32>,
@@ -48,7 +48,7 @@ impl Inventory {
     /// The subclass to subscribe to.
     pub(super) const SUBCLASS: &str = SUBCLASS;
 
-    pub(super) fn new(switch: Arc<AttachedSwitch>, gate: String) -> Result<Self, Refusal> {
+    pub(super) fn new(switch: Arc<Switch>, gate: String) -> Result<Self, Refusal> {
         let separator = format!("{:016x}", random_id(&switch.host)?);
         Ok(Self { switch, gate, separator, events: watch::Sender::new(0) })
     }

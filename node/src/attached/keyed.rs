@@ -6,7 +6,7 @@ use fipple_protocol::peer::{
     ChannelCommand, OriginateCommand, Refusal, fingerprint, is_keyed, unkeyed_id,
 };
 
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::switch::answers::COMMAND_IDS_KEPT;
 use crate::switch::attachment::Attachment;
 use crate::switch::commands::name;
@@ -65,7 +65,7 @@ impl Keys {
 /// # Errors
 /// `Repeated` if it ran, `KeyReused` if another one did; otherwise as `carried` says.
 pub(super) async fn once(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     id: u64,
     channel: &str,
     command: &ChannelCommand,
@@ -104,7 +104,7 @@ pub(super) async fn once(
 
 /// Whether the channel remembers the id, or the call that it is a leg of.
 pub(super) async fn is_kept(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     attachment: &Attachment,
     channel: &str,
     id: u64,
@@ -122,7 +122,7 @@ pub(super) async fn is_kept(
 /// # Errors
 /// `Repeated` if there is such a call or was one; otherwise why the call was not started.
 pub(crate) async fn originate(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     originate: &OriginateCommand,
     request: Option<String>,
 ) -> Result<String, Refusal> {
@@ -164,12 +164,12 @@ pub(crate) async fn originate(
 
 /// A call that is being started, until it was, or nobody waits for it any more.
 struct Starting<'a> {
-    switch: &'a AttachedSwitch,
+    switch: &'a Switch,
     id: u64,
 }
 
 impl<'a> Starting<'a> {
-    fn begin(switch: &'a AttachedSwitch, id: u64) -> Option<Self> {
+    fn begin(switch: &'a Switch, id: u64) -> Option<Self> {
         let is_first = switch.keys().starting.insert(id);
         // Not made where another one stands: its end would be taken for that one's.
         is_first.then(|| Self { switch, id })

@@ -16,7 +16,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::standing::UNKNOWN_NODE_GRACE_MS;
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::cluster::{MemberState, Members};
 use crate::switch::attachment::Attachment;
 use crate::switch::detection::has_watchdog;
@@ -24,18 +24,16 @@ use crate::switch::fallback::LEASE_RENEWAL_SECONDS;
 use crate::switch::{Fallback, Fence};
 
 /// Nodes whose leases one command renews: FreeSWITCH gives a script at most 128 arguments, and five
-/// stand before them.
+/// come before the nodes.
 pub const LEASE_NODES_PER_COMMAND: usize = 120;
 
-/// How old leases may become, in seconds, that the last node to stop leaves behind: its calls are
-/// not to wait longer than for a node that is started again, which finds the gate free and its
-/// calls' data in the switch, but who upgrades the only node does not mean to send the callers
-/// away.
+/// How long the leases last after the last node has stopped, in seconds: long enough to restart the
+/// only node for an upgrade, without sending its callers to the fallback.
 pub const LEASE_LEFT_SECONDS: u64 = 15;
 
 /// The leases of one switch, for as long as this node is attached to it.
 pub(super) struct Leases {
-    switch: Arc<AttachedSwitch>,
+    switch: Arc<Switch>,
     attachment: Arc<Attachment>,
     /// When this node was started.
     started: Instant,
@@ -51,7 +49,7 @@ impl Leases {
     /// # Errors
     /// If the switch does not say whether it looks after leases.
     pub(super) async fn begin(
-        switch: Arc<AttachedSwitch>,
+        switch: Arc<Switch>,
         attachment: Arc<Attachment>,
         started: Instant,
     ) -> Result<Self, Refusal> {
@@ -94,7 +92,7 @@ impl Leases {
         let mut members = self.switch.peers.members();
         let mut renewed = BTreeSet::new();
         let mut due = interval(Duration::from_secs(LEASE_RENEWAL_SECONDS));
-        // A node that stood still has nothing to make up for.
+        // After a freeze, one renewal is enough.
         due.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let is_due = tokio::select! {

@@ -12,7 +12,7 @@ use fipple_protocol::call::Flow;
 use fipple_protocol::peer::Refusal;
 
 use super::channel::{Channel, Claim};
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use super::table::Table;
 use super::trace::{What, short};
 
@@ -32,7 +32,7 @@ enum Unsettled {
 }
 
 /// Tells the switch which call a leg belongs to.
-pub(super) async fn settle(switch: Arc<AttachedSwitch>, leg: String) {
+pub(super) async fn settle(switch: Arc<Switch>, leg: String) {
     let unsettled = { switch.table().unsettled(&leg) };
     let settled = match unsettled {
         Some(Unsettled::Joins { call, epoch, ends_flow }) => {
@@ -51,7 +51,7 @@ pub(super) async fn settle(switch: Arc<AttachedSwitch>, leg: String) {
 }
 
 async fn join(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     leg: &str,
     call: &str,
     epoch: u64,
@@ -63,7 +63,7 @@ async fn join(
         // talks to somebody.
         attachment.name_flow(call, epoch, Flow::PARK).await?;
         switch.table().end_flow(call);
-        switch.unowned.notify_one();
+        switch.work.notify_one();
     }
     attachment.name_call(leg, call, epoch).await?;
     switch.table().joined(leg, call);
@@ -71,7 +71,7 @@ async fn join(
     Ok(())
 }
 
-async fn remain(switch: &AttachedSwitch, leg: &str, of: &str) -> Result<(), Refusal> {
+async fn remain(switch: &Switch, leg: &str, of: &str) -> Result<(), Refusal> {
     let attachment = switch.attachment()?;
     // A table that is full lacks calls that live.
     if attachment.exists(of).await? {
@@ -80,7 +80,7 @@ async fn remain(switch: &AttachedSwitch, leg: &str, of: &str) -> Result<(), Refu
     // Without the name of a flow it would follow the one that new calls follow.
     attachment.name_flow(leg, 0, Flow::PARK).await?;
     switch.table().become_call(leg);
-    switch.unowned.notify_one();
+    switch.work.notify_one();
     Ok(())
 }
 
@@ -130,7 +130,7 @@ impl Table {
         {
             let is_known = leg.fenced_by.as_ref() == Some(&call.info.uuid);
             // Until it has an owner it has no epoch that would keep anybody away.
-            let unsettled = !is_known && claim.owner.is_some() && !claim.renew;
+            let unsettled = !is_known && claim.owner.is_some() && !claim.needs_new_epoch;
             return unsettled.then(|| Unsettled::Joins {
                 call: call.info.uuid.clone(),
                 epoch: call.info.epoch,
@@ -183,7 +183,7 @@ impl Table {
     pub(super) fn end_flow(&mut self, call: &str) {
         let Some(channel) = self.channels.get_mut(call) else { return };
         let Some(claim) = &mut channel.claim else { return };
-        claim.accepted = None;
+        claim.control = claim.control.unaccepted();
         channel.info.flow = Some(Flow::PARK.to_owned());
         self.unowned.insert(call.to_owned());
     }

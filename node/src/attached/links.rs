@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::peers::Peers;
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::cluster::{SwitchFact, SwitchLink, SwitchTrouble};
 
 /// What this node says about its switches.
@@ -29,8 +29,8 @@ impl Links {
         Self { facts: Mutex::default(), peers }
     }
 
-    /// Says how this node stands to a switch, if that is news.
-    pub(super) fn set(&self, switch: &AttachedSwitch, link: SwitchLink, known: &Known) {
+    /// Publishes this node's link to a switch, if it has changed.
+    pub(super) fn set(&self, switch: &Switch, link: SwitchLink, known: &Known) {
         let trouble = known.trouble.filter(|_| link == SwitchLink::Unreachable);
         switch.metrics.gate.set_state(link, trouble);
         let config = &switch.config;

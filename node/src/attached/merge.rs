@@ -13,9 +13,9 @@ use fipple_protocol::peer::{ChannelCommand, Refusal};
 use tokio::runtime::Handle;
 
 use super::appoint::tell_loser;
-use super::channel::Channel;
+use super::channel::{Channel, Control};
 use super::claims::{Appointment, next_epoch};
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use super::table::Table;
 use super::trace::Why;
 use crate::switch::fence::Taken;
@@ -23,7 +23,7 @@ use crate::switch::fence::Taken;
 /// A call that comes to another one, until the command or the bridge that connects them has ended.
 /// Meanwhile nobody else is given it, and no step of it begins.
 pub(super) struct Joining<'a> {
-    switch: &'a AttachedSwitch,
+    switch: &'a Switch,
     call: String,
     /// The epoch under which it is given to its new owner.
     epoch: u64,
@@ -49,7 +49,7 @@ impl<'a> Joining<'a> {
     /// # Errors
     /// If the other call cannot be taken now. The command is not to be run then.
     pub(super) async fn begin_command(
-        switch: &'a AttachedSwitch,
+        switch: &'a Switch,
         channel: &str,
         command: &ChannelCommand,
     ) -> Result<Option<Self>, Refusal> {
@@ -71,7 +71,7 @@ impl<'a> Joining<'a> {
     }
 
     async fn begin(
-        switch: &'a AttachedSwitch,
+        switch: &'a Switch,
         survivor: &str,
         other: &str,
     ) -> Result<Option<Self>, Refusal> {
@@ -134,7 +134,7 @@ impl<'a> Joining<'a> {
 impl Drop for Joining<'_> {
     fn drop(&mut self) {
         self.switch.table().end_joining(&self.call, self.stage == Stage::Ended);
-        self.switch.unowned.notify_one();
+        self.switch.work.notify_one();
         if self.stage == Stage::Ending
             && let Ok(attachment) = self.switch.attachment()
             && let Ok(runtime) = Handle::try_current()
@@ -153,7 +153,7 @@ impl Drop for Joining<'_> {
 }
 
 /// Gives two calls one owner that the switch itself has bridged to each other.
-pub(super) async fn follow_bridge(switch: Arc<AttachedSwitch>, survivor: String, other: String) {
+pub(super) async fn follow_bridge(switch: Arc<Switch>, survivor: String, other: String) {
     let joined = match Joining::begin(&switch, &survivor, &other).await {
         Ok(Some(mut joining)) => {
             let ended = joining.end_flow().await;
@@ -221,8 +221,10 @@ impl Table {
         let (Some(survivor), Some(other)) = channels else { return false };
         let (Some(first), Some(second)) = (&survivor.claim, &other.claim) else { return false };
         let is_quiet = |channel: &Channel| {
-            let busy =
-                channel.claim.as_ref().is_some_and(|claim| claim.by_hand || claim.appointing);
+            let busy = channel
+                .claim
+                .as_ref()
+                .is_some_and(|claim| claim.is_being_moved || claim.control.is_offered());
             !channel.hung_up && !busy
         };
         let has_flow = other.info.flow.as_deref() != Some(Flow::PARK);
@@ -244,11 +246,11 @@ impl Table {
             self.channels.get_mut(other).filter(|channel| survivor != other && !channel.hung_up);
         let (Some(owner), Some(channel)) = (owner, channel) else { return Ok(None) };
         let Some(claim) = &mut channel.claim else { return Ok(None) };
-        if claim.appointing || claim.by_hand {
+        if claim.control.is_offered() || claim.is_being_moved {
             let detail = format!("{other} is getting a new owner, or another command is moving it");
             return Err(Refusal::Overloaded { detail });
         }
-        (claim.appointing, claim.by_hand) = (true, true);
+        (claim.control, claim.is_being_moved) = (claim.control.offered(), true);
         let epoch = next_epoch(channel.info.epoch);
         let flow = channel.info.flow.clone().unwrap_or_default();
         let parked_us = claim.since_us;
@@ -259,7 +261,7 @@ impl Table {
     fn end_joining(&mut self, other: &str, flow_ended: bool) {
         let Some(channel) = self.channels.get_mut(other) else { return };
         let Some(claim) = &mut channel.claim else { return };
-        (claim.appointing, claim.by_hand, claim.accepted) = (false, false, None);
+        (claim.control, claim.is_being_moved) = (Control::Unowned, false);
         if flow_ended {
             channel.info.flow = Some(Flow::PARK.to_owned());
         }

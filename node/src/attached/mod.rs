@@ -3,8 +3,8 @@
 //! One `supervisor` for each switch keeps a connection, a `session`. One of the nodes that reach
 //! the switch takes its gate and attaches (`serving`). That node listens to the switch's events and
 //! keeps a `table` of its channels, which it first reads with `inventory` (`reconcile` without the
-//! scripts). It gives each call an owner (`claims`, `appoint`), renews the owners' leases (`lease`),
-//! and carries their steps (`requests`) and `commands` to the switch.
+//! scripts). It gives each call an owner (`claims`, `appoint`), renews the owners' leases
+//! (`lease`), and carries their steps (`requests`) and `commands` to the switch.
 
 pub(crate) mod appoint;
 pub(crate) mod channel;

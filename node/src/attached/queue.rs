@@ -13,8 +13,9 @@ use super::channel::Channel;
 use super::table::Table;
 
 /// Steps and commands that may wait in one channel's own queue. FreeSWITCH holds 256 there and
-/// closes the connection that brings one more (`takeover/README.md`); what waits there when its
-/// node dies still runs, or is refused, before anything that the next node sends.
+/// closes the connection that brings one more (`tests/fixtures/freeswitch/README.md`, "Takeover");
+/// what waits there when its node dies still runs, or is refused, before anything that the next
+/// node sends.
 pub const COMMANDS_UNSTARTED_MAX: usize = 2;
 
 /// How long something may wait in the queue of a channel that does nothing, in milliseconds. A

@@ -14,7 +14,7 @@ use fipple_protocol::peer::{Refusal, Request, Response};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::cluster::{MemberState, Members};
 
 /// How often the owners are asked, in milliseconds.
@@ -29,9 +29,9 @@ pub const OWNER_MISSED_MAX: u32 = 2;
 
 /// How many requests in a row each owner has left unanswered.
 #[derive(Debug)]
-pub(crate) struct Reach(Mutex<BTreeMap<NodeId, u32>>);
+pub(crate) struct OwnerReach(Mutex<BTreeMap<NodeId, u32>>);
 
-impl Reach {
+impl OwnerReach {
     /// All owners answer.
     pub(crate) const fn new() -> Self {
         Self(Mutex::new(BTreeMap::new()))
@@ -70,7 +70,7 @@ impl Reach {
 
 /// Asks the living owners of the switch's calls, and those that were out of reach, for as long as
 /// it is polled.
-pub(crate) async fn watch_owners(switch: Arc<AttachedSwitch>) {
+pub(crate) async fn watch_owners(switch: Arc<Switch>) {
     let mut due = interval(Duration::from_millis(OWNERS_ASKED_MS));
     due.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use fipple_protocol::peer::Refusal;
 use tokio::task::JoinSet;
 
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use super::trace::What;
 use crate::switch::attachment::Attachment;
 use crate::switch::commands::word;
@@ -18,13 +18,13 @@ use crate::switch::takeover::SNAPSHOT_CONCURRENCY;
 ///
 /// The subscription to events comes first, so that what happens meanwhile is heard. Then the epochs
 /// are raised, so that nothing counts any more that a node has sent which was attached before. Only
-/// then the channels are read: a step that got past the fence before is seen running (takeover
-/// README, "Takeover, in this order").
+/// then the channels are read: a step that got past the fence before is seen running
+/// (`tests/fixtures/freeswitch/README.md`, "Takeover").
 ///
 /// # Errors
 /// If the switch does not answer.
 pub(super) async fn rebuild(
-    switch: &Arc<AttachedSwitch>,
+    switch: &Arc<Switch>,
     attachment: &Arc<Attachment>,
 ) -> Result<(), Refusal> {
     let shown = attachment.show_channels().await?;
@@ -53,7 +53,7 @@ pub(super) async fn rebuild(
 /// What [`rebuild`] does, in the wrong order.
 #[cfg(feature = "planted")]
 async fn read_and_then_raise(
-    switch: &Arc<AttachedSwitch>,
+    switch: &Arc<Switch>,
     attachment: &Arc<Attachment>,
     shown: BTreeSet<String>,
 ) -> Result<(), Refusal> {
@@ -73,7 +73,7 @@ async fn read_and_then_raise(
 /// # Errors
 /// If the switch does not answer; the table is then as far as it came.
 pub(super) async fn reconcile(
-    switch: &Arc<AttachedSwitch>,
+    switch: &Arc<Switch>,
     attachment: &Arc<Attachment>,
 ) -> Result<(), Refusal> {
     let shown = attachment.show_channels().await?;
@@ -81,7 +81,7 @@ pub(super) async fn reconcile(
 }
 
 async fn compare(
-    switch: &Arc<AttachedSwitch>,
+    switch: &Arc<Switch>,
     attachment: &Arc<Attachment>,
     shown: BTreeSet<String>,
     raised: &BTreeSet<String>,
@@ -116,7 +116,7 @@ async fn compare(
 }
 
 async fn read(
-    switch: Arc<AttachedSwitch>,
+    switch: Arc<Switch>,
     attachment: Arc<Attachment>,
     uuid: String,
     raised: bool,

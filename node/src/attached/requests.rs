@@ -5,13 +5,13 @@ use std::sync::Arc;
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallSnapshot, Refusal};
 
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use super::trace::What;
 use crate::switch::fence::FencedStep;
 
 /// Sends a step to the switch, if the sender owns the call and the step is the next one.
 pub(crate) async fn run_step(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     from: NodeId,
     call: &str,
     step: FencedStep<'_>,
@@ -36,10 +36,7 @@ pub(crate) async fn run_step(
 }
 
 /// The state of a call, read from its channel.
-pub(crate) async fn snapshot(
-    switch: &AttachedSwitch,
-    call: &str,
-) -> Result<Option<CallSnapshot>, Refusal> {
+pub(crate) async fn snapshot(switch: &Switch, call: &str) -> Result<Option<CallSnapshot>, Refusal> {
     let attachment = switch.attachment()?;
     #[cfg(feature = "planted")]
     if switch.host.planted == Some(crate::planted::Planted::AnswersHastily) {

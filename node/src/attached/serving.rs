@@ -18,9 +18,9 @@ use super::lease::Leases;
 use super::links::{Known, Links};
 use super::reach::watch_owners;
 use super::reconcile::{rebuild, reconcile};
-use super::session::Ears;
+use super::session::GateListener;
 use super::spare_cpu::SpareCpu;
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::cluster::{SwitchLink, SwitchTrouble};
 use crate::switch::Fence;
 use crate::switch::attachment::Attachment;
@@ -73,14 +73,14 @@ const EVENTS: &[&str] = &[
 /// Events that fipple's own scripts in the switch fire, and that nodes send each other over it.
 const SUBCLASSES: &[&str] = &["fipple::step", GateMessage::SUBCLASS, Inventory::SUBCLASS];
 
-/// What an attached node needs.
+/// All that a node needs to serve a switch.
 #[derive(Clone)]
-pub(super) struct Place {
-    pub(super) switch: Arc<AttachedSwitch>,
+pub(super) struct Post {
+    pub(super) switch: Arc<Switch>,
     pub(super) links: Arc<Links>,
     pub(super) known: Known,
     pub(super) connection: Arc<Connection>,
-    pub(super) ears: Ears,
+    pub(super) listener: GateListener,
     pub(super) gate: Arc<HeldGate>,
     /// When this node was started.
     pub(super) started: Instant,
@@ -93,9 +93,9 @@ pub(super) struct Serving {
 }
 
 impl Serving {
-    pub(super) fn begin(place: Place) -> Self {
+    pub(super) fn begin(post: Post) -> Self {
         let leases = Arc::default();
-        Self { work: Box::pin(serve(place, Arc::clone(&leases))), leases }
+        Self { work: Box::pin(serve(post, Arc::clone(&leases))), leases }
     }
 
     /// Works until something breaks, and says what.
@@ -103,20 +103,20 @@ impl Serving {
         self.work.as_mut().await
     }
 
-    /// Stops working. What is to be done when nobody else will renew the leases is left.
+    /// Stops working. Returns the leases, for a last renewal.
     pub(super) fn stop(self) -> Arc<OnceLock<Leases>> {
         self.leases
     }
 }
 
-async fn serve(place: Place, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
-    match attach(&place).await {
+async fn serve(post: Post, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
+    match attach(&post).await {
         Ok((attachment, events, leases)) => {
             let leases = shared_leases.get_or_init(|| leases);
-            keep(&place, &attachment, &events, leases).await
+            keep(&post, &attachment, &events, leases).await
         }
         Err(loss) => {
-            if place.gate.is_refused() {
+            if post.gate.is_refused() {
                 // The session reads the gate meanwhile, and ends this if the node has lost it:
                 // nothing is wrong with the switch.
                 sleep(Duration::from_millis(GATE_ANSWER_MS)).await;
@@ -127,19 +127,19 @@ async fn serve(place: Place, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
 }
 
 /// Listens to the switch, reads its channels, and lets commands through.
-async fn attach(place: &Place) -> Result<(Arc<Attachment>, Connection, Leases), Loss> {
-    let Place { switch, connection, .. } = place;
-    let (connection, gate) = (connection.clone(), place.gate.clone());
+async fn attach(post: &Post) -> Result<(Arc<Attachment>, Connection, Leases), Loss> {
+    let Post { switch, connection, .. } = post;
+    let (connection, gate) = (connection.clone(), post.gate.clone());
     let attachment =
         Attachment::begin(connection, gate, switch.answers.clone(), &switch.config).await?;
     let attachment = Arc::new(attachment);
     switch.table().fenced_by(attachment.fence());
-    let inventory = Arc::new(Inventory::new(switch.clone(), place.gate.tenure().to_string())?);
-    let (hearing, ears, reported) = (switch.clone(), place.ears.clone(), inventory.clone());
+    let inventory = Arc::new(Inventory::new(switch.clone(), post.gate.tenure().to_string())?);
+    let (hearing, listener, reported) = (switch.clone(), post.listener.clone(), inventory.clone());
     let sink: EventSink = Box::new(move |event| {
         let (services, name) = (&hearing.services, &hearing.config.name);
         services.iter().for_each(|service| service.witness(name, event));
-        if !ears.hear(event) && !reported.hear(event) && !deliver(services, name, event) {
+        if !listener.hear(event) && !reported.hear(event) && !deliver(services, name, event) {
             hearing.event(event);
         }
     });
@@ -152,17 +152,17 @@ async fn attach(place: &Place) -> Result<(Arc<Attachment>, Connection, Leases), 
     let subclasses = services.flat_map(|service| service.subclasses());
     let subclasses: Vec<_> = SUBCLASSES.iter().chain(subclasses).copied().collect();
     events.subscribe(&wanted, &subclasses).await?;
-    let leases = Leases::begin(switch.clone(), attachment.clone(), place.started).await?;
+    let leases = Leases::begin(switch.clone(), attachment.clone(), post.started).await?;
     #[cfg(feature = "planted")]
     if switch.host.planted == Some(crate::planted::Planted::AnswersHastily) {
         switch.attach(attachment.clone());
-        place.links.set(switch, SwitchLink::Attached, &place.known);
+        post.links.set(switch, SwitchLink::Attached, &post.known);
     }
     if !take_over(switch, &attachment, &inventory, &leases).await? {
         Box::pin(rebuild(switch, &attachment)).await?;
     }
     switch.attach(attachment.clone());
-    place.links.set(switch, SwitchLink::Attached, &place.known);
+    post.links.set(switch, SwitchLink::Attached, &post.known);
     let (channels, fence) = (switch.table().len(), attachment.fence().word());
     tracing::info!(switch = switch.config.name, channels, fence, "attached");
     Ok((attachment, events, leases))
@@ -170,7 +170,7 @@ async fn attach(place: &Place) -> Result<(Arc<Attachment>, Connection, Leases), 
 
 /// Takes over all calls at once, and fills the table. False if the switch has no scripts for this.
 async fn take_over(
-    switch: &AttachedSwitch,
+    switch: &Switch,
     attachment: &Attachment,
     inventory: &Inventory,
     leases: &Leases,
@@ -191,12 +191,12 @@ async fn take_over(
 }
 
 async fn keep(
-    place: &Place,
+    post: &Post,
     attachment: &Arc<Attachment>,
     events: &Connection,
     leases: &Leases,
 ) -> Loss {
-    let switch = &place.switch;
+    let switch = &post.switch;
     let api = SwitchApi(attachment.clone());
     let services = switch.services.iter();
     let services = services.map(|service| service.serve(&switch.config.name, api.clone()));
@@ -208,7 +208,7 @@ async fn keep(
         // Before owners are appointed: whoever has just come has a lease by then.
         () = leases.keep() => ended("the task that renews leases"),
         () = reconcile_forever(switch, attachment) => ended("the task that compares the channels"),
-        () = Box::pin(keep_calls_owned(switch.clone(), place.started)) => {
+        () = Box::pin(keep_calls_owned(switch.clone(), post.started)) => {
             ended("the task that assigns owners")
         }
         () = watch_owners(switch.clone()) => ended("the task that looks after call owners"),
@@ -224,14 +224,13 @@ async fn keep(
 
 /// Waits until the switch has the scripts that it lacked when this node attached, and no call that
 /// a new beginning would disturb.
-async fn scripts_are_installed(switch: &AttachedSwitch, attachment: &Attachment) {
+async fn scripts_are_installed(switch: &Switch, attachment: &Attachment) {
     if attachment.fence() == Fence::Strict || switch.config.fence.is_some() {
         return pending().await;
     }
     loop {
         sleep(Duration::from_millis(SCRIPTS_INTERVAL_MS)).await;
-        // Who does not answer is found out elsewhere. A call may have come while the switch was
-        // asked.
+        // The session notices a silent switch. A call may arrive while the switch is asked.
         let is_idle = || switch.table().len() == 0;
         if is_idle()
             && matches!(missing_script(attachment.connection()).await, Ok(None))
@@ -255,9 +254,9 @@ async fn prove_alive(events: &Connection) -> Refusal {
     }
 }
 
-/// Compares the table with the switch for as long as it is polled. A comparison that fails is made
-/// good by the next: whether the switch lives is for others to find out.
-async fn reconcile_forever(switch: &Arc<AttachedSwitch>, attachment: &Arc<Attachment>) {
+/// Compares the table with the switch for as long as it is polled. If a comparison fails, the
+/// next one makes up for it.
+async fn reconcile_forever(switch: &Arc<Switch>, attachment: &Arc<Attachment>) {
     // What began just before the subscription was not in the first list yet.
     let mut pause_ms = SHOW_CHANNELS_LAG_MS;
     let mut spare_cpu = SpareCpu::default();

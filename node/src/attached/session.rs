@@ -15,7 +15,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::serving::{Place, Serving};
+use super::serving::{Post, Serving};
 use super::standing::SwitchMembers;
 use super::supervisor::Supervisor;
 use crate::cluster::{Members, SwitchLink, SwitchTrouble};
@@ -37,11 +37,11 @@ pub(super) enum End {
     Lost(Loss),
 }
 
-/// Takes what nodes say to each other over the switch out of a connection's events.
+/// Picks the gate's messages out of a connection's events.
 #[derive(Clone)]
-pub(super) struct Ears(mpsc::Sender<GateMessage>);
+pub(super) struct GateListener(mpsc::Sender<GateMessage>);
 
-impl Ears {
+impl GateListener {
     /// Whether the event was for the gate. In a flood of them some are lost: they are hints and no
     /// more.
     pub(super) fn hear(&self, event: Event<'_>) -> bool {
@@ -59,7 +59,7 @@ pub(super) struct Session<'a> {
     connection: Arc<Connection>,
     key: GateKey,
     gate: Gate,
-    ears: Ears,
+    listener: GateListener,
     heard: mpsc::Receiver<GateMessage>,
     /// The gate's command that the switch has not answered yet.
     under_way: Option<Pin<Box<dyn Future<Output = Input> + Send>>>,
@@ -75,7 +75,7 @@ pub(super) struct Session<'a> {
 pub(super) struct Opened {
     connection: Arc<Connection>,
     pub(super) core_uuid: String,
-    ears: Ears,
+    listener: GateListener,
     heard: mpsc::Receiver<GateMessage>,
 }
 
@@ -83,8 +83,8 @@ pub(super) struct Opened {
 pub(super) async fn open(supervisor: &Supervisor) -> Result<Opened, Loss> {
     let switch = &supervisor.switch;
     let (sender, heard) = mpsc::channel(GATE_HEARD_MAX);
-    let ears = Ears(sender);
-    let hearing = ears.clone();
+    let listener = GateListener(sender);
+    let hearing = listener.clone();
     let sink = Box::new(move |event: Event<'_>| {
         hearing.hear(event);
     });
@@ -103,12 +103,12 @@ pub(super) async fn open(supervisor: &Supervisor) -> Result<Opened, Loss> {
                       mod_hash` on the switch";
         return Err(Loss::new(SwitchTrouble::Unusable, detail));
     }
-    Ok(Opened { connection: Arc::new(connection), core_uuid, ears, heard })
+    Ok(Opened { connection: Arc::new(connection), core_uuid, listener, heard })
 }
 
 impl<'a> Session<'a> {
     pub(super) fn new(supervisor: &'a Supervisor, opened: Opened) -> Result<Self, Loss> {
-        let Opened { connection, core_uuid, ears, heard } = opened;
+        let Opened { connection, core_uuid, listener, heard } = opened;
         let node = supervisor.switch.peers.local();
         let key = GateKey::new(&core_uuid).ok_or_else(|| {
             Loss::new(
@@ -122,7 +122,7 @@ impl<'a> Session<'a> {
             connection,
             key,
             gate: Gate::new(node, supervisor.now_ms(), random),
-            ears,
+            listener,
             heard,
             under_way: None,
             releasing: false,
@@ -156,9 +156,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// What is heard comes before replies: the switch sent it before. Work that is done comes
-    /// first, since nothing that is heard may keep it from going on; what may leave, the connection
-    /// knows.
+    /// Messages come before replies, because the switch sent them first. The attached node's work
+    /// comes before both, so that no flood of messages can stall it.
     async fn next_input(
         &mut self,
         members: &mut watch::Receiver<Arc<Members>>,
@@ -224,7 +223,7 @@ impl<'a> Session<'a> {
                 );
             }
             Effect::Taken(from) => self.note_taken(from),
-            Effect::Attach(tenure) => self.serving = Some(Serving::begin(self.place(tenure))),
+            Effect::Attach(tenure) => self.serving = Some(Serving::begin(self.post(tenure))),
             Effect::Detach(why) => self.detach(why, view).await,
             Effect::End => {}
         }
@@ -308,14 +307,14 @@ impl<'a> Session<'a> {
         }
     }
 
-    fn place(&self, tenure: Tenure) -> Place {
+    fn post(&self, tenure: Tenure) -> Post {
         let switch = &self.supervisor.switch.config.name;
-        Place {
+        Post {
             switch: self.supervisor.switch.clone(),
             links: self.supervisor.links.clone(),
             known: self.supervisor.known.clone(),
             connection: self.connection.clone(),
-            ears: self.ears.clone(),
+            listener: self.listener.clone(),
             gate: Arc::new(HeldGate::new(switch, self.key.clone(), tenure, self.refused.clone())),
             started: self.supervisor.started,
         }

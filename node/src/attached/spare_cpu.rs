@@ -1,6 +1,6 @@
 //! Warns when a switch has little CPU time left: then a takeover may fail.
 
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::switch::attachment::Attachment;
 
 /// The share of its CPU time that a switch should keep free, in percent.
@@ -14,7 +14,7 @@ pub(super) struct SpareCpu {
 
 impl SpareCpu {
     /// Asks the switch. Warns once, until it has recovered.
-    pub(super) async fn check(&mut self, switch: &AttachedSwitch, attachment: &Attachment) {
+    pub(super) async fn check(&mut self, switch: &Switch, attachment: &Attachment) {
         let Ok(status) = attachment.connection().api("status").await else { return };
         let Some(idle_percent) = idle_percent(&status) else { return };
         let is_short = idle_percent < SPARE_CPU_PERCENT;

@@ -8,7 +8,7 @@ use fipple_protocol::gate::{Cluster, Intent, Standing};
 use fipple_protocol::ownership::{self, Candidate};
 use tokio::time::Instant;
 
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::cluster::{Member, MemberState, Members, SwitchFact, SwitchLink};
 
 /// How long a node that nobody has heard of yet counts as alive, in milliseconds from this node's
@@ -18,7 +18,7 @@ pub const UNKNOWN_NODE_GRACE_MS: u64 = 5_000;
 
 /// The members at one moment, as far as they concern one switch.
 pub(super) struct SwitchMembers<'a> {
-    pub(super) switch: &'a AttachedSwitch,
+    pub(super) switch: &'a Switch,
     pub(super) members: Arc<Members>,
     pub(super) intent: Intent,
     /// When this node was started.
@@ -26,28 +26,25 @@ pub(super) struct SwitchMembers<'a> {
 }
 
 /// Whether a node that reports these switches can reach this one.
-fn reaches(switch: &AttachedSwitch, reported: &[SwitchFact]) -> bool {
+fn reaches(switch: &Switch, reported: &[SwitchFact]) -> bool {
     let fact = reported.iter().find(|fact| fact.name == switch.config.name);
     fact.is_some_and(|fact| fact.link != SwitchLink::Unreachable)
 }
 
 /// The other members that can take over the switch.
-fn successors<'a>(
-    switch: &'a AttachedSwitch,
-    members: &'a Members,
-) -> impl Iterator<Item = &'a Member> {
+fn successors<'a>(switch: &'a Switch, members: &'a Members) -> impl Iterator<Item = &'a Member> {
     let local = switch.peers.local();
     let others = members.all.values().filter(move |member| member.id != local);
     others.filter(|member| members.is_alive(member.id) && reaches(switch, &member.switches))
 }
 
 /// Whether another node can take over the switch.
-pub(crate) fn has_successor(switch: &AttachedSwitch) -> bool {
+pub(crate) fn has_successor(switch: &Switch) -> bool {
     successors(switch, &switch.peers.members().borrow()).next().is_some()
 }
 
 impl SwitchMembers<'_> {
-    /// Nodes that can reach the switch and are to stay, but for this one.
+    /// The other nodes that reach the switch and are not leaving.
     fn others(&self) -> impl Iterator<Item = Candidate> {
         successors(self.switch, &self.members).map(|member| Candidate {
             node: member.id,

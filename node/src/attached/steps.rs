@@ -27,7 +27,7 @@ impl Table {
         if claim.owner != Some(from) || channel.info.epoch != epoch {
             return Err(Refusal::NotOwner { owner: claim.owner });
         }
-        if claim.by_hand {
+        if claim.is_being_moved {
             return Err(Refusal::Overloaded {
                 detail: "a command is moving the call elsewhere".to_owned(),
             });
@@ -39,7 +39,7 @@ impl Table {
             }
             // The owner of an account's call would send a hangup instead. It has not heard that the
             // flow is over, and is told again.
-            claim.accepted = None;
+            claim.control = claim.control.unaccepted();
             self.unowned.insert(call.to_owned());
             return Err(Refusal::Overloaded { detail });
         }
@@ -80,15 +80,13 @@ impl Table {
         }
     }
 
-    /// When the call last parked to be controlled, by the switch's clock; to be read before its
-    /// channel is asked about its flow. Only the answer to that can come after the call has parked
-    /// anew, in another flow, and tell of the one before.
+    /// When the call last parked, by the switch's clock. Read it before asking the channel: if it
+    /// differs afterwards, the answer may be about an earlier flow.
     pub(super) fn parked_us(&self, call: &str) -> Option<u64> {
         Some(self.channels.get(call)?.claim.as_ref()?.since_us)
     }
 
-    /// Notes how far the channel itself says that the call has come, if it is parked since when it
-    /// was as the question was asked.
+    /// Notes the progress that was read from the channel, unless the call has parked again since.
     pub(super) fn note_progress(
         &mut self,
         call: &str,
@@ -129,12 +127,12 @@ impl Table {
         }
     }
 
-    /// Notes which flow the channel itself names, as [`Table::note_progress`] does. What a command
-    /// is just about to change, its end tells.
+    /// Notes the flow that was read from the channel, as [`Table::note_progress`] does. While a
+    /// command moves the call, its result decides.
     pub(super) fn note_flow(&mut self, call: &str, parked_us: Option<u64>, flow: String) {
         if self.parked_us(call) == parked_us
             && let Some(channel) = self.channels.get_mut(call)
-            && channel.claim.as_ref().is_some_and(|claim| !claim.by_hand)
+            && channel.claim.as_ref().is_some_and(|claim| !claim.is_being_moved)
         {
             channel.info.flow = Some(bounded(flow.into())).filter(|flow| !flow.is_empty());
         }
@@ -153,10 +151,10 @@ impl Table {
     /// # Errors
     /// If another command is doing so: where one of two fails, it would give back the flow that the
     /// other has ended.
-    pub(super) fn begin_by_hand(&mut self, call: &str) -> Result<Option<(u64, String)>, Refusal> {
+    pub(super) fn begin_move(&mut self, call: &str) -> Result<Option<(u64, String)>, Refusal> {
         let Some(channel) = self.channels.get_mut(call) else { return Ok(None) };
         let Some(claim) = &mut channel.claim else { return Ok(None) };
-        if std::mem::replace(&mut claim.by_hand, true) {
+        if std::mem::replace(&mut claim.is_being_moved, true) {
             return Err(Refusal::Overloaded {
                 detail: "another command is already moving the call elsewhere".to_owned(),
             });
@@ -166,10 +164,10 @@ impl Table {
 
     /// Notes whether the command did so: the flow is over then. Where the channel has parked anew
     /// since, what it asked for there counts: that event may come before the command's answer.
-    pub(super) fn end_by_hand(&mut self, call: &str, done: bool) {
+    pub(super) fn end_move(&mut self, call: &str, done: bool) {
         let Some(channel) = self.channels.get_mut(call) else { return };
         let Some(claim) = &mut channel.claim else { return };
-        if std::mem::take(&mut claim.by_hand) && done {
+        if std::mem::take(&mut claim.is_being_moved) && done {
             channel.info.flow = Some(Flow::PARK.to_owned());
         }
     }

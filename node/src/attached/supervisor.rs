@@ -1,4 +1,4 @@
-//! Keeps one switch: connects, serves it while this node holds its gate, and begins anew when
+//! Keeps one switch: connects, serves it while this node holds its gate, and reconnects when
 //! something breaks.
 
 use std::future::poll_fn;
@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::links::Known;
 use super::session::{End, Opened, Session, open};
-use super::switch::AttachedSwitch;
+use super::switch::Switch;
 use crate::cluster::{SwitchLink, SwitchTrouble};
 use crate::net::Host;
 use crate::switch::loss::Loss;
@@ -43,7 +43,7 @@ const SAID_AGAIN_MS: u64 = 60_000;
 
 /// Keeps one switch until it is told to stop.
 pub(crate) struct Supervisor {
-    pub(super) switch: Arc<AttachedSwitch>,
+    pub(super) switch: Arc<Switch>,
     pub(super) links: Arc<Links>,
     pub(super) intent: watch::Receiver<Intent>,
     /// When the node was started.
@@ -59,7 +59,7 @@ pub(crate) struct Supervisor {
 
 impl Supervisor {
     pub(crate) fn new(
-        switch: Arc<AttachedSwitch>,
+        switch: Arc<Switch>,
         links: Arc<Links>,
         intent: watch::Receiver<Intent>,
         started: Instant,
@@ -123,7 +123,7 @@ impl Supervisor {
     fn longest_pause_ms(&self, loss: &Loss) -> u64 {
         let restart = Duration::from_millis(SWITCH_RESTART_MS);
         let restarts = self.in_use.is_some_and(|in_use| in_use.elapsed() < restart);
-        // Who keeps sending a wrong password may be locked out.
+        // A node that keeps sending a wrong password may be locked out.
         let is_absent = !self.is_reached
             && !matches!(loss.trouble, SwitchTrouble::Refused | SwitchTrouble::Unusable);
         if restarts || is_absent { SWITCH_RETURN_MS } else { SWITCH_RECONNECT_LONGEST_MS }

@@ -1,4 +1,4 @@
-//! What a node knows of a switch that it may be attached to.
+//! A configured switch, whether this node is attached to it or not.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use super::measure::Takeovers;
 use super::metrics::SwitchMetrics;
 use super::outcomes::Outcomes;
 use super::peers::Peers;
-use super::reach::Reach;
+use super::reach::OwnerReach;
 use super::table::{Change, Table};
 use super::trace::{Trace, What, Why, short};
 use crate::net::Host;
@@ -33,9 +33,8 @@ use fipple_protocol::limits::GATE_CHECK_MS;
 /// then this node has read the gate twice, and knows whether the calls are still its to appoint.
 pub const EPOCH_RAISED_PAUSE_MS: u64 = 2 * GATE_CHECK_MS;
 
-/// One configured switch: its table of channels while this node is attached to it, and the way to
-/// it.
-pub(crate) struct AttachedSwitch {
+/// One configured switch. While this node is attached, it has a table of channels and a connection.
+pub(crate) struct Switch {
     pub(crate) config: SwitchConfig,
     pub(crate) host: Host,
     pub(crate) metrics: SwitchMetrics,
@@ -49,17 +48,17 @@ pub(crate) struct AttachedSwitch {
     pub(crate) answers: Arc<Mutex<Answers>>,
     /// What becomes of the commands that are being carried.
     pub(crate) outcomes: Outcomes,
-    /// Calls wait in the table for an owner.
-    pub(crate) unowned: Notify,
+    /// Wakes the task in `appoint`.
+    pub(crate) work: Notify,
     /// What other modules do with the switch.
     pub(crate) services: Services,
     /// Which owners of its calls this node reaches.
-    pub(super) reach: Reach,
+    pub(super) reach: OwnerReach,
     /// Which nodes can own the calls of accounts.
     pub(crate) deciders: Option<Box<Deciders>>,
 }
 
-impl AttachedSwitch {
+impl Switch {
     pub(crate) fn new(
         config: SwitchConfig,
         host: Host,
@@ -82,14 +81,14 @@ impl AttachedSwitch {
             attachment: Mutex::default(),
             answers: Arc::default(),
             outcomes: Outcomes::default(),
-            unowned: Notify::new(),
+            work: Notify::new(),
             services,
-            reach: Reach::new(),
+            reach: OwnerReach::new(),
             deciders: None,
         }
     }
 
-    /// Remembers something of a call on this switch, and counts it.
+    /// Adds to a call's trace, and to the metrics.
     pub(crate) fn note(&self, call: &str, what: What) {
         self.takeovers.measure(&self.metrics.control, call, &what);
         self.trace.note_on(&self.config.name, call, what);
@@ -113,7 +112,7 @@ impl AttachedSwitch {
         self.note(call, What::Appointed { owner, epoch, why });
     }
 
-    /// Remembers something of the switch, which is told with each of its calls.
+    /// Adds to the trace of all calls on this switch.
     pub(crate) fn note_gate(&self, text: &str) {
         self.trace.note_switch(&self.config.name, text);
     }
@@ -138,7 +137,7 @@ impl AttachedSwitch {
         self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The way to the switch.
+    /// What sends commands to the switch.
     ///
     /// # Errors
     /// If this node is not attached to it.
@@ -162,7 +161,7 @@ impl AttachedSwitch {
         *self.attachment.lock().unwrap_or_else(PoisonError::into_inner) = Some(attachment);
         self.metrics.attached.set(1);
         self.metrics.attachments.inc();
-        self.unowned.notify_one();
+        self.work.notify_one();
     }
 
     /// Forgets the channels: from now on another node knows more about them.
@@ -194,7 +193,7 @@ impl AttachedSwitch {
         }
     }
 
-    /// Asks the switch for a channel of which no event has told.
+    /// Reads a channel that no event has described.
     pub(crate) async fn learn(&self, uuid: &str) {
         if let Ok(attachment) = self.attachment()
             && let Ok(Some(dump)) = attachment.dump(uuid).await
@@ -261,7 +260,7 @@ impl AttachedSwitch {
     /// Ends a channel that the switch does not know any more.
     pub(crate) fn vanished(&self, uuid: &str) {
         let change = self.table().vanished(uuid);
-        if change.tell.is_some() {
+        if change.for_owner.is_some() {
             tracing::info!(
                 switch = self.config.name,
                 channel = uuid,
@@ -280,18 +279,18 @@ impl AttachedSwitch {
                 "cannot control a channel: there are too many channels, or its UUID cannot be used"
             );
         }
-        if change.unowned {
-            self.unowned.notify_one();
+        if change.needs_work {
+            self.work.notify_one();
         }
         if change.recorded {
             self.services.iter().for_each(|service| service.recorded(&self.config.name));
         }
-        if let Some((_, event)) = &change.tell
+        if let Some((_, event)) = &change.for_owner
             && let Some(what) = What::of_event(&event.kind)
         {
             self.note(&event.call, what);
         }
-        if let Some((owner, event)) = change.tell
+        if let Some((owner, event)) = change.for_owner
             && let Err(refusal) = self.peers.send_event(owner, event)
         {
             // The owner asks for a snapshot when it has not heard of a step for too long.
@@ -304,7 +303,7 @@ impl AttachedSwitch {
     }
 }
 
-impl SwitchFacts for (&AttachedSwitch, &Attachment) {
+impl SwitchFacts for (&Switch, &Attachment) {
     fn has_channel(&self, uuid: &str) -> bool {
         self.0.table().get(uuid).is_some()
     }

@@ -8,7 +8,7 @@ use fipple_protocol::esl::{Event, Value, names};
 use fipple_protocol::peer::{CallEvent, CallEventKind, CallSnapshot, ChannelInfo};
 use tokio::time::Instant;
 
-use super::channel::{Channel, fenced_by};
+use super::channel::{Channel, Control, fenced_by};
 use super::fenced::is_wrapper;
 use crate::switch::Fence;
 use crate::switch::commands::word;
@@ -31,12 +31,12 @@ pub(crate) struct Table {
     pub(super) channels: BTreeMap<String, Channel>,
     /// Calls that need an owner.
     pub(super) unowned: BTreeSet<String>,
-    /// Calls of which the switch knows something newer.
+    /// Calls that have to be read again: the switch has newer data.
     pub(super) outdated: BTreeSet<String>,
     /// Calls that are bridged to each other and need one owner: the one that survives, and the
     /// other.
     pub(super) meeting: BTreeSet<(String, String)>,
-    /// Legs of which the switch has to be told whose they are.
+    /// Legs whose call has to be recorded on the switch.
     pub(super) unsettled: BTreeSet<String>,
     pub(super) fence: Fence,
     ended: Ended,
@@ -54,12 +54,11 @@ struct Ended {
 /// What follows from an event.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Change {
-    /// What the call's owner has to hear.
-    pub(crate) tell: Option<(NodeId, CallEvent)>,
-    /// A call waits for an owner, has to be read again or given the owner of another one, or a leg
-    /// has another call.
-    pub(crate) unowned: bool,
-    /// The channel is not in the table, which is full, or no command could bear its name.
+    /// An event for the call's owner.
+    pub(crate) for_owner: Option<(NodeId, CallEvent)>,
+    /// One of the table's lists has work for `appoint`.
+    pub(crate) needs_work: bool,
+    /// The table is full, or commands cannot carry the channel's UUID.
     pub(crate) lost: bool,
     /// A leg has ended whose caller was recorded.
     pub(crate) recorded: bool,
@@ -119,9 +118,9 @@ impl Table {
         self.channels.get(uuid)
     }
 
-    /// A channel as others are told of it.
+    /// A channel as other nodes and REST see it.
     pub(crate) fn info(&self, uuid: &str) -> Option<ChannelInfo> {
-        self.channels.get(uuid).map(|channel| self.told(channel))
+        self.channels.get(uuid).map(|channel| self.describe(channel))
     }
 
     /// The channel of the call that was started under a key, which stands for this uuid: the one
@@ -132,7 +131,7 @@ impl Table {
         living.max_by_key(|channel| channel.info.answered_at_ms.is_some())
     }
 
-    fn told(&self, channel: &Channel) -> ChannelInfo {
+    fn describe(&self, channel: &Channel) -> ChannelInfo {
         let call = self.call_of(channel).to_owned();
         ChannelInfo { call, owner: self.owner(channel), ..channel.info.clone() }
     }
@@ -140,7 +139,7 @@ impl Table {
     /// Channels in the order of their uuids.
     pub(crate) fn page<'a>(&'a self, after: &'a str) -> impl Iterator<Item = ChannelInfo> + 'a {
         let rest = (std::ops::Bound::Excluded(after.to_owned()), std::ops::Bound::Unbounded);
-        self.channels.range::<String, _>(rest).map(|(_, channel)| self.told(channel))
+        self.channels.range::<String, _>(rest).map(|(_, channel)| self.describe(channel))
     }
 
     /// What a new owner of the call needs.
@@ -179,25 +178,25 @@ impl Table {
             return Change { lost: true, ..Change::default() };
         }
         match name.raw() {
-            b"CHANNEL_HANGUP" | b"CHANNEL_HANGUP_COMPLETE" => self.hung_up(&uuid, event),
+            b"CHANNEL_HANGUP" | b"CHANNEL_HANGUP_COMPLETE" => self.on_hangup(&uuid, event),
             b"CHANNEL_DESTROY" => {
-                let change = self.hung_up(&uuid, event);
+                let change = self.on_hangup(&uuid, event);
                 let recorded = self.channels.get(&*uuid).is_some_and(|channel| channel.recorded);
                 self.remove(&uuid);
                 Change { recorded, ..change }
             }
             b"CHANNEL_UUID" => {
-                self.renamed(&uuid, event);
+                self.on_rename(&uuid, event);
                 Change::default()
             }
-            b"CUSTOM" => self.step_ended(&uuid, event),
-            name => self.happened(name, &uuid, event),
+            b"CUSTOM" => self.on_step(&uuid, event),
+            name => self.on_change(name, &uuid, event),
         }
     }
 
-    /// Everything but an end.
-    fn happened(&mut self, name: &[u8], uuid: &str, event: Event<'_>) -> Change {
-        let change = self.heard(name, uuid, event);
+    /// Takes any event but the end of a channel.
+    fn on_change(&mut self, name: &[u8], uuid: &str, event: Event<'_>) -> Change {
+        let change = self.on_news(name, uuid, event);
         // With the scripts, the channel itself says so.
         if self.fence != Fence::Strict
             && self.channels.get(uuid).is_some_and(|channel| channel.has_left_flow(&event))
@@ -205,13 +204,13 @@ impl Table {
             // The end of a step here says nothing of the step after it.
             self.end_flow(uuid);
             let claim = self.channels.get_mut(uuid).and_then(|channel| channel.claim.as_mut());
-            claim.into_iter().for_each(|claim| claim.left_flow = true);
-            return Change { unowned: true, ..Change::default() };
+            claim.into_iter().for_each(|claim| claim.was_transferred = true);
+            return Change { needs_work: true, ..Change::default() };
         }
         change
     }
 
-    fn heard(&mut self, name: &[u8], uuid: &str, event: Event<'_>) -> Change {
+    fn on_news(&mut self, name: &[u8], uuid: &str, event: Event<'_>) -> Change {
         if name == b"CHANNEL_CREATE" {
             // A new call: a client has repeated a request whose first call failed, or `sofia
             // recover` has brought a call back.
@@ -256,7 +255,7 @@ impl Table {
                 channel.park();
                 if channel.parked_anew(&event, self.fence) {
                     let unowned = self.unowned.insert(uuid.to_owned());
-                    return Change { unowned, ..Change::default() };
+                    return Change { needs_work: unowned, ..Change::default() };
                 }
                 CallEventKind::Parked
             }
@@ -277,26 +276,29 @@ impl Table {
             }
             b"CHANNEL_EXECUTE" => begin_application(channel, event),
             b"CHANNEL_EXECUTE_COMPLETE" => end_application(channel, event, self.fence),
-            b"CHANNEL_BRIDGE" => return self.bridged(uuid, event),
-            b"CHANNEL_UNBRIDGE" => return self.unbridged(uuid, event),
+            b"CHANNEL_BRIDGE" => return self.on_bridge(uuid, event),
+            b"CHANNEL_UNBRIDGE" => return self.on_unbridge(uuid, event),
             b"DTMF" => CallEventKind::Dtmf { digit: text(event.get(names::DTMF_DIGIT)) },
             _ => return Change::default(),
         };
-        self.tell(uuid, kind)
+        self.notify_owner(uuid, kind)
     }
 
-    fn hung_up(&mut self, uuid: &str, event: Event<'_>) -> Change {
+    fn on_hangup(&mut self, uuid: &str, event: Event<'_>) -> Change {
         let Some(channel) = self.channels.get_mut(uuid) else { return Change::default() };
         if std::mem::replace(&mut channel.hung_up, true) {
             return Change::default();
         }
         "hangup".clone_into(&mut channel.info.state);
         channel.info.parked = false;
-        self.tell(uuid, CallEventKind::HungUp { cause: text(event.get(names::HANGUP_CAUSE)) })
+        self.notify_owner(
+            uuid,
+            CallEventKind::HungUp { cause: text(event.get(names::HANGUP_CAUSE)) },
+        )
     }
 
     /// `origination_uuid` and `uuid_setvar ... uuid` give a channel another name while it lives.
-    fn renamed(&mut self, uuid: &str, event: Event<'_>) {
+    fn on_rename(&mut self, uuid: &str, event: Event<'_>) {
         let Some(old) = event.get(names::OLD_UNIQUE_ID) else { return };
         let Some(mut channel) = self.channels.remove(&*old.text()) else { return };
         if channel.info.call == channel.info.uuid {
@@ -306,14 +308,14 @@ impl Table {
         if let Some(claim) = &mut channel.claim {
             // The owner knows the call by its old name, and an appointment may be on its way under
             // that.
-            (claim.accepted, claim.appointing) = (None, false);
+            claim.control = Control::Unowned;
             self.unowned.insert(uuid.to_owned());
         }
         self.channels.insert(uuid.to_owned(), channel);
     }
 
     /// The event comes once for both legs, on the A leg.
-    fn bridged(&mut self, uuid: &str, event: Event<'_>) -> Change {
+    fn on_bridge(&mut self, uuid: &str, event: Event<'_>) -> Change {
         let other = text(event.get("Bridge-B-Unique-ID").or(event.get(names::OTHER_LEG_UNIQUE_ID)));
         for (one, another) in [(uuid, other.as_str()), (other.as_str(), uuid)] {
             if let Some(channel) = self.channels.get_mut(one) {
@@ -330,7 +332,7 @@ impl Table {
         let meet = self.note_meeting(uuid, &other);
         let unsettled = [uuid, &other].map(|leg| self.note_unsettled(leg)).contains(&true);
         let unowned = recovered || meet || unsettled;
-        Change { unowned, ..self.tell(uuid, CallEventKind::Bridged { other }) }
+        Change { needs_work: unowned, ..self.notify_owner(uuid, CallEventKind::Bridged { other }) }
     }
 
     /// Claims a call whose two sides `sofia recover` has connected again. It never parks.
@@ -346,7 +348,7 @@ impl Table {
         self.unowned.insert(uuid.to_owned())
     }
 
-    fn unbridged(&mut self, uuid: &str, event: Event<'_>) -> Change {
+    fn on_unbridge(&mut self, uuid: &str, event: Event<'_>) -> Change {
         let other = text(event.get("Bridge-B-Unique-ID").or(event.get(names::OTHER_LEG_UNIQUE_ID)));
         for (one, another) in [(uuid, other.as_str()), (other.as_str(), uuid)] {
             // A leg that is bridged anew hears the end of its old bridge afterwards.
@@ -356,11 +358,11 @@ impl Table {
                 channel.end_bridge();
             }
         }
-        self.tell(uuid, CallEventKind::Unbridged)
+        self.notify_owner(uuid, CallEventKind::Unbridged)
     }
 
-    pub(super) fn tell(&self, uuid: &str, kind: CallEventKind) -> Change {
-        let tell = self.channels.get(uuid).and_then(|channel| {
+    pub(super) fn notify_owner(&self, uuid: &str, kind: CallEventKind) -> Change {
+        let for_owner = self.channels.get(uuid).and_then(|channel| {
             let event = CallEvent {
                 switch: self.switch.clone(),
                 call: self.call_of(channel).to_owned(),
@@ -369,7 +371,7 @@ impl Table {
             };
             Some((self.owner(channel)?, event))
         });
-        Change { tell, ..Change::default() }
+        Change { for_owner, ..Change::default() }
     }
 
     /// Takes what `uuid_dump` says of a channel, unless an event has said something later. Its
@@ -406,7 +408,7 @@ impl Table {
         if unowned && !lost {
             self.unowned.insert(uuid.to_owned());
         }
-        Change { unowned, lost, ..Change::default() }
+        Change { needs_work: unowned, lost, ..Change::default() }
     }
 
     /// Takes what `uuid_dump` says of a call whose epoch somebody else has raised.
@@ -434,10 +436,10 @@ impl Table {
         known.info.destination_number = fresh.info.destination_number;
         claim.settle_for(self.fence, false);
         claim.not_before = Some(not_before);
-        claim.appointing = before.is_some_and(|before| before.appointing);
+        claim.control = before.map(|before| before.control.unaccepted()).unwrap_or_default();
         known.claim = Some(claim);
         self.unowned.insert(uuid.to_owned());
-        Change { unowned: true, ..Change::default() }
+        Change { needs_work: true, ..Change::default() }
     }
 
     /// Looks through all channels for those that were bridged to one that is no more: a dump still
@@ -460,7 +462,7 @@ impl Table {
         let change = if already_told {
             Change::default()
         } else {
-            self.tell(uuid, CallEventKind::HungUp { cause: "unknown".to_owned() })
+            self.notify_owner(uuid, CallEventKind::HungUp { cause: "unknown".to_owned() })
         };
         self.remove(uuid);
         change

@@ -52,7 +52,7 @@ fn apply(table: &mut Table, name: &str, uuid: &str, headers: &str) -> Change {
 fn claimed(table: &mut Table, uuid: &str) {
     let change =
         apply(table, "CHANNEL_PARK", uuid, "variable_fipple_epoch: 0\nvariable_fipple_done: 0\n");
-    assert!(change.unowned);
+    assert!(change.needs_work);
     let claim = table.channels.get_mut(uuid).unwrap();
     claim.claim = Some(Claim { owner: Some(OWNER), ..Claim::default() });
 }
@@ -97,11 +97,11 @@ fn what_a_client_sends_is_no_fact() {
 #[test]
 fn a_call_is_claimed_when_it_parks_and_asks_for_it() {
     let mut table = Table::new("pbx");
-    assert!(!apply(&mut table, "CHANNEL_PARK", "foreign", "").unowned);
-    assert!(!apply(&mut table, "CHANNEL_PARK", "wrong", "variable_fipple_epoch: x\n").unowned);
+    assert!(!apply(&mut table, "CHANNEL_PARK", "foreign", "").needs_work);
+    assert!(!apply(&mut table, "CHANNEL_PARK", "wrong", "variable_fipple_epoch: x\n").needs_work);
     let headers =
         "variable_fipple_epoch: 0\nvariable_fipple_done: 2\nvariable_fipple_flow: night\n";
-    assert!(apply(&mut table, "CHANNEL_PARK", "a", headers).unowned);
+    assert!(apply(&mut table, "CHANNEL_PARK", "a", headers).needs_work);
     let snapshot = table.snapshot("a").unwrap();
     assert_eq!((snapshot.channel.done, snapshot.channel.flow.as_deref()), (2, Some("night")));
     assert_eq!(table.take_unowned(Instant::now()).as_deref(), Some("a"));
@@ -117,10 +117,10 @@ fn the_owner_hears_of_its_steps_and_of_the_end_once() {
     assert!(table.begin_step("a", OWNER, 0, 2).is_err(), "one step at a time");
     assert_eq!(table.snapshot("a").unwrap().running, Some(1));
     let headers = format!("Application: playback\nApplication-UUID: {}\n", step_uuid("a", 1, 0));
-    let begun = apply(&mut table, "CHANNEL_EXECUTE", "a", &headers).tell.unwrap();
+    let begun = apply(&mut table, "CHANNEL_EXECUTE", "a", &headers).for_owner.unwrap();
     assert!(matches!(begun.1.kind, CallEventKind::Executing { .. }));
     assert_eq!(table.info("a").unwrap().application.as_deref(), Some("playback"));
-    let ended = apply(&mut table, "CHANNEL_EXECUTE_COMPLETE", "a", &headers).tell.unwrap();
+    let ended = apply(&mut table, "CHANNEL_EXECUTE_COMPLETE", "a", &headers).for_owner.unwrap();
     assert_eq!(ended.0, OWNER);
     let snapshot = table.snapshot("a").unwrap();
     assert_eq!((snapshot.channel.done, snapshot.running), (1, None));
@@ -129,7 +129,7 @@ fn the_owner_hears_of_its_steps_and_of_the_end_once() {
     assert!(table.begin_step("a", NodeId::from_bytes([8; 16]), 0, 2).is_err(), "another node");
     // The order in which a switch may say it.
     let cause = "Hangup-Cause: USER_BUSY\n";
-    let told = apply(&mut table, "CHANNEL_HANGUP_COMPLETE", "a", cause).tell.unwrap();
+    let told = apply(&mut table, "CHANNEL_HANGUP_COMPLETE", "a", cause).for_owner.unwrap();
     assert_eq!(told.1.kind, CallEventKind::HungUp { cause: "USER_BUSY".to_owned() });
     assert_eq!(apply(&mut table, "CHANNEL_HANGUP", "a", cause), Change::default());
     assert_eq!(apply(&mut table, "CHANNEL_DESTROY", "a", cause), Change::default());
@@ -157,7 +157,7 @@ fn a_b_leg_is_its_a_legs_owners() {
     claimed(&mut table, "a");
     apply(&mut table, "CHANNEL_CREATE", "b", "Channel-Call-UUID: a\n");
     assert_eq!(table.info("b").unwrap().owner, Some(OWNER));
-    let (owner, event) = apply(&mut table, "CHANNEL_ANSWER", "b", "").tell.unwrap();
+    let (owner, event) = apply(&mut table, "CHANNEL_ANSWER", "b", "").for_owner.unwrap();
     assert_eq!((owner, event.call.as_str(), event.channel.as_str()), (OWNER, "a", "b"));
 }
 
@@ -173,16 +173,16 @@ fn a_dump_that_is_older_than_an_event_changes_nothing() {
         ChannelDump::parse(&text).unwrap()
     };
     apply(&mut table, "CHANNEL_CREATE", "a", "Channel-Call-State: RINGING\n");
-    assert!(!table.refresh("a", &dump(999), false).unowned);
+    assert!(!table.refresh("a", &dump(999), false).needs_work);
     assert_eq!(table.info("a").unwrap().state, "ringing");
-    assert!(table.refresh("a", &dump(1001), false).unowned);
+    assert!(table.refresh("a", &dump(1001), false).needs_work);
     let info = table.info("a").unwrap();
     assert_eq!(
         (info.state.as_str(), info.epoch, info.owner, info.parked),
         ("active", 3, Some(OWNER), true)
     );
     apply(&mut table, "CHANNEL_DESTROY", "a", "");
-    assert!(!table.refresh("a", &dump(2000), false).unowned);
+    assert!(!table.refresh("a", &dump(2000), false).needs_work);
     assert_eq!(table.len(), 0, "the dead stay dead");
 }
 
@@ -275,7 +275,7 @@ fn a_call_that_was_first_heard_of_in_mid_life_is_claimed_by_what_the_switch_says
         let headers = "Channel-Call-State: ACTIVE\nApplication: playback\n";
         apply(&mut table, "CHANNEL_EXECUTE_COMPLETE", uuid, headers);
         assert!(!table.get(uuid).unwrap().whole, "its variables have to be read");
-        assert!(table.refresh(uuid, &dump(at_us), false).unowned, "the call needs its owner");
+        assert!(table.refresh(uuid, &dump(at_us), false).needs_work, "the call needs its owner");
         let info = table.info(uuid).unwrap();
         assert_eq!(
             (info.epoch, info.done, info.owner, info.flow.as_deref()),
@@ -325,7 +325,7 @@ fn a_step_that_sets_a_variable_ends_like_any_other() {
     let mark = "Application: set\nApplication-UUID: 29014d9-a060\n";
     assert_eq!(apply(&mut table, "CHANNEL_EXECUTE_COMPLETE", "a", mark), Change::default());
     let step = format!("Application: set\nApplication-UUID: {}\n", step_uuid("a", 1, 0));
-    assert!(apply(&mut table, "CHANNEL_EXECUTE_COMPLETE", "a", &step).tell.is_some());
+    assert!(apply(&mut table, "CHANNEL_EXECUTE_COMPLETE", "a", &step).for_owner.is_some());
     assert_eq!(table.snapshot("a").unwrap().channel.done, 1);
 }
 
@@ -391,7 +391,7 @@ fn fenced(fence: Fence) -> Table {
     table.fenced_by(fence);
     let headers =
         "variable_fipple_epoch: 4\nvariable_fipple_done: 1\nvariable_fipple_flow: night\n";
-    assert!(apply(&mut table, "CHANNEL_PARK", "a", headers).unowned);
+    assert!(apply(&mut table, "CHANNEL_PARK", "a", headers).needs_work);
     table.channels.get_mut("a").unwrap().claim.as_mut().unwrap().owner = Some(OWNER);
     table
 }
@@ -442,7 +442,8 @@ fn only_the_channels_own_word_ends_a_fenced_step() {
         let forged = step_event("2", 4, "done", 4, 2, "Command: sendevent CUSTOM\n");
         assert_eq!(say(&mut table, &forged), Change::default());
         assert_eq!(table.info("a").unwrap().done, 1, "a client may say anything");
-        let (owner, told) = say(&mut table, &step_event("2", 4, "done", 4, 2, "")).tell.unwrap();
+        let (owner, told) =
+            say(&mut table, &step_event("2", 4, "done", 4, 2, "")).for_owner.unwrap();
         let kind = CallEventKind::Step {
             step: 2,
             epoch: 4,
@@ -466,7 +467,7 @@ fn a_step_that_is_refused_runs_no_more_and_a_higher_epoch_is_read() {
     assert_eq!(table.snapshot("a").unwrap().running, Some(2), "that one was another node's");
     assert_eq!(table.take_outdated(), None);
     let change = say(&mut table, &step_event("2", 4, "stale", 6, 1, ""));
-    assert!(change.unowned && matches!(change.tell, Some((OWNER, _))));
+    assert!(change.needs_work && matches!(change.for_owner, Some((OWNER, _))));
     assert_eq!(
         (table.snapshot("a").unwrap().running, table.take_outdated().as_deref()),
         (None, Some("a"))
@@ -474,7 +475,7 @@ fn a_step_that_is_refused_runs_no_more_and_a_higher_epoch_is_read() {
     let key = step_event("k00000000000000ff", 4, "stale", 7, 1, "");
     let change = say(&mut table, &key);
     assert!(
-        change.tell.is_none() && table.take_outdated().is_some(),
+        change.for_owner.is_none() && table.take_outdated().is_some(),
         "of a command only the epoch is news"
     );
     // What was sent to the fallback is nobody's call any more, and an epoch that is known is no
@@ -487,8 +488,8 @@ fn a_step_that_is_refused_runs_no_more_and_a_higher_epoch_is_read() {
         ChannelDump::parse(&text).unwrap()
     };
     let later = Instant::now() + std::time::Duration::from_secs(1);
-    assert!(!table.read_again("a", &dump(4, &OWNER.to_string()), later).unowned);
-    assert!(table.read_again("a", &dump(6, &OWNER.to_string()), later).unowned);
+    assert!(!table.read_again("a", &dump(4, &OWNER.to_string()), later).needs_work);
+    assert!(table.read_again("a", &dump(6, &OWNER.to_string()), later).needs_work);
     assert_eq!(table.take_unowned(Instant::now()), None, "somebody else may be at it");
     assert_eq!(table.info("a").unwrap().epoch, 6);
     table.read_again("a", &dump(7, ""), later);
@@ -501,15 +502,15 @@ fn a_call_that_parks_with_less_done_or_another_flow_begins_anew_under_a_higher_e
         let mut table = fenced(Fence::Strict);
         assert!(table.take_unowned(Instant::now()).is_some());
         let claim = |table: &Table| table.get("a").unwrap().claim.clone().unwrap();
-        table.channels.get_mut("a").unwrap().claim.as_mut().unwrap().appointing = false;
+        table.channels.get_mut("a").unwrap().claim.as_mut().unwrap().control = Control::Unowned;
         table.channels.get_mut("a").unwrap().info.done = 2;
         let headers = format!(
             "variable_fipple_epoch: 4\nvariable_fipple_done: {done}\nvariable_fipple_flow: \
              {flow}\n"
         );
-        let unowned = apply(&mut table, "CHANNEL_PARK", "a", &headers).unowned;
+        let unowned = apply(&mut table, "CHANNEL_PARK", "a", &headers).needs_work;
         let info = table.info("a").unwrap();
-        (unowned, claim(&table).renew, info.done, info.flow.unwrap())
+        (unowned, claim(&table).needs_new_epoch, info.done, info.flow.unwrap())
     };
     assert_eq!(parks(2, "night"), (false, false, 2, "night".to_owned()), "after a bridge");
     assert_eq!(
@@ -529,7 +530,7 @@ fn a_transferred_call_has_the_number_that_was_dialled_last() {
             "Caller-Destination-Number: {number}\nvariable_fipple_epoch: 0\n\
              variable_fipple_done: 0\nvariable_fipple_timer: {number}\n"
         );
-        assert!(apply(&mut table, "CHANNEL_PARK", "a", &headers).unowned);
+        assert!(apply(&mut table, "CHANNEL_PARK", "a", &headers).needs_work);
         table.unowned.clear();
         table.snapshot("a").unwrap().channel.destination_number
     };
@@ -548,7 +549,7 @@ fn a_claim_that_was_not_raised_or_is_of_another_run_of_the_switch_is_renewed() {
         );
         table.refresh("a", &ChannelDump::parse(&text).unwrap(), raised);
         let claim = table.get("a").unwrap().claim.clone().unwrap();
-        (claim.renew, claim.running)
+        (claim.needs_new_epoch, claim.running)
     };
     assert_eq!(read(Fence::Strict, true, "now"), (false, Some((2, 3))));
     assert_eq!(read(Fence::Snippet, false, "now"), (true, Some((2, 3))));
@@ -604,23 +605,23 @@ fn a_call_has_the_number_that_it_was_last_sent_to() {
 #[test]
 fn one_command_at_a_time_sends_a_call_elsewhere() {
     let mut table = fenced(Fence::Strict);
-    assert!(table.begin_by_hand("a").unwrap().is_some());
-    assert!(matches!(table.begin_by_hand("a"), Err(Refusal::Overloaded { .. })));
-    table.end_by_hand("a", true);
-    assert_eq!(table.begin_by_hand("a").unwrap().unwrap().1, "park");
+    assert!(table.begin_move("a").unwrap().is_some());
+    assert!(matches!(table.begin_move("a"), Err(Refusal::Overloaded { .. })));
+    table.end_move("a", true);
+    assert_eq!(table.begin_move("a").unwrap().unwrap().1, "park");
 }
 
 #[test]
 fn a_call_that_comes_back_before_the_command_is_answered_keeps_its_new_flow() {
     let mut table = fenced(Fence::Strict);
     let flow = |table: &Table| table.info("a").unwrap().flow.unwrap_or_default();
-    table.begin_by_hand("a").unwrap();
+    table.begin_move("a").unwrap();
     let parked_us = table.parked_us("a");
     table.note_flow("a", parked_us, "park".to_owned());
     assert_eq!(flow(&table), "night", "the command may still fail");
     let headers = "variable_fipple_epoch: 4\nvariable_fipple_done: 0\nvariable_fipple_flow: day\n";
     apply(&mut table, "CHANNEL_PARK", "a", headers);
-    table.end_by_hand("a", true);
+    table.end_move("a", true);
     assert_eq!(flow(&table), "day");
     // That event was older than the command: the channel itself says so.
     table.note_flow("a", table.parked_us("a"), "park".to_owned());

@@ -17,7 +17,7 @@ use crate::attached::requests::{run_step, snapshot};
 use crate::attached::trace::{Part, What};
 use crate::cluster::Handler;
 use crate::switch::attachment::COMMAND_HOP_MS;
-use crate::switch::commands::{dials, takes_call_by_hand};
+use crate::switch::commands::{dials, moves_call};
 use crate::switch::fence::FencedStep;
 
 #[async_trait]
@@ -113,7 +113,7 @@ impl Running {
     ) -> Result<Response, Refusal> {
         let (switch, attached) =
             self.owned.way_to(call).ok_or(Refusal::NotOwner { owner: None })?;
-        let by_hand = takes_call_by_hand(&command) && channel == call;
+        let moving = moves_call(&command) && channel == call;
         let dials = dials(&command);
         let epoch = self.owned.epoch(call);
         let request = Request::CommandChannel { switch, channel, command: command.clone(), id };
@@ -131,7 +131,7 @@ impl Running {
             Err(Refusal::SwitchRefused { .. }) => dials,
             Err(_) => false,
         };
-        if by_hand && has_run && self.owned.epoch(call) == epoch {
+        if moving && has_run && self.owned.epoch(call) == epoch {
             self.owned.input(call, CallInput::TakenByHand);
         }
         answer

@@ -39,7 +39,7 @@ use crate::attached::lock;
 use crate::attached::peers::Peers;
 use crate::attached::standing::has_successor;
 use crate::attached::supervisor::{Intent, Links, Supervisor};
-use crate::attached::switch::AttachedSwitch;
+use crate::attached::switch::Switch;
 use crate::attached::trace::Trace;
 use crate::cluster::Cluster;
 use crate::net::Host;
@@ -90,7 +90,7 @@ struct Inner {
 /// What there is once the cluster is known.
 struct Running {
     peers: Arc<dyn Peers>,
-    switches: BTreeMap<String, Arc<AttachedSwitch>>,
+    switches: BTreeMap<String, Arc<Switch>>,
     owned: Arc<OwnedCalls>,
     trace: Arc<Trace>,
 }
@@ -168,7 +168,7 @@ impl Calls {
         let mut switches = BTreeMap::new();
         for config in &inner.config.switches {
             let metrics = inner.metrics.switch(&config.name);
-            let mut switch = AttachedSwitch::new(
+            let mut switch = Switch::new(
                 config.clone(),
                 inner.host.clone(),
                 metrics,
@@ -251,7 +251,7 @@ impl Calls {
 
 impl Running {
     /// A switch that this node is configured for.
-    fn switch(&self, name: &str) -> Result<&Arc<AttachedSwitch>, Refusal> {
+    fn switch(&self, name: &str) -> Result<&Arc<Switch>, Refusal> {
         self.switches.get(name).ok_or_else(|| Refusal::UnknownSwitch { switch: name.to_owned() })
     }
 
@@ -264,7 +264,7 @@ impl Running {
     }
 
     /// Switches that this node is attached to.
-    fn attached(&self) -> impl Iterator<Item = &Arc<AttachedSwitch>> {
+    fn attached(&self) -> impl Iterator<Item = &Arc<Switch>> {
         self.switches.values().filter(|switch| switch.is_attached())
     }
 }

@@ -33,8 +33,8 @@ use super::variables::{
 };
 
 /// How long a command may wait for the switch's reply, in milliseconds. `api` commands that fipple
-/// sends itself take under 1 ms each (`takeover/README.md`); 5 s mean that the connection is dead
-/// or the switch frozen.
+/// sends itself take under 1 ms each (`tests/fixtures/freeswitch/README.md`, "Takeover"); 5 s mean
+/// that the connection is dead or the switch frozen.
 pub const SWITCH_REPLY_TIMEOUT_MS: u64 = 5_000;
 
 /// How long a `bgapi` job may run, in milliseconds. The longest that makes sense is an `originate`

@@ -20,7 +20,7 @@ use crate::net::Host;
 use crate::switch::SHIPPED_PASSWORD;
 
 /// How long `fipple switch check` waits for the event that it has sent itself, in milliseconds: 17
-/// to 54 were seen (`takeover/README.md`).
+/// to 54 were seen (`tests/fixtures/freeswitch/README.md`, "Takeover").
 pub const SWITCH_CHECK_EVENT_MS: u64 = 2_000;
 
 /// Calls a second that FreeSWITCH takes as it ships; a box is built for ten times as many.

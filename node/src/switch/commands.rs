@@ -226,7 +226,7 @@ pub(super) fn channels_of<'a>(channel: &'a str, command: &'a ChannelCommand) -> 
 }
 
 /// Whether a command sends the call elsewhere, so that its flow ends.
-pub(crate) fn takes_call_by_hand(command: &ChannelCommand) -> bool {
+pub(crate) fn moves_call(command: &ChannelCommand) -> bool {
     matches!(
         command,
         ChannelCommand::Park

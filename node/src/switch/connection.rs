@@ -27,7 +27,7 @@ use crate::net::{BoxStream, Host};
 use crate::switch::attachment::SWITCH_REPLY_TIMEOUT_MS;
 
 /// Commands of one connection that may wait for replies. At 10,600 commands/s
-/// (`takeover/README.md`) these are 0.4 s of the switch's work.
+/// (`tests/fixtures/freeswitch/README.md`, "Takeover") these are 0.4 s of the switch's work.
 pub const SWITCH_PENDING_COMMANDS: usize = 4_096;
 
 /// Background jobs of one connection that may run. FreeSWITCH starts a thread for each.

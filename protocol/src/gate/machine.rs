@@ -22,8 +22,8 @@ pub const GATE_UNREAD_MS: u64 = 3 * GATE_CHECK_MS;
 pub const GATE_PATIENCE_MS: u64 = 3 * GATE_CHECK_MS;
 
 /// How long a holder has to answer, in milliseconds. An event is there in 17 to 54 ms
-/// (`takeover/README.md`), and as many commands as may wait before the answer take the switch 0.4
-/// s.
+/// (`tests/fixtures/freeswitch/README.md`, "Takeover"), and as many commands as may wait before the
+/// answer take the switch 0.4 s.
 pub const GATE_ANSWER_MS: u64 = 1_000;
 
 /// How long a challenger's own question may take to come back to it, in milliseconds: far beyond

@@ -2,10 +2,10 @@
 //!
 //! The gate is a key in the switch's own memory that names one node, and which of the times this is
 //! that it holds the gate: a [`Tenure`]. `hash insert_ifempty` and `hash delete_ifmatch` are atomic
-//! there, so of any number of nodes that race one wins (`freeswitch/README.md`, "Compare-and-set").
-//! The key bears the switch's `Core-UUID`: what was taken before a restart means nothing after it.
-//! [`Gate`] is one node's side of one connection to one run of the switch; it decides and does
-//! nothing itself.
+//! there, so of any number of nodes that race one wins (`tests/fixtures/freeswitch/README.md`,
+//! "Compare-and-set"). The key bears the switch's `Core-UUID`: what was taken before a restart
+//! means nothing after it. [`Gate`] is one node's side of one connection to one run of the switch;
+//! it decides and does nothing itself.
 //!
 //! # Who may take it
 //!

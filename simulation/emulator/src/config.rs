@@ -104,7 +104,8 @@ pub struct Config {
     /// longer the more calls wait. With 0 the switch answers at once.
     pub cores: u32,
     /// How long a listener that had nothing to do takes to see an event, in milliseconds; drawn for
-    /// each anew (freeswitch takeover README: 17 to 54). With 0 to 0 it sees every event at once.
+    /// each anew (`tests/fixtures/freeswitch/README.md`, "Takeover": 17 to 54). With 0 to 0 it sees
+    /// every event at once.
     pub event_lag_ms: RangeInclusive<u64>,
     /// How rarely events overtake each other.
     pub disorder: Disorder,

@@ -10,8 +10,8 @@ use crate::dialplan::Action;
 use crate::journal::Entry;
 use crate::switch::{ConnectionId, Switch};
 
-/// Commands queued for one channel and not yet started (freeswitch takeover README: the 257th is
-/// lost and costs the connection).
+/// Commands queued for one channel and not yet started (`tests/fixtures/freeswitch/README.md`,
+/// "Takeover": the 257th is lost and costs the connection).
 pub const PRIVATE_QUEUE_MAX: usize = 256;
 
 /// Times that `loops` may repeat an application in one command. FreeSWITCH has no bound; a

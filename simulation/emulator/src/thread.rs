@@ -129,8 +129,8 @@ impl Switch {
         if let Doing::Leaving(departure) = &mut frame.doing {
             return departure.actions.pop_front().map_or(Turn::Complete, Turn::Execute);
         }
-        // A transfer lets the queued commands run first (freeswitch takeover README "Facts that
-        // cost time"). Between the applications of an `execute_extension` nobody reads them.
+        // A transfer lets the queued commands run first (`tests/fixtures/freeswitch/README.md`,
+        // "Takeover"). Between the applications of an `execute_extension` nobody reads them.
         let waits = match &frame.doing {
             Doing::Socket(outbound) => !outbound.runs_commands(),
             Doing::Extension(_) => true,

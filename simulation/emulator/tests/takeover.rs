@@ -1,5 +1,6 @@
 //! A call whose controllers die, one after the other, at every point of every step: each next one
-//! goes on by the recipe (freeswitch takeover README), and every step happens once.
+//! goes on by the recipe (`tests/fixtures/freeswitch/README.md`, "Takeover"), and every step
+//! happens once.
 #![allow(clippy::unwrap_used, reason = "it is test code, which clippy sees only in #[test]")]
 
 use crate::common::{Bench, Event, FIRST, frames};
