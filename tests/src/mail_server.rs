@@ -1,4 +1,4 @@
-//! An SMTP server on loopback that keeps what it gets.
+//! An SMTP server on loopback that keeps what it gets. It refuses the user `unknown`.
 
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -18,6 +18,10 @@ pub struct MailServer {
 struct Arriving(Arc<Mutex<Vec<String>>>, Vec<u8>);
 
 impl Handler for Arriving {
+    fn rcpt(&mut self, to: &str) -> Response {
+        if to.starts_with("unknown@") { response::NO_MAILBOX } else { response::OK }
+    }
+
     fn data(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.1.extend_from_slice(bytes);
         Ok(())

@@ -1,5 +1,5 @@
 //! Somebody leaves a message. The lamps of its owner's phones light up, and she gets one email with
-//! the recording.
+//! the recording. An address that the server refuses stops nobody else's, and shows in the mailbox.
 
 use std::sync::{Arc, Mutex};
 use std::thread::sleep;
@@ -49,7 +49,14 @@ fn a_message_lights_the_lamp_and_is_sent_by_email() {
     };
     let ann = json!({ "first_name": "Ann", "last_name": "Lee", "email": "ann@example.com" });
     let ann = ask("PUT", "users", ann)["id"].clone();
-    ask("PATCH", "vmboxes/box", json!({ "owner_id": ann }));
+    let others = ["unknown@example.com"];
+    ask("PATCH", "vmboxes/box", json!({ "owner_id": ann, "notify_email_addresses": others }));
+    let shows_problem = |is_right: fn(Option<&str>) -> bool| {
+        eventually("the mailbox says who got no email", || {
+            let mailbox = ask("GET", "vmboxes/box", Value::Null);
+            is_right(mailbox["email_problem"].as_str()).then_some(()).ok_or(mailbox.to_string())
+        });
+    };
     let devices = ask("GET", "devices", Value::Null);
     let is_hers =
         |device: &&Value| device["name"].as_str().is_some_and(|name| name.contains("102"));
@@ -75,10 +82,13 @@ fn a_message_lights_the_lamp_and_is_sent_by_email() {
     let registered = format!("{device}*{account}");
     shows(&registered, "0/0");
 
-    let call = dial(&switch, &caller, "199");
-    wait_for(&switch, &call, "record");
-    sleep(MESSAGE);
-    switch.act(&call, Act::HangsUp).expect("the caller is still there");
+    let leave_message = || {
+        let call = dial(&switch, &caller, "199");
+        wait_for(&switch, &call, "record");
+        sleep(MESSAGE);
+        switch.act(&call, Act::HangsUp).expect("the caller is still there");
+    };
+    leave_message();
     shows(&registered, "1/0");
     // Phones that have subscribed know her by her login.
     shows("102%40lamps.example", "1/0");
@@ -96,4 +106,9 @@ fn a_message_lights_the_lamp_and_is_sent_by_email() {
     ask("POST", &format!("vmboxes/box/messages/{message}"), json!({ "folder": "saved" }));
     shows(&registered, "0/1");
     assert_eq!(server.received().len(), 1, "both nodes know which of them sends it");
+
+    shows_problem(|problem| problem.is_some_and(|text| text.starts_with("unknown@example.com: ")));
+    ask("PATCH", "vmboxes/box", json!({ "notify_email_addresses": [] }));
+    leave_message();
+    shows_problem(|problem| problem.is_none());
 }
