@@ -367,6 +367,8 @@ pub(crate) struct Channel {
     pub(crate) actions: VecDeque<Action>,
     pub(crate) stack: Vec<Frame>,
     pub(crate) queue: VecDeque<PrivateCommand>,
+    /// The bodies of events that clients have sent to the channel's script.
+    pub(crate) events: VecDeque<String>,
     pub(crate) next: Option<Next>,
     pub(crate) dialling: Option<Dialling>,
     pub(crate) on_hold: bool,

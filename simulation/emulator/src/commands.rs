@@ -279,6 +279,9 @@ impl Switch {
         headers.insert(after, ("Command".into(), request.command.clone()));
         headers.push(("Event-UUID".into(), event_uuid));
         let body = request.body.as_ref().map(|body| raw_text::from_bytes(body));
-        self.fire_composed(name, headers, body);
+        let channel = request.header("unique-id");
+        if !channel.is_some_and(|uuid| self.queue_event(uuid, body.clone().unwrap_or_default())) {
+            self.fire_composed(name, headers, body);
+        }
     }
 }

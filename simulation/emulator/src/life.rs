@@ -154,6 +154,7 @@ impl Switch {
             hangup: None,
             wakes_at: None,
             turns: Turns::default(),
+            events: Default::default(),
             reads_on: false,
             digits: String::new(),
             recordings: Vec::new(),

@@ -109,6 +109,12 @@ impl Switch {
             if script.as_ref().is_some_and(|script| script.waits()) {
                 return Turn::Wait;
             }
+            let has_input = hung_up || frame.interrupted || channel.next.is_some();
+            if script.as_ref().is_some_and(|script| script.listens())
+                && (has_input || !channel.events.is_empty())
+            {
+                return Turn::Resume;
+            }
             // It looks after hangup and transfer itself, and reads no commands between its
             // applications.
             return match frame.until.filter(|until| *until > now) {

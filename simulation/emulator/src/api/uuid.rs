@@ -204,11 +204,12 @@ impl Switch {
     /// Ends what the channel plays; with `all` also forgets the commands that wait.
     fn break_applications(&mut self, uuid: &Uuid, all: bool) {
         self.modify(uuid, |channel| {
-            let breakable = |doing: &Doing| {
-                matches!(
-                    doing,
-                    Doing::Playback { .. } | Doing::Sleep | Doing::Record { .. } | Doing::Digits(_)
-                )
+            let breakable = |doing: &Doing| match doing {
+                Doing::Script(script) => script.as_ref().is_some_and(|script| script.listens()),
+                Doing::Playback { .. } | Doing::Sleep | Doing::Record { .. } | Doing::Digits(_) => {
+                    true
+                }
+                _ => false,
             };
             let frames = channel.stack.iter_mut().rev().filter(|frame| breakable(&frame.doing));
             for frame in frames.take(if all { usize::MAX } else { 1 }) {

@@ -1,5 +1,6 @@
 //! The application `lua`: a script in a channel's thread.
 
+use std::mem::take;
 use std::time::Duration;
 
 use super::{Answer, Caller, Progress, Question, Script};
@@ -9,6 +10,10 @@ use crate::channel::{Doing, Uuid};
 use crate::dialplan::Action;
 use crate::ledger::HungUpBy;
 use crate::switch::Switch;
+use crate::time::Time;
+
+/// Events in one channel's own queue, as in FreeSWITCH.
+const EVENT_QUEUE_MAX: usize = 256;
 
 impl Switch {
     /// `lua <script> [<argument>...]`. One that cannot be loaded does nothing but log.
@@ -55,6 +60,17 @@ impl Switch {
                     self.put_script(uuid, script, Duration::ZERO);
                     return self.execute(uuid, Action::new(application, argument), None);
                 }
+                Question::Listen { milliseconds } => {
+                    if let Some(milliseconds) = milliseconds {
+                        script.listens_until = self.now + Duration::from_millis(milliseconds);
+                    }
+                    script.answer = self.input(uuid, script.listens_until);
+                    if script.answer.is_none() {
+                        let rest = Duration::from_micros(script.listens_until.0 - self.now.0);
+                        script.pending = Some(Question::Listen { milliseconds: None });
+                        return self.put_script(uuid, script, rest);
+                    }
+                }
                 question => script.answer = self.answer_session(uuid, &script, question),
             }
             if script.answer.is_none() {
@@ -62,6 +78,32 @@ impl Switch {
                 return self.put_script(uuid, script, Duration::ZERO);
             }
         }
+    }
+
+    /// What ends the sleep of a script with an input callback; `None` if it goes on.
+    fn input(&mut self, uuid: &Uuid, until: Time) -> Option<Answer> {
+        let Some(channel) = self.channels.get_mut(uuid) else { return Some(Answer::Nothing) };
+        let is_broken = channel.stack.last_mut().is_some_and(|frame| take(&mut frame.interrupted));
+        if is_broken || !channel.is_ready() || until <= self.now {
+            return Some(Answer::Nothing);
+        }
+        channel.events.pop_front().map(Answer::Text)
+    }
+
+    /// Puts the body of a client's event into a channel's own queue. False if the switch fires the
+    /// event instead, as `park` does. Other applications throw it away.
+    pub(crate) fn queue_event(&mut self, uuid: &str, body: String) -> bool {
+        let Some(channel) = self.channels.get_mut(uuid) else { return false };
+        match channel.stack.last().map(|frame| &frame.doing) {
+            None | Some(Doing::Park) => return false,
+            Some(Doing::Script(_)) if channel.events.len() < EVENT_QUEUE_MAX => {
+                channel.events.push_back(body);
+            }
+            Some(_) => {}
+        }
+        let uuid = channel.uuid.clone();
+        self.make_runnable(&uuid);
+        true
     }
 
     /// The API command for which a channel's script waits is done.
@@ -109,6 +151,9 @@ impl Switch {
         let commanded = channel.commanded_by();
         Some(match question {
             Question::Ready => Answer::Truth(channel.is_ready()),
+            Question::HasMedia => {
+                Answer::Truth(channel.is_answered() || channel.answer_state == "early")
+            }
             Question::Get { name } => {
                 self.variable(uuid, &name).map_or(Answer::Nothing, Answer::Text)
             }

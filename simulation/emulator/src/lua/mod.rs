@@ -23,6 +23,7 @@ use state::State;
 
 use crate::channel::Uuid;
 use crate::switch::JobId;
+use crate::time::Time;
 use std::time::Duration;
 
 /// Lua states that wait for a script, of some 100 KB each: as many as calls that all go on at once
@@ -100,6 +101,8 @@ pub(crate) struct Script {
     answer: Option<Answer>,
     /// It waits for the result of an API command.
     waits: bool,
+    /// The end of its last `session:sleep` with an input callback.
+    listens_until: Time,
     /// How many scripts it runs inside of.
     depth: usize,
     slept_ms: u64,
@@ -143,12 +146,26 @@ pub(crate) struct Surroundings<'a> {
 impl Script {
     fn new(state: State, surroundings: &Surroundings<'_>) -> Self {
         let (depth, arguments) = (surroundings.depth, surroundings.arguments.to_vec());
-        Self { pending: None, answer: None, waits: false, depth, slept_ms: 0, arguments, state }
+        Self {
+            pending: None,
+            answer: None,
+            waits: false,
+            listens_until: Time(0),
+            depth,
+            slept_ms: 0,
+            arguments,
+            state,
+        }
     }
 
     /// Whether it waits for the result of an API command.
     pub(crate) fn waits(&self) -> bool {
         self.waits
+    }
+
+    /// Whether it sleeps, and an event for its channel would wake it.
+    pub(crate) fn listens(&self) -> bool {
+        matches!(self.pending, Some(Question::Listen { milliseconds: None }))
     }
 
     /// Lets the script go on with the answer to its last question, until it asks again or ends.

@@ -54,7 +54,7 @@ local freeswitch_ = {
   msleep = function(milliseconds) ask("sleep", milliseconds) end,
 }
 
-local uuid
+local uuid, callback
 local session_ = {}
 function session_:get_uuid() return uuid end
 function session_:ready() return ask("ready") end
@@ -62,7 +62,15 @@ function session_:getVariable(name) return ask("get", name) end
 function session_:setVariable(name, value) ask("set", name, value or "") end
 function session_:execute(application, argument) ask("execute", application, argument or "") end
 function session_:hangup(cause) ask("hangup", cause or "") end
-function session_:sleep(milliseconds) ask("sleep", milliseconds) end
+function session_:mediaReady() return ask("media") end
+function session_:setInputCallback(name) callback = name end
+function session_:sleep(milliseconds)
+  if not callback then return ask("sleep", milliseconds) end
+  local body = ask("listen", milliseconds)
+  while body and not _G[callback](self, "event", { getBody = function() return body end }) do
+    body = ask("listen")
+  end
+end
 function session_:consoleLog(level, text) ask("log", level, text) end
 
 local stream_ = {}
@@ -205,7 +213,7 @@ end
 local function make_ready(arguments, uuid_, writes)
   for name in next, environment do environment[name] = globals[name] end
   for name, value in next, globals do environment[name] = value end
-  uuid, argv, freeswitch = uuid_, arguments, freeswitch_
+  uuid, callback, argv, freeswitch = uuid_, nil, arguments, freeswitch_
   session, stream = uuid and session_, writes and stream_ or nil
 end
 

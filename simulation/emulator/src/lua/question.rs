@@ -11,6 +11,11 @@ pub(crate) enum Question {
     Execute { application: String, argument: String },
     /// `session:ready`
     Ready,
+    /// `session:mediaReady`
+    HasMedia,
+    /// `session:sleep` with an input callback: answered with the body of the channel's next event,
+    /// or with nothing when the time is up. Without a time, the last sleep goes on.
+    Listen { milliseconds: Option<u64> },
     /// `session:getVariable`
     Get { name: String },
     /// `session:setVariable`
@@ -48,6 +53,8 @@ impl Question {
         Some(match kind.as_str() {
             "execute" => Self::Execute { application: next(), argument: next() },
             "ready" => Self::Ready,
+            "media" => Self::HasMedia,
+            "listen" => Self::Listen { milliseconds: next().parse().ok() },
             "get" => Self::Get { name: next() },
             "set" => Self::Set { name: next(), value: next() },
             "hangup" => Self::Hangup { cause: next() },
