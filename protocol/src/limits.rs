@@ -12,8 +12,8 @@ pub use crate::esl::decoder::{
 };
 pub use crate::esl::headers::ESL_HEADERS_MAX;
 pub use crate::gate::machine::{
-    GATE_ANSWER_MS, GATE_CHECK_MS, GATE_ECHO_MS, GATE_PATIENCE_MS, GATE_QUESTIONS_MAX,
-    GATE_RETRY_MS, GATE_UNREAD_MS,
+    GATE_ANSWER_MS, GATE_CHECK_MS, GATE_DETACH_MS, GATE_ECHO_MS, GATE_PATIENCE_MS,
+    GATE_QUESTIONS_MAX, GATE_RETRY_MS, GATE_UNREAD_MS,
 };
 pub use crate::peer::frame::{PEER_BUFFER_KEPT_BYTES, PEER_FRAME_MAX_BYTES};
 pub use crate::peer::key::IDEMPOTENCY_KEY_MAX_BYTES;

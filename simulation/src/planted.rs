@@ -154,16 +154,20 @@ pub(crate) fn plant_in_scripts(
 }
 
 /// Makes the scripts of a switch those of the release before, which cannot take over all calls at
-/// once, nor correct recovered calls.
+/// once, nor correct recovered calls, nor take several steps in one run.
 ///
 /// # Errors
 /// If the deployed scripts have changed, so that this has no effect.
 pub(crate) fn make_older(scripts: &mut BTreeMap<String, String>) -> Result<(), Error> {
-    for verb in [r#"verb == "takeover""#, r#"verb == "progress""#] {
-        let fence = scripts.get_mut("fipple_fence.lua").filter(|text| text.contains(verb));
-        let missing = || Error::Scenario { problem: format!("fipple_fence.lua has no {verb}") };
-        let fence = fence.ok_or_else(missing)?;
-        *fence = fence.replacen(verb, r#"verb == "none""#, 1);
+    for (script, present, older) in [
+        ("fipple_fence.lua", r#"verb == "takeover""#, r#"verb == "none""#),
+        ("fipple_fence.lua", r#"verb == "progress""#, r#"verb == "none""#),
+        ("fipple_step.lua", r#"legs run""#, r#"legs""#),
+    ] {
+        let text = scripts.get_mut(script).filter(|text| text.contains(present));
+        let missing = || Error::Scenario { problem: format!("{script} has no {present}") };
+        let text = text.ok_or_else(missing)?;
+        *text = text.replacen(present, older, 1);
     }
     Ok(())
 }

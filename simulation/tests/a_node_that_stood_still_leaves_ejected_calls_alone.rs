@@ -38,12 +38,12 @@ fn one_node_and_a_switch() -> World {
         fallback: Fallback::default(),
         fence: None,
     };
-    // Each step of this flow is over while the node stands still, or is the next when it goes on.
+    // The script leaves after ten seconds, while the node stands still. The hangup is next then.
     let step = |application: &str, argument: &str| Step {
         application: application.to_owned(),
         argument: argument.to_owned(),
     };
-    let play = || step("playback", "silence_stream://3000");
+    let play = || step("playback", "silence_stream://6000");
     let flow =
         Flow { name: "slow".to_owned(), steps: vec![play(), play(), step("hangup", "USER_BUSY")] };
     let config = Config { switches: vec![switch], flows: vec![flow], ..Config::default() };

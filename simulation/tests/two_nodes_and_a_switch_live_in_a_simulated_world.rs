@@ -123,8 +123,8 @@ fn two_nodes_and_a_switch_live_in_a_simulated_world() {
         let record = ended(&mut world, &uuid);
         let ran = record.executions.iter().map(|execution| execution.application.as_str());
         let ran: Vec<_> = ran.filter(|application| *application != "set").collect();
-        let expected = ["park", "lua", "answer", "lua", "playback", "lua", "hangup"];
-        assert_eq!(ran, expected, "the dialplan's one step, then the flow's, each in its fence");
+        let expected = ["park", "lua", "answer", "playback", "hangup"];
+        assert_eq!(ran, expected, "the dialplan's one step, then the flow's, in one script");
 
         assert_eq!(command(&mut world, 0, "no-such-call", r#"{"action":"answer"}"#), 404);
         for node in 0..2 {

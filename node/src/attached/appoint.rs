@@ -13,6 +13,7 @@ use super::claims::{Appointment, OwnerSelection};
 use super::legs::settle;
 use super::merge::follow_bridge;
 use super::peers::accepted;
+use super::requests::resend;
 use super::standing::UNKNOWN_NODE_GRACE_MS;
 use super::switch::Switch;
 use super::trace::{Fate, What, Why, short};
@@ -41,6 +42,9 @@ pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
     let mut look = interval(Duration::from_millis(APPOINT_RETRY_MS));
     let mut working = JoinSet::new();
     loop {
+        while let Some((call, owner, steps)) = { switch.table().take_undelivered() } {
+            spawn(&mut working, resend(switch.clone(), call, owner, steps)).await;
+        }
         appoint_all(&switch, started, &mut working).await;
         while let Some(call) = { switch.table().take_outdated() } {
             let switch = switch.clone();
@@ -62,6 +66,7 @@ pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
         if look_at_all {
             let view = members.borrow_and_update().clone();
             switch.table().find_unowned(&selection(&switch, &view, started));
+            switch.table().find_outdated();
             switch.table().find_meetings();
             switch.table().find_unsettled();
         }
@@ -71,6 +76,9 @@ pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
 /// Begins to appoint owners for all calls that wait for one. A single call goes its own, quickest
 /// way; many go together, in one command of the switch for each owner.
 async fn appoint_all(switch: &Arc<Switch>, started: Instant, working: &mut JoinSet<()>) {
+    if switch.is_behind() {
+        switch.table().defer_new_calls();
+    }
     let mut waiting = Vec::new();
     while let Some(call) = { switch.table().take_unowned(Instant::now()) } {
         waiting.push(Appointing { switch: switch.clone(), started, call, accepted_by: None });

@@ -6,6 +6,7 @@ use fipple_protocol::esl::{Event, names};
 use fipple_protocol::peer::{ChannelInfo, Refusal};
 use tokio::time::Instant;
 
+use super::runs::Runs;
 use crate::switch::dump::{
     ANSWERED_TIME, CHANNEL_TEXT_MAX_BYTES, CREATED_TIME, ChannelData, DIALPLAN, TRANSFER_SOURCE,
     bounded,
@@ -56,6 +57,7 @@ pub(crate) struct Claim {
     pub(crate) control: Control,
     /// The step that the switch has taken and not ended, and the epoch under which it was sent.
     pub(crate) running: Option<(u32, u64)>,
+    pub(crate) runs: Runs,
     /// The epoch has to rise before any owner goes on, so that the switch refuses older steps.
     pub(crate) needs_new_epoch: bool,
     /// See [`CallSnapshot::saved_epoch`](fipple_protocol::peer::CallSnapshot::saved_epoch).

@@ -100,6 +100,13 @@ impl Table {
         }
     }
 
+    /// Leaves calls that have never had an owner for the next round. They wait, at worst until
+    /// their timer sends them to the fallback, so that those in progress go on.
+    pub(super) fn defer_new_calls(&mut self) {
+        let channels = &self.channels;
+        self.unowned.retain(|call| channels.get(call).is_some_and(|known| known.info.epoch > 0));
+    }
+
     /// The nodes that the switch names as owners.
     pub(crate) fn owners(&self) -> BTreeSet<NodeId> {
         self.channels.values().filter_map(|channel| channel.claim.as_ref()?.owner).collect()

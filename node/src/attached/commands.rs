@@ -76,6 +76,13 @@ async fn command_channel(
     if let Some(joining) = joining {
         joining.end(may_have_run(&result)).await;
     }
+    let obstacle = switch.table().take_obstacle(channel);
+    if let Some(run) = obstacle
+        && let Err(refusal) = attachment.cut_run(channel, run.epoch, run.secret).await
+    {
+        // The script leaves by itself after ten seconds.
+        tracing::debug!(channel, "cannot make the call's script leave for a command: {refusal}");
+    }
     result
 }
 

@@ -90,6 +90,11 @@ impl Table {
         says_so.then(|| InEpoch::new(&call.info.uuid, Some(call.info.epoch)))
     }
 
+    /// Lists the calls again that could not be read.
+    pub(super) fn find_outdated(&mut self) {
+        self.outdated.append(&mut self.unread);
+    }
+
     /// The next call that has to be read again.
     pub(super) fn take_outdated(&mut self) -> Option<String> {
         self.outdated.pop_first()

@@ -6,22 +6,25 @@
 //! (`deploy/freeswitch/scripts/fipple_watchdog.lua`): it raises the epoch of every call of that
 //! node that is neither bridged nor dialling, and transfers it. The lease of a node that is dead is
 //! left to expire; its calls have another owner long before.
+//!
+//! Renewals have a connection of their own, so that they never wait behind other commands.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
-use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
+use super::lock;
 use super::standing::UNKNOWN_NODE_GRACE_MS;
 use super::switch::Switch;
 use crate::cluster::{MemberState, Members};
-use crate::switch::attachment::Attachment;
+use crate::switch::Fallback;
+use crate::switch::connection::Connection;
 use crate::switch::detection::has_watchdog;
 use crate::switch::fallback::LEASE_RENEWAL_SECONDS;
-use crate::switch::{Fallback, Fence};
+use crate::switch::loss::Loss;
 
 /// Nodes whose leases one command renews: FreeSWITCH gives a script at most 128 arguments, and five
 /// come before the nodes.
@@ -34,7 +37,8 @@ pub const LEASE_LEFT_SECONDS: u64 = 15;
 /// The leases of one switch, for as long as this node is attached to it.
 pub(super) struct Leases {
     switch: Arc<Switch>,
-    attachment: Arc<Attachment>,
+    /// None while a renewal uses it, and after it has failed.
+    connection: Mutex<Option<Connection>>,
     /// When this node was started.
     started: Instant,
     /// Whether the switch looks after leases.
@@ -48,16 +52,13 @@ impl Leases {
     ///
     /// # Errors
     /// If the switch does not say whether it looks after leases.
-    pub(super) async fn begin(
-        switch: Arc<Switch>,
-        attachment: Arc<Attachment>,
-        started: Instant,
-    ) -> Result<Self, Refusal> {
+    pub(super) async fn begin(switch: Arc<Switch>, started: Instant) -> Result<Self, Loss> {
+        let connection = connect(&switch).await?;
         // Also with another fence: the switch may have been strict before, and its watchdog then
         // still waits for renewals.
-        let are_kept =
-            attachment.fence() == Fence::Strict || has_watchdog(attachment.connection()).await?;
-        let leases = Self { switch, attachment, started, are_kept };
+        let are_kept = has_watchdog(&connection).await?;
+        let connection = Mutex::new(are_kept.then_some(connection));
+        let leases = Self { switch, connection, started, are_kept };
         if are_kept {
             leases.renew_all().await;
         } else {
@@ -121,14 +122,25 @@ impl Leases {
         let nodes: Vec<_> = nodes.iter().copied().collect();
         for nodes in nodes.chunks(LEASE_NODES_PER_COMMAND) {
             let line = renewal(&self.switch.config.fallback, seconds, nodes);
-            let failed = match self.attachment.connection().api(&line).await {
+            let failed = match self.run(&line).await {
                 Ok(reply) if reply.starts_with("+OK") => continue,
                 Ok(reply) => reply.trim().to_owned(),
-                Err(refusal) => refusal.to_string(),
+                Err(loss) => loss.to_string(),
             };
             self.switch.metrics.lease_renewals_failed.inc();
             tracing::warn!(switch = self.switch.config.name, "cannot renew the leases: {failed}");
         }
+    }
+
+    async fn run(&self, line: &str) -> Result<String, Loss> {
+        let kept = lock(&self.connection).take();
+        let connection = match kept {
+            Some(connection) => connection,
+            None => connect(&self.switch).await?,
+        };
+        let reply = connection.api(line).await?;
+        *lock(&self.connection) = Some(connection);
+        Ok(reply)
     }
 
     fn living(&self) -> BTreeSet<NodeId> {
@@ -138,6 +150,11 @@ impl Leases {
         let owners = if unknown_may_live { self.switch.table().owners() } else { BTreeSet::new() };
         living(&members, self.switch.peers.local(), owners)
     }
+}
+
+async fn connect(switch: &Switch) -> Result<Connection, Loss> {
+    let traffic = switch.metrics.traffic.clone();
+    Connection::open(&switch.host, &switch.config, traffic, Box::new(|_| {})).await
 }
 
 /// The nodes that may control calls: this one, the members that are not down, and of the owners of

@@ -4,7 +4,7 @@
 //! the switch takes its gate and attaches (`serving`). That node listens to the switch's events and
 //! keeps a `table` of its channels, which it first reads with `inventory` (`reconcile` without the
 //! scripts). It gives each call an owner (`claims`, `appoint`), renews the owners' leases
-//! (`lease`), and carries their steps (`requests`) and `commands` to the switch.
+//! (`lease`), and carries their steps (`requests`, `runs`) and `commands` to the switch.
 
 pub(crate) mod appoint;
 pub(crate) mod channel;
@@ -29,6 +29,7 @@ pub(crate) mod queue;
 pub(crate) mod reach;
 mod reconcile;
 pub(crate) mod requests;
+mod runs;
 pub(crate) mod serving;
 pub(crate) mod session;
 pub(crate) mod spare_cpu;

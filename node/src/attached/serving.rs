@@ -19,7 +19,6 @@ use super::links::{Known, Links};
 use super::reach::watch_owners;
 use super::reconcile::{rebuild, reconcile};
 use super::session::GateListener;
-use super::spare_cpu::SpareCpu;
 use super::switch::Switch;
 use crate::cluster::{SwitchLink, SwitchTrouble};
 use crate::switch::Fence;
@@ -130,6 +129,9 @@ async fn serve(post: Post, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
 async fn attach(post: &Post) -> Result<(Arc<Attachment>, Connection, Leases), Loss> {
     let Post { switch, connection, .. } = post;
     let (connection, gate) = (connection.clone(), post.gate.clone());
+    // One after the other: FreeSWITCH can crash if its first two scripts start at the same time
+    // (`tests/fixtures/freeswitch/README.md`, "Commands that bite").
+    let leases = Leases::begin(switch.clone(), post.started).await?;
     let attachment =
         Attachment::begin(connection, gate, switch.answers.clone(), &switch.config).await?;
     let attachment = Arc::new(attachment);
@@ -152,7 +154,6 @@ async fn attach(post: &Post) -> Result<(Arc<Attachment>, Connection, Leases), Lo
     let subclasses = services.flat_map(|service| service.subclasses());
     let subclasses: Vec<_> = SUBCLASSES.iter().chain(subclasses).copied().collect();
     events.subscribe(&wanted, &subclasses).await?;
-    let leases = Leases::begin(switch.clone(), attachment.clone(), post.started).await?;
     #[cfg(feature = "planted")]
     if switch.host.planted == Some(crate::planted::Planted::AnswersHastily) {
         switch.attach(attachment.clone());
@@ -257,16 +258,19 @@ async fn prove_alive(events: &Connection) -> Refusal {
 /// Compares the table with the switch for as long as it is polled. If a comparison fails, the
 /// next one makes up for it.
 async fn reconcile_forever(switch: &Arc<Switch>, attachment: &Arc<Attachment>) {
-    // What began just before the subscription was not in the first list yet.
+    // Calls that began just before the subscription were not in the first list. The busier the
+    // switch, the later they appear.
     let mut pause_ms = SHOW_CHANNELS_LAG_MS;
-    let mut spare_cpu = SpareCpu::default();
     loop {
         sleep(Duration::from_millis(pause_ms)).await;
-        pause_ms = RECONCILE_INTERVAL_MS;
+        pause_ms = (3 * pause_ms).min(RECONCILE_INTERVAL_MS);
         if let Err(refusal) = reconcile(switch, attachment).await {
             let switch = &switch.config.name;
             tracing::warn!(switch, "cannot compare the channels with the switch: {refusal}");
         }
-        spare_cpu.check(switch, attachment).await;
+        switch.spare_cpu.check(&switch.config.name, attachment).await;
+        if let Err(refusal) = attachment.learn_features().await {
+            tracing::debug!(switch = switch.config.name, "cannot ask the scripts: {refusal}");
+        }
     }
 }

@@ -1,9 +1,10 @@
 //! One connection to a switch, for as long as it lasts: it carries bytes and time to the gate's
 //! machine ([`fipple_protocol::gate`]), and does what that asks for.
 
-use std::future::{Future, pending, ready};
-use std::pin::Pin;
+use std::future::{Future, pending, poll_fn, ready};
+use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -144,6 +145,7 @@ impl<'a> Session<'a> {
                 self.note_reply(*reply);
             }
             let view = self.supervisor.members();
+            self.gate.set_slow(self.supervisor.switch.metrics.traffic.pace.is_slow());
             for effect in self.gate.handle(self.supervisor.now_ms(), &view, input) {
                 if effect == Effect::End {
                     return self.end();
@@ -164,8 +166,11 @@ impl<'a> Session<'a> {
         intent: &mut watch::Receiver<Intent>,
     ) -> Input {
         let timer = self.gate.timer_ms().map(|at_ms| self.supervisor.instant(at_ms));
+        let detach = self.gate.detach_at_ms().map(|at_ms| self.supervisor.instant(at_ms));
         tokio::select! {
             biased;
+            // A node that was frozen must not renew leases when it wakes.
+            () = by_clock(detach) => Input::Timer,
             loss = broken(&mut self.serving) => {
                 self.loss.get_or_insert(loss);
                 Input::GiveUp
@@ -405,6 +410,16 @@ async fn at(timer: Option<Instant>) {
         Some(timer) => sleep_until(timer).await,
         None => pending().await,
     }
+}
+
+/// The same, without waiting for the runtime to notice that the time has passed.
+async fn by_clock(timer: Option<Instant>) {
+    let mut timeout = pin!(at(timer));
+    poll_fn(|context| match timer {
+        Some(timer) if timer <= Instant::now() => Poll::Ready(()),
+        _ => timeout.as_mut().poll(context),
+    })
+    .await;
 }
 
 fn name(holder: Holder, local: NodeId) -> String {

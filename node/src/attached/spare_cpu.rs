@@ -1,32 +1,40 @@
-//! Warns when a switch has little CPU time left: then a takeover may fail.
+//! Finds out whether a switch is short of CPU time, before callers notice it.
 
-use super::switch::Switch;
+use std::sync::Mutex;
+
+use super::lock;
 use crate::switch::attachment::Attachment;
+use crate::switch::pace::Pace;
 
 /// The share of its CPU time that a switch should keep free, in percent.
 pub const SPARE_CPU_PERCENT: f32 = 30.0;
 
-/// Whether somebody has been warned.
+/// The free CPU time of a switch's machine in percent, while it is too little.
 #[derive(Default)]
-pub(super) struct SpareCpu {
-    is_short: bool,
-}
+pub(crate) struct SpareCpu(Mutex<Option<u8>>);
 
 impl SpareCpu {
     /// Asks the switch. Warns once, until it has recovered.
-    pub(super) async fn check(&mut self, switch: &Switch, attachment: &Attachment) {
+    pub(super) async fn check(&self, switch: &str, attachment: &Attachment) {
         let Ok(status) = attachment.connection().api("status").await else { return };
         let Some(idle_percent) = idle_percent(&status) else { return };
-        let is_short = idle_percent < SPARE_CPU_PERCENT;
-        if is_short && !self.is_short {
+        let too_little = (idle_percent < SPARE_CPU_PERCENT).then_some(idle_percent as u8);
+        let before = std::mem::replace(&mut *lock(&self.0), too_little);
+        if let (None, Some(idle_percent)) = (before, too_little) {
             tracing::warn!(
-                switch = switch.config.name,
+                switch,
                 idle_percent,
                 "the switch has little CPU time left. If this node dies, another one may not be \
                  able to take over the calls: limit them, as docs/sizing.md describes"
             );
         }
-        self.is_short = is_short;
+    }
+
+    /// What shows that the switch is short of time; none if it is not.
+    pub(crate) fn shortage(&self, pace: &Pace) -> Option<String> {
+        let slow =
+            pace.lasting_delay().map(|took| format!("replies take up to {} s", took.as_secs()));
+        slow.or_else(|| lock(&self.0).map(|percent| format!("{percent} % of its CPU time is free")))
     }
 }
 

@@ -90,10 +90,13 @@ impl Supervisor {
                 self.in_use = Some(Instant::now());
             }
             pause_ms = pause_ms.min(self.longest_pause_ms(&loss));
+            // Waiting for a silent switch was pause enough.
+            let is_silent = !self.is_reached && loss.trouble == SwitchTrouble::Silent;
+            let paused = if is_silent { begun.elapsed() } else { Duration::ZERO };
             tokio::select! {
                 biased;
                 () = intent_is(&mut self.intent, Intent::Stop) => return,
-                () = sleep(jittered(&self.switch.host, pause_ms)) => {}
+                () = sleep(jittered(&self.switch.host, pause_ms).saturating_sub(paused)) => {}
             }
             pause_ms *= 2;
         }

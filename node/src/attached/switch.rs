@@ -17,6 +17,7 @@ use super::metrics::SwitchMetrics;
 use super::outcomes::Outcomes;
 use super::peers::Peers;
 use super::reach::OwnerReach;
+use super::spare_cpu::SpareCpu;
 use super::table::{Change, Table};
 use super::trace::{Trace, What, Why, short};
 use crate::net::Host;
@@ -31,6 +32,7 @@ use fipple_protocol::limits::GATE_CHECK_MS;
 
 /// How long a call is left alone after somebody else has raised its epoch, in milliseconds: until
 /// then this node has read the gate twice, and knows whether the calls are still its to appoint.
+/// The scripts need no pause, because they check the gate with every new owner.
 pub const EPOCH_RAISED_PAUSE_MS: u64 = 2 * GATE_CHECK_MS;
 
 /// One configured switch. While this node is attached, it has a table of channels and a connection.
@@ -52,6 +54,7 @@ pub(crate) struct Switch {
     pub(crate) work: Notify,
     /// What other modules do with the switch.
     pub(crate) services: Services,
+    pub(crate) spare_cpu: SpareCpu,
     /// Which owners of its calls this node reaches.
     pub(super) reach: OwnerReach,
     /// Which nodes can own the calls of accounts.
@@ -83,6 +86,7 @@ impl Switch {
             outcomes: Outcomes::default(),
             work: Notify::new(),
             services,
+            spare_cpu: SpareCpu::default(),
             reach: OwnerReach::new(),
             deciders: None,
         }
@@ -154,6 +158,11 @@ impl Switch {
         self.attachment.lock().unwrap_or_else(PoisonError::into_inner).is_some()
     }
 
+    /// Whether the switch is behind with this node's commands.
+    pub(super) fn is_behind(&self) -> bool {
+        self.attachment().is_ok_and(|attachment| attachment.connection().is_behind())
+    }
+
     /// Lets commands through, now that the table is complete.
     pub(crate) fn attach(&self, attachment: Arc<Attachment>) {
         self.metrics.control.fence(attachment.fence());
@@ -194,12 +203,11 @@ impl Switch {
     }
 
     /// Reads a channel that no event has described.
-    pub(crate) async fn learn(&self, uuid: &str) {
-        if let Ok(attachment) = self.attachment()
-            && let Ok(Some(dump)) = attachment.dump(uuid).await
-        {
+    pub(crate) async fn learn(&self, uuid: &str) -> Result<(), Refusal> {
+        if let Some(dump) = self.attachment()?.dump(uuid).await? {
             self.refresh(uuid, &dump, false);
         }
+        Ok(())
     }
 
     /// Takes what `uuid_dump` says of a channel, whose epoch was `raised` before if it was this
@@ -214,7 +222,9 @@ impl Switch {
         let Ok(attachment) = self.attachment() else { return };
         match attachment.dump(call).await {
             Ok(Some(dump)) => {
-                let not_before = Instant::now() + Duration::from_millis(EPOCH_RAISED_PAUSE_MS);
+                let is_strict = attachment.fence() == Fence::Strict;
+                let pause_ms = if is_strict { 0 } else { EPOCH_RAISED_PAUSE_MS };
+                let not_before = Instant::now() + Duration::from_millis(pause_ms);
                 let is_claimed =
                     |table: &Table| table.get(call).is_some_and(|known| known.claim.is_some());
                 let (change, is_ejected) = {
@@ -231,8 +241,8 @@ impl Switch {
                 self.follow(change);
             }
             Ok(None) => self.vanished(call),
-            // The next event, question or look at all calls finds the same.
             Err(refusal) => {
+                self.table().unread.insert(call.to_owned());
                 tracing::debug!(call, "cannot read the call from the switch again: {refusal}")
             }
         }

@@ -33,11 +33,15 @@ pub(crate) struct Table {
     pub(super) unowned: BTreeSet<String>,
     /// Calls that have to be read again: the switch has newer data.
     pub(super) outdated: BTreeSet<String>,
+    /// Those that could not be read, until the next round.
+    pub(super) unread: BTreeSet<String>,
     /// Calls that are bridged to each other and need one owner: the one that survives, and the
     /// other.
     pub(super) meeting: BTreeSet<(String, String)>,
     /// Legs whose call has to be recorded on the switch.
     pub(super) unsettled: BTreeSet<String>,
+    /// Calls with a step that has to be sent again.
+    pub(super) undelivered: BTreeSet<String>,
     pub(super) fence: Fence,
     ended: Ended,
     /// When the last event happened, by the switch's clock, in microseconds since 1970.
@@ -72,8 +76,10 @@ impl Table {
             channels: BTreeMap::new(),
             unowned: BTreeSet::new(),
             outdated: BTreeSet::new(),
+            unread: BTreeSet::new(),
             meeting: BTreeSet::new(),
             unsettled: BTreeSet::new(),
+            undelivered: BTreeSet::new(),
             fence: Fence::None,
             ended: Ended::default(),
             clock_us: 0,
@@ -242,7 +248,9 @@ impl Table {
             && name.starts_with(b"CHANNEL_EXECUTE")
             && is_wrapper(self.fence, uuid, event)
         {
-            return Change::default();
+            let ended = step_and_epoch(uuid, event).filter(|_| name != b"CHANNEL_EXECUTE");
+            let needs_work = ended.is_some_and(|(step, epoch)| self.end_run(uuid, step, epoch));
+            return Change { needs_work, ..Change::default() };
         }
         let kind = match name {
             b"CHANNEL_ANSWER" => {
@@ -270,7 +278,7 @@ impl Table {
                 if event
                     .get(names::APPLICATION)
                     .is_some_and(|application| application.is("set"))
-                    && step_of(uuid, event).is_none() =>
+                    && step_and_epoch(uuid, event).is_none() =>
             {
                 return Change::default();
             }
@@ -542,7 +550,7 @@ fn end_application(channel: &mut Channel, event: Event<'_>, fence: Fence) -> Cal
     }
     // A fenced channel says itself which step is done.
     if !fence.checks_steps()
-        && let Some(step) = step_of(&channel.info.uuid, event)
+        && let Some((step, _)) = step_and_epoch(&channel.info.uuid, event)
         && let Some(claim) = &mut channel.claim
     {
         channel.info.done = channel.info.done.max(step);
@@ -553,9 +561,8 @@ fn end_application(channel: &mut Channel, event: Event<'_>, fence: Fence) -> Cal
 }
 
 /// Which step of the call's flow an execution is.
-fn step_of(call: &str, event: Event<'_>) -> Option<u32> {
-    let uuid = event.get(names::APPLICATION_UUID)?.text();
-    parse_step_uuid(call, &uuid).map(|(step, _)| step)
+fn step_and_epoch(call: &str, event: Event<'_>) -> Option<(u32, u64)> {
+    parse_step_uuid(call, &event.get(names::APPLICATION_UUID)?.text())
 }
 
 pub(super) fn text(value: Option<Value<'_>>) -> String {

@@ -18,7 +18,7 @@ use crate::attached::trace::{Part, What};
 use crate::cluster::Handler;
 use crate::switch::attachment::COMMAND_HOP_MS;
 use crate::switch::commands::{dials, moves_call};
-use crate::switch::fence::FencedStep;
+use crate::switch::run::Steps;
 
 #[async_trait]
 impl Handler for Calls {
@@ -50,16 +50,21 @@ impl Calls {
                 let switch = running.switch(&switch)?;
                 run_command(switch, from, &channel, &command, id).await.map(Response::Text)
             }
-            Request::RunStep { switch, call, epoch, step, application, argument, extras } => {
-                let switch = running.switch(&switch)?;
-                let step = FencedStep {
-                    epoch,
-                    step,
-                    application: &application,
-                    argument: &argument,
-                    extras: extras.as_ref(),
-                };
-                run_step(switch, from, &call, step).await.map(|()| Response::Done)
+            Request::RunStep {
+                switch,
+                call,
+                epoch,
+                step,
+                application,
+                argument,
+                extras,
+                following,
+            } => {
+                let following = following.unwrap_or_default();
+                let steps = Steps { epoch, step, application, argument, extras, following };
+                run_step(running.switch(&switch)?, from, &call, steps)
+                    .await
+                    .map(|()| Response::Done)
             }
             Request::SwitchApi { switch, command } => {
                 let attachment = running.switch(&switch)?.attachment()?;

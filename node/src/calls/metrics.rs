@@ -1,5 +1,7 @@
 //! What Prometheus learns of switches and calls.
 
+use std::sync::Arc;
+
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
@@ -16,6 +18,7 @@ pub struct CallMetrics {
     events: Family<SwitchLabel, Counter>,
     bytes_received: Family<SwitchLabel, Counter>,
     gaps: Family<SwitchLabel, Counter>,
+    slow_replies: Family<SwitchLabel, Counter>,
     channels: Family<SwitchLabel, Gauge>,
     attached: Family<SwitchLabel, Gauge>,
     attachments: Family<SwitchLabel, Counter>,
@@ -48,6 +51,7 @@ impl Default for CallMetrics {
             events: Family::default(),
             bytes_received: Family::default(),
             gaps: Family::default(),
+            slow_replies: Family::default(),
             channels: Family::default(),
             attached: Family::default(),
             attachments: Family::default(),
@@ -84,6 +88,8 @@ impl CallMetrics {
             "Number of times this node attached to a switch",
             &self.attachments,
         );
+        let help = "Commands that a switch took a second or more to answer";
+        family("fipple_switch_slow_replies", help, &self.slow_replies);
         let help = "Failed attempts to renew the leases on a switch; if they continue, waiting \
                     callers go to the fallback";
         family("fipple_lease_renewals_failed", help, &self.lease_renewals_failed);
@@ -121,6 +127,8 @@ impl CallMetrics {
                 events: self.events.get_or_create(&label),
                 bytes_received: self.bytes_received.get_or_create(&label),
                 gaps: self.gaps.get_or_create(&label),
+                slow_replies: self.slow_replies.get_or_create(&label),
+                pace: Arc::default(),
             },
             channels: self.channels.get_or_create(&label),
             attached: self.attached.get_or_create(&label),

@@ -140,6 +140,16 @@ impl Calls {
         &self.inner.metrics
     }
 
+    /// The attached switches that are short of time, each with what shows it.
+    pub(crate) fn busy_switches(&self) -> Vec<(String, String)> {
+        let Ok(running) = self.running() else { return Vec::new() };
+        let shortage = |switch: &Arc<Switch>| {
+            let shortage = switch.spare_cpu.shortage(&switch.metrics.traffic.pace)?;
+            Some((switch.config.name.clone(), shortage))
+        };
+        running.attached().filter_map(shortage).collect()
+    }
+
     fn run_among(&self, peers: Arc<dyn Peers>) {
         let inner = &self.inner;
         inner.control.get_or_init(Handle::current);

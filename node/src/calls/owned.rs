@@ -23,6 +23,7 @@ use crate::attached::peers::accepted;
 use crate::attached::trace::{Trace, What};
 use crate::calls::attendance::OWNED_UNATTENDED_MS;
 use crate::metrics::Gauge;
+use crate::switch::run::{RUN_ARGUMENTS_MAX_BYTES, RUN_STEPS_MAX};
 use crate::switch::service::Services;
 
 /// Calls that one node owns at most. 5,000 are what a node is built for; a single survivor may
@@ -362,6 +363,7 @@ impl OwnedCalls {
                     application,
                     argument,
                     extras,
+                    following: self.following(&call, step),
                 };
                 let answer = accepted(self.peers.request(attached, request, deadline).await);
                 if let Err(refusal) = &answer {
@@ -409,6 +411,20 @@ impl OwnedCalls {
             }
             CallEffect::Forget => {}
         }
+    }
+
+    /// The steps that can travel with this one.
+    fn following(&self, call: &str, step: u32) -> Option<Vec<(String, String)>> {
+        let calls = self.calls();
+        let mut bytes = 0;
+        let steps = calls.get(call)?.machine.following(step).iter().take(RUN_STEPS_MAX - 1);
+        let steps = steps.take_while(|step| {
+            bytes += step.argument.len();
+            bytes <= RUN_ARGUMENTS_MAX_BYTES
+        });
+        let steps: Vec<_> =
+            steps.map(|step| (step.application.clone(), step.argument.clone())).collect();
+        Some(steps).filter(|steps| !steps.is_empty())
     }
 
     /// Lets the account's callflow decide the next step of a call.

@@ -478,7 +478,8 @@ impl Running {
             }
         }
         for switch in self.attached() {
-            switch.learn(channel).await;
+            // A switch that does not answer has no such channel, as far as anybody knows.
+            let _ = switch.learn(channel).await;
             let learnt = switch.table().info(channel);
             if learnt.is_some() {
                 return learnt;

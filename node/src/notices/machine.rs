@@ -65,6 +65,14 @@ impl Notices {
                 format!("Mend the cause. `fipple switch check {switch}` examines the switch."),
             ));
         }
+        for (switch, shortage) in self.calls.busy_switches() {
+            found.push(Notice::new(
+                format!("switch_busy/{switch}"),
+                format!("Switch {switch} is short of CPU time: {shortage}"),
+                "Sound may break up, and new calls wait or go to the fallback.",
+                "Stop what else runs on its machine, or limit its calls: see docs/sizing.md.",
+            ));
+        }
         #[cfg(feature = "console")]
         found.extend(self.about_https_port(name));
         let sign = |notice: Notice| Notice {

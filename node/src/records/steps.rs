@@ -5,6 +5,7 @@
 //! new owner.
 
 use std::fmt;
+use std::iter::once;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -15,6 +16,10 @@ use crate::log::{Entry, Kind};
 
 /// The variable with the [`Note`] of a step.
 pub(crate) const NOTE_VARIABLE: &str = "fipple_note";
+
+/// What the name of the variable begins with in which `fipple_step.lua` keeps the notes of steps
+/// that were not its arguments. The end of the channel's UUID follows.
+const NOTES_VARIABLE: &str = "fipple_notes_";
 
 /// What the names of the variables about owners begin with. The epoch follows.
 const TAKEN_VARIABLE: &str = "fipple_taken_";
@@ -114,16 +119,11 @@ fn number(value: &Value) -> Option<u64> {
 }
 
 fn read(cdr: &Value, uuid: &str) -> Steps {
-    let applications = cdr["app_log"]["applications"].as_array().map_or(&[][..], Vec::as_slice);
+    let mut ran = listed(cdr);
+    ran.extend(noted(cdr, uuid));
+    ran.sort_by_key(|(at_ms, _)| *at_ms);
     let (mut steps, mut epochs, mut present) = (Steps::new(), Vec::new(), None);
-    for (index, application) in applications.iter().enumerate() {
-        let at_ms = number(&application["app_stamp"]).unwrap_or_default() / 1_000;
-        let data = application["app_data"].as_str().unwrap_or_default();
-        let Some(sent) = Sent::read(data) else { continue };
-        // The script refuses a step of a former owner, and one that has run already.
-        if applications.get(index + 1).is_none_or(|next| next["app_name"] != sent.application) {
-            continue;
-        }
+    for (at_ms, sent) in ran {
         epochs.extend(sent.epoch.map(|epoch| (epoch, at_ms)));
         let Some(Note { module, document, keys, cause }) = sent.note else {
             let name = sent.application.chars().take(WORD_MAX_BYTES).collect();
@@ -143,6 +143,38 @@ fn read(cdr: &Value, uuid: &str) -> Steps {
     all.append(&mut steps);
     all.sort_by_key(|(at_ms, _)| *at_ms);
     all
+}
+
+/// The steps that were arguments of the script and have run, with their times.
+fn listed(cdr: &Value) -> Vec<(u64, Sent<'_>)> {
+    let applications = cdr["app_log"]["applications"].as_array().map_or(&[][..], Vec::as_slice);
+    let at_ms = |application: &Value| number(&application["app_stamp"]).unwrap_or_default() / 1_000;
+    let mut ran = Vec::new();
+    for (index, script) in applications.iter().enumerate() {
+        let all = Sent::read(script["app_data"].as_str().unwrap_or_default()).unwrap_or_default();
+        for (position, (sent, next)) in all.into_iter().zip(&applications[index + 1..]).enumerate()
+        {
+            // The script refuses a step of a former owner, and one that has run already.
+            if next["app_name"] != sent.application {
+                break;
+            }
+            ran.push((at_ms(if position == 0 { script } else { next }), sent));
+        }
+    }
+    ran
+}
+
+/// The steps for which the script has waited, with their times.
+fn noted<'a>(cdr: &'a Value, uuid: &str) -> impl Iterator<Item = (u64, Sent<'a>)> + use<'a> {
+    let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
+    let notes = cdr["variables"][format!("{NOTES_VARIABLE}{end}")].as_str().unwrap_or_default();
+    notes.split(' ').filter_map(|text| {
+        let (epoch, rest) = text.split_once(':')?;
+        let (at_ms, note) = rest.split_once(':').filter(|(_, note)| !note.is_empty())?;
+        let sent =
+            Sent { epoch: epoch.parse().ok(), application: "", note: Some(Note::read(note)) };
+        Some((at_ms.parse().ok()?, sent))
+    })
 }
 
 /// The changes of the owner. `epochs` has the epoch and the time of each step.
@@ -183,15 +215,19 @@ struct Sent<'a> {
 }
 
 impl<'a> Sent<'a> {
-    fn read(data: &'a str) -> Option<Self> {
-        let mut words = data.strip_prefix("fipple_step.lua ")?.split(' ');
+    /// The steps in the arguments of one run.
+    fn read(data: &'a str) -> Option<Vec<Self>> {
+        let mut steps = data.strip_prefix("fipple_step.lua ")?.split(" / ");
+        let mut words = steps.next()?.split(' ');
         let (epoch, application) = (words.next()?.parse().ok(), words.nth(1)?);
         let variables = words.nth(2).unwrap_or_default().split('.');
         let mut variables = variables.filter_map(|hex| String::from_utf8(from_hex(hex)?).ok());
         let note = variables.find_map(|variable| {
             Some(Note::read(variable.strip_prefix(NOTE_VARIABLE)?.strip_prefix('=')?))
         });
-        Some(Self { epoch, application, note })
+        let following = steps.filter_map(|step| step.split(' ').next());
+        let following = following.map(|application| Self { epoch, application, note: None });
+        Some(once(Self { epoch, application, note }).chain(following).collect())
     }
 }
 
@@ -239,6 +275,31 @@ mod tests {
             (40_000, Step::Fallback),
         ];
         assert_eq!(read(&cdr, "the-leg"), expected);
+    }
+
+    #[test]
+    fn steps_that_shared_a_run_of_the_script_count_as_far_as_they_ran() {
+        let group = "fipple_step.lua 1 1 answer / playback 61 / sleep 35 / hangup";
+        let applications = [
+            application("lua", group, 100),
+            application("answer", "", 101),
+            application("playback", "a", 110),
+            sent(1, "playback", "menu:main::", 500),
+            application("playback", "b", 501),
+        ];
+        let variables = json!({
+            "fipple_notes_34567890": "1:600:menu:main:: 1:700:user:ann:2: ",
+            "fipple_notes_00000000": "1:650:user:other:: ",
+        });
+        let cdr = json!({ "app_log": { "applications": applications }, "variables": variables });
+        let expected = [
+            (100, Step::Application { name: "answer".into() }),
+            (110, Step::Application { name: "playback".into() }),
+            (500, module("menu", "main")),
+            (700, Step::Keys { keys: "2".into() }),
+            (700, module("user", "ann")),
+        ];
+        assert_eq!(read(&cdr, "1234567890"), expected);
     }
 
     #[test]

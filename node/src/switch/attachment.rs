@@ -1,6 +1,7 @@
 //! A switch that this node is attached to: what carries commands to its channels.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -25,17 +26,13 @@ use super::fence::{
 };
 use super::held_gate::HeldGate;
 use super::originate::{ORIGINATE_TIMEOUT_SECONDS, originate_line, originated};
+use super::pace::SWITCH_REPLY_TIMEOUT_MS;
 use super::stored::StoredTexts;
 use super::takeover::UNDEFINED;
 use super::variables::{
     CALL_VARIABLE, DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE, LEFT_VARIABLE, PLACE_VARIABLE,
     RUN_VARIABLE, running_mark,
 };
-
-/// How long a command may wait for the switch's reply, in milliseconds. `api` commands that fipple
-/// sends itself take under 1 ms each (`tests/fixtures/freeswitch/README.md`, "Takeover"); 5 s mean
-/// that the connection is dead or the switch frozen.
-pub const SWITCH_REPLY_TIMEOUT_MS: u64 = 5_000;
 
 /// How long a `bgapi` job may run, in milliseconds. The longest that makes sense is an `originate`
 /// that rings for minutes or a file conversion that an operator starts; who waits at REST has given
@@ -62,6 +59,8 @@ pub(crate) struct Attachment {
     /// Where the switch does not keep the ids of commands itself.
     answers: Arc<Mutex<Answers>>,
     stored: StoredTexts,
+    /// One run of the switch's script can take several steps.
+    has_runs: AtomicBool,
 }
 
 /// How far a call has come, by its own channel.
@@ -93,7 +92,10 @@ impl Attachment {
         let core_uuid = connection.api("global_getvar core_uuid").await?.trim().to_owned();
         let fence = find_fence(&connection, config).await?;
         let (applications, stored) = (Mutex::default(), StoredTexts::default());
-        let attachment = Self { connection, gate, fence, core_uuid, applications, answers, stored };
+        let has_runs = AtomicBool::new(false);
+        let attachment =
+            Self { connection, gate, fence, core_uuid, applications, answers, stored, has_runs };
+        attachment.learn_features().await?;
         if let Err(refusal) = attachment.learn_applications().await {
             // It is asked again when the first call needs an application.
             tracing::debug!(
@@ -105,7 +107,7 @@ impl Attachment {
     }
 
     async fn learn_applications(&self) -> Result<(), Refusal> {
-        let deadline = job_timeout(SWITCH_REPLY_TIMEOUT_MS);
+        let deadline = self.connection.timeout();
         // `show application` would leave out those whose description is empty.
         let list = self.connection.background("show interfaces as json", deadline).await?;
         let applications: BTreeSet<_> = application_names(&list).collect();
@@ -116,6 +118,24 @@ impl Attachment {
         }
         *self.applications.lock().unwrap_or_else(PoisonError::into_inner) = applications;
         Ok(())
+    }
+
+    /// Asks what the scripts can do. They may be replaced while the node is attached.
+    pub(crate) async fn learn_features(&self) -> Result<(), Refusal> {
+        if self.fence == Fence::Strict {
+            self.has_runs.store(self.has_feature("run").await?, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
+    async fn has_feature(&self, wanted: &str) -> Result<bool, Refusal> {
+        let features = self.connection.api("lua fipple_step.lua features").await?;
+        Ok(features.split_whitespace().any(|feature| feature == wanted))
+    }
+
+    /// Whether one run of the switch's script can take several steps.
+    pub(crate) fn has_runs(&self) -> bool {
+        self.has_runs.load(Ordering::Relaxed)
     }
 
     /// Which fence the switch has.
@@ -201,13 +221,11 @@ impl Attachment {
         if let Some(application) = application {
             self.look_up_application(application).await?;
         }
-        if matches!(command, ChannelCommand::CollectDigits(_)) && self.fence == Fence::Strict {
-            let features = self.connection.api("lua fipple_step.lua features").await?;
-            if !features.split_whitespace().any(|feature| feature == "digits") {
-                let detail =
-                    "the scripts on the switch are too old for this: run `fipple switch install`";
-                return Err(invalid("collect_digits", detail));
-            }
+        let collects = matches!(command, ChannelCommand::CollectDigits(_));
+        if collects && self.fence == Fence::Strict && !self.has_feature("digits").await? {
+            let detail =
+                "the scripts on the switch are too old for this: run `fipple switch install`";
+            return Err(invalid("collect_digits", detail));
         }
         let channels = facts.in_epochs(&channels_of(channel, command));
         if self.fence == Fence::Strict && channels.iter().all(|channel| channel.epoch.is_none()) {
@@ -289,7 +307,7 @@ impl Attachment {
     }
 
     /// Puts one thing into a channel's own queue, unless too much waits there.
-    async fn queue(
+    pub(super) async fn queue(
         &self,
         channel: &str,
         execute: Execute<'_>,
@@ -458,7 +476,7 @@ impl Attachment {
 
     /// The uuids that `show channels` lists.
     pub(crate) async fn show_channels(&self) -> Result<BTreeSet<String>, Refusal> {
-        let deadline = job_timeout(SWITCH_REPLY_TIMEOUT_MS);
+        let deadline = self.connection.timeout();
         let list = self.connection.background("show channels as json", deadline).await?;
         listed_uuids(&list)
     }

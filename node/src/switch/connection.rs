@@ -15,16 +15,16 @@ use fipple_protocol::peer::Refusal;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Notify, oneshot, watch};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::SwitchConfig;
 use super::identifiers::random_uuid;
 use super::login::connect_and_log_in;
 use super::loss::Loss;
+use super::pace::{Pace, SWITCH_SLOW_MS};
 use crate::cluster::SwitchTrouble;
 use crate::metrics::Counter;
 use crate::net::{BoxStream, Host};
-use crate::switch::attachment::SWITCH_REPLY_TIMEOUT_MS;
 
 /// Commands of one connection that may wait for replies. At 10,600 commands/s
 /// (`tests/fixtures/freeswitch/README.md`, "Takeover") these are 0.4 s of the switch's work.
@@ -51,6 +51,8 @@ pub(crate) struct Traffic {
     pub(crate) bytes_received: Counter,
     /// Events that could not be read, stored or forwarded.
     pub(crate) gaps: Counter,
+    pub(crate) slow_replies: Counter,
+    pub(crate) pace: Arc<Pace>,
 }
 
 /// A connection that is logged in. It ends when it is dropped.
@@ -74,8 +76,10 @@ struct Shared {
 #[derive(Default)]
 struct Queues {
     outgoing: Vec<u8>,
-    /// Who waits for the next replies, in the order of the commands.
-    replies: VecDeque<oneshot::Sender<String>>,
+    /// Who waits for the next replies, and since when, in the order of the commands.
+    replies: VecDeque<(oneshot::Sender<String>, Instant)>,
+    /// When the last reply came.
+    replied_at: Option<Instant>,
     jobs: BTreeMap<String, oneshot::Sender<String>>,
     lost: bool,
     permit: Permit,
@@ -93,7 +97,7 @@ enum Permit {
 
 /// A reply that is on its way.
 pub(crate) struct Pending {
-    switch: String,
+    shared: Arc<Shared>,
     reply: oneshot::Receiver<String>,
 }
 
@@ -108,7 +112,7 @@ impl Connection {
         traffic: Traffic,
         sink: EventSink,
     ) -> Result<Self, Loss> {
-        let (stream, decoder) = connect_and_log_in(host, config).await?;
+        let (stream, decoder) = connect_and_log_in(host, config, &traffic.pace).await?;
         Ok(Self::over(stream, decoder, &config.name, host, traffic, sink))
     }
 
@@ -149,6 +153,22 @@ impl Connection {
     /// Why the connection is lost, if it is.
     pub(crate) fn loss(&self) -> Option<Loss> {
         self.shared.lost.borrow().clone()
+    }
+
+    /// How long the node waits for a reply.
+    pub(crate) fn timeout(&self) -> Duration {
+        self.shared.traffic.pace.timeout()
+    }
+
+    /// Whether the switch is behind with this connection's commands. Work that can wait should. A
+    /// switch that has been slow for a while gets such work one piece at a time: with hundreds of
+    /// calls and too little CPU time, it runs only a few commands a second.
+    pub(crate) fn is_behind(&self) -> bool {
+        let is_strained = self.shared.traffic.pace.lasting_delay().is_some();
+        let slow = Duration::from_millis(SWITCH_SLOW_MS);
+        let queues = self.shared.queues();
+        let is_late = |(_, sent): &(_, Instant)| is_strained || sent.elapsed() >= slow;
+        !queues.permit.is_valid() || queues.replies.front().is_some_and(is_late)
     }
 
     /// Lets commands leave until then and not after, and none where there is no such time; only
@@ -206,8 +226,8 @@ impl Connection {
         }
         let pending = commands.iter().map(|_| {
             let (sender, reply) = oneshot::channel();
-            queues.replies.push_back(sender);
-            Pending { switch: self.shared.switch.clone(), reply }
+            queues.replies.push_back((sender, Instant::now()));
+            Pending { shared: self.shared.clone(), reply }
         });
         let pending = pending.collect();
         self.shared.outgoing.notify_one();
@@ -303,11 +323,21 @@ impl Pending {
     /// # Errors
     /// `TimedOut`: whether the switch has the command is not known.
     pub(crate) async fn reply(self) -> Result<String, Refusal> {
-        match timeout(Duration::from_millis(SWITCH_REPLY_TIMEOUT_MS), self.reply).await {
-            Ok(Ok(reply)) => Ok(reply),
-            Ok(Err(_)) => Err(timed_out(&self.switch, "lost the connection before the reply")),
-            Err(_) => Err(timed_out(&self.switch, "no reply in time")),
-        }
+        let (Self { shared, mut reply }, began) = (self, Instant::now());
+        // Other replies may show meanwhile that the switch is only slow.
+        let deadline = || {
+            let replied_at = shared.queues().replied_at;
+            replied_at.map_or(began, |at| at.max(began)) + shared.traffic.pace.timeout()
+        };
+        let problem = loop {
+            match timeout_at(deadline(), &mut reply).await {
+                Ok(Ok(reply)) => return Ok(reply),
+                Ok(Err(_)) => break "lost the connection before the reply",
+                Err(_) if Instant::now() < deadline() => {}
+                Err(_) => break "no reply in time",
+            }
+        };
+        Err(timed_out(&shared.switch, problem))
     }
 }
 
@@ -354,8 +384,13 @@ impl Shared {
     }
 
     fn reply(&self, text: String) {
-        // Who gave up waiting has dropped the other end; its place in the queue was kept for this.
-        if let Some(waiting) = self.queues().replies.pop_front() {
+        // A command that has timed out keeps its place in the queue for this.
+        let mut queues = self.queues();
+        queues.replied_at = Some(Instant::now());
+        if let Some((waiting, sent)) = queues.replies.pop_front() {
+            if self.traffic.pace.note(sent.elapsed()) {
+                self.traffic.slow_replies.inc();
+            }
             let _ = waiting.send(text);
         }
     }

@@ -61,6 +61,22 @@ async fn replies_find_their_commands_in_order_even_when_one_was_given_up() {
     assert_eq!(third.unwrap(), "+OK third");
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_command_waits_as_long_as_the_switch_answers_those_before_it() {
+    let (connection, mut script) = connected();
+    let last = connection.send(&[Command::Api("status"); 20]).unwrap().pop().unwrap();
+    let (reply, ()) = tokio::join!(last.reply(), async {
+        for _ in 0..20 {
+            tokio::time::sleep(Duration::from_secs(3)).await;
+            assert!(connection.is_behind());
+            script.reply("+OK").await;
+        }
+    });
+    assert_eq!((reply.unwrap().as_str(), connection.is_behind()), ("+OK", false));
+    connection.send(&[Command::Api("status")]).unwrap();
+    assert!(connection.is_behind(), "a slow switch gets one question at a time");
+}
+
 #[tokio::test]
 async fn jobs_end_in_any_order() {
     let (connection, mut script) = connected();

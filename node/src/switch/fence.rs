@@ -149,6 +149,11 @@ pub(super) fn take_script(tenure: Tenure, owner: &str, calls: &[(&str, u64)]) ->
     format!("lua fipple_fence.lua take {tenure} {owner} {}", calls.join(" "))
 }
 
+/// The same for one new call, with a script that costs the switch less.
+pub(super) fn take_new_script(tenure: Tenure, owner: &str, call: &str) -> String {
+    format!("lua fipple_take.lua {tenure} {owner} {call}:1")
+}
+
 /// The API command that raises the epochs of calls that have an owner, and leaves it to them, if
 /// the gate names this tenure.
 pub(super) fn raise_script(tenure: Tenure, calls: &[&str]) -> String {
@@ -164,6 +169,11 @@ pub(super) fn join_script(leg: &str, call: &str, epoch: u64) -> String {
 pub(super) fn flow_script(call: &str, epoch: u64, flow: &str) -> String {
     let flow = if flow.is_empty() { "-" } else { flow };
     format!("lua fipple_fence.lua flow {call}:{epoch} {flow}")
+}
+
+/// The API command that makes a call's script leave after its step, if the call is in its epoch.
+pub(super) fn cut_script(call: &str, epoch: u64) -> String {
+    format!("lua fipple_fence.lua cut {call}:{epoch}")
 }
 
 /// Whether a `take` or `raise` was refused because the gate names another tenure.
@@ -243,7 +253,7 @@ fn epoch_word(epoch: Option<u64>) -> String {
 }
 
 /// Bytes of any kind as one word, with a space before it; nothing for none.
-fn hex_argument(argument: &str) -> String {
+pub(super) fn hex_argument(argument: &str) -> String {
     let space = if argument.is_empty() { "" } else { " " };
     format!("{space}{}", to_hex(argument.as_bytes()))
 }

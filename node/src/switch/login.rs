@@ -9,16 +9,20 @@ use tokio::time::timeout;
 
 use super::SwitchConfig;
 use super::loss::Loss;
+use super::pace::Pace;
 use crate::cluster::SwitchTrouble::{Crashed, NotRunning, Refused, Silent, Unusable};
 use crate::net::{BoxStream, Host};
 
-/// How long a switch may take to accept a connection, in milliseconds. Within a region a connection
-/// stands in 100 ms; a TCP stack that lost the first packet tries again after 1 s and after 3 s.
-pub const SWITCH_CONNECT_TIMEOUT_MS: u64 = 5_000;
+/// How long a switch may take to accept a connection, in milliseconds. TCP repeats a lost packet
+/// after 1 s, and then waits 2 s more: a new attempt finds a switch sooner that has come back.
+pub const SWITCH_CONNECT_TIMEOUT_MS: u64 = 2_000;
+
+/// How long the switch's name may take to resolve. A resolver asks its second server after 5 s.
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// How long a switch may take from the connection to `+OK accepted`, in milliseconds. It answers at
 /// once; one that does not is frozen (`tests/fixtures/freeswitch/README.md`, "A slow reader freezes
-/// the switch").
+/// the switch"). A switch that has been slow gets longer.
 pub const SWITCH_LOGIN_TIMEOUT_MS: u64 = 5_000;
 
 /// Connects to the first of the switch's addresses that answers, and logs in. The decoder holds
@@ -29,21 +33,17 @@ pub const SWITCH_LOGIN_TIMEOUT_MS: u64 = 5_000;
 pub(super) async fn connect_and_log_in(
     host: &Host,
     config: &SwitchConfig,
+    pace: &Pace,
 ) -> Result<(BoxStream, Decoder), Loss> {
-    let connecting =
-        timeout(Duration::from_millis(SWITCH_CONNECT_TIMEOUT_MS), connect(host, &config.address));
-    let mut stream = connecting.await.map_err(|_| {
-        let detail = format!(
-            "no answer within {SWITCH_CONNECT_TIMEOUT_MS} ms: check the address and the firewalls"
-        );
-        Loss::new(Silent, detail)
-    })??;
+    let mut stream = connect(host, &config.address).await?;
     let mut decoder = Decoder::new();
     let login = log_in(&mut stream, &mut decoder, &config.password);
-    timeout(Duration::from_millis(SWITCH_LOGIN_TIMEOUT_MS), login).await.map_err(|_| {
+    let longest = pace.timeout().max(Duration::from_millis(SWITCH_LOGIN_TIMEOUT_MS));
+    timeout(longest, login).await.map_err(|_| {
         let detail = format!(
-            "connected, but could not log in within {SWITCH_LOGIN_TIMEOUT_MS} ms: either this is \
-             not an Event Socket, or the switch is frozen"
+            "connected, but could not log in within {} ms: either this is not an Event Socket, or \
+             the switch is frozen",
+            longest.as_millis()
         );
         Loss::new(Silent, detail)
     })??;
@@ -51,15 +51,24 @@ pub(super) async fn connect_and_log_in(
 }
 
 async fn connect(host: &Host, address: &str) -> Result<BoxStream, Loss> {
-    let resolved = host.network.resolve(address).await;
+    let resolved = timeout(RESOLVE_TIMEOUT, host.network.resolve(address)).await;
+    let resolved = resolved.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
     let addresses = resolved
         .map_err(|error| Loss::new(Unusable, format!("the name cannot be resolved: {error}")))?;
     let mut problem = Loss::new(Unusable, "the name has no address");
     for address in addresses {
-        match host.network.connect_tcp(address).await {
-            Ok(stream) => return Ok(stream),
-            Err(error) => {
-                // Somebody who refuses the connection is there at least.
+        let longest = Duration::from_millis(SWITCH_CONNECT_TIMEOUT_MS);
+        match timeout(longest, host.network.connect_tcp(address)).await {
+            Ok(Ok(stream)) => return Ok(stream),
+            Err(_) => {
+                let detail = format!(
+                    "no answer within {SWITCH_CONNECT_TIMEOUT_MS} ms: check the address and the \
+                     firewalls"
+                );
+                problem = Loss::new(Silent, detail);
+            }
+            Ok(Err(error)) => {
+                // A refusal shows that the machine is up.
                 let refused = error.kind() == io::ErrorKind::ConnectionRefused;
                 let detail = format!(
                     "cannot connect to {address}: {error}. Check that FreeSWITCH is running, that \

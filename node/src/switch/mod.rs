@@ -3,7 +3,8 @@
 //! A `connection` is one Event Socket. An `attachment` sends steps and `commands` over it, through
 //! the `fence` that `detection` has found on the switch. `takeover` writes owners into calls while
 //! this node holds the gate (`held_gate`). `variables` and `dump` say what a channel tells about
-//! itself. `check` tests whether a switch is ready for fipple.
+//! itself. `run` puts several steps into one run of the script, and `pace` sets the timeouts.
+//! `check` tests whether a switch is ready for fipple.
 
 pub(crate) mod answers;
 pub(crate) mod attachment;
@@ -24,7 +25,9 @@ pub(crate) mod login;
 pub(crate) mod loss;
 mod mend;
 pub(crate) mod originate;
+pub(crate) mod pace;
 mod phone_check;
+pub(crate) mod run;
 pub(crate) mod service;
 pub(crate) mod stored;
 pub(crate) mod takeover;

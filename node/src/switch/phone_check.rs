@@ -210,7 +210,7 @@ mod tests {
             sounds: ["true", "true"].map(str::to_owned),
             hold_music: "local_stream://moh\n".into(),
             music: "moh/8000,/usr/share/freeswitch/sounds/music/8000\n".into(),
-            features: "+OK callflow digits legs\n".into(),
+            features: "+OK callflow digits legs run\n".into(),
         };
         let emergency = "emergency calls";
         assert_eq!(verdicts(&ready()), [("phones", Verdict::Ok), (emergency, Verdict::Ok)]);

@@ -5,9 +5,11 @@ use std::iter::once;
 use fipple_protocol::esl::Command;
 use fipple_protocol::peer::Refusal;
 
-use super::attachment::{Attachment, SWITCH_REPLY_TIMEOUT_MS, job_timeout};
+use super::attachment::Attachment;
 use super::commands::{judge, word};
-use super::fence::{Fence, Taken, is_refused_by_gate, raise_script, take_script, taken};
+use super::fence::{
+    Fence, Taken, is_refused_by_gate, raise_script, take_new_script, take_script, taken,
+};
 use super::variables::{CORE_VARIABLE, EPOCH_VARIABLE, FORMAT, FORMAT_VARIABLE, OWNER_VARIABLE};
 
 /// `uuid_dump`s that are on their way at once while the table is rebuilt: enough to hide a round
@@ -38,7 +40,13 @@ impl Attachment {
         }
         let mut all = Vec::with_capacity(calls.len());
         for calls in calls.chunks(SCRIPT_CALLS_MAX) {
-            let line = take_script(self.gate().tenure(), owner, calls);
+            let line = match calls {
+                // The script came with the release that has runs.
+                [(call, 1)] if self.has_runs() => {
+                    take_new_script(self.gate().tenure(), owner, call)
+                }
+                _ => take_script(self.gate().tenure(), owner, calls),
+            };
             let names: Vec<_> = calls.iter().map(|(call, _)| *call).collect();
             all.extend(taken(&names, &self.script(&line, calls.len()).await?));
         }
@@ -68,7 +76,7 @@ impl Attachment {
     async fn script(&self, line: &str, calls: usize) -> Result<String, Refusal> {
         let answer = match calls {
             1 => self.connection().api(line).await?,
-            _ => self.connection().background(line, job_timeout(SWITCH_REPLY_TIMEOUT_MS)).await?,
+            _ => self.connection().background(line, self.connection().timeout()).await?,
         };
         if is_refused_by_gate(&answer) { Err(self.gate().refuse()) } else { Ok(answer) }
     }

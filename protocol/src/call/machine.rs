@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{DecidedStep, Flow, Place, StepExtras, parse_step_uuid};
+use super::{DecidedStep, Flow, Place, Step, StepExtras, parse_step_uuid};
 use crate::peer::{CallEvent, CallEventKind, CallSnapshot, StepResult};
 
 /// How long a call's owner waits for the answer to one request before it asks how the call stands,
@@ -227,6 +227,14 @@ impl CallMachine {
         match &self.steps {
             Steps::Decided { place, .. } => place.as_ref(),
             Steps::Listed(_) => None,
+        }
+    }
+
+    /// The steps after this one that need no decision: the rest of a listed flow.
+    pub fn following(&self, step: u32) -> &[Step] {
+        match &self.steps {
+            Steps::Listed(flow) => flow.steps.get(step as usize..).unwrap_or_default(),
+            Steps::Decided { .. } => &[],
         }
     }
 

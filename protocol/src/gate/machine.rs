@@ -16,6 +16,11 @@ pub const GATE_CHECK_MS: u64 = 2_000;
 /// time at the latest.
 pub const GATE_UNREAD_MS: u64 = 3 * GATE_CHECK_MS;
 
+/// How long the holder of a slow switch stays attached without a reading, in milliseconds. Until
+/// then it only stops commanding: such a switch has no time for a new takeover of all its calls.
+/// Longer than any reply may take, and shorter than the leases last.
+pub const GATE_DETACH_MS: u64 = 30_000;
+
 /// How long a free gate is left to the node that should take it first, in milliseconds; and how
 /// long one that is held by a node which nobody has met. The first takes it within two of its
 /// checks unless something is wrong with it.
@@ -63,6 +68,7 @@ pub struct Gate {
     questions: Vec<u64>,
     /// The last nonce that was answered: a question is heard on every connection.
     answered: Option<u64>,
+    is_switch_slow: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,7 +127,13 @@ impl Gate {
             ask_again_at_ms: now_ms,
             questions: Vec::new(),
             answered: None,
+            is_switch_slow: false,
         }
+    }
+
+    /// Says whether the switch has been slow lately: see [`GATE_DETACH_MS`].
+    pub fn set_slow(&mut self, is_slow: bool) {
+        self.is_switch_slow = is_slow;
     }
 
     /// When [`Input::Timer`] is due, on the clock of [`Gate::handle`]; none if nothing but an input
@@ -135,11 +147,17 @@ impl Gate {
             Stage::Ended => None,
         };
         let next_ms = next_ms.map(|next_ms| next_ms.max(self.resume_at_ms));
-        next_ms.into_iter().chain(self.may_command_until_ms()).min()
+        next_ms.into_iter().chain(self.detach_at_ms()).min()
+    }
+
+    /// When this node detaches unless it reads the gate; none if it is not attached.
+    pub fn detach_at_ms(&self) -> Option<u64> {
+        let grace_ms = if self.is_switch_slow { GATE_DETACH_MS - GATE_UNREAD_MS } else { 0 };
+        self.may_command_until_ms().map(|until_ms| until_ms + grace_ms)
     }
 
     /// Until when this node may command the switch, as far as it knows now; none if it is not
-    /// attached.
+    /// attached. The time is past while a reading is overdue.
     pub fn may_command_until_ms(&self) -> Option<u64> {
         match self.stage {
             Stage::Attached { held_at_ms } => Some(held_at_ms + GATE_UNREAD_MS),
@@ -202,6 +220,9 @@ impl Gate {
                     Stage::Attached { .. } if holder == Holder::Node(self.tenure) => {
                         self.stage = Stage::Attached { held_at_ms: sent_at_ms };
                         self.read_at_ms = sent_at_ms + GATE_CHECK_MS;
+                        if now_ms < sent_at_ms + GATE_UNREAD_MS {
+                            self.answer_waiting(effects);
+                        }
                     }
                     Stage::Attached { .. } => {
                         self.detach(Why::Lost(holder), effects);
@@ -290,6 +311,10 @@ impl Gate {
         // challenger may have asked after this node before it was back.
         effects.push(Effect::Say(GateMessage::Held { holder: self.tenure.node }));
         effects.push(Effect::Attach(self.tenure));
+        self.answer_waiting(effects);
+    }
+
+    fn answer_waiting(&mut self, effects: &mut Vec<Effect>) {
         for nonce in std::mem::take(&mut self.questions) {
             self.answer(nonce, effects);
         }
@@ -390,8 +415,8 @@ impl Gate {
 
     fn heard(&mut self, now_ms: u64, message: GateMessage, effects: &mut Vec<Effect>) {
         match (message, &mut self.stage) {
-            (GateMessage::Question { holder, nonce }, Stage::Attached { .. })
-                if holder == self.tenure.node =>
+            (GateMessage::Question { holder, nonce }, Stage::Attached { held_at_ms })
+                if holder == self.tenure.node && now_ms < *held_at_ms + GATE_UNREAD_MS =>
             {
                 self.answer(nonce, effects);
             }
@@ -448,7 +473,7 @@ impl Gate {
     // --- Stopping ---
 
     fn stop_if_unread(&mut self, now_ms: u64, effects: &mut Vec<Effect>) {
-        if self.may_command_until_ms().is_some_and(|until_ms| until_ms <= now_ms) {
+        if self.detach_at_ms().is_some_and(|at_ms| at_ms <= now_ms) {
             self.detach(Why::Unread, effects);
             self.stand_by(now_ms);
         }

@@ -241,6 +241,25 @@ fn a_holder_that_cannot_read_stops_in_time() {
 }
 
 #[test]
+fn the_holder_of_a_slow_switch_stops_commanding_and_goes_on_without_attaching_again() {
+    let mut gate = attached();
+    gate.set_slow(true);
+    assert_eq!(gate.handle(GATE_CHECK_MS, &ALONE, Input::Timer), [Effect::Read]);
+    assert_eq!(gate.may_command_until_ms(), Some(GATE_UNREAD_MS));
+    assert_eq!(gate.timer_ms(), Some(GATE_DETACH_MS));
+    let late_ms = 15_000;
+    let question = Input::Heard(GateMessage::Question { holder: US, nonce: 7 });
+    assert_eq!(gate.handle(late_ms, &ALONE, question), []);
+    assert_eq!(gate.handle(late_ms, &ALONE, read(Holder::Node(OURS))), [Effect::Read]);
+    assert_eq!(gate.may_command_until_ms(), Some(GATE_CHECK_MS + GATE_UNREAD_MS), "too old");
+    let answer = Effect::Say(GateMessage::Answer { holder: US, nonce: 7 });
+    assert_eq!(gate.handle(late_ms + 1, &ALONE, read(Holder::Node(OURS))), [answer]);
+    assert_eq!(gate.may_command_until_ms(), Some(late_ms + GATE_UNREAD_MS));
+    let effects = gate.handle(late_ms + GATE_DETACH_MS, &ALONE, Input::Timer);
+    assert_eq!(effects, [Effect::Detach(Why::Unread), Effect::Read]);
+}
+
+#[test]
 fn a_command_that_could_not_be_sent_is_sent_later() {
     let mut gate = attached();
     assert_eq!(gate.handle(GATE_CHECK_MS, &ALONE, Input::Timer), [Effect::Read]);

@@ -1,11 +1,12 @@
 //! The gate: which node, of all that reach a switch, commands it.
 //!
-//! The gate is a key in the switch's own memory that names one node, and which of the times this is
-//! that it holds the gate: a [`Tenure`]. `hash insert_ifempty` and `hash delete_ifmatch` are atomic
-//! there, so of any number of nodes that race one wins (`tests/fixtures/freeswitch/README.md`,
-//! "Compare-and-set"). The key bears the switch's `Core-UUID`: what was taken before a restart
-//! means nothing after it. [`Gate`] is one node's side of one connection to one run of the switch;
-//! it decides and does nothing itself.
+//! The gate is a key in the switch's memory. Its value is a [`Tenure`]: a node, and a number that
+//! differs each time it takes the gate. `hash insert_ifempty` and `hash delete_ifmatch` are atomic,
+//! so only one of several nodes wins a race (`tests/fixtures/freeswitch/README.md`,
+//! "Compare-and-set"). The key contains the switch's `Core-UUID`, so a restart frees the gate.
+//!
+//! [`Gate`] is one node's side of one connection to the switch. Call [`Gate::handle`] with one
+//! input, then carry out all its effects in order.
 //!
 //! # Who may take it
 //!
@@ -41,6 +42,10 @@
 //! an owner says in which tenure it does so, and the switch's scripts compare that with the gate. A
 //! holder that is refused so ([`Input::Refused`]) reads at once.
 //!
+//! If the switch has been slow, a holder that may not command stays attached, for
+//! [`GATE_DETACH_MS`] at most. If the next reading names its tenure, nobody else has held the gate
+//! meanwhile, and it goes on where it stopped.
+//!
 //! # What is believed
 //!
 //! Any client of the switch can make such events, so they are hints to look and no facts:
@@ -73,7 +78,7 @@ pub use message::GateMessage;
 pub use tenure::{InvalidTenure, Tenure};
 
 #[cfg(doc)]
-use crate::gate::machine::{GATE_CHECK_MS, GATE_PATIENCE_MS, GATE_UNREAD_MS};
+use crate::gate::machine::{GATE_CHECK_MS, GATE_DETACH_MS, GATE_PATIENCE_MS, GATE_UNREAD_MS};
 
 /// Who holds a gate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

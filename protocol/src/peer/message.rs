@@ -215,6 +215,10 @@ pub enum Request {
         /// What else a step of a callflow needs.
         #[n(6)]
         extras: Option<StepExtras>,
+        /// The application and argument of the steps that follow whatever this one's result is. The
+        /// attached node may send them along. The owner still asks for each in its turn.
+        #[n(7)]
+        following: Option<Vec<(String, String)>>,
     },
     /// To the attached node: run any API command of the switch and return its whole result.
     #[n(4)]

@@ -148,6 +148,7 @@ fn requests() -> Vec<Request> {
             application: text(),
             argument: text(),
             extras: None,
+            following: None,
         },
         Request::SwitchApi { switch: text(), command: text() },
         Request::Originate { switch: text(), originate, uuid: Some(text()) },

@@ -486,7 +486,8 @@ fn the_fence_takes_what_it_understands_and_nothing_else() {
         let reply = fence(&mut bench, wrong);
         assert_eq!(
             reply,
-            "-USAGE: fipple_fence.lua run|take|raise|takeover|join|flow|cut|progress|eject|version\n",
+            "-USAGE: fipple_fence.lua \
+             run|take|raise|takeover|join|flow|cut|progress|eject|version\n",
             "{wrong}"
         );
     }

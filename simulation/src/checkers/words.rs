@@ -31,7 +31,10 @@ pub(super) fn deeds(line: &str) -> Vec<Deed<'_>> {
         {
             vec![Deed::Claim(call)]
         }
-        ("lua", ["fipple_fence.lua", "take", _, _, calls @ ..]) => calls
+        (
+            "lua",
+            ["fipple_fence.lua", "take", _, _, calls @ ..] | ["fipple_take.lua", _, _, calls @ ..],
+        ) => calls
             .iter()
             .map(|pair| Deed::Claim(pair.rsplit_once(':').map_or(*pair, |(call, _)| call)))
             .collect(),
@@ -60,6 +63,7 @@ mod tests {
             ("api uuid_exists a", vec![]),
             ("bgapi lua fipple_fence.lua raise g a b", vec![Deed::Claim("a"), Deed::Claim("b")]),
             ("api lua fipple_fence.lua take g n a:5", vec![Deed::Claim("a")]),
+            ("api lua fipple_take.lua g n a:1", vec![Deed::Claim("a")]),
             ("api uuid_setvar_multi a fipple_owner=n;fipple_epoch=2", vec![Deed::Claim("a")]),
             ("api lua fipple_fence.lua run a:3,b:- k1 uuid_bridge 00", vec![Deed::Change("b")]),
             ("api uuid_kill a NORMAL_CLEARING", vec![Deed::Change("a")]),

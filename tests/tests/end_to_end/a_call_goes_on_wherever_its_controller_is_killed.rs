@@ -50,11 +50,16 @@ fn moments() -> Vec<(u32, Moment)> {
     moments
 }
 
-fn switch(seed: u64) -> TestSwitch {
+fn switch(seed: u64, has_runs: bool) -> TestSwitch {
     // The other party talks for half a second.
     let hangs_up = Step::new(Duration::from_millis(500), Act::HangsUp);
     let scripts = vec![CalleeScript { pattern: "42".to_owned(), steps: vec![hangs_up] }];
-    TestSwitch::start_with(Config { scripts, ..Config::default() }, seed)
+    let mut config = Config { scripts, ..Config::default() };
+    if !has_runs {
+        let script = config.lua_scripts.get_mut("fipple_step.lua").expect("it is deployed");
+        *script = script.replace("legs run\"", "legs\"");
+    }
+    TestSwitch::start_with(config, seed)
 }
 
 /// Ends what runs beside a test, even when the test fails.
@@ -89,10 +94,18 @@ fn press_keys(switch: &TestSwitch, asked: &Receiver<String>, stop: &AtomicBool) 
     });
 }
 
-/// Lets calls come to every moment of every step, and kills nodes there. Half of the dead come back
-/// at once, the others when the calls have been taken over.
+/// Kills nodes at every moment of every step. Later steps travel with the first, so they are sent
+/// by themselves only with the scripts of the release before.
 fn kill_everywhere(victims: Victims, seed: u64) {
-    let switch = switch(seed);
+    let is_alone = |(step, moment): &(u32, Moment)| *step > 1 && *moment == Moment::Sent;
+    let (alone, others) = moments().into_iter().partition(is_alone);
+    kill_at(others, victims, switch(seed, true));
+    kill_at(alone, victims, switch(seed, false));
+}
+
+/// Lets calls come to these moments, and kills nodes there. Half of the dead come back at once, the
+/// others when the calls have been taken over.
+fn kill_at(moments: Vec<(u32, Moment)>, victims: Victims, switch: TestSwitch) {
     let (watcher, watch, asked) = Watch::new();
     switch.watch(watcher);
     let mut cluster =
@@ -105,7 +118,7 @@ fn kill_everywhere(victims: Victims, seed: u64) {
         scope.spawn(move || press_keys(switch, &asked, stop));
         let (stop_calls, _stop_keys) = (Stop(&stop_calls), Stop(&stop_keys));
         let mut trapped = Vec::new();
-        for (number, (step, moment)) in moments().into_iter().enumerate() {
+        for (number, (step, moment)) in moments.into_iter().enumerate() {
             let nodes =
                 ids.iter().cloned().zip(cluster.nodes.iter().map(NodeProcess::killer)).collect();
             let trap = Trap { step, moment, victims };

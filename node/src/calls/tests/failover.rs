@@ -175,7 +175,7 @@ async fn a_node_that_returns_at_once_is_told_of_its_calls() {
 #[tokio::test(start_paused = true)]
 async fn all_nodes_die_and_the_calls_go_on_when_they_return() {
     for fence in FENCES {
-        let world = World::fenced(fence, 3).await;
+        let world = World::step_by_step(fence, 3);
         world.attached().await;
         let (parked, played) = (world.call("park").await, world.call("three").await);
         world.channel_when(&played, |info| info.application.as_deref() == Some("playback")).await;

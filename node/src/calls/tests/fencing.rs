@@ -96,7 +96,7 @@ async fn all_nodes_may_die_at_any_moment_and_every_step_runs_once() {
 async fn what_a_node_still_has_to_say_when_it_comes_back_is_refused_by_the_channel() {
     for fence in [Fence::Strict, Fence::Snippet] {
         for step in 1..=3 {
-            let world = World::fenced(fence, 3).await;
+            let world = World::step_by_step(fence, 3);
             let attached = world.attached().await;
             *world.cut_off_at_step.lock().unwrap() = Some(step);
             let mut calls = Vec::new();

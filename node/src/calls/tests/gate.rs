@@ -20,8 +20,14 @@ fn counters(world: &World, node: NodeId) -> GateCounters {
 async fn a_holder_that_the_members_take_for_dead_keeps_the_gate_as_long_as_it_answers() {
     let world = World::new(3).await;
     let attached = world.attached().await;
-    let uuid = world.call("park").await;
-    let before = world.channel_when(&uuid, |info| info.owner.is_some()).await;
+    // Its own calls go to other nodes.
+    let (uuid, before) = loop {
+        let uuid = world.call("park").await;
+        let info = world.channel_when(&uuid, |info| info.owner.is_some()).await;
+        if info.owner != Some(attached) {
+            break (uuid, info);
+        }
+    };
     world.take_for_dead(attached);
     sleep(Duration::from_secs(60)).await;
     assert_eq!(world.link(attached), SwitchLink::Attached);

@@ -12,6 +12,8 @@ mod leases;
 mod legs;
 mod merging;
 mod outcomes;
+mod runs;
+mod slow;
 mod trace;
 mod transfers;
 mod world;

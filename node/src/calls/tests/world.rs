@@ -68,12 +68,21 @@ pub(super) fn id(number: u8) -> NodeId {
     NodeId::from_bytes([number.wrapping_mul(37); 16])
 }
 
+fn step((application, argument): (&str, &str)) -> Step {
+    Step { application: application.to_owned(), argument: argument.to_owned() }
+}
+
 fn flow(name: &str, steps: [(&str, &str); 3]) -> Flow {
-    let step = |(application, argument): (&str, &str)| Step {
-        application: application.to_owned(),
-        argument: argument.to_owned(),
-    };
     Flow { name: name.to_owned(), steps: steps.map(step).to_vec() }
+}
+
+/// The next of twenty short steps, after so many.
+pub(super) fn twenty(done: u32) -> (&'static str, &'static str) {
+    match done {
+        0 => ("answer", ""),
+        19 => ("hangup", "USER_BUSY"),
+        _ => ("sleep", "200"),
+    }
 }
 
 /// The flows of all nodes. The emulated switch plays `long.wav` for two seconds.
@@ -81,6 +90,7 @@ fn flows() -> Vec<Flow> {
     let hangup = ("hangup", "USER_BUSY");
     vec![
         flow("three", [("answer", ""), ("playback", "long.wav"), hangup]),
+        Flow { name: "twenty".to_owned(), steps: (0..20).map(|done| step(twenty(done))).collect() },
         flow("phone", [("answer", ""), ("bridge", "user/1002"), hangup]),
     ]
 }
@@ -94,6 +104,14 @@ impl World {
     /// A switch with this fence, and `nodes` nodes that run already.
     pub(super) async fn fenced(fence: Fence, nodes: u8) -> Arc<Self> {
         let config = Config { mod_lua: fence == Fence::Strict, ..Config::default() };
+        Self::with_switch(config, fence, nodes)
+    }
+
+    /// The same, with the scripts of the release before: each step needs a living node.
+    pub(super) fn step_by_step(fence: Fence, nodes: u8) -> Arc<Self> {
+        let mut config = Config { mod_lua: fence == Fence::Strict, ..Config::default() };
+        let script = config.lua_scripts.get_mut("fipple_step.lua").unwrap();
+        *script = script.replace("legs run\"", "legs\"");
         Self::with_switch(config, fence, nodes)
     }
 
@@ -119,7 +137,7 @@ impl World {
         Self::with_switch(config, Fence::Strict, nodes)
     }
 
-    fn with_switch(mut config: Config, fence: Fence, nodes: u8) -> Arc<Self> {
+    pub(super) fn with_switch(mut config: Config, fence: Fence, nodes: u8) -> Arc<Self> {
         if fence == Fence::None {
             config.xml_dialplan = XmlDialplan::default();
         }
@@ -176,7 +194,7 @@ impl World {
         };
         let config = CallsConfig { switches: vec![switch], flows: flows() };
         let calls = Calls::new(self.host(number), config).unwrap();
-        calls.decide_by(Arc::new(TwoSteps));
+        calls.decide_by(Arc::new(TestCallflows));
         lock(&self.nodes).insert(node, calls.clone());
         lock(&self.dead).remove(&node);
         self.change(node, |member| {
@@ -318,14 +336,23 @@ impl World {
         self.switch.inbound_call(call).await.unwrap().to_string()
     }
 
+    /// A call comes in whose callflow has [`twenty`] steps, and takes so long to decide each.
+    pub(super) async fn call_of_account(&self, thinking_ms: u64) -> String {
+        let mut call = InboundCall::new("1000", "2000");
+        call.variables.push(("fipple_flow".to_owned(), "account".to_owned()));
+        call.variables.push(("fipple_device".to_owned(), thinking_ms.to_string()));
+        self.switch.inbound_call(call).await.unwrap().to_string()
+    }
+
     /// The channel as any node finds it, once `is` says yes to it.
     pub(super) async fn channel_when(
         &self,
         uuid: &str,
         is: impl Fn(&ChannelInfo) -> bool,
     ) -> ChannelInfo {
+        let apart: Vec<_> = lock(&self.apart).iter().flatten().copied().collect();
         for _ in 0..400 {
-            if let Ok(info) = self.other_than(&[]).find(uuid).await
+            if let Ok(info) = self.other_than(&apart).find(uuid).await
                 && is(&info)
             {
                 return info;
@@ -387,12 +414,18 @@ impl World {
 }
 
 /// A callflow of two steps: it answers, and hangs up with a cause that tells whether it knows that.
-struct TwoSteps;
+/// If the device is a number, it has [`twenty`] steps, and takes so many milliseconds for each.
+struct TestCallflows;
 
 #[async_trait]
-impl Callflows for TwoSteps {
+impl Callflows for TestCallflows {
     async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
+        let thinking = call.origin.device.parse().ok().map(Duration::from_millis);
+        if let Some(thinking) = thinking {
+            sleep(thinking).await;
+        }
         let (application, argument) = match (&call.place, call.channel.state.as_str()) {
+            (Some(place), _) if thinking.is_some() => twenty(place.step),
             (None, _) => ("answer", ""),
             (Some(_), "active") => ("hangup", "USER_BUSY"),
             (Some(_), _) => ("hangup", "CALL_REJECTED"),

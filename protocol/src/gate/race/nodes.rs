@@ -129,7 +129,9 @@ impl World {
         let nonce = self.draw(u64::MAX);
         let node = &mut self.nodes[index];
         (node.wire, node.sent_at_ms) = (wire, None);
-        node.gate = Some(Gate::new(node.id, now_ms, nonce));
+        let mut gate = Gate::new(node.id, now_ms, nonce);
+        gate.set_slow(nonce.is_multiple_of(2));
+        node.gate = Some(gate);
         node.inbox.clear();
         self.queue_timer(index);
         self.truth_changed();

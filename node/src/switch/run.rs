@@ -1,0 +1,112 @@
+//! Several steps in one run of `fipple_step.lua`, because starting the script costs the switch more
+//! than most steps do. The steps of a listed flow travel together. For a callflow, the script waits
+//! for the next step, which comes as an event.
+
+use fipple_protocol::call::{StepExtras, step_uuid};
+use fipple_protocol::esl::{Command, Execute};
+use fipple_protocol::peer::Refusal;
+
+use super::attachment::Attachment;
+use super::commands::{SwitchFacts, word};
+use super::fence::{Fence, FencedStep, application_name, cut_script, fenced, hex_argument};
+
+/// How many steps travel together. mod_lua splits 128 arguments, and each step takes three.
+pub const RUN_STEPS_MAX: usize = 16;
+
+/// How long their arguments may be together, in bytes. The switch copies them into two events.
+pub const RUN_ARGUMENTS_MAX_BYTES: usize = 4_096;
+
+/// A step that the owner asks for, with those that may travel with it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Steps {
+    pub(crate) epoch: u64,
+    /// The number of the first, from 1.
+    pub(crate) step: u32,
+    pub(crate) application: String,
+    pub(crate) argument: String,
+    /// What else a step of a callflow needs.
+    pub(crate) extras: Option<StepExtras>,
+    /// The application and argument of each further step.
+    pub(crate) following: Vec<(String, String)>,
+}
+
+impl Steps {
+    pub(crate) fn first(&self) -> FencedStep<'_> {
+        let Self { epoch, step, application, argument, extras, .. } = self;
+        FencedStep { epoch: *epoch, step: *step, application, argument, extras: extras.as_ref() }
+    }
+
+    /// The number of the last one.
+    pub(crate) fn last(&self) -> u32 {
+        self.step.saturating_add(self.following.len() as u32)
+    }
+
+    /// Drops the steps that cannot travel with the first. The owner asks for them in their turn,
+    /// and then learns if one is refused.
+    pub(crate) fn fit(&mut self, attachment: &Attachment) {
+        let fits = |(application, _): &&(String, String)| {
+            self.extras.is_none()
+                && application_name(application).is_ok()
+                && attachment.has_application(application)
+        };
+        let count = self.following.iter().take(RUN_STEPS_MAX - 1).take_while(fits).count();
+        self.following.truncate(count);
+    }
+}
+
+impl Attachment {
+    /// Queues a run of the script with these steps. With a secret, it then waits for more.
+    pub(crate) async fn begin_run(
+        &self,
+        call: &str,
+        steps: &Steps,
+        secret: Option<u64>,
+        facts: &impl SwitchFacts,
+    ) -> Result<(), Refusal> {
+        word("call", call)?;
+        let (application, mut script) = fenced(Fence::Strict, &steps.first())?;
+        for (application, argument) in &steps.following {
+            script.push_str(&format!(" / {application}{}", hex_argument(argument)));
+        }
+        if let Some(secret) = secret {
+            script.push_str(&format!(" @{secret:x}"));
+        }
+        let event_uuid = step_uuid(call, steps.step, steps.epoch);
+        let execute = Execute::new(Some(call), &application, &script);
+        let execute = Execute { event_uuid: Some(&event_uuid), ..execute };
+        self.queue(call, execute, &event_uuid, facts).await.map(drop)
+    }
+
+    /// Sends a step to the script that waits for it. The switch accepts it even if none does.
+    pub(crate) async fn continue_run(
+        &self,
+        call: &str,
+        secret: u64,
+        steps: &Steps,
+    ) -> Result<(), Refusal> {
+        let (_, script) = fenced(Fence::Strict, &steps.first())?;
+        let (_, words) = script.split_once(' ').unwrap_or_default();
+        self.tell_script(call, secret, words).await
+    }
+
+    /// Makes the script leave after the step that is running, or at once if it waits.
+    pub(crate) async fn cut_run(
+        &self,
+        call: &str,
+        epoch: u64,
+        secret: Option<u64>,
+    ) -> Result<(), Refusal> {
+        // In this order: a script that has missed the variable is waiting when the event comes.
+        self.connection().api(&cut_script(call, epoch)).await?;
+        match secret {
+            Some(secret) => self.tell_script(call, secret, "leave").await,
+            None => Ok(()),
+        }
+    }
+
+    async fn tell_script(&self, call: &str, secret: u64, words: &str) -> Result<(), Refusal> {
+        let (headers, body) = (&[("unique-id", call)], &format!("{secret:x} {words}"));
+        let event = Command::SendEvent { name: "CUSTOM", headers, body };
+        self.connection().command(event).await.map(drop)
+    }
+}
