@@ -1,5 +1,6 @@
 """Three nodes, one switch, and what a test does with them."""
 
+import functools
 import io
 import json
 import os
@@ -9,7 +10,9 @@ import socket
 import subprocess
 import urllib.request
 import wave
+from pathlib import Path
 
+import eight_steps
 from phone import free_port
 from waiting import wait_for
 
@@ -30,14 +33,24 @@ class Switch:
         self.sip = f"{host}:{self.ask('global_getvar internal_sip_port')}"
         self.external = f"{host}:{self.ask('global_getvar external_sip_port')}"
 
-    def ask(self, command):
+    def ask(self, command, seconds=5):
         """Runs an API command without fipple."""
         host, port = self.address.rsplit(":", 1)
-        with socket.create_connection((host, int(port)), 5) as connection:
+        with socket.create_connection((host, int(port)), seconds) as connection:
             connection.sendall(f"auth {self.password}\n\napi {command}\n\nexit\n\n".encode())
             answer = connection.makefile("rb").read().decode(errors="replace")
         length, _, rest = answer.partition("Content-Length: ")[2].partition("\n\n")
         return rest[: int(length)].strip()
+
+    @functools.cached_property
+    def process(self):
+        """The ID of its process."""
+        return int(Path(self.ask("global_getvar run_dir"), "freeswitch.pid").read_text())
+
+    def cpu_seconds(self):
+        """The CPU time that it has used."""
+        fields = Path(f"/proc/{self.process}/stat").read_text().rpartition(")")[2].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
     def asked(self):
         """The addresses at which the switch asks for phones."""
@@ -115,7 +128,7 @@ class Cluster:
         command += ["--listen", f"127.0.0.1:{self.quic[name]}"]
         command += arguments
         (self.folder / name).mkdir(exist_ok=True)
-        settings = "".join(switch.settings() for switch in self.switches)
+        settings = "".join(switch.settings() for switch in self.switches) + eight_steps.SETTINGS
         (self.folder / name / "fipple.toml").write_text(settings)
         log = (self.folder / f"{name}.log").open("ab")
         self.nodes[name] = subprocess.Popen(command, stdout=log, stderr=log, env=ENVIRONMENT)

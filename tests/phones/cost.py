@@ -1,81 +1,62 @@
-"""What a call costs the switch: with fipple, and in a plain dialplan."""
+"""What a call of eight steps costs the switch: with fipple, and in a plain dialplan.
+
+Two switches work side by side, one with each kind of call, and then they change places. So whatever
+else the machine does slows both kinds alike.
+"""
 
 import os
-import re
-import subprocess
 import time
-from pathlib import Path
 
-from phone import free_port
+from eight_steps import CALLFLOW, FLOW, PLAIN, Callers, callflow, numbers
 
-# The calls come in turns, because a shared machine is not always equally fast.
-TURNS = 3
+TURNS = 4
 
 # How long the calls of a turn come in, in seconds.
-SECONDS = 20
+SECONDS = 10
 
-# Both calls hear the same. The second extension is the one that the switch has for fipple, which
-# runs the flow `welcome`.
-DIALPLAN = """<include>
-  <extension name="fipple_cost_plain">
-    <condition field="destination_number" expression="^fipple_cost_plain$">
-      <action application="answer"/>
-      <action application="playback" data="{tone}"/>
-      <action application="hangup"/>
-    </condition>
-  </extension>
-{fipple}
-</include>
-"""
-TONE = "tone_stream://%(1000,0,440)"
+# What the flow may cost, compared with the plain dialplan.
+RATIO_MAX = 1.3
 
 
-def cost(cluster, folder, rate):
-    """Compares the processor time of the switch."""
+def cost(cluster, account, folder, rate):
+    """Compares the CPU time of the switches."""
     cluster.settle()
-    port = cluster.api("global_getvar external_sip_port")
-    switch = int(Path(cluster.api("global_getvar run_dir"), "freeswitch.pid").read_text())
-    folder_of_dialplans = Path(cluster.api("global_getvar conf_dir"), "dialplan")
-    deployed = (folder_of_dialplans / "default/00_fipple.xml").read_text()
-    extension = re.search(r'<extension name="fipple">.*?</extension>', deployed, re.DOTALL)[0]
-    extension = extension.replace("^5050$", "^fipple_cost$")
-    dialplan = folder_of_dialplans / "public/00_fipple_cost.xml"
-    dialplan.write_text(DIALPLAN.format(tone=TONE, fipple=extension))
-    times = {"fipple_cost_plain": 0, "fipple_cost": 0}
-    try:
-        cluster.api("reloadxml")
-        for _ in range(TURNS):
-            for number in times:
-                before = processor_seconds(switch)
-                listen(f"{cluster.switch.host}:{port}", number, folder, rate)
-                times[number] += processor_seconds(switch) - before
-    finally:
-        dialplan.unlink()
-        cluster.api("reloadxml")
-    plain, ours = (1000 * time / (TURNS * SECONDS * rate) for time in times.values())
-    return (
-        f"{plain:.1f} ms in a plain dialplan, {ours:.1f} ms with fipple: {ours / plain:.2f} times"
-        f" ({rate} calls/s, load average {os.getloadavg()[0]:.1f})"
-    )
+    first, second = cluster.switches
+    to_callflow = callflow(cluster, account)
+    with numbers(first, to_callflow), numbers(second, to_callflow):
+        idle = idle_shares(cluster.switches)
+        flow = compare(cluster.switches, idle, FLOW, folder, rate)
+        decided = compare(cluster.switches, idle, CALLFLOW, folder, rate)
+    result = f"flow: {describe(*flow)}; callflow: {describe(*decided)}"
+    result += f" ({rate} calls/s on each switch, load average {os.getloadavg()[0]:.1f})"
+    assert flow[0] <= RATIO_MAX * flow[1], result
+    return result
 
 
-def listen(switch, number, folder, rate):
-    """Calls a number, at this rate, and listens until the switch hangs up."""
-    calls = rate * SECONDS
-    report = folder / "listen.log"
-    command = ["sipp", switch, "-sf", Path(__file__).with_name("listen.xml"), "-s", number]
-    command += ["-i", "127.0.0.1", "-p", str(free_port()), "-nostdin", "-trace_err"]
-    command += ["-m", str(calls), "-r", str(rate)]
-    with report.open("wb") as output:
-        done = subprocess.run(
-            command, stdout=output, stderr=output, cwd=folder, timeout=4 * SECONDS, check=False
-        )
-    assert done.returncode == 0, f"some calls to {number} failed: {report}"
-    # The switch writes its last events.
-    time.sleep(1)
+def describe(ours, plain):
+    return f"{ours:.1f} ms against {plain:.1f} ms, {ours / plain:.2f} times"
 
 
-def processor_seconds(process):
-    """The processor time that a process has used."""
-    fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+def idle_shares(switches):
+    """The share of a core that each switch uses without calls."""
+    time.sleep(5)
+    before = [switch.cpu_seconds() for switch in switches]
+    time.sleep(5)
+    return [(one.cpu_seconds() - used) / 5 for one, used in zip(switches, before, strict=True)]
+
+
+def compare(switches, idle, number, folder, rate):
+    """The milliseconds of CPU time for a call to this number, and for a plain one."""
+    used = {number: 0, PLAIN: 0}
+    for turn in range(TURNS):
+        dialled = [number, PLAIN] if turn % 2 else [PLAIN, number]
+        began, before = time.monotonic(), [switch.cpu_seconds() for switch in switches]
+        pairs = list(zip(switches, dialled, strict=True))
+        for callers in [Callers(*pair, folder, rate, rate * SECONDS) for pair in pairs]:
+            callers.finish()
+        # The switches write their last events.
+        time.sleep(0.5)
+        for index, (switch, kind) in enumerate(pairs):
+            anyway = idle[index] * (time.monotonic() - began)
+            used[kind] += switch.cpu_seconds() - before[index] - anyway
+    return [1000 * seconds / (TURNS * SECONDS * rate) for seconds in used.values()]
