@@ -81,7 +81,7 @@ async fn command_channel(
         && let Err(refusal) = attachment.cut_run(channel, run.epoch, run.secret).await
     {
         // The script leaves by itself after ten seconds.
-        tracing::debug!(channel, "cannot make the call's script leave for a command: {refusal}");
+        tracing::debug!(channel, "cannot stop the step script to run a command: {refusal}");
     }
     result
 }

@@ -270,7 +270,7 @@ async fn reconcile_forever(switch: &Arc<Switch>, attachment: &Arc<Attachment>) {
         }
         switch.spare_cpu.check(&switch.config.name, attachment).await;
         if let Err(refusal) = attachment.learn_features().await {
-            tracing::debug!(switch = switch.config.name, "cannot ask the scripts: {refusal}");
+            tracing::debug!(switch = switch.config.name, "cannot read script features: {refusal}");
         }
     }
 }

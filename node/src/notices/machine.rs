@@ -70,7 +70,7 @@ impl Notices {
                 format!("switch_busy/{switch}"),
                 format!("Switch {switch} is short of CPU time: {shortage}"),
                 "Sound may break up, and new calls wait or go to the fallback.",
-                "Stop what else runs on its machine, or limit its calls: see docs/sizing.md.",
+                "Stop other programs on its machine, or limit its calls: see docs/sizing.md.",
             ));
         }
         #[cfg(feature = "console")]
