@@ -22,14 +22,19 @@ const CACHE_BYTES: usize = 1024 * 1024;
 /// many again, about 0.2 s.
 const UNSYNCED_MAX: usize = 1_000;
 
-/// Where the latest line of each entry starts, and its mark.
-const ENTRIES: TableDefinition<'_, &[u8], (u64, u64)> = TableDefinition::new("entries");
+/// Each other type of key or value would add its own copy of redb's code to the program.
+type Table = TableDefinition<'static, &'static [u8], &'static [u8]>;
+
+/// Where the latest line of each entry starts, and its mark: eight bytes each.
+const ENTRIES: Table = TableDefinition::new("entries");
 
 /// The words by which entries are found: see [`row`].
-const TERMS: TableDefinition<'_, &[u8], ()> = TableDefinition::new("terms");
+const TERMS: Table = TableDefinition::new("terms");
 
-/// How much of the lines the index covers, in bytes.
-const DONE: TableDefinition<'_, (), u64> = TableDefinition::new("done");
+/// How much of the lines the index covers, in bytes. It has one row, with an empty key.
+const DONE: Table = TableDefinition::new("done");
+
+const EMPTY: &[u8] = &[];
 
 /// A place in a list: when something happened, or which number it has, and where its line starts.
 pub(super) type Spot = (u64, u64);
@@ -66,8 +71,17 @@ fn row(scope: Scope, term: &str, (order, place): Spot) -> Vec<u8> {
     key
 }
 
+fn number(bytes: &[u8]) -> u64 {
+    bytes.iter().fold(0, |sum, byte| (sum << 8) | u64::from(*byte))
+}
+
+/// Reads a value of [`ENTRIES`].
+fn place_and_mark(value: &[u8]) -> (u64, u64) {
+    let (place, mark) = value.split_at(value.len() / 2);
+    (number(place), number(mark))
+}
+
 fn spot_of(row: &[u8]) -> Spot {
-    let number = |bytes: &[u8]| bytes.iter().fold(0, |sum, byte| (sum << 8) | u64::from(*byte));
     let end = row.len().saturating_sub(5);
     let start = end.saturating_sub(7);
     (number(&row[start..end]), number(&row[end..]))
@@ -103,7 +117,7 @@ impl DayIndex {
         let mut index =
             Self { file: File::ReadOnly(database.map_err(failed)?), done: 0, unsynced: 0 };
         let done = index.read()?.open_table(DONE).map_err(failed)?;
-        index.done = done.get(()).map_err(failed)?.map_or(0, |done| done.value());
+        index.done = done.get(EMPTY).map_err(failed)?.map_or(0, |done| number(done.value()));
         Ok(index)
     }
 
@@ -116,7 +130,7 @@ impl DayIndex {
             transaction.open_table(ENTRIES).map_err(failed)?;
             transaction.open_table(TERMS).map_err(failed)?;
             let table = transaction.open_table(DONE).map_err(failed)?;
-            table.get(()).map_err(failed)?.map_or(0, |done| done.value())
+            table.get(EMPTY).map_err(failed)?.map_or(0, |done| number(done.value()))
         };
         transaction.commit().map_err(failed)?;
         Ok(Self { file: File::Writable(database), done, unsynced: 0 })
@@ -153,20 +167,23 @@ impl DayIndex {
             let mut terms = transaction.open_table(TERMS).map_err(failed)?;
             for Row { place, head, words } in rows {
                 let known = entries.get(&head.identity[..]).map_err(failed)?;
-                let is_latest = known.is_none_or(|known| known.value().1 <= head.mark);
+                let is_latest =
+                    known.is_none_or(|known| place_and_mark(known.value()).1 <= head.mark);
                 if is_latest {
-                    entries.insert(&head.identity[..], (*place, head.mark)).map_err(failed)?;
+                    let value = [*place, head.mark].map(u64::to_be_bytes);
+                    entries.insert(&head.identity[..], value.as_flattened()).map_err(failed)?;
                 }
                 let account = scope_of(&head.account);
                 for (word, order) in words {
                     let scopes = [Some(account), word.is_wide.then_some(EVERYBODY)];
                     for scope in scopes.into_iter().flatten() {
                         let row = row(scope, &word.text, (*order, *place));
-                        terms.insert(&row[..], ()).map_err(failed)?;
+                        terms.insert(&row[..], EMPTY).map_err(failed)?;
                     }
                 }
             }
-            transaction.open_table(DONE).map_err(failed)?.insert((), done).map_err(failed)?;
+            let mut covered = transaction.open_table(DONE).map_err(failed)?;
+            covered.insert(EMPTY, &done.to_be_bytes()[..]).map_err(failed)?;
         }
         transaction.commit().map_err(failed)?;
         self.done = done;
@@ -187,7 +204,7 @@ impl DayIndex {
     pub(super) fn latest(&self, identity: &Identity) -> io::Result<Option<(u64, u64)>> {
         let transaction = self.read()?;
         let entries = transaction.open_table(ENTRIES).map_err(failed)?;
-        Ok(entries.get(&identity[..]).map_err(failed)?.map(|found| found.value()))
+        Ok(entries.get(&identity[..]).map_err(failed)?.map(|found| place_and_mark(found.value())))
     }
 
     /// The spots of a term that come before `end`, the last first, at most so many.
@@ -230,7 +247,7 @@ impl DayIndex {
         let terms = transaction.open_table(TERMS).map_err(failed)?;
         let mut spots = Vec::new();
         for found in terms.range(&first[..]..).map_err(failed)?.take(limit) {
-            let (row, ()) = found.map(|(row, value)| (row, value.value())).map_err(failed)?;
+            let (row, _) = found.map_err(failed)?;
             if !row.value().starts_with(&first) {
                 break;
             }
@@ -297,5 +314,19 @@ mod tests {
         assert_eq!(index.latest(&[1; 16]).unwrap(), Some((300, 2)));
         drop(index);
         assert_eq!(DayIndex::open(open()).unwrap().done(), 500);
+    }
+
+    #[test]
+    fn an_index_with_tables_of_other_types_counts_as_damaged_and_so_is_made_anew() {
+        let directory = crate::testing::TestDirectory::new("typed-index");
+        let open = || directory.host().disk.open_storage("day.index").unwrap();
+        let database = Builder::new().create_with_backend(Backend(open())).unwrap();
+        let transaction = database.begin_write().unwrap();
+        transaction.open_table(TableDefinition::<(), u64>::new("done")).unwrap();
+        transaction.commit().unwrap();
+        drop(database);
+        for opened in [DayIndex::open_to_read, DayIndex::open] {
+            assert_eq!(opened(open()).err().unwrap().kind(), io::ErrorKind::InvalidData);
+        }
     }
 }
