@@ -101,10 +101,10 @@ pub(crate) fn plant_in_scripts(
             let checks = r#"if epoch ~= "-" and current_epoch(call) ~= number_of(epoch) then"#;
             ("fipple_step.lua", checks, "if false then".to_owned())
         }
-        // If the script refused the command, the node would set the position without it.
+        // If the script did not know the command, the node would set the position without it.
         PlantedBug::ForgottenPosition => {
             let sets = "return set_progress(calls[1], argv[3], argv[4])";
-            ("fipple_fence.lua", sets, "return \"+OK\"".to_owned())
+            ("fipple_fence.lua", sets, "return \"-ERR refused\"".to_owned())
         }
         PlantedBug::LentRights => {
             let notes = "session:setVariable(\"fipple_actor\", is_by_phone";
