@@ -10,6 +10,7 @@ use fipple_emulator::ledger::{CallRecord, HungUpBy};
 use super::{Checker, Finding, Verdict};
 use crate::engine::{Place, Seen, World};
 use crate::office::EMERGENCY;
+use crate::scenario::Fault;
 
 /// How long the gateway may take to answer, in microseconds: emulated ones take 0.2 s.
 const ANSWERED_WITHIN_US: u64 = 1_000_000;
@@ -23,6 +24,15 @@ pub(super) struct EmergencyCalls {
 impl Checker for EmergencyCalls {
     fn invariant(&self) -> &'static str {
         "emergency calls get through"
+    }
+
+    // The journal reports these calls as ended only when the switch runs again.
+    fn faulted(&mut self, _: Time, fault: &Fault, begins: bool) {
+        if let Fault::Crash { place: Place::Switch(crashed), .. } = fault
+            && begins
+        {
+            self.waiting.retain(|(switch, _), _| switch != crashed);
+        }
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
