@@ -15,7 +15,9 @@ use super::state::ApiState;
 use super::switches::ask_all;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Below, Query, Reach, Rejection};
-use crate::directory::{Stranger, notes_command, read_notes, read_strangers, strangers_command};
+use crate::directory::{
+    UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
+};
 
 /// How many accounts are on a page of `/v2/phones`. Each page asks the switches for all phones.
 const PAGE_ACCOUNTS: usize = 2_000;
@@ -102,9 +104,9 @@ impl Registrations {
 
 /// The unknown logins that the switches have refused lately: in an account's realm, or in the
 /// realms that no account has.
-pub(super) async fn strangers(state: &ApiState, account: Option<&str>) -> Vec<Stranger> {
-    let answers = ask_all(state, &strangers_command(account)).await.into_values();
-    answers.flatten().flatten().flat_map(|answer| read_strangers(account, &answer)).collect()
+pub(super) async fn unknown_logins(state: &ApiState, account: Option<&str>) -> Vec<UnknownLogin> {
+    let answers = ask_all(state, &unknown_logins_command(account)).await.into_values();
+    answers.flatten().flatten().flat_map(|answer| read_unknown_logins(account, &answer)).collect()
 }
 
 fn is_enabled(device: &Map<String, Value>) -> bool {
@@ -149,9 +151,9 @@ pub(super) async fn list(
     let registrations = Registrations::ask(&state).await;
     let phones = page.entries.into_iter().map(|account| phones_of(&state, &registrations, account));
     let phones: Vec<_> = stream::iter(phones).buffered(ACCOUNTS_AT_ONCE).try_concat().await?;
-    let mut refused = strangers(&state, None).await;
+    let mut refused = unknown_logins(&state, None).await;
     if account.is_some() {
-        refused.extend(strangers(&state, account.as_deref()).await);
+        refused.extend(unknown_logins(&state, account.as_deref()).await);
     }
     let success = Success::ok(&phones)?.with("refused_logins", serde_json::json!(refused));
     Ok(success.next(page.next_start_key.filter(|_| account.is_none())))

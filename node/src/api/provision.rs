@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 
 use super::server::Peer;
 use super::state::ApiState;
-use crate::provisioning::Asking;
+use crate::provisioning::FileRequest;
 
 /// `GET /provision/{account}/{key}/{file}`
 pub(super) async fn file(
@@ -26,8 +26,8 @@ pub(super) async fn file(
     }
     let agent = headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let address = peer.address.ip().to_string();
-    let asking = Asking { account: &account, key: &key, file: &name, agent, address };
-    match state.phones.provisioning.file(&asking).await {
+    let request = FileRequest { account: &account, key: &key, file: &name, agent, address };
+    match state.phones.provisioning.file(&request).await {
         Ok(Some(file)) => ([(CONTENT_TYPE, file.content_type)], file.text).into_response(),
         // Whoever guesses learns nothing.
         Ok(None) => StatusCode::NOT_FOUND.into_response(),

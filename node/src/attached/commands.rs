@@ -76,8 +76,8 @@ async fn command_channel(
     if let Some(joining) = joining {
         joining.end(may_have_run(&result)).await;
     }
-    let obstacle = switch.table().take_obstacle(channel);
-    if let Some(run) = obstacle
+    let blocking = switch.table().take_blocking_run(channel);
+    if let Some(run) = blocking
         && let Err(refusal) = attachment.cut_run(channel, run.epoch, run.secret).await
     {
         // The script leaves by itself after ten seconds.

@@ -113,7 +113,7 @@ pub(crate) async fn snapshot(switch: &Switch, call: &str) -> Result<Option<CallS
         let mut table = switch.table();
         table.note_progress(call, parked_us, &progress);
         // For a script whose end no event has reported.
-        let is_missing = progress.running.is_none() && table.is_entrusted(call, progress.done);
+        let is_missing = progress.running.is_none() && table.is_left_to_script(call, progress.done);
         if is_missing && table.forget_run(call) {
             switch.work.notify_one();
         }

@@ -18,7 +18,7 @@ pub(crate) struct Runs {
     /// The latest run of the script, until it ends.
     present: Option<Run>,
     /// The step that the owner waits for, if it was left to that run.
-    entrusted: Option<Box<Steps>>,
+    left_to_script: Option<Box<Steps>>,
     /// The number and epoch of the last step that the owner asked for.
     asked: Option<(u32, u64)>,
 }
@@ -53,7 +53,7 @@ impl Table {
     pub(super) fn deliver(&mut self, call: &str, steps: &Steps, secret: u64) -> Delivery {
         let Some(channel) = self.channels.get_mut(call) else { return Delivery::Alone };
         let Some(Claim { runs, .. }) = &mut channel.claim else { return Delivery::Alone };
-        runs.entrusted = None;
+        runs.left_to_script = None;
         let asked = Some((steps.step, steps.epoch));
         if std::mem::replace(&mut runs.asked, asked) == asked {
             // The first attempt had no effect. Perhaps older scripts have been installed.
@@ -69,7 +69,7 @@ impl Table {
             };
             if let Some(delivery) = delivery {
                 run.last = run.last.max(steps.step);
-                runs.entrusted = Some(Box::new(steps.clone()));
+                runs.left_to_script = Some(Box::new(steps.clone()));
                 return delivery;
             }
         }
@@ -94,8 +94,8 @@ impl Table {
         let done = self.channels.get(call).map_or(0, |channel| channel.info.done);
         let Some(runs) = self.runs(call) else { return false };
         runs.present = None;
-        runs.entrusted.take_if(|steps| steps.step <= done);
-        let is_lost = runs.entrusted.is_some();
+        runs.left_to_script.take_if(|steps| steps.step <= done);
+        let is_lost = runs.left_to_script.is_some();
         if is_lost {
             self.undelivered.insert(call.to_owned());
         }
@@ -103,8 +103,10 @@ impl Table {
     }
 
     /// Whether the step after those that are done was left to a running script.
-    pub(super) fn is_entrusted(&mut self, call: &str, done: u32) -> bool {
-        self.runs(call).and_then(|runs| runs.entrusted.as_ref()).is_some_and(|one| one.step > done)
+    pub(super) fn is_left_to_script(&mut self, call: &str, done: u32) -> bool {
+        self.runs(call)
+            .and_then(|runs| runs.left_to_script.as_ref())
+            .is_some_and(|one| one.step > done)
     }
 
     /// The next step that has to be sent again, with its call and the call's owner.
@@ -114,7 +116,7 @@ impl Table {
                 && channel.info.flow.as_deref() != Some(Flow::PARK)
                 && let Some(Claim { owner: Some(owner), runs, .. }) = &mut channel.claim
                 && runs.present.is_none()
-                && let Some(steps) = runs.entrusted.take()
+                && let Some(steps) = runs.left_to_script.take()
             {
                 runs.asked = None;
                 return Some((call, *owner, steps));
@@ -124,7 +126,7 @@ impl Table {
     }
 
     /// The run for which something in the channel's queue waits, and which has to be told to leave.
-    pub(super) fn take_obstacle(&mut self, call: &str) -> Option<Run> {
+    pub(super) fn take_blocking_run(&mut self, call: &str) -> Option<Run> {
         let channel = self.channels.get_mut(call)?;
         let run = channel.claim.as_mut()?.runs.present.as_mut()?;
         let is_waited_for = channel.unstarted.iter().any(|(id, _)| id.starts_with("command-"));

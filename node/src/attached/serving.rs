@@ -74,7 +74,7 @@ const SUBCLASSES: &[&str] = &["fipple::step", GateMessage::SUBCLASS, Inventory::
 
 /// All that a node needs to serve a switch.
 #[derive(Clone)]
-pub(super) struct Post {
+pub(super) struct Parts {
     pub(super) switch: Arc<Switch>,
     pub(super) links: Arc<Links>,
     pub(super) known: Known,
@@ -92,9 +92,9 @@ pub(super) struct Serving {
 }
 
 impl Serving {
-    pub(super) fn begin(post: Post) -> Self {
+    pub(super) fn begin(parts: Parts) -> Self {
         let leases = Arc::default();
-        Self { work: Box::pin(serve(post, Arc::clone(&leases))), leases }
+        Self { work: Box::pin(serve(parts, Arc::clone(&leases))), leases }
     }
 
     /// Works until something breaks, and says what.
@@ -108,14 +108,14 @@ impl Serving {
     }
 }
 
-async fn serve(post: Post, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
-    match attach(&post).await {
+async fn serve(parts: Parts, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
+    match attach(&parts).await {
         Ok((attachment, events, leases)) => {
             let leases = shared_leases.get_or_init(|| leases);
-            keep(&post, &attachment, &events, leases).await
+            keep(&parts, &attachment, &events, leases).await
         }
         Err(loss) => {
-            if post.gate.is_refused() {
+            if parts.gate.is_refused() {
                 // The session reads the gate meanwhile, and ends this if the node has lost it:
                 // nothing is wrong with the switch.
                 sleep(Duration::from_millis(GATE_ANSWER_MS)).await;
@@ -126,18 +126,18 @@ async fn serve(post: Post, shared_leases: Arc<OnceLock<Leases>>) -> Loss {
 }
 
 /// Listens to the switch, reads its channels, and lets commands through.
-async fn attach(post: &Post) -> Result<(Arc<Attachment>, Connection, Leases), Loss> {
-    let Post { switch, connection, .. } = post;
-    let (connection, gate) = (connection.clone(), post.gate.clone());
+async fn attach(parts: &Parts) -> Result<(Arc<Attachment>, Connection, Leases), Loss> {
+    let Parts { switch, connection, .. } = parts;
+    let (connection, gate) = (connection.clone(), parts.gate.clone());
     // One after the other: FreeSWITCH can crash if its first two scripts start at the same time
     // (`tests/fixtures/freeswitch/README.md`, "Commands that bite").
-    let leases = Leases::begin(switch.clone(), post.started).await?;
+    let leases = Leases::begin(switch.clone(), parts.started).await?;
     let attachment =
         Attachment::begin(connection, gate, switch.answers.clone(), &switch.config).await?;
     let attachment = Arc::new(attachment);
     switch.table().fenced_by(attachment.fence());
-    let inventory = Arc::new(Inventory::new(switch.clone(), post.gate.tenure().to_string())?);
-    let (hearing, listener, reported) = (switch.clone(), post.listener.clone(), inventory.clone());
+    let inventory = Arc::new(Inventory::new(switch.clone(), parts.gate.tenure().to_string())?);
+    let (hearing, listener, reported) = (switch.clone(), parts.listener.clone(), inventory.clone());
     let sink: EventSink = Box::new(move |event| {
         let (services, name) = (&hearing.services, &hearing.config.name);
         services.iter().for_each(|service| service.witness(name, event));
@@ -157,13 +157,13 @@ async fn attach(post: &Post) -> Result<(Arc<Attachment>, Connection, Leases), Lo
     #[cfg(feature = "planted")]
     if switch.host.planted == Some(crate::planted::Planted::AnswersHastily) {
         switch.attach(attachment.clone());
-        post.links.set(switch, SwitchLink::Attached, &post.known);
+        parts.links.set(switch, SwitchLink::Attached, &parts.known);
     }
     if !take_over(switch, &attachment, &inventory, &leases).await? {
         Box::pin(rebuild(switch, &attachment)).await?;
     }
     switch.attach(attachment.clone());
-    post.links.set(switch, SwitchLink::Attached, &post.known);
+    parts.links.set(switch, SwitchLink::Attached, &parts.known);
     let (channels, fence) = (switch.table().len(), attachment.fence().word());
     tracing::info!(switch = switch.config.name, channels, fence, "attached");
     Ok((attachment, events, leases))
@@ -192,12 +192,12 @@ async fn take_over(
 }
 
 async fn keep(
-    post: &Post,
+    parts: &Parts,
     attachment: &Arc<Attachment>,
     events: &Connection,
     leases: &Leases,
 ) -> Loss {
-    let switch = &post.switch;
+    let switch = &parts.switch;
     let api = SwitchApi(attachment.clone());
     let services = switch.services.iter();
     let services = services.map(|service| service.serve(&switch.config.name, api.clone()));
@@ -209,7 +209,7 @@ async fn keep(
         // Before owners are appointed: whoever has just come has a lease by then.
         () = leases.keep() => ended("the task that renews leases"),
         () = reconcile_forever(switch, attachment) => ended("the task that compares the channels"),
-        () = Box::pin(keep_calls_owned(switch.clone(), post.started)) => {
+        () = Box::pin(keep_calls_owned(switch.clone(), parts.started)) => {
             ended("the task that assigns owners")
         }
         () = watch_owners(switch.clone()) => ended("the task that looks after call owners"),

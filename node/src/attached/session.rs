@@ -16,7 +16,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::serving::{Post, Serving};
+use super::serving::{Parts, Serving};
 use super::standing::SwitchMembers;
 use super::supervisor::Supervisor;
 use crate::cluster::{Members, SwitchLink, SwitchTrouble};
@@ -228,7 +228,7 @@ impl<'a> Session<'a> {
                 );
             }
             Effect::Taken(from) => self.note_taken(from),
-            Effect::Attach(tenure) => self.serving = Some(Serving::begin(self.post(tenure))),
+            Effect::Attach(tenure) => self.serving = Some(Serving::begin(self.parts(tenure))),
             Effect::Detach(why) => self.detach(why, view).await,
             Effect::End => {}
         }
@@ -312,9 +312,9 @@ impl<'a> Session<'a> {
         }
     }
 
-    fn post(&self, tenure: Tenure) -> Post {
+    fn parts(&self, tenure: Tenure) -> Parts {
         let switch = &self.supervisor.switch.config.name;
-        Post {
+        Parts {
             switch: self.supervisor.switch.clone(),
             links: self.supervisor.links.clone(),
             known: self.supervisor.known.clone(),

@@ -23,11 +23,11 @@ const REALM: &str = "fipple_phones.";
 
 /// The realm of the notes about unknown logins is this prefix and the ID of the account whose realm
 /// they named, or `none`.
-const STRANGERS: &str = "fipple_strangers.";
+const UNKNOWN_LOGINS: &str = "fipple_strangers.";
 
 /// How many of these notes an account has. Scanners try thousands of names, so a new one replaces
 /// the note in its slot.
-const STRANGER_SLOTS: u8 = 16;
+const UNKNOWN_LOGIN_SLOTS: u8 = 16;
 
 /// Notes that wait for the switch. Strangers who guess passwords cause one each, so further ones
 /// are dropped.
@@ -70,7 +70,7 @@ pub(crate) struct Absence {
 
 /// A login that no phone has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Stranger {
+pub(crate) struct UnknownLogin {
     pub(crate) username: String,
     pub(crate) realm: String,
     /// False if no account has the realm.
@@ -117,9 +117,9 @@ impl Absences {
                 Some(phone) => phone,
                 None if is_name(&user) && is_name(&realm) => {
                     let account = self.directory.account_of(&realm).await?;
-                    let slot = md5::compute(format!("{user}@{realm}"))[0] % STRANGER_SLOTS;
+                    let slot = md5::compute(format!("{user}@{realm}"))[0] % UNKNOWN_LOGIN_SLOTS;
                     let (place, text) = (
-                        strangers_of(account.as_deref()),
+                        realm_of_unknown_logins(account.as_deref()),
                         format!("{at_ms} {user} {realm} {address}"),
                     );
                     api.run(&format!("hash insert/{place}/{slot}/{text}")).await?;
@@ -205,27 +205,27 @@ pub(crate) fn read_notes(account: &str, answer: &str) -> BTreeMap<String, Absenc
     answer.lines().filter_map(note).collect()
 }
 
-fn strangers_of(account: Option<&str>) -> String {
-    format!("{STRANGERS}{}", account.unwrap_or("none"))
+fn realm_of_unknown_logins(account: Option<&str>) -> String {
+    format!("{UNKNOWN_LOGINS}{}", account.unwrap_or("none"))
 }
 
 /// The command with which a switch tells the unknown logins in an account's realm, or in the realms
 /// that no account has.
-pub(crate) fn strangers_command(account: Option<&str>) -> String {
-    format!("hash_dump db {}", strangers_of(account))
+pub(crate) fn unknown_logins_command(account: Option<&str>) -> String {
+    format!("hash_dump db {}", realm_of_unknown_logins(account))
 }
 
 /// The logins in its answer.
-pub(crate) fn read_strangers(account: Option<&str>, answer: &str) -> Vec<Stranger> {
-    let beginning = format!("D/{}_", strangers_of(account));
-    let stranger = |line: &str| {
+pub(crate) fn read_unknown_logins(account: Option<&str>, answer: &str) -> Vec<UnknownLogin> {
+    let beginning = format!("D/{}_", realm_of_unknown_logins(account));
+    let login = |line: &str| {
         let (_, text) = line.strip_prefix(&beginning)?.split_once('/')?;
         let mut words = text.split_whitespace().map(str::to_owned);
         let (at_ms, username, realm) = (words.next()?.parse().ok()?, words.next()?, words.next()?);
         let (address, is_realm_known) = (words.next().unwrap_or_default(), account.is_some());
-        Some(Stranger { username, realm, is_realm_known, at_ms, address })
+        Some(UnknownLogin { username, realm, is_realm_known, at_ms, address })
     };
-    answer.lines().filter_map(stranger).collect()
+    answer.lines().filter_map(login).collect()
 }
 
 #[cfg(test)]

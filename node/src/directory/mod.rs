@@ -36,7 +36,7 @@ use phone::{Phone, is_name, name_of_device};
 use request::Request;
 
 pub(crate) use absences::{
-    Absences, Stranger, notes_command, read_notes, read_strangers, strangers_command,
+    Absences, UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
 pub(crate) use answer::NOT_FOUND;
 pub(crate) use changes::{log_out, read_configuration};

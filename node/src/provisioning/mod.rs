@@ -58,7 +58,7 @@ pub(crate) struct File {
 }
 
 /// What a phone asks for, and what is known about it.
-pub(crate) struct Asking<'a> {
+pub(crate) struct FileRequest<'a> {
     pub(crate) account: &'a str,
     pub(crate) key: &'a str,
     pub(crate) file: &'a str,
@@ -81,8 +81,8 @@ impl Provisioning {
 
     /// The file that a phone asks for by its MAC address. None if there is no such file, or the key
     /// is not the right one.
-    pub(crate) async fn file(&self, asking: &Asking<'_>) -> Result<Option<File>, Error> {
-        let Asking { account, key, file, agent, .. } = *asking;
+    pub(crate) async fn file(&self, request: &FileRequest<'_>) -> Result<Option<File>, Error> {
+        let FileRequest { account, key, file, agent, .. } = *request;
         let (database, wanted) = (format!("account.{account}"), mac_in(file));
         if wanted.is_none() && file != BOOK {
             return Ok(None);
@@ -93,7 +93,7 @@ impl Provisioning {
             (Some(Holder::Device(device)), _) => {
                 (self.read(&database, &device).await?.unwrap_or_default(), Some(key.to_owned()))
             }
-            (Some(Holder::Account), Some(mac)) => self.admit(&database, mac, asking).await?,
+            (Some(Holder::Account), Some(mac)) => self.admit(&database, mac, request).await?,
             _ => return Ok(None),
         };
         let mac = mac_address(&fields).filter(|own| wanted.is_none_or(|wanted| wanted == *own));
@@ -101,7 +101,7 @@ impl Provisioning {
             return Ok(None);
         };
         let Some(own_key) = own_key else { return Ok(brand.file(None, file)) };
-        let phone = self.phone(asking, &account_fields, &fields, &own_key).await?;
+        let phone = self.phone(request, &account_fields, &fields, &own_key).await?;
         Ok(phone.and_then(|phone| brand.file(Some(&phone), file)))
     }
 
@@ -111,22 +111,22 @@ impl Provisioning {
         &self,
         database: &str,
         mac: &str,
-        asking: &Asking<'_>,
+        request: &FileRequest<'_>,
     ) -> Result<(Fields, Option<String>), Error> {
         let Some((device, fields)) = self.find(database, mac).await? else {
-            self.note(database, mac, asking).await?;
+            self.note(database, mac, request).await?;
             return Ok((Fields::new(), None));
         };
         let own_key = self.enrol(database, &device, &fields).await?;
         if own_key.is_some() {
-            self.forget(asking.account, mac).await?;
+            self.forget(request.account, mac).await?;
         } else {
             tracing::warn!(
-                account = asking.account, %device, %mac,
+                account = request.account, %device, %mac,
                 "a phone that is set up asks for its configuration with the account's key. If it \
                  was reset, run `fipple phone provision`"
             );
-            self.note(database, mac, asking).await?;
+            self.note(database, mac, request).await?;
         }
         Ok((fields, own_key))
     }
@@ -190,12 +190,12 @@ impl Provisioning {
 
     async fn phone(
         &self,
-        asking: &Asking<'_>,
+        request: &FileRequest<'_>,
         account_fields: &Fields,
         fields: &Fields,
         key: &str,
     ) -> Result<Option<Phone>, Error> {
-        let (account, database) = (asking.account, &format!("account.{}", asking.account));
+        let (account, database) = (request.account, &format!("account.{}", request.account));
         let text = |fields: &Fields, path: [&str; 2]| {
             fields.get(path[0]).and_then(|one| one.get(path[1])?.as_str()).map(str::to_owned)
         };
@@ -226,7 +226,7 @@ impl Provisioning {
             realm: realm.to_owned(),
             switch: text(account_fields, ["provision", "registrar"]).unwrap_or_default(),
             url: format!("{}/provision/{account}/{key}/", base.trim_end_matches('/')),
-            model: model.as_deref().unwrap_or(asking.agent).to_ascii_uppercase(),
+            model: model.as_deref().unwrap_or(request.agent).to_ascii_uppercase(),
             language: language.to_ascii_lowercase(),
             clock: Clock::of(inherited("timezone"), self.host.clock.unix_ms()),
             keys: keys(account, fields),

@@ -4,7 +4,7 @@
 use fipple_crdt::{Edit, Write};
 use serde_json::{Map, Value, json};
 
-use super::{Asking, Fields, Provisioning};
+use super::{Fields, FileRequest, Provisioning};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
 
@@ -38,7 +38,7 @@ impl Provisioning {
         &self,
         database: &str,
         mac: &str,
-        asking: &Asking<'_>,
+        request: &FileRequest<'_>,
     ) -> Result<(), Error> {
         let noted = self.noted(database).await?;
         let (listed, expired): (Vec<_>, Vec<_>) =
@@ -49,8 +49,8 @@ impl Provisioning {
         let mut phones: Map<_, _> =
             expired.into_iter().map(|(mac, _)| (mac.clone(), Value::Null)).collect();
         let phone = json!({
-            "user_agent": asking.agent.chars().take(AGENT_MAX).collect::<String>(),
-            "address": asking.address,
+            "user_agent": request.agent.chars().take(AGENT_MAX).collect::<String>(),
+            "address": request.address,
             "since_ms": self.documents.now_ms(),
         });
         phones.insert(mac.to_owned(), phone);

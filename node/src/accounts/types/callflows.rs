@@ -167,8 +167,8 @@ static CLOSURE: Kind = Kind::Object(&[
     formed("until", "The last day, if there are several", 10, 10, Form::Date),
     flag("yearly", "Whether it is closed on these days each year"),
 ]);
-const BY_HAND: Field = flag("enabled", "Overrides the times: always on or always off");
-const BY_HAND_UNTIL: Field =
+const OVERRIDE: Field = flag("enabled", "Overrides the times: always on or always off");
+const OVERRIDE_UNTIL: Field =
     integer("enabled_until", "When `enabled` ends, in Gregorian seconds", 0, INTEGER_MAX);
 static RULE_FIELDS: [Field; 14] = [
     name("The name"),
@@ -192,8 +192,8 @@ static RULE_FIELDS: [Field; 14] = [
     integer("start_date", "The first day, in Gregorian seconds", 0, INTEGER_MAX),
     integer("time_window_start", "The start, in seconds after midnight", 0, 86_400),
     integer("time_window_stop", "The end, in seconds after midnight", 0, 86_400),
-    BY_HAND,
-    BY_HAND_UNTIL,
+    OVERRIDE,
+    OVERRIDE_UNTIL,
 ];
 pub(super) const TEMPORAL_RULES: Type = kind(
     ("temporal_rule", "temporal_rules"),
@@ -206,8 +206,8 @@ pub(super) const TEMPORAL_RULES: Type = kind(
 static RULE_SET_FIELDS: [Field; 4] = [
     name("The name"),
     list("temporal_rules", "The IDs of the time rules", &ID),
-    BY_HAND,
-    BY_HAND_UNTIL,
+    OVERRIDE,
+    OVERRIDE_UNTIL,
 ];
 pub(super) const TEMPORAL_RULES_SETS: Type = kind(
     ("temporal_rule_set", "temporal_rules_sets"),

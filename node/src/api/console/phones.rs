@@ -9,7 +9,7 @@ use super::all_of;
 use crate::accounts::{Caller, Rejection};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
-use crate::api::phone_states::strangers;
+use crate::api::phone_states::unknown_logins;
 use crate::api::route::Access::AccountAdmin;
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
@@ -63,9 +63,9 @@ async fn forget(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn refused(request: AccountRequest) -> Result<Response, Failure> {
-    let mut all = strangers(&request.state, Some(request.account())).await;
+    let mut all = unknown_logins(&request.state, Some(request.account())).await;
     if *request.caller()? == Caller::Operator {
-        all.extend(strangers(&request.state, None).await);
+        all.extend(unknown_logins(&request.state, None).await);
     }
     all.sort_by_key(|login| std::cmp::Reverse(login.at_ms));
     Ok(Success::ok(&all)?.into_response())
