@@ -56,6 +56,10 @@ const DELETE: &str = "delete";
 /// The category that creates people, each with a phone, a mailbox and an extension.
 const PEOPLE: &str = "people";
 
+fn too_long() -> String {
+    format!("has more than {ROWS_MAX} lines: split the file")
+}
+
 pub(super) fn routes() -> Vec<Route> {
     let one = below("tasks/{id}");
     let file_route = |name: &str, summary: &str| {
@@ -146,7 +150,7 @@ fn invalid(path: &str, why: impl Into<String>) -> Failure {
 fn read(file: &[u8], category: &str, action: &str) -> Result<(Vec<String>, Vec<Row>), Failure> {
     let Sheet { mut headings, rows } = Sheet::read(file).map_err(|why| invalid("csv", why))?;
     if rows.len() > ROWS_MAX {
-        return Err(invalid("csv", format!("has more than {ROWS_MAX} lines: split the file")));
+        return Err(invalid("csv", too_long()));
     }
     // People delete with the list that they have exported.
     for heading in headings.iter_mut().filter(|_| action == DELETE) {

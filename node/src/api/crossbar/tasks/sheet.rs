@@ -1,12 +1,8 @@
-//! Reads a CSV file as spreadsheets save it: in any of their encodings, with any separator, and
-//! with empty rows.
+//! The headings and rows of a task's file.
 
-use csv::{ReaderBuilder, Trim};
-use encoding_rs::WINDOWS_1252;
+pub(super) use fipple_sheet::Row;
 
-use crate::text::decode;
-
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+use super::{ROWS_MAX, too_long};
 
 /// What people call the row with a sum, below their list.
 const TOTALS: [&str; 5] = ["total", "sum", "summe", "gesamt", "totale"];
@@ -17,35 +13,19 @@ pub(super) struct Sheet {
     pub(super) rows: Vec<Row>,
 }
 
-pub(super) struct Row {
-    /// As the spreadsheet shows it.
-    pub(super) number: usize,
-    pub(super) cells: Vec<String>,
-}
-
 impl Sheet {
     /// # Errors
     /// What is wrong with the file, and what to do.
     pub(super) fn read(file: &[u8]) -> Result<Self, String> {
-        if file.starts_with(b"PK\x03\x04") || file.starts_with(b"\xd0\xcf\x11\xe0") {
-            return Err("this is a workbook: save it as CSV".to_owned());
-        }
-        // Excel's plain "CSV" has the encoding of Windows.
-        let text = decode(file).unwrap_or_else(|_| WINDOWS_1252.decode(file).0.into_owned());
-        let text = text.replace("\r\n", "\n").replace('\r', "\n");
-        let (separator, text) = separator_of(&text);
-        let mut reader = ReaderBuilder::new();
-        reader.delimiter(separator).trim(Trim::All).has_headers(false).flexible(true);
-        let (mut rows, mut number) = (Vec::new(), 0);
-        for record in reader.from_reader(text.as_bytes()).records() {
-            let record = record.map_err(|error| error.to_string())?;
-            // The reader skips empty lines, which are rows too.
-            let start = record.position().map_or(0, |position| position.byte() as usize);
-            number += 1 + text.bytes().skip(start).take_while(|byte| *byte == b'\n').count();
-            if record.iter().any(|cell| !cell.is_empty()) {
-                rows.push(Row { number, cells: record.iter().map(plain).collect() });
+        let mut rows = Vec::new();
+        fipple_sheet::read(file, |row| {
+            // A small workbook can have millions. The headings and a total are rows too.
+            if rows.len() == ROWS_MAX + 2 {
+                return Err(too_long());
             }
-        }
+            rows.push(row);
+            Ok(())
+        })?;
         let is_total = |row: &mut Row| {
             let first = row.cells.iter().find(|cell| !cell.is_empty());
             first.is_some_and(|cell| TOTALS.contains(&cell.to_lowercase().trim_end_matches(':')))
@@ -67,23 +47,6 @@ impl Sheet {
             None => Ok(Self { headings, rows }),
         }
     }
-}
-
-/// The separator, and the text without the line `sep=;` that may name it.
-fn separator_of(text: &str) -> (u8, &str) {
-    let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
-    if let [b's', b'e', b'p', b'=', separator, ..] = first.trim_start_matches('"').as_bytes() {
-        return (*separator, rest);
-    }
-    let headings = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-    let count = |separator: &u8| headings.bytes().filter(|byte| byte == separator).count();
-    let found = SEPARATORS.into_iter().filter(|one| count(one) > 0).max_by_key(count);
-    (found.unwrap_or(b','), text)
-}
-
-/// A cell without what keeps a spreadsheet from taking it for a number: `="0301"`.
-fn plain(cell: &str) -> String {
-    cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')).unwrap_or(cell).to_owned()
 }
 
 #[cfg(test)]
