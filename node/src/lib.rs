@@ -43,9 +43,12 @@ mod outside;
 mod packed;
 mod provisioning;
 mod questions;
+mod rates;
 mod records;
 mod routing;
 mod shares;
+#[cfg(feature = "sinks")]
+mod sinks;
 mod sounds;
 mod stories;
 mod support;

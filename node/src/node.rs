@@ -39,6 +39,7 @@ use crate::notices::Notices;
 #[cfg(feature = "webhooks")]
 use crate::outbox::Outbox;
 use crate::provisioning::Provisioning;
+use crate::rates::Rates;
 use crate::records::{Records, words};
 use crate::routing::{Expiry, Router};
 use crate::sounds::Sounds;
@@ -105,10 +106,12 @@ impl Node {
         let events = Events::new(&host, documents.clone());
         let log = Log::new(host.clone(), id, config.record_days, words::of_call);
         let announcer = Announcer::new(documents.clone(), log.clone());
+        let rates = Rates::new(host.clone(), documents.clone());
         let router = Router::new(
             host.clone(),
             documents.clone(),
             carriers,
+            rates.clone(),
             sounds.clone(),
             events.clone(),
             announcer.clone(),
@@ -241,6 +244,8 @@ impl Node {
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
             phones,
+            #[cfg(feature = "rates")]
+            rates,
             records: records.clone(),
             log: log.clone(),
             events,

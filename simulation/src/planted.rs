@@ -113,7 +113,7 @@ pub(crate) fn plant_in_scripts(
         }
         PlantedBug::UnpaidCalls => {
             let leg = "\"outbound_redirect_fatal=true,";
-            ("fipple_legs.lua", leg, format!("{leg}fipple_payer=,"))
+            ("fipple_outside.lua", leg, format!("{leg}fipple_payer=,"))
         }
         PlantedBug::EndlessForwards => {
             ("fipple_legs.lua", "outbound_redirect_info=true,", String::new())

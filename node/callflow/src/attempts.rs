@@ -85,14 +85,14 @@ impl Attempts {
         let (outcome, is_failover) = (turn.outcome, last % 2 == 1);
         let trail = match &outcome.forwarded {
             Some((device, number)) => before.forwarded(turn, device, number)?,
-            None if is_final(outcome) => return None,
-            // The cause is that of one leg only, and it may have been a phone's.
-            None if before.ringing(turn, members, is_failover).legs.len() > 1
-                && !is_refused_by_carrier(outcome) =>
-            {
-                return None;
+            None => {
+                let has_ended = match &before.ringing(turn, members, is_failover).legs[..] {
+                    [leg] => is_final(outcome, &leg.codes),
+                    // The cause is that of one leg only, and it may have been a phone's.
+                    _ => !is_refused_by_carrier(outcome),
+                };
+                (!has_ended).then(|| Trail { gateway: before.gateway + 1, ..before })?
             }
-            None => Trail { gateway: before.gateway + 1, ..before },
         };
         let ringing = trail.ringing(turn, members, is_failover);
         if let Some(number) = ringing.sent_on.clone().filter(|_| ringing.legs.is_empty()) {

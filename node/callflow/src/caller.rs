@@ -1,6 +1,7 @@
 //! Who seems to call.
 
 use crate::engine::{Fields, Turn, flag, object, text};
+use crate::number::NATIONAL_MIN;
 use crate::text::{name, number};
 use crate::users::user_of;
 
@@ -44,6 +45,17 @@ impl<'a> Party<'a> {
         self.settings.iter().find_map(|one| object(one, "call_forward"))
     }
 
+    /// The party's public number, if it sends a caller from outside on to the public network.
+    pub(crate) fn forwarding_number(&self, turn: &Turn<'_>) -> Option<String> {
+        let dialled = Some(&turn.route.number).filter(|dialled| {
+            // After a transfer, this is where the caller is sent.
+            dialled.starts_with('+') && turn.route.hops == 0 && turn.facts.actor.is_none()
+        });
+        let own = Some(self.caller_id("external").number).filter(|own| !own.is_empty());
+        own.or_else(|| dialled.map(|dialled| number(dialled)))
+            .filter(|_| turn.facts.device.is_none())
+    }
+
     /// The caller ID of this kind: `internal`, `external` or `emergency`. What is not set is empty.
     pub(crate) fn caller_id(&self, kind: &str) -> Caller {
         let part = |part| {
@@ -81,6 +93,11 @@ impl Caller {
 
     fn as_called(turn: &Turn<'_>) -> Self {
         Self { name: name(&turn.facts.caller_name), number: number(&turn.facts.caller_number) }
+    }
+
+    /// Whether the number means nothing outside the account.
+    pub(crate) fn is_extension(&self) -> bool {
+        self.number.len() < NATIONAL_MIN && self.number.bytes().all(|byte| byte.is_ascii_digit())
     }
 
     /// Fills what is empty.

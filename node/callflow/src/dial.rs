@@ -6,6 +6,7 @@
 
 use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::caller::{Caller, Party};
+use crate::carriers::Codes;
 use crate::engine::{Application, Turn, number};
 use crate::flow::STEP_MAX_BYTES;
 use crate::music::{HOLD_MUSIC, music};
@@ -61,6 +62,10 @@ pub(crate) struct Leg {
     pub(crate) patience: Option<u64>,
     /// What the caller hears while this phone holds the call, if it is not the switch's music.
     pub(crate) music: Option<String>,
+    /// What a carrier's settings add, each as `name=value` and fit for a dial string.
+    pub(crate) variables: Vec<String>,
+    /// What its carrier means by SIP statuses.
+    pub(crate) codes: Codes,
 }
 
 /// A call to one or more phones, of which the first to answer gets the caller.
@@ -198,6 +203,23 @@ impl Target {
 }
 
 impl Leg {
+    /// A leg that rings at once, for so many seconds.
+    pub(crate) fn new(target: Target, timeout: u64) -> Self {
+        Self {
+            target,
+            delay: 0,
+            timeout,
+            caller: None,
+            asks_for_key: false,
+            recording: None,
+            payer: None,
+            patience: None,
+            music: None,
+            variables: Vec::new(),
+            codes: Codes::default(),
+        }
+    }
+
     /// Whether it goes to the public network.
     pub(crate) fn is_outside(&self) -> bool {
         matches!(self.target, Target::Outside { .. })
@@ -234,6 +256,7 @@ impl Leg {
             variables.push(format!("{ANSWERED}={recording}"));
         }
         variables.extend(self.music.iter().map(|music| format!("{HOLD_MUSIC}={music}")));
+        variables.extend(self.variables.iter().cloned());
         Some(format!("[{}]", variables.join(",")))
     }
 }

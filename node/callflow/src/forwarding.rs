@@ -2,7 +2,7 @@
 //! somebody presses "forward" on them.
 
 use crate::caller::{Caller, Party, keeps_caller};
-use crate::carriers::{gateways, is_barred, meant};
+use crate::carriers::{Outgoing, gateways, is_barred, meant};
 use crate::dial::Leg;
 use crate::engine::{FORWARDINGS_MAX, Fields, Turn, Wanted, flag, object, text};
 use crate::number::Class;
@@ -60,25 +60,23 @@ impl Forwarding<'_> {
         if is_unwanted || is_barred(turn, self.party, number) {
             return false;
         }
-        let Some(gateway) = gateways(turn, number, &[]).into_iter().nth(self.gateway) else {
+        let caller = |_: &str| -> Caller {
+            let first = Caller::outside(turn, "external");
+            match keeps_caller(Some(self.settings)) {
+                true => first,
+                false => self.party.caller_id("external").or(first),
+            }
+        };
+        let forwarder = self.party.forwarding_number(turn);
+        let call = Outgoing { number, flags: &[], caller: &caller, forwarder };
+        let Some(gateway) = gateways(turn, &call).into_iter().nth(self.gateway) else {
             return false;
         };
-        let caller = Caller::outside(turn, "external");
-        let caller = if keeps_caller(Some(self.settings)) {
-            caller
-        } else {
-            self.party.caller_id("external").or(caller)
-        };
         let leg = Leg {
-            target: gateway.target,
             delay: self.member.delay,
-            timeout: self.member.timeout,
-            caller: Some(caller),
+            caller: Some(gateway.caller.clone()),
             asks_for_key: flag(self.settings, "require_keypress") != Some(false),
-            recording: None,
-            payer: Some(self.member.device.clone()),
-            patience: gateway.patience,
-            music: None,
+            ..gateway.leg(self.member.timeout, Some(self.member.device.clone()))
         };
         add(&mut ringing.legs, leg);
         true

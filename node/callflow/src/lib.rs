@@ -30,7 +30,7 @@ pub use action::{
     Action, BRIDGE_TIMEOUT_MAX_SECONDS, CollectDigits, DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS,
     DIGITS_TRIES_MAX, InvalidField, RECORD_MAX_SECONDS,
 };
-pub use carriers::gateway_name;
+pub use carriers::{COST, NUMBER_FORMATS, PRICE, RATED_NUMBER, carrier_problems, gateway_name};
 pub use cause::is_cause;
 pub use flow::{FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, Flow, InvalidFlow, STEP_MAX_BYTES, Step};
 pub use holidays::{REGIONS, holidays};

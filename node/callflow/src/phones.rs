@@ -95,16 +95,11 @@ fn forwarding<'a>(party: &Party<'a>, is_direct: bool) -> Option<&'a Fields> {
 pub(crate) fn phone(turn: &Turn<'_>, device: &Fields, party: &Party<'_>, member: &Member) -> Leg {
     let name = object(device, "sip").map_or("", |sip| text(sip, "username"));
     Leg {
-        target: Target::Phone(name.to_owned()),
         delay: member.delay,
-        timeout: member.timeout,
-        caller: None,
-        asks_for_key: false,
         recording: Recording::wanted_by(party, "inbound", turn.facts.device.is_some())
             .application(turn),
-        payer: None,
-        patience: None,
         music: music(turn, party.settings.iter().copied()),
+        ..Leg::new(Target::Phone(name.to_owned()), member.timeout)
     }
 }
 

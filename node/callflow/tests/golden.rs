@@ -210,7 +210,12 @@ fn outcome(result: &str) -> Outcome {
         [cause, rest @ ..] => {
             let status = rest.first().map(|status| status.parse().unwrap());
             let disposition = cause.replace("answered", "SUCCESS");
-            Outcome { disposition, status, ..Outcome::default() }
+            Outcome {
+                disposition,
+                status,
+                has_rung: rest.contains(&"ringing"),
+                ..Outcome::default()
+            }
         }
         [] => Outcome::default(),
     }

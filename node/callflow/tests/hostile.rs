@@ -5,10 +5,13 @@
 
 mod world;
 
+use std::sync::LazyLock;
+
 use fipple_callflow::engine::{Application, Facts, Outcome, Route};
 use fipple_callflow::{MESSAGE, PREFIX};
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
+use regex_lite::Regex;
 use serde_json::{Value, json};
 use world::{Event, World};
 
@@ -36,9 +39,11 @@ const VARIABLES: [&str; 19] = [
 ];
 
 /// The variables of single legs.
-const LEG_VARIABLES: [&str; 9] = [
+const LEG_VARIABLES: [&str; 12] = [
     "execute_on_pre_bridge_fipple",
+    "fipple_may_rest",
     "fipple_payer",
+    "fipple_retry",
     "group_confirm_file",
     "group_confirm_key",
     "group_confirm_timeout",
@@ -46,6 +51,7 @@ const LEG_VARIABLES: [&str; 9] = [
     "leg_timeout",
     "origination_caller_id_name",
     "origination_caller_id_number",
+    "sip_cid_type",
 ];
 
 fn callflows() -> Vec<Value> {
@@ -216,7 +222,7 @@ fn check(application: &Application) {
     }
     let words = argument.split(' ').count();
     match name.as_str() {
-        "bridge" => check_dial_string(argument),
+        "bridge" => check_dial_string(&without_identities(argument)),
         "read" => assert_eq!(words, 7, "{argument}"),
         "record" => assert!(words == 4 && argument.starts_with("/sounds/acme/"), "{argument}"),
         "mkdir" => assert!(words == 1 && argument.starts_with("/sounds/acme/"), "{argument}"),
@@ -234,6 +240,17 @@ fn check(application: &Application) {
         let sound = sound.trim_start_matches("file_string://");
         assert!(sound.starts_with("/sounds/acme/") && !sound.contains(".."), "{argument}");
     }
+}
+
+/// Removes the headers that name a number, if they have exactly their form. Nothing else may have
+/// their signs.
+fn without_identities(text: &str) -> String {
+    static HEADER: LazyLock<Regex> = LazyLock::new(|| {
+        let address = "<sip:[A-Za-z0-9+*#._-]*@[A-Za-z0-9._-]+>";
+        let diversion = format!("Diversion={address};reason=unknown;counter=1");
+        Regex::new(&format!(",sip_h_(?:P-Asserted-Identity={address}|{diversion})")).unwrap()
+    });
+    HEADER.replace_all(text, "").into_owned()
 }
 
 /// Takes the dial string apart as the switch does. Quotes and backslashes would change the rules.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use fipple_callflow::carrier_problems;
 use fipple_callflow::engine::silent_member;
 use fipple_crdt::{Entry, Revision, Write};
 use serde_json::{Map, Value, json};
@@ -11,8 +12,8 @@ use super::lists::summary;
 use super::numbers::{MAY_ADD, number_of};
 use super::rights::check_from_above;
 use super::types::{
-    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RECORDING, TASK, TYPES, Type, USER, WHITELABEL,
-    type_of_collection,
+    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES, Type,
+    USER, WHITELABEL, type_of_collection,
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
@@ -310,6 +311,7 @@ impl Accounts {
         self.tidy_new_numbers(place, &Map::new(), &mut fields).await?;
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
         self.check_may_permit(&requester.caller, &Map::new(), &fields).await?;
+        self.check_ratedeck(&requester.caller, place, &Map::new(), &fields).await?;
         self.count_large(&requester.caller, &fields)?;
         let at_s = self.now_ms()? / 1_000 + GREGORIAN_S;
         let own = json!({ TYPE_INDEX: place.kind.name, "pvt_created": at_s, "pvt_modified": at_s });
@@ -391,6 +393,7 @@ impl Accounts {
             reach.check_change(place.kind.name, &before, &after)?;
             check_from_above(&requester.caller, place, &before, &after)?;
             self.check_may_permit(&requester.caller, &before, &after).await?;
+            self.check_ratedeck(&requester.caller, place, &before, &after).await?;
             check_claims(place.kind, &before, &after)?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
             self.tidy_new_numbers(place, &before, &mut after).await?;
@@ -438,6 +441,8 @@ impl Accounts {
         }
         if place.kind.name == USER {
             self.disable_phones(requester, place).await?;
+        } else if place.kind.name == RATEDECK {
+            self.check_unused(place).await?;
         }
         let write = Write::new(database_of(place.account), place.id, fipple_crdt::Edit::Delete);
         let write = Write { expected, ..write };
@@ -480,7 +485,15 @@ fn check(
         let new = silent_members(&after["flow"]).into_iter().find(|why| !had.contains(why))?;
         Some(Problems::one("flow", "invalid", new)).filter(|_| kind.name == CALLFLOW)
     };
-    problems.or_else(silent).map_or(Ok(()), |problems| Err(Rejection::Invalid(problems)))
+    let ignored = || {
+        let had = before.as_object().map(carrier_problems).unwrap_or_default();
+        let (field, why) = carrier_problems(shown).into_iter().find(|one| !had.contains(one))?;
+        Some(Problems::one(field, "invalid", why)).filter(|_| kind.name == RESOURCE)
+    };
+    problems
+        .or_else(silent)
+        .or_else(ignored)
+        .map_or(Ok(()), |problems| Err(Rejection::Invalid(problems)))
 }
 
 /// Why members of the groups in a flow can never ring.

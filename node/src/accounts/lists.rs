@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
 
-use super::types::{ACCOUNT, Type, USER};
+use super::types::{ACCOUNT, RATEDECK, Type, USER};
 use super::webhook_login;
 use crate::documents::redacted;
+use crate::rates::Stored;
 
 /// A document with the fields that lists show.
 pub(super) fn summary(kind: &Type, id: &str, mut fields: Map<String, Value>) -> Value {
@@ -43,6 +44,7 @@ fn computed(kind: &str, fields: &Map<String, Value>) -> Value {
             json!({ "endpoints": members, "features": features(fields) })
         }
         "media" => json!({ "is_prompt": fields.contains_key("prompt_id") }),
+        RATEDECK => Stored::shown(fields),
         "webhook" => {
             let is_disabled = field("enabled") == Some(false.into());
             json!({ "disable_reason": field("last_problem").filter(|_| is_disabled) })

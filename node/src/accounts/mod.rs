@@ -26,6 +26,7 @@ mod passwords;
 #[cfg(feature = "console")]
 pub(crate) mod people;
 pub(crate) mod quantities;
+mod ratedecks;
 pub(crate) mod rates;
 mod recovery;
 mod rejection;

@@ -6,11 +6,12 @@ use serde_json::{Map, Value, json};
 use super::collections::{refusal, unknown};
 use super::credentials::whitelabel_realm;
 use super::field::Field;
-use super::types::{TASK, USER, WHITELABEL};
+use super::types::{RATEDECK, TASK, USER, WHITELABEL};
 use super::validation::{correct, validate};
 use super::{Accounts, DATABASE, PRIVATE, Place, Reach, Rejection, Requester, database_of};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
+use crate::rates::delete_parts;
 
 /// The kind of documents with files, such as a logo.
 const ATTACHMENT: &str = "attachment";
@@ -133,6 +134,10 @@ impl Accounts {
         place: Place<'_>,
     ) -> Result<(), Error> {
         let names: &[&str] = match place.kind.name {
+            RATEDECK => {
+                let all = attachment_id(place, "");
+                return delete_parts(self.documents(), place.account, &all).await;
+            }
             TASK => &["input", "output"],
             USER => &["photo"],
             WHITELABEL => &["logo", "icon", "welcome"],

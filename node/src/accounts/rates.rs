@@ -188,6 +188,16 @@ impl Accounts {
         }
     }
 
+    /// Counts a price list that a client imports.
+    ///
+    /// # Errors
+    /// [`Rejection::TooManyRequests`].
+    #[cfg(feature = "rates")]
+    pub(crate) fn count_list(&self, caller: &Caller, size_bytes: usize) -> Result<(), Rejection> {
+        let Caller::Member(session) = caller else { return Ok(()) };
+        self.take_bytes(&session.account, size_bytes)
+    }
+
     fn take_bytes(&self, account: &str, size_bytes: usize) -> Result<(), Rejection> {
         self.take(&format!("{account} large"), size_bytes as f64, LARGE_BYTES)
     }

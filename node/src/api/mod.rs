@@ -17,6 +17,8 @@ pub(crate) mod belonging;
 pub(crate) mod body;
 mod calls;
 mod channels;
+#[cfg(feature = "rates")]
+mod charges;
 mod cluster;
 mod conferences;
 #[cfg(feature = "console")]
@@ -46,6 +48,8 @@ pub(crate) mod places;
 mod provision;
 mod proxies;
 mod published;
+#[cfg(feature = "rates")]
+mod ratedecks;
 mod recheck;
 mod records;
 pub(crate) mod refusal;
@@ -123,6 +127,9 @@ pub(crate) struct ApiParts {
     pub(crate) metrics_key: Option<KeyDigest>,
     /// What the switches ask about.
     pub(crate) phones: Phones,
+    /// The price lists.
+    #[cfg(feature = "rates")]
+    pub(crate) rates: crate::rates::Rates,
     /// The records of ended calls.
     pub(crate) records: Records,
     /// What machines have written.
@@ -164,6 +171,8 @@ impl Api {
             proxies,
             metrics_key,
             phones,
+            #[cfg(feature = "rates")]
+            rates,
             records,
             log,
             events,
@@ -195,6 +204,8 @@ impl Api {
             proxies,
             metrics_key,
             phones,
+            #[cfg(feature = "rates")]
+            rates,
             records,
             log,
             events,

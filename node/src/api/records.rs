@@ -9,6 +9,7 @@ use axum::extract::State;
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_rates::Money;
 use futures_util::stream;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -25,7 +26,7 @@ use crate::accounts::{Reach, Rejection};
 use crate::log::{Key, News, PAGE_MAX, Search, Term, time_text};
 use crate::records::{Record, Records, csv, words};
 
-/// The fields of a record in Crossbar, in the order of its CSV. fipple does not compute costs.
+/// The fields of a record in Crossbar, in the order of its CSV.
 const COLUMNS: [&str; 32] = [
     "id",
     "call_id",
@@ -166,6 +167,32 @@ pub(super) async fn follow(
     Ok(Success::ok(&with_sound(&latest.records))?.next(Some(latest.after_ms.to_string())))
 }
 
+/// Selects the next records of a feed.
+#[cfg(feature = "sinks")]
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct WantedFeed {
+    account: Option<String>,
+    /// `next` of the previous response, or the time at which to begin.
+    after: Option<String>,
+}
+
+/// `GET /v2/records/feed`
+#[cfg(feature = "sinks")]
+pub(super) async fn feed(
+    State(state): State<Arc<ApiState>>,
+    Parameters(WantedFeed { account, after }): Parameters<WantedFeed>,
+) -> Result<Success, Failure> {
+    let position = after.as_deref().unwrap_or("0").parse();
+    let mut position =
+        position.map_err(|()| invalid("after", "must come from the previous page"))?;
+    let (records, unanswered) = state.records.feed(account, &mut position).await?;
+    let members = state.cluster.members().borrow().clone();
+    position.keep_only(|node| members.all.contains_key(node));
+    let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
+    Ok(Success::ok(&with_sound(&records))?.gaps(gaps).next(Some(position.to_string())))
+}
+
 /// `GET /v2/accounts/{account_id}/cdrs`
 pub(super) async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
     respond(&request, false).await
@@ -270,7 +297,8 @@ pub(super) fn search_of(request: &AccountRequest, calls_only: bool) -> Result<Se
 fn cdr(record: &Record, owners: &Owners) -> Value {
     let start_s = record.created_at_ms / 1_000;
     let time = time_text(record.created_at_ms);
-    json!({
+    let amount = |money: Option<Money>| money.map_or(json!(0), |money| json!(money.to_number()));
+    let mut cdr = json!({
         "id": record.key().to_string(),
         "call_id": record.uuid,
         "caller_id_number": record.caller_id_number,
@@ -288,15 +316,15 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
         "direction": record.direction,
         "request": record.request,
         "authorizing_id": record.device,
-        "cost": 0,
+        "cost": amount(record.price),
         "dialed_number": record.destination_number,
         "calling_from": record.caller_id_number,
         "datetime": time.replace('T', " ").trim_end_matches('Z'),
         "unix_timestamp": start_s,
         "iso_8601": time.split('T').next(),
         "call_type": "",
-        "rate": 0,
-        "rate_name": "",
+        "rate": amount(record.rate),
+        "rate_name": record.rate_name,
         "bridge_id": record.call,
         "recording_url": "",
         "media_server": record.switch,
@@ -308,7 +336,13 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
         "lost_percent": record.lost_percent,
         "jitter_ms": record.jitter_ms,
         "mos": record.mos,
-    })
+    });
+    if record.price.is_some() {
+        cdr["currency"] = json!(record.currency);
+        cdr["charged_seconds"] = json!(record.charged_seconds);
+        cdr["taxes"] = json!(record.taxes);
+    }
+    cdr
 }
 
 /// Sends all records that a search finds, page by page.

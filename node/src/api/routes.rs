@@ -55,6 +55,8 @@ pub(super) fn all() -> Vec<Route> {
         .collect();
     #[cfg(feature = "console")]
     let all = all.chain(super::console::routes());
+    #[cfg(feature = "rates")]
+    let all = all.chain(super::ratedecks::routes()).chain(super::charges::routes());
     all.chain(of_accounts).chain(kinds).collect()
 }
 
@@ -139,6 +141,14 @@ fn about_the_api() -> Vec<Route> {
             .describe("`after` is `next` of the previous response, or 0.")
             .parameters(&["RecordAccount", "RecordAfter"])
             .returns(List("CallRecord")),
+        #[cfg(feature = "sinks")]
+        route(GET, "/v2/records/feed", records::feed, "Get every call record, page by page")
+            .describe(
+                "`after` is `next` of the previous response, or a time in Unix milliseconds. No \
+                 record is skipped, whichever node was down. Most come twice.",
+            )
+            .parameters(&["RecordAccount", "RecordAfter"])
+            .returns(ListWithGaps("CallRecord")),
         route(
             GET,
             "/v2/support",

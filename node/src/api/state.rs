@@ -42,6 +42,8 @@ pub(super) struct ApiState {
     pub(super) proxies: Vec<IpAddr>,
     pub(super) metrics_key: Option<KeyDigest>,
     pub(super) phones: Phones,
+    #[cfg(feature = "rates")]
+    pub(super) rates: crate::rates::Rates,
     pub(super) records: Records,
     pub(super) log: Log,
     pub(super) sounds: Sounds,

@@ -10,6 +10,9 @@ use crate::switch::{GatewayState, PROBE, REASONS, states_of_gateways};
 /// Asks a switch for its gateways.
 pub(crate) const GATEWAYS: &str = "sofia xmlstatus gateway";
 
+/// Asks it how often they have failed: see `fipple_outside.lua`.
+pub(crate) const FAILURES: &str = "hash_dump db fipple_failures";
+
 /// A switch with the gateways that it has, by their names.
 pub(crate) type Switches = BTreeMap<String, BTreeMap<String, Running>>;
 
@@ -19,6 +22,7 @@ pub(crate) struct Running {
     state: GatewayState,
     /// What the carrier has answered, if the gateway is down.
     reason: String,
+    is_resting: bool,
 }
 
 impl Running {
@@ -28,10 +32,22 @@ impl Running {
     }
 }
 
-/// The gateways in the answer to `sofia xmlstatus gateway`.
-pub(crate) fn running(xml: &str) -> BTreeMap<String, Running> {
-    let states = states_of_gateways(xml).into_iter();
-    states.map(|(name, state)| (name, Running { state, reason: String::new() })).collect()
+/// The gateways in the answers to [`GATEWAYS`] and [`FAILURES`].
+pub(crate) fn running(xml: &str, failures: &str) -> BTreeMap<String, Running> {
+    let states = states_of_gateways(xml).into_iter().map(|(name, state)| {
+        let is_resting = resting(failures).any(|one| one == name);
+        (name, Running { state, reason: String::new(), is_resting })
+    });
+    states.collect()
+}
+
+/// The gateways that rest, in the answer to [`FAILURES`].
+pub(crate) fn resting(failures: &str) -> impl Iterator<Item = &str> {
+    failures.lines().filter_map(|line| {
+        let (gateway, value) = line.strip_prefix("D/fipple_failures_")?.split_once('/')?;
+        let (_count, until_ms) = value.split_once(' ')?;
+        (until_ms != "0").then_some(gateway)
+    })
 }
 
 /// The gateways that are down, each with the command that asks its switch why.
@@ -90,11 +106,16 @@ fn described(
     registers: bool,
     is_silent: bool,
 ) -> (&'static str, Option<String>) {
-    let Some(Running { state, reason }) = running else {
+    let Some(Running { state, reason, is_resting }) = running else {
         let why = "the switch does not have it yet. If it stays so, run `fipple switch install` \
                    there, and look into the log of the attached node";
         return ("missing", Some(why.to_owned()));
     };
+    if state.is_up && *is_resting {
+        let why = "its last five calls have failed. Other carriers take its calls, and one call a \
+                   minute tries it";
+        return ("resting", Some(why.to_owned()));
+    }
     if state.is_up {
         let why = match registers {
             true => {
@@ -151,7 +172,7 @@ mod tests {
 
     #[test]
     fn each_gateway_has_a_state_on_each_switch_and_a_reason_if_it_is_down() {
-        let mut gateways = running(ANSWER);
+        let mut gateways = running(ANSWER, "");
         assert_eq!(gateways.len(), 2);
         gateways.get_mut("a1-bad-1").unwrap().reason = "403 Forbidden".into();
         let switches =
@@ -179,10 +200,24 @@ mod tests {
     }
 
     #[test]
+    fn a_gateway_rests_once_the_switch_has_noted_until_when() {
+        let state =
+            |failures: &str| described(running(ANSWER, failures).get("a1-telco-1"), true, false).0;
+        assert_eq!(state("-ERR no reply\n"), "registered");
+        assert_eq!(state("D/fipple_failures_a1-telco-1/4 0\n"), "registered");
+        assert_eq!(state("D/fipple_failures_a1-telco-1/5 1798000060000\n"), "resting");
+    }
+
+    #[test]
     fn a_gateway_without_a_reason_is_only_down_if_something_failed() {
         let state = |word: &str, reason: &str, registers| {
             let state = GatewayState { word: word.to_owned(), ..GatewayState::default() };
-            described(Some(&Running { state, reason: reason.to_owned() }), registers, true).0
+            described(
+                Some(&Running { state, reason: reason.to_owned(), is_resting: false }),
+                registers,
+                true,
+            )
+            .0
         };
         assert_eq!(state("TRYING", "", true), "registering");
         assert_eq!(state("FAIL_WAIT", "", true), "down");
@@ -193,11 +228,11 @@ mod tests {
     #[test]
     fn a_server_that_answers_no_requests_is_named_although_calls_go_there() {
         let state = GatewayState { is_up: true, is_silent: true, ..GatewayState::default() };
-        let silent = Running { state, reason: String::new() };
+        let silent = Running { state, ..Running::default() };
         let why = |registers| described(Some(&silent), registers, false).1.unwrap();
         assert!(why(true).contains("no OPTIONS") && why(false).contains("Emergency"));
         let state = GatewayState { is_up: true, ..GatewayState::default() };
-        let well = Running { state, reason: String::new() };
+        let well = Running { state, ..Running::default() };
         assert_eq!(described(Some(&well), true, false), ("registered", None));
         assert!(described(Some(&well), true, true).1.is_some());
     }

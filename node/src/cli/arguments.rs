@@ -228,9 +228,13 @@ pub(super) enum Command {
     #[cfg(feature = "rabbitmq")]
     #[command(after_help = super::rabbitmq::EXAMPLES)]
     Rabbitmq(super::rabbitmq::Wanted),
+    /// Import price lists, and say who uses them
+    #[cfg(feature = "rates")]
+    #[command(after_help = super::rates::EXAMPLES)]
+    Rates(super::rates::Wanted),
     /// List the records of ended calls, or print new ones as calls end
     #[command(after_help = super::records::HELP)]
-    Records(super::records::Wanted),
+    Records(Box<super::records::Wanted>),
     /// Save an account to a file
     #[command(after_help = super::accounts::EXPORT_HELP)]
     Export(super::accounts::Export),

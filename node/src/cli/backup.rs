@@ -1,6 +1,6 @@
 //! `fipple backup` and `fipple restore`.
 
-use std::io::{self, BufRead, IsTerminal};
+use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -10,7 +10,7 @@ use super::belonging::write_secret;
 use super::client::Client;
 use super::files::{Saving, open, read as read_file};
 use super::listings::list;
-use super::output::{print, print_json};
+use super::output::{agrees, print, print_json};
 use super::table::counted;
 use crate::Error;
 use crate::api::body::API_BODY_MAX_BYTES;
@@ -108,7 +108,7 @@ pub(super) async fn restore(client: &Client, restore: Restore, json: bool) -> Re
     if !json {
         print(&foreseen.summary("would be"))?;
     }
-    if foreseen.new + foreseen.changed == 0 || !(yes || agrees()?) {
+    if foreseen.new + foreseen.changed == 0 || !(yes || agrees("Restore them?", "restore")?) {
         return if json { print_json(&foreseen.to_json()) } else { print("nothing changed") };
     }
     let done = send(client, Lines::open(&file, database.as_deref())?, &keys, false).await?;
@@ -210,18 +210,6 @@ async fn send(client: &Client, lines: Lines, keys: &Value, trial: bool) -> Resul
         }
     }
     Ok(outcome)
-}
-
-fn agrees() -> Result<bool, Error> {
-    if !io::stdin().is_terminal() {
-        return Err(Error::Usage(
-            "cannot ask for confirmation without a terminal: add --yes to restore".into(),
-        ));
-    }
-    print("Restore them? [y/N]")?;
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer).map_err(Error::io("read the answer"))?;
-    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 /// The documents in a backup, each with its length in bytes. The last line of the file says how

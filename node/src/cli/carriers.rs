@@ -13,7 +13,9 @@ use super::output::{print, print_json};
 use super::phones::{find_account, quoted};
 use super::table::{Table, or_dash};
 use crate::Error;
-use crate::carriers::state::{GATEWAYS, Switches, reason_commands, running, states_of_carrier};
+use crate::carriers::state::{
+    FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
+};
 use crate::carriers::{ADDRESSES, Network, Place, problem};
 use crate::net::Host;
 
@@ -81,6 +83,18 @@ pub(super) struct Add {
     /// The order in which carriers are tried, from 0 to 100
     #[arg(long, value_name = "NUMBER", default_value_t = 50)]
     order: u8,
+    /// The only caller ID that the carrier accepts [default: that of each caller]
+    #[arg(long, value_name = "NUMBER")]
+    caller_id: Option<String>,
+    /// How the carrier wants numbers [default: e164, such as +4930123456]
+    #[arg(long, value_name = "FORMAT", value_parser = fipple_callflow::NUMBER_FORMATS)]
+    format: Option<String>,
+    /// How many calls it takes at a time, from each switch [default: any]
+    #[arg(long, value_name = "NUMBER")]
+    calls: Option<u16>,
+    /// How many calls each switch may begin in a second [default: any]
+    #[arg(long, value_name = "NUMBER")]
+    calls_per_second: Option<u16>,
 }
 
 pub(super) async fn carrier(
@@ -111,6 +125,8 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
         ("username", add.username.map(Value::from)),
         ("password", add.password.clone().map(Value::from)),
         ("prefix", add.prefix.map(Value::from)),
+        ("invite_format", add.format.clone().map(Value::from)),
+        ("caller_id_format", add.format.map(Value::from)),
         ("ping", add.no_ping.then(|| false.into())),
     ];
     for (name, value) in optional {
@@ -123,6 +139,9 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
         "gateways": [gateway],
         "weight_cost": add.order,
         "switches": add.switch,
+        "caller_id_number": add.caller_id,
+        "calls": add.calls,
+        "calls_per_second": add.calls_per_second,
     });
     let mut complete = carrier.as_object().cloned().unwrap_or_default();
     complete.insert(ADDRESSES.to_owned(), json!(addresses));
@@ -302,7 +321,8 @@ async fn switches(client: &Client) -> Result<Switches, Error> {
             let answer = client.post(&path, json!({ "command": command })).await?;
             Ok::<_, Error>(text(&answer, "result").trim().to_owned())
         };
-        let mut gateways = running(&ask(GATEWAYS.to_owned()).await?);
+        let mut gateways =
+            running(&ask(GATEWAYS.to_owned()).await?, &ask(FAILURES.to_owned()).await?);
         for (command, gateway) in reason_commands(&mut gateways) {
             gateway.explain(&ask(command).await?);
         }

@@ -37,6 +37,13 @@ pub(super) fn read(path: &Path) -> Result<String, Error> {
     Ok(text)
 }
 
+/// Reads a whole file as it is.
+#[cfg(feature = "rates")]
+#[expect(clippy::disallowed_methods, reason = "the user's own file, not a node's")]
+pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, Error> {
+    std::fs::read(path).map_err(Error::io(format!("read {}", path.display())))
+}
+
 /// A file that a command writes for the user. It gets its name when it is complete.
 pub(super) struct Saving {
     file: PathBuf,

@@ -32,11 +32,17 @@ mod phones;
 mod provision;
 #[cfg(feature = "rabbitmq")]
 mod rabbitmq;
+#[cfg(feature = "rates")]
+mod rates;
 mod records;
 mod service;
 mod setup;
+#[cfg(feature = "sinks")]
+mod sink;
 mod story;
 mod support;
+#[cfg(feature = "rates")]
+mod totals;
 mod trace;
 
 use std::process::ExitCode;
@@ -176,7 +182,15 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Events(wanted) => events::listen(&client()?, wanted).await,
         #[cfg(feature = "rabbitmq")]
         Command::Rabbitmq(wanted) => rabbitmq::run(&client()?, &data_dir, wanted).await,
-        Command::Records(wanted) => records::show(&client()?, wanted, json).await,
+        #[cfg(feature = "rates")]
+        Command::Rates(wanted) => rates::run(&client()?, wanted, json).await,
+        Command::Records(wanted) => match *wanted {
+            #[cfg(feature = "sinks")]
+            records::Wanted { command: Some(command), .. } => {
+                sink::run(&client()?, &data_dir, command, json).await
+            }
+            wanted => records::show(&client()?, wanted, json).await,
+        },
         Command::Export(wanted) => accounts::export(&client()?, wanted, json).await,
         Command::Import(wanted) => accounts::import(&client()?, wanted, json).await,
         Command::Status => listings::status(&client()?, json).await,

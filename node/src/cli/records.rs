@@ -16,6 +16,7 @@ use super::table::{Table, or_dash};
 use crate::Error;
 use crate::log::{read_time, time_text};
 use crate::records::csv;
+use crate::records::export::{COLUMNS, csv_line};
 
 /// How often `--follow` looks for new records. A node gets them from its switch every five seconds.
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
@@ -38,39 +39,21 @@ Examples:
   fipple records --number 4711 --since 7d --timezone Europe/Berlin
   fipple records --account Office --user 'Ann Lee' --missed
   fipple records --find lee
+  fipple records --since 2026-12-01 --by month,account
+  fipple records follow --to postgres://fipple@db.example/billing
   fipple records --follow --account 5e0c8d3a7b1f4e2d9a6c0b8f7e5d4c3b
   fipple records --since 1h --json | jq .hangup_cause";
 
-/// The columns of the CSV.
-const COLUMNS: [&str; 24] = [
-    "ended_at",
-    "uuid",
-    "call",
-    "other_leg",
-    "account",
-    "device",
-    "switch",
-    "direction",
-    "caller_id_name",
-    "caller_id_number",
-    "destination_number",
-    "callee_id_number",
-    "created_at",
-    "answered_at",
-    "duration_seconds",
-    "ringing_seconds",
-    "billing_seconds",
-    "disposition",
-    "hangup_cause",
-    "source",
-    "hung_up_by",
-    "lost_percent",
-    "jitter_ms",
-    "mos",
-];
-
 #[derive(Args)]
+#[command(args_conflicts_with_subcommands = true)]
 pub(super) struct Wanted {
+    #[cfg(feature = "sinks")]
+    #[command(subcommand)]
+    pub(super) command: Option<super::sink::Command>,
+    /// Add up prices, taxes and costs instead, such as --by month,account
+    #[cfg(feature = "rates")]
+    #[arg(long, value_delimiter = ',', requires = "since", conflicts_with = "follow")]
+    by: Vec<super::totals::By>,
     /// Print new records as calls end
     #[arg(long)]
     follow: bool,
@@ -79,7 +62,7 @@ pub(super) struct Wanted {
     csv: bool,
     /// Print a file for spreadsheets: one row for each call, with names and the account's time
     #[cfg(feature = "console")]
-    #[arg(long, requires = "account", conflicts_with_all = ["follow", "csv"])]
+    #[arg(long, requires = "account", conflicts_with_all = ["follow", "csv", "by"])]
     excel: bool,
     /// Only the records of this account, by its name or ID
     #[arg(long, value_name = "ACCOUNT")]
@@ -114,8 +97,7 @@ impl Wanted {
     /// Replaces the names of the account and the user with their IDs.
     async fn resolve(&mut self, client: &Client) -> Result<(), Error> {
         let Some(account) = &mut self.account else { return Ok(()) };
-        // The records of a deleted account are still found by its ID.
-        if account.len() != 32 || !account.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        if !is_id(account) {
             match find_account(client, account).await {
                 Ok(found) => *account = text(&found["id"]),
                 Err(_) => eprintln!("warning: no account has the name {account:?}"),
@@ -171,6 +153,11 @@ impl Wanted {
     }
 }
 
+/// Whether an account is named by its ID, by which its records are found even if it is deleted.
+pub(super) fn is_id(account: &str) -> bool {
+    account.len() == 32 && account.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
 /// Reads the name of a time zone.
 pub(super) fn timezone(name: &str) -> Result<String, &'static str> {
     is_timezone(name).then(|| name.to_owned()).ok_or("there is no such zone: try Europe/Berlin")
@@ -219,8 +206,28 @@ pub(super) async fn show(client: &Client, mut wanted: Wanted, json: bool) -> Res
     let until = until_ms.map(|until_ms| format!("&until_ms={until_ms}")).unwrap_or_default();
     let since = since_ms.unwrap_or(0);
     let path = format!("/v2/records?limit={limit}&since_ms={since}{until}{query}");
-    let mut printed = 0;
-    let mut after = String::new();
+    #[cfg(feature = "rates")]
+    if !wanted.by.is_empty() {
+        let mut adder = super::totals::Adder::new(&wanted.by, &wanted.timezone);
+        let add = |records: &Value| {
+            list(records).for_each(|record| adder.add(record));
+            Ok(true)
+        };
+        pages(client, &path, usize::MAX, add).await?;
+        return adder.print(client, json, wanted.csv).await;
+    }
+    let most = if since_ms.is_some() { usize::MAX } else { limit };
+    pages(client, &path, most, |records| printer.print(list(records))).await
+}
+
+/// Hands over the pages of a list until it has had `most` records, or `take` returns false.
+async fn pages(
+    client: &Client,
+    path: &str,
+    most: usize,
+    mut take: impl FnMut(&Value) -> Result<bool, Error>,
+) -> Result<(), Error> {
+    let (mut count, mut after) = (0, String::new());
     loop {
         let page = client.get_envelope(&format!("{path}&after={after}")).await?;
         for node in list(&page["unanswered"]) {
@@ -229,13 +236,11 @@ pub(super) async fn show(client: &Client, mut wanted: Wanted, json: bool) -> Res
                 text(&node["name"])
             );
         }
-        let is_open = printer.print(list(&page["data"]))?;
-        printed += list(&page["data"]).count();
+        let is_open = take(&page["data"])?;
+        count += list(&page["data"]).count();
         match page["next"].as_str() {
             // A page can have fewer records than there are.
-            Some(next) if is_open && (since_ms.is_some() || printed < limit) => {
-                after = segment(next);
-            }
+            Some(next) if is_open && count < most => after = segment(next),
             Some(_) if is_open => {
                 eprintln!("There are more: use --since to get all of a time.");
                 return Ok(());
@@ -316,7 +321,7 @@ impl Printer {
             Form::Json => records.map(|record| format!("{record}\n")).collect(),
             Form::Csv => {
                 let heading = is_first.then(|| csv::heading(&COLUMNS));
-                let lines = records.map(|record| csv::line(&with_times(record), &COLUMNS));
+                let lines = records.map(csv_line);
                 heading.into_iter().chain(lines).collect()
             }
             Form::Table => {
@@ -327,17 +332,6 @@ impl Printer {
         };
         if text.is_empty() { Ok(true) } else { print_on(&text) }
     }
-}
-
-/// A record with times that people can read.
-fn with_times(record: &Value) -> Value {
-    let mut record = record.clone();
-    for name in ["created_at", "answered_at", "ended_at"] {
-        if let Some(at_ms) = record[format!("{name}_ms")].as_u64() {
-            record[name] = time_text(at_ms).into();
-        }
-    }
-    record
 }
 
 /// Somebody's number, and the name if it says more.
@@ -385,7 +379,7 @@ mod tests {
     fn csv_has_times_that_people_can_read() {
         let record =
             json!({ "ended_at_ms": 1_797_764_083_885_u64, "uuid": "a", "answered_at_ms": null });
-        let line = csv::line(&with_times(&record), &COLUMNS);
+        let line = csv_line(&record);
         assert!(line.starts_with("2026-12-20T10:54:43Z,a,,"), "{line}");
         assert_eq!(line.matches(',').count(), COLUMNS.len() - 1);
         let table = table_of([&record].into_iter(), "UTC");

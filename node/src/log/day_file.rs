@@ -52,11 +52,6 @@ impl Backwards {
         self.end == 0
     }
 
-    /// Stops reading.
-    pub(super) fn stop(&mut self) {
-        self.end = 0;
-    }
-
     /// Reads the next part, and hands over its lines.
     pub(super) fn read_part(
         &mut self,

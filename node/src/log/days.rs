@@ -161,9 +161,10 @@ impl Days {
         Ok(self.listing()?.days.iter().copied().filter(has_new).collect())
     }
 
-    /// Up to when everything that was stored has been seen by whoever reads now.
-    pub(super) fn now_ms(&self) -> u64 {
-        self.clock.unix_ms().max(self.last_number)
+    /// The number of the latest call record, or the present. Later ones get higher numbers.
+    pub(super) fn close_numbers(&mut self) -> u64 {
+        self.last_number = self.clock.unix_ms().max(self.last_number);
+        self.last_number
     }
 
     /// A reader for a day's entries.

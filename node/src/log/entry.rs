@@ -21,6 +21,8 @@ pub(crate) enum Kind {
     Event,
     /// An email.
     Mail,
+    /// The taxes on the price of a leg.
+    Tax,
 }
 
 impl Kind {
@@ -34,6 +36,7 @@ impl Kind {
             Self::Click => "click",
             Self::Event => "event",
             Self::Mail => "mail",
+            Self::Tax => "tax",
         }
     }
 }

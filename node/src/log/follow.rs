@@ -5,10 +5,17 @@ use std::io;
 
 use minicbor::{Decode, Encode};
 
-use super::day_file::Backwards;
+use super::day_file::{line_at, read_places};
 use super::days::Days;
 use super::head::Head;
 use super::search::{ANSWER_BYTES, PAGE_MAX, mark_of};
+use crate::net::BoxStorage;
+
+/// How much of a file is read at once: some 400 records. Other work waits for the disk meanwhile.
+const PART_BYTES: usize = 256 * 1024;
+
+/// How close to the first new record the search in a file comes before it reads on, in bytes.
+const NEAR_BYTES: u64 = 4 * 1024;
 
 /// What to look for in order to follow new records.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
@@ -36,80 +43,77 @@ pub(super) struct Heard {
 pub(super) struct Listening {
     news: News,
     mark: String,
+    /// Records with higher numbers are left for the next search.
     until_ms: u64,
-    /// The days that are left, and the one that is being read. None at the start.
+    /// The days that are left, the first last. None at the start.
     days: Option<Vec<u32>>,
-    reader: Backwards,
+    /// Where that day goes on; none before it is begun.
+    place: Option<u64>,
     found: BTreeMap<u64, String>,
 }
 
 impl Listening {
     pub(super) fn new(news: News) -> Self {
         let mark = mark_of(news.account.as_ref());
-        Self {
-            news,
-            mark,
-            until_ms: 0,
-            days: None,
-            reader: Backwards::new(0),
-            found: BTreeMap::new(),
-        }
+        Self { news, mark, until_ms: 0, days: None, place: None, found: BTreeMap::new() }
     }
 
     /// Reads the next part. Returns what was found once that is all.
     pub(super) fn step(&mut self, days: &mut Days) -> io::Result<Option<Heard>> {
-        match &mut self.days {
-            None => {
-                self.until_ms = days.now_ms();
-                let left = days.changed_after(self.news.after_ms)?;
-                self.reader = left.last().map_or(Ok(Backwards::new(0)), |day| days.reader(*day))?;
-                self.days = Some(left);
+        let Self { news, mark, until_ms, place, found, .. } = self;
+        let left = match &mut self.days {
+            Some(left) => left,
+            unknown => {
+                *until_ms = days.close_numbers();
+                unknown.insert(days.changed_after(news.after_ms)?.into_iter().rev().collect())
             }
-            Some(left) if self.reader.is_done() => {
-                left.pop();
-                if let Some(day) = left.last() {
-                    self.reader = days.reader(*day)?;
-                }
-            }
-            Some(_) => {}
-        }
-        let Some(day) = self.days.as_ref().and_then(|left| left.last().copied()) else {
-            return Ok(Some(self.end()));
         };
-        if self.reader.is_done() {
-            return Ok(None);
-        }
-        let Self { news, mark, reader, found, .. } = self;
-        let mut has_older = false;
-        days.read_part(day, reader, |line| {
-            let Some(head) = Head::read(line) else { return };
-            if head.number <= news.after_ms {
-                has_older = true;
-            } else if line.contains(mark.as_str()) {
-                found.insert(head.number, line.to_owned());
+        let Some(day) = left.last() else { return Ok(Some(self.end())) };
+        let file = days.open(*day)?;
+        let start = place.map_or_else(|| place_before(&file, news.after_ms), Ok)?;
+        let mut is_done = false;
+        let next = read_places(&file, start, PART_BYTES, |_, line| {
+            let Some(Head { number, .. }) = Head::read(line) else { return };
+            if number > *until_ms {
+                is_done = true;
+            } else if number > news.after_ms && line.contains(mark.as_str()) {
+                found.insert(number, line.to_owned());
                 if found.len() > PAGE_MAX as usize {
-                    found.pop_last();
+                    *until_ms = found.pop_last().map_or(0, |(first_left, _)| first_left - 1);
                 }
             }
         })?;
-        if has_older {
-            self.reader.stop();
+        *place = Some(next).filter(|next| !is_done && *next > start);
+        if place.is_none() {
+            left.pop();
         }
         Ok(None)
     }
 
     fn end(&mut self) -> Heard {
-        let found = std::mem::take(&mut self.found);
-        let is_full = found.len() >= PAGE_MAX as usize;
-        let (mut lines, mut bytes, mut last_ms) = (Vec::new(), 0, self.news.after_ms);
-        for (stored_ms, line) in found {
+        let (mut lines, mut bytes) = (Vec::new(), 0);
+        for (number, line) in std::mem::take(&mut self.found) {
             bytes += line.len();
             if bytes > ANSWER_BYTES {
-                return Heard { lines, until_ms: last_ms };
+                return Heard { lines, until_ms: number - 1 };
             }
             lines.push(line);
-            last_ms = stored_ms;
         }
-        Heard { lines, until_ms: if is_full { last_ms } else { self.until_ms } }
+        Heard { lines, until_ms: self.until_ms }
     }
+}
+
+/// A place in a file shortly before the first record with a higher number. The numbers rise from
+/// line to line, so a reader that is a day behind costs no more than one that keeps up.
+fn place_before(file: &BoxStorage, number: u64) -> io::Result<u64> {
+    let (mut low, mut high) = (0, file.len()?);
+    while high - low > NEAR_BYTES {
+        let middle = low + (high - low) / 2;
+        // This is the rest of a line, or nothing in the middle of a letter.
+        let next = middle + line_at(file, middle)?.len() as u64 + 1;
+        let is_old = next < high
+            && Head::read(&line_at(file, next)?).is_some_and(|head| head.number <= number);
+        if is_old { low = next } else { high = middle }
+    }
+    Ok(low)
 }

@@ -3,14 +3,16 @@
 //! A node stores each entry on its disk and on another node's, and lists are merged from all nodes.
 //! There are three series of files (`series`), each with a file of lines for every day (`days`,
 //! `day_file`). Full members also keep an index of each (`index`), which follows from the lines.
-//! `copies` looks after copies and deletes what is old, `search` and `follow` read, and `queue`
-//! holds what is to be sent, and `positions` how far its receivers are.
+//! `copies` looks after copies and deletes what is old, `search`, `follow` and `feed` read,
+//! `queue` holds what is to be sent, and `positions` how far its receivers are.
 
 mod calendar;
 mod copies;
 mod day_file;
 mod days;
 mod entry;
+#[cfg(feature = "sinks")]
+mod feed;
 mod follow;
 mod head;
 mod index;
@@ -51,6 +53,8 @@ use terms::CallTerms;
 
 pub(crate) use calendar::{read_time, time_text};
 pub(crate) use entry::{Entry, Kind};
+#[cfg(feature = "sinks")]
+pub(crate) use feed::FeedPosition;
 pub(crate) use follow::News;
 pub(crate) use head::DAMAGED;
 #[cfg(test)]
@@ -239,7 +243,7 @@ impl Log {
     ) -> Result<Option<Entry>, Error> {
         let search = Search {
             kind: Some(kind.name().to_owned()),
-            terms: vec![vec![Term::whole(terms::of_id(id))]],
+            terms: vec![vec![Term::of_id(id)]],
             limit: 1,
             ..Search::all(Some(account.to_owned()))
         };
@@ -297,12 +301,22 @@ impl Log {
 
     /// Asks all other nodes that can answer. Returns their answers, and who did not answer.
     async fn ask_all(&self, question: Question) -> (Vec<Answer>, Vec<NodeId>) {
-        let Some(others) = self.others() else { return Default::default() };
         // Older releases would answer with call records.
         let needs_log = matches!(&question, Question::Find(search) if search.kind.is_some());
+        let (answers, unanswered) = self.ask_each(needs_log, |_| question.clone()).await;
+        (answers.into_iter().map(|(_, answer)| answer).collect(), unanswered)
+    }
+
+    /// The same, with a question of its own for each node.
+    async fn ask_each(
+        &self,
+        needs_log: bool,
+        question: impl Fn(NodeId) -> Question,
+    ) -> (Vec<(NodeId, Answer)>, Vec<NodeId>) {
+        let Some(others) = self.others() else { return Default::default() };
         let able = others.alive().into_iter().filter(|other| other.has_log || !needs_log);
         let asked = able.map(|other| {
-            let (others, question) = (others.clone(), question.clone());
+            let (others, question) = (others.clone(), question(other.node));
             async move {
                 let is_silent = lock(&self.inner.questions).is_silent(other.node);
                 let ask = ask(&*others, &self.inner.questions, other.node, question);
@@ -312,7 +326,7 @@ impl Log {
         let (mut answers, mut unanswered) = (Vec::new(), Vec::new());
         for (node, answer) in join_all(asked).await {
             match answer {
-                Some(answer) => answers.push(answer),
+                Some(answer) => answers.push((node, answer)),
                 None => unanswered.push(node),
             }
         }
@@ -380,7 +394,8 @@ impl Log {
     }
 
     async fn find(&self, search: Search) -> Result<Found, Error> {
-        let who = search.account.clone().map_or(Who::Operator, Who::Account);
+        let who =
+            search.account.clone().or(search.asker.clone()).map_or(Who::Operator, Who::Account);
         let _turn = self.inner.searching.turn(who).await;
         let series = search.series();
         let mut scan = Scan::new(search, self.inner.call_terms);

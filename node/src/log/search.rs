@@ -93,6 +93,9 @@ pub(crate) struct Search {
     #[n(6)]
     #[cbor(default)]
     pub(crate) terms: Vec<Vec<Term>>,
+    /// The account whose turn it takes, if that one looks among the entries of all.
+    #[n(7)]
+    pub(crate) asker: Option<String>,
 }
 
 impl Search {
@@ -106,6 +109,7 @@ impl Search {
             limit: PAGE_MAX,
             kind: None,
             terms: Vec::new(),
+            asker: None,
         }
     }
 

@@ -21,6 +21,11 @@ impl Term {
         Self { text: text.into(), is_beginning: false }
     }
 
+    /// The word for the ID of an entry.
+    pub(crate) fn of_id(id: &str) -> Self {
+        Self::whole(of_id(id))
+    }
+
     /// The beginning of a word.
     pub(crate) fn beginning(text: impl Into<String>) -> Self {
         Self { text: text.into(), is_beginning: true }
@@ -62,8 +67,7 @@ pub(super) fn of_kind(kind: &str) -> String {
     format!("k{kind}")
 }
 
-/// The word for the ID of an entry.
-pub(super) fn of_id(id: &str) -> String {
+fn of_id(id: &str) -> String {
     format!("i{id}")
 }
 

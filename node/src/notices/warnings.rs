@@ -11,6 +11,7 @@ use super::{Notice, Notices};
 use crate::Error;
 use crate::accounts::reviews::{Named, Review};
 use crate::calls::Calls;
+use crate::carriers::state::{FAILURES, resting};
 use crate::cluster::SwitchLink;
 use crate::switch::{
     EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, states_of_gateways,
@@ -42,12 +43,19 @@ struct Gateways {
     states: BTreeMap<String, GatewayState>,
     /// Those that the switch does not use, because the carrier does not answer or refuses it.
     down: Vec<String>,
+    /// Those whose calls keep failing.
+    resting: Vec<String>,
 }
 
 /// The title of the notice for each subject of warnings, and what people notice.
-const NOTICES: [(&str, &str, &str); 6] = [
+const NOTICES: [(&str, &str, &str); 7] = [
     ("emergency_calls", "Emergency calls may fail", "Whoever dials one may reach nobody."),
     ("carriers", "Carriers are down", "Calls to and from the outside fail, or use another route."),
+    (
+        "resting_carriers",
+        "Calls through carriers keep failing",
+        "Calls use another route, or fail.",
+    ),
     (
         "emergency_extensions",
         "Extensions are emergency numbers",
@@ -79,17 +87,8 @@ impl Notices {
         }
         let review = self.accounts.reviewed();
         let switches = self.examine(review.gateways.keys().cloned().collect()).await;
-        let mut carriers = Named::default();
-        for (switch, gateways) in &switches {
-            for gateway in gateways.iter().flat_map(|gateways| &gateways.down) {
-                // Names are looked up only for those that are shown.
-                let name = match carriers.has_room() {
-                    true => format!("{} on {switch}", self.name_of_gateway(gateway).await),
-                    false => String::new(),
-                };
-                carriers.add(|| name);
-            }
-        }
+        let carriers = self.named(&switches, |gateways| &gateways.down).await;
+        let resting = self.named(&switches, |gateways| &gateways.resting).await;
         let mut warnings = about_calls(&review, &switches);
         warnings.extend((carriers.count > 0).then(|| Warning {
             subject: "carriers",
@@ -98,8 +97,35 @@ impl Notices {
                  why"
             ),
         }));
+        warnings.extend((resting.count > 0).then(|| Warning {
+            subject: "resting_carriers",
+            message: format!(
+                "carriers rest, because their last five calls have failed: {resting}. Ask them \
+                 why, with the times from `fipple records`"
+            ),
+        }));
         warnings.extend(about_accounts(&review));
         Ok(warnings)
+    }
+
+    /// Some gateways of each switch, by the names of their carriers.
+    async fn named(
+        &self,
+        switches: &[(String, Option<Gateways>)],
+        chosen: fn(&Gateways) -> &Vec<String>,
+    ) -> Named {
+        let mut carriers = Named::default();
+        for (switch, gateways) in switches {
+            for gateway in gateways.as_ref().map_or(&[][..], |gateways| chosen(gateways)) {
+                // Names are looked up only for those that are shown.
+                let name = match carriers.has_room() {
+                    true => format!("{} on {switch}", self.name_of_gateway(gateway).await),
+                    false => String::new(),
+                };
+                carriers.add(|| name);
+            }
+        }
+        carriers
     }
 
     /// One notice for each subject of the warnings, and one for conflicts between documents.
@@ -181,6 +207,13 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
     let down = ask("sofia profile external gwlist down".to_owned()).await?;
     let down = down.split_whitespace().filter(|name| !name.ends_with(PROBE));
     found.down = down.map(str::to_owned).collect();
+    let failures = ask(FAILURES.to_owned()).await?;
+    if resting(&failures).next().is_some() {
+        // The switch keeps the failures of a gateway that has been removed.
+        let up = ask("sofia profile external gwlist up".to_owned()).await?;
+        let is_up = |name: &&str| up.split_whitespace().any(|one| one == *name);
+        found.resting = resting(&failures).filter(is_up).map(str::to_owned).collect();
+    }
     Some(found)
 }
 

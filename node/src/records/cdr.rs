@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use super::damaged;
 use super::record::{Record, source};
+use super::{charges, damaged};
 use crate::cluster::EARLIEST_UNIX_MS;
 
 /// How far the switch's clock may be ahead, in milliseconds. Beyond that it is wrong, and its
@@ -75,6 +75,12 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         record.queue_wait_seconds = times.map(|(taken_s, since_s)| taken_s.saturating_sub(since_s));
     }
     read_quality(&mut record, text);
+    if is_outbound {
+        // `billsec` counts the seconds that the clock has shown, so 0.2 s can be one.
+        let times_us = number("answer_uepoch").filter(|us| *us > 0).zip(number("end_uepoch"));
+        let talk_ms = times_us.map_or(0, |(from, to)| to.saturating_sub(from) / 1_000);
+        charges::read(&mut record, talk_ms.div_ceil(1_000), text);
+    }
     record.compute();
     // Other programs that read the switch's records get these numbers too. They count the seconds
     // that the clock has shown, not full seconds.

@@ -9,7 +9,7 @@ use crate::Error;
 
 /// The event for a webhook, with Kazoo's names.
 pub(crate) fn ended(record: &Record) -> Value {
-    json!({
+    let mut event = json!({
         "hook_event": "channel_destroy",
         "account_id": record.account,
         "call_id": record.uuid,
@@ -29,7 +29,14 @@ pub(crate) fn ended(record: &Record) -> Value {
         "ringing_seconds": record.ringing_seconds,
         "billing_seconds": record.billing_seconds,
         "timestamp": record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
-    })
+    });
+    if let Some(price) = record.price {
+        event["price"] = json!(price);
+        event["currency"] = json!(record.currency);
+        event["rate_name"] = json!(record.rate_name);
+        event["charged_seconds"] = json!(record.charged_seconds);
+    }
+    event
 }
 
 impl Records {
@@ -44,6 +51,7 @@ impl Records {
             switch: record.switch.clone(),
             event: ended(record),
         };
-        accounts.ended(known.map(leg).collect()).await
+        accounts.ended(known.map(leg).collect()).await?;
+        accounts.rated(records).await
     }
 }

@@ -4,13 +4,15 @@
 //! the files (`collecting`, `script`), makes records of them (`cdr`, `damaged`), stores these in
 //! the log, and only then deletes the files. So a leg can be collected twice, but not lost. `lost`
 //! has the legs that died with their switch. `steps` reads from the same files what a call went
-//! through.
+//! through. `charges` has their prices, `taxes` what a tax engine adds, and `totals` the sums.
 
 mod cdr;
+mod charges;
 mod collecting;
 pub(crate) mod csv;
 mod damaged;
 mod events;
+pub(crate) mod export;
 mod lost;
 mod messages;
 mod record;
@@ -19,8 +21,11 @@ mod service;
 #[cfg(feature = "console")]
 pub(crate) mod spreadsheet;
 pub(crate) mod steps;
+pub(crate) mod taxes;
 #[cfg(test)]
 mod tests;
+#[cfg(feature = "rates")]
+pub(crate) mod totals;
 pub(crate) mod words;
 
 use std::collections::BTreeMap;
@@ -96,6 +101,9 @@ pub(crate) trait Numbers: Send + Sync {
 
     /// Tells accounts that their legs have ended. Repeating it changes nothing.
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error>;
+
+    /// Hands the records that have a price to the tax engines of their sellers.
+    async fn rated(&self, records: &[Record]) -> Result<(), Error>;
 }
 
 /// A leg that has ended.
@@ -167,7 +175,8 @@ impl Records {
     /// If this node's disk cannot be read, or is too busy.
     pub(crate) async fn page(&self, search: Search) -> Result<Page, Error> {
         let page = self.inner.log.page(search).await?;
-        let records = page.lines.iter().filter_map(|line| Record::read(line)).collect();
+        let mut records: Vec<_> = page.lines.iter().filter_map(|line| Record::read(line)).collect();
+        self.add_taxes(&mut records).await?;
         Ok(Page { records, next: page.next, unanswered: page.unanswered })
     }
 
@@ -181,6 +190,21 @@ impl Records {
         let mut records: Vec<_> = lines.iter().filter_map(|line| Record::read(line)).collect();
         records.sort_by_key(|record| record.stored_at_ms);
         Ok(Latest { records, after_ms })
+    }
+
+    /// The records that each node has stored after its place in the position, which moves on. Most
+    /// records come twice, because two nodes have them. Also returns the nodes that did not answer.
+    ///
+    /// # Errors
+    /// If this node's disk cannot be read, or is too busy.
+    #[cfg(feature = "sinks")]
+    pub(crate) async fn feed(
+        &self,
+        account: Option<String>,
+        position: &mut crate::log::FeedPosition,
+    ) -> Result<(Vec<Record>, Vec<NodeId>), Error> {
+        let (lines, unanswered) = self.inner.log.feed(account, position).await?;
+        Ok((lines.iter().filter_map(|line| Record::read(line)).collect(), unanswered))
     }
 
     /// Stores records. After that, their sources can be deleted.

@@ -1,13 +1,15 @@
 //! One call record.
 
 use fipple_protocol::peer::ChannelInfo;
+use fipple_rates::Money;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::taxes::Tax;
 use crate::log::Key;
 
 /// The longest text in a record, in bytes. Callers choose their names, and this is what fipple
-/// keeps of a channel too. A record has at most 9 KB then, and usually 700 bytes.
+/// keeps of a channel too. A record has at most 11 KB then, and usually 700 bytes.
 pub(crate) const RECORD_TEXT_MAX_BYTES: usize = 256;
 
 /// The record of one leg. Fields that channels have too have the same names there.
@@ -85,6 +87,39 @@ pub(crate) struct Record {
     /// How well people could understand it, from 1 to 4.5, by the switch's estimate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) mos: Option<f32>,
+    /// The account that has the carrier, if the leg has a price or a cost.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) seller: String,
+    /// The called number to which they apply, in international form.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) rated_number: String,
+    /// What the leg's account pays.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) price: Option<Money>,
+    /// The currency of the price and of its taxes.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) currency: String,
+    /// The price of a minute.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) rate: Option<Money>,
+    /// The destination in the price list.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) rate_name: String,
+    /// The seconds for which the account pays.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) charged_seconds: Option<u64>,
+    /// The ID of the price list, or of the rate that applied instead.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) ratedeck: String,
+    /// What the carrier charges the seller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) cost: Option<Money>,
+    /// The currency of the cost.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) cost_currency: String,
+    /// The taxes on the price; none until a tax engine has answered. They are stored apart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) taxes: Option<Vec<Tax>>,
     /// Who wrote the record: see [`source`].
     pub(crate) source: String,
     /// The ID of the node that got the record from the switch.
@@ -198,6 +233,12 @@ impl Record {
             &mut self.disposition,
             &mut self.queue,
             &mut self.hung_up_by,
+            &mut self.seller,
+            &mut self.rated_number,
+            &mut self.currency,
+            &mut self.rate_name,
+            &mut self.ratedeck,
+            &mut self.cost_currency,
             &mut self.source,
             &mut self.node,
         ];

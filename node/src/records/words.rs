@@ -2,7 +2,8 @@
 //!
 //! `n` stands before a number, `r` before the end of one in reverse, `d` before a device, `w`
 //! before a part of a name, `i` before the ID of a call or leg. `x` is the word of calls that
-//! nobody took, and `b` of legs with bad sound.
+//! nobody took, and `b` of legs with bad sound. `m` stands before each account that pays or sells
+//! a call.
 
 use super::record::Record;
 use crate::log::Term;
@@ -62,7 +63,17 @@ pub(crate) fn of_call(line: &str) -> Vec<String> {
     if record.sounds_bad() {
         words.push("b".to_owned());
     }
+    if record.is_charged() {
+        words.push(format!("m{}", record.seller));
+        words.extend((record.account != record.seller).then(|| format!("m{}", record.account)));
+    }
     words
+}
+
+/// Finds the calls that an account pays or sells.
+#[cfg(feature = "rates")]
+pub(crate) fn charged(account: &str) -> Vec<Term> {
+    vec![Term::whole(format!("m{account}"))]
 }
 
 /// Finds the legs of a call, or one leg by its own UUID.

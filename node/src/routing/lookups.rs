@@ -8,6 +8,7 @@ use super::{ACCOUNT_DATABASE, Router};
 use crate::Error;
 use crate::calls::AccountCall;
 use crate::documents::{MAILBOX_INDEX, TYPE_INDEX};
+use crate::rates::{Found, RATEDECK_ID};
 use crate::sounds::SoundId;
 
 impl Router {
@@ -63,6 +64,7 @@ impl Router {
             }
             Wanted::Prompt(name) => all("media", "prompt_id", name).await?,
             Wanted::Carriers => self.carriers(account).await?,
+            Wanted::Tariffs(number) => self.tariffs(account, number).await?,
             Wanted::Variable(name) => {
                 let value = call.switch.variable(name).await?;
                 value.map(|value| (value, Fields::new())).into_iter().collect()
@@ -101,9 +103,7 @@ impl Router {
 
     /// The carriers of an account, or else of the nearest account above it that has any.
     async fn carriers(&self, account: &Account) -> Result<Vec<(String, Fields)>, Error> {
-        let above = account.fields.get("pvt_tree").and_then(Value::as_array);
-        let above = above.into_iter().flatten().rev().filter_map(Value::as_str);
-        for id in [account.id.as_str()].into_iter().chain(above) {
+        for id in line_of(account).into_iter().rev() {
             let database = format!("{ACCOUNT_DATABASE}{id}");
             let found = self.documents.find_all(&database, TYPE_INDEX, "resource");
             let found: Vec<_> = found
@@ -122,6 +122,32 @@ impl Router {
         Ok(Vec::new())
     }
 
+    /// What the account pays for a call to a number, and what each carrier charges.
+    async fn tariffs(
+        &self,
+        account: &Account,
+        number: &str,
+    ) -> Result<Vec<(String, Fields)>, Error> {
+        let carriers = self.carriers(account).await?;
+        let text = |fields: &Fields, name: &str| Some(fields.get(name)?.as_str()?.to_owned());
+        let seller = carriers.first().and_then(|(_, first)| text(first, "pvt_account_id"));
+        let seller = seller.unwrap_or_default();
+        let line: Vec<_> = line_of(account).into_iter().skip_while(|id| *id != seller).collect();
+        let mut found = vec![(String::new(), self.rates.price(&line, number).await?)];
+        for (id, carrier) in carriers {
+            let list = text(&carrier, RATEDECK_ID).unwrap_or_default();
+            found.push((id, self.rates.listed(&seller, &list, number).await?));
+        }
+        let fields = |found: Found| match found {
+            Found::NoList => None,
+            Found::NotListed => Some(Fields::new()),
+            Found::Tariff(one) => {
+                Some(Fields::from_iter([("tariff".into(), one.to_string().into())]))
+            }
+        };
+        Ok(found.into_iter().filter_map(|(id, found)| Some((id, fields(found)?))).collect())
+    }
+
     /// PINs are sealed in documents; the engine compares what the caller presses.
     async fn open_pin(&self, database: &str, fields: &mut Fields) -> Result<(), Error> {
         if let Some(Value::Object(hotdesk)) = fields.get_mut("hotdesk") {
@@ -135,4 +161,10 @@ impl Router {
         }
         Ok(())
     }
+}
+
+/// The IDs of the accounts above an account, from the top, and its own.
+fn line_of(account: &Account) -> Vec<&str> {
+    let above = account.fields.get("pvt_tree").and_then(Value::as_array).into_iter().flatten();
+    above.filter_map(Value::as_str).chain([account.id.as_str()]).collect()
 }

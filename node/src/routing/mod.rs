@@ -34,6 +34,7 @@ use crate::carriers::Carriers;
 use crate::documents::Documents;
 use crate::events::Events;
 use crate::net::Host;
+use crate::rates::Rates;
 use crate::records::steps::{NOTE_VARIABLE, Note};
 use crate::sounds::Sounds;
 use crate::webhooks::Announcer;
@@ -57,6 +58,7 @@ const PHONE_CONTEXT: &str = "fipple_phones";
 pub(crate) struct Router {
     documents: Documents,
     carriers: Carriers,
+    rates: Rates,
     recordings: Sounds,
     events: Events,
     announcer: Announcer,
@@ -74,6 +76,7 @@ impl Router {
         host: Host,
         documents: Documents,
         carriers: Carriers,
+        rates: Rates,
         recordings: Sounds,
         events: Events,
         announcer: Announcer,
@@ -84,6 +87,7 @@ impl Router {
             host,
             documents,
             carriers,
+            rates,
             recordings,
             events,
             announcer,

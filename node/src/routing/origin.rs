@@ -14,7 +14,7 @@ use crate::Error;
 use crate::accounts::Rejection;
 use crate::calls::AccountCall;
 use crate::carriers::Network;
-use crate::records::{Ended, Numbers};
+use crate::records::{Ended, Numbers, Record};
 use crate::webhooks::Announcement;
 
 /// How long a node that has just started does not take a number for unallocated: it may not have
@@ -148,6 +148,10 @@ impl Numbers for Router {
             Announcement { account, id: uuid, group: call, switch, event }
         };
         self.announcer.announce(legs.into_iter().map(announcement).collect()).await
+    }
+
+    async fn rated(&self, records: &[Record]) -> Result<(), Error> {
+        self.announcer.ask_for_taxes(records).await
     }
 }
 

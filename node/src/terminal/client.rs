@@ -176,6 +176,15 @@ impl Client {
         envelope(&self.send(method, path, body, header).await?)
     }
 
+    /// Sends a POST of a file, and returns `data` of the answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    #[cfg(feature = "rates")]
+    pub(crate) async fn upload(&self, path: &str, file: Bytes) -> Result<Value, Error> {
+        Ok(envelope(&self.send_any(Method::POST, path, file, None).await?)?["data"].take())
+    }
+
     /// Sends a GET, and writes the answer to `out` as it arrives, however long it is.
     ///
     /// # Errors
@@ -253,6 +262,16 @@ impl Client {
                 ),
             });
         }
+        self.send_any(method, path, body, header).await
+    }
+
+    async fn send_any(
+        &self,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        header: Option<(HeaderName, String)>,
+    ) -> Result<Reply, Error> {
         let stream = self.reach().await?;
         let address = reachable(self.api.address);
         let not_running = |why: String| self.not_running(&why);

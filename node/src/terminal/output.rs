@@ -1,6 +1,6 @@
 //! Writes to standard output. Its reader, such as `head`, may close it at any time.
 
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 
 use serde_json::Value;
 
@@ -24,4 +24,16 @@ pub(crate) fn print_on(text: &str) -> Result<bool, Error> {
 /// Prints JSON, indented.
 pub(crate) fn print_json(value: &Value) -> Result<(), Error> {
     print(&format!("{value:#}"))
+}
+
+/// Asks a question. `verb` says what `--yes` would do without a terminal.
+pub(crate) fn agrees(question: &str, verb: &str) -> Result<bool, Error> {
+    if !io::stdin().is_terminal() {
+        let why = format!("cannot ask for confirmation without a terminal: add --yes to {verb}");
+        return Err(Error::Usage(why));
+    }
+    print(&format!("{question} [y/N]"))?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer).map_err(Error::io("read the answer"))?;
+    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }

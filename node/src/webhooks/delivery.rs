@@ -16,6 +16,7 @@ use tokio::time::{Instant, timeout};
 
 use super::address::is_public;
 use super::request::{Secrets, Target, request, target};
+use super::{TAX, tax_answer};
 use crate::Error;
 use crate::accounts::webhook_login::URL_PASSWORD;
 use crate::carriers::Network;
@@ -36,7 +37,7 @@ const KEPT_MAX: usize = 256;
 /// may reach although they are not public.
 const SETTINGS: &str = "webhooks";
 
-/// How much of a response is read so that its connection can be kept.
+/// How much of other responses is read so that their connections can be kept.
 const READ_MAX_BYTES: usize = 64 * 1024;
 
 type Connection = SendRequest<Full<Bytes>>;
@@ -46,6 +47,8 @@ struct Answer {
     status: StatusCode,
     /// How long it wants to be left alone.
     pause: Option<Duration>,
+    /// Empty if it is too long.
+    body: Bytes,
 }
 
 /// Tells the servers of webhooks what has happened.
@@ -63,11 +66,12 @@ impl WebClient {
     /// Sends an event to a webhook of an account.
     pub(crate) async fn send(
         &self,
-        database: &str,
+        account: &str,
         webhook: &Fields,
         id: &str,
         event: &Fields,
     ) -> Result<(), Problem> {
+        let (database, is_tax) = (&format!("account.{account}"), text(webhook, "hook") == TAX);
         let password = webhook.get(URL_PASSWORD).and_then(|stored| stored.get("secret"));
         let secrets = Secrets {
             key: self.outbox.secret(database, webhook.get("secret")).await?,
@@ -75,10 +79,15 @@ impl WebClient {
         };
         let (target, uri) = target(text(webhook, "uri"))?;
         let request = request(webhook, &secrets, &uri, id, event)?;
-        let answer = timeout(SEND_TIMEOUT, self.exchange(target, request)).await;
-        let Answer { status, pause } = answer.map_err(|_| Problem::TimedOut)??;
+        let max_bytes = if is_tax { tax_answer::ANSWER_MAX_BYTES } else { READ_MAX_BYTES };
+        let answer = timeout(SEND_TIMEOUT, self.exchange(target, request, max_bytes)).await;
+        let Answer { status, pause, body } = answer.map_err(|_| Problem::TimedOut)??;
         // A redirect could lead anywhere.
         if status.is_success() {
+            if is_tax {
+                let taxes = tax_answer::entries(account, event, &body).map_err(Problem::Later)?;
+                self.outbox.log.append(&taxes).await?;
+            }
             return Ok(());
         }
         let problem = format!("the server answers {status}");
@@ -93,10 +102,11 @@ impl WebClient {
         &self,
         target: Target,
         mut request: Request<Full<Bytes>>,
+        max_bytes: usize,
     ) -> Result<Answer, Problem> {
         if let Some(mut connection) = self.take(&target) {
             match connection.try_send_request(request).await {
-                Ok(answer) => return Ok(self.read(target, connection, answer).await),
+                Ok(answer) => return Ok(self.read(target, connection, answer, max_bytes).await),
                 // The server has closed it meanwhile, and got nothing.
                 Err(mut failed) => match failed.take_message() {
                     Some(unsent) => request = unsent,
@@ -106,7 +116,7 @@ impl WebClient {
         }
         let mut connection = self.connect(&target).await?;
         let answer = connection.send_request(request).await.map_err(io::Error::other)?;
-        Ok(self.read(target, connection, answer).await)
+        Ok(self.read(target, connection, answer, max_bytes).await)
     }
 
     /// Reads the rest of a response. Only then the connection can be used again.
@@ -115,16 +125,19 @@ impl WebClient {
         target: Target,
         connection: Connection,
         answer: Response<Incoming>,
+        max_bytes: usize,
     ) -> Answer {
         let status = answer.status();
         let asks_to_wait =
             matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
         let pause = answer.headers().get(RETRY_AFTER).filter(|_| asks_to_wait);
         let pause = pause.and_then(|pause| pause.to_str().ok()?.parse().ok());
-        if Limited::new(answer.into_body(), READ_MAX_BYTES).collect().await.is_ok() {
+        let body = Limited::new(answer.into_body(), max_bytes).collect().await;
+        if body.is_ok() {
             self.keep(target, connection);
         }
-        Answer { status, pause: pause.map(Duration::from_secs) }
+        let body = body.map(|body| body.to_bytes()).unwrap_or_default();
+        Answer { status, pause: pause.map(Duration::from_secs), body }
     }
 
     async fn connect(&self, target: &Target) -> Result<Connection, Problem> {

@@ -1,7 +1,7 @@
 //! Webhooks: tells programs of an account about its calls and documents.
 //!
 //! Each event goes into the log's queue once, whatever webhooks the account has. `delivery` sends
-//! it from there.
+//! it from there. The hook for `taxes` is the only one whose answers are kept.
 
 #[cfg(feature = "webhooks")]
 mod address;
@@ -9,7 +9,10 @@ mod address;
 mod delivery;
 mod live_calls;
 #[cfg(feature = "webhooks")]
-mod request;
+pub(crate) mod request;
+#[cfg(feature = "webhooks")]
+mod tax_answer;
+mod taxes;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -35,18 +38,22 @@ const ENDED: &str = "channel_destroy";
 /// The hook for what needs a hand.
 pub(crate) const NOTICE: &str = "notice";
 
-/// The hook for everything.
+/// The hook that asks a tax engine.
+const TAX: &str = "tax";
+
+/// The hook for everything but taxes.
 const ALL: &str = "all";
 
 /// What webhooks can be told: the name in `hook`, the label and the description.
-pub(crate) const HOOKS: [(&str, &str, &str); 7] = [
+pub(crate) const HOOKS: [(&str, &str, &str); 8] = [
     ("channel_create", "Channel Create", "A leg of a call begins"),
     ("channel_answer", "Channel Answer", "A leg is answered"),
     ("channel_bridge", "Channel Bridge", "Two legs are connected"),
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
     (NOTICE, "Notice", "Something needs a hand, or is in order again"),
-    (ALL, "All", "Everything"),
+    (TAX, "Tax", "Calls that the account has sold wait for their taxes"),
+    (ALL, "All", "Everything but taxes"),
 ];
 
 /// The private field in which older releases have put the last failures of a webhook.
@@ -112,6 +119,11 @@ impl Known {
     }
 }
 
+/// Whether a webhook with the hook `own` gets the events of a hook.
+fn covers(own: &str, hook: &str) -> bool {
+    own == hook || own == ALL && hook != TAX
+}
+
 /// Whether a webhook is switched on.
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
 pub(crate) fn is_enabled(webhook: &Map<String, Value>) -> bool {
@@ -122,7 +134,7 @@ pub(crate) fn is_enabled(webhook: &Map<String, Value>) -> bool {
 /// documents, and the action.
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
 pub(crate) fn wants(webhook: &Map<String, Value>, hook: &str, event: &Value) -> bool {
-    let is_hook = webhook.get("hook").is_some_and(|wanted| wanted == hook || wanted == ALL);
+    let is_hook = webhook.get("hook").and_then(Value::as_str).is_some_and(|own| covers(own, hook));
     let fits = |name: &str| {
         let wanted = webhook.get("custom_data").and_then(|custom| custom.get(name)?.as_str());
         hook != OBJECT || wanted.is_none_or(|wanted| wanted == ALL || event[name] == wanted)
@@ -155,7 +167,7 @@ impl Announcer {
 
     /// Whether a webhook of the account may want such events. A disabled one may be enabled again.
     async fn has_hook(&self, account: &str, hook: &str) -> Result<bool, Error> {
-        let has = |hooks: &[String]| hooks.iter().any(|own| own == hook || own == ALL);
+        let has = |hooks: &[String]| hooks.iter().any(|own| covers(own, hook));
         let count = {
             let mut known = self.known();
             known.refresh(&self.documents);
@@ -217,6 +229,7 @@ pub(crate) fn sample(hook: &str, now_ms: u64) -> Option<Value> {
             "since_ms": now_ms,
             "is_cleared": false,
         })),
+        TAX => Some(taxes::sample(now_ms)),
         ALL => None,
         other => {
             let (hook, ..) = HOOKS.iter().find(|(hook, ..)| *hook == other)?;

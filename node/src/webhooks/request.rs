@@ -12,6 +12,7 @@ use percent_encoding::percent_decode_str;
 use ring::hmac::{HMAC_SHA256, Key, sign};
 use serde_json::{Map, Value};
 
+use super::TAX;
 use crate::hex::to_hex;
 use crate::outbox::{Fields, text};
 use crate::outside::Problem;
@@ -27,24 +28,24 @@ const AGENT: &str = concat!("fipple/", env!("CARGO_PKG_VERSION"));
 
 /// The secrets of a webhook, in plain text.
 #[derive(Default)]
-pub(super) struct Secrets {
+pub(crate) struct Secrets {
     /// The key for the signature.
-    pub(super) key: Option<String>,
+    pub(crate) key: Option<String>,
     /// The password of the URL, unless the URL itself has it.
-    pub(super) password: Option<String>,
+    pub(crate) password: Option<String>,
 }
 
 /// Where a request goes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Target {
+pub(crate) struct Target {
     /// With its port.
-    pub(super) address: String,
+    pub(crate) address: String,
     /// The name for TLS, if the URL begins with https.
-    pub(super) tls_name: Option<String>,
+    pub(crate) tls_name: Option<String>,
 }
 
 /// Reads the URL of a webhook.
-pub(super) fn target(url: &str) -> Result<(Target, Uri), Problem> {
+pub(crate) fn target(url: &str) -> Result<(Target, Uri), Problem> {
     let wrong = || Problem::Final(format!("{url:?} is not the URL of a web server"));
     let uri: Uri = url.parse().map_err(|_| wrong())?;
     let host = uri.host().ok_or_else(wrong)?.to_owned();
@@ -60,7 +61,7 @@ pub(super) fn target(url: &str) -> Result<(Target, Uri), Problem> {
 }
 
 /// The request about an event, in the format that the webhook wants.
-pub(super) fn request(
+pub(crate) fn request(
     webhook: &Fields,
     secrets: &Secrets,
     uri: &Uri,
@@ -71,7 +72,12 @@ pub(super) fn request(
     let mut content = event.clone();
     content.extend(custom.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())));
     let path = uri.path_and_query().map_or("/", |path| path.as_str());
-    let (method, path, body, kind) = match (text(webhook, "http_verb"), text(webhook, "format")) {
+    let manner = match text(webhook, "hook") {
+        // A form cannot hold a list of records.
+        TAX => ("post", "json"),
+        _ => (text(webhook, "http_verb"), text(webhook, "format")),
+    };
+    let (method, path, body, kind) = match manner {
         ("get", _) => {
             let mark = if path.contains('?') { '&' } else { '?' };
             (Method::GET, format!("{path}{mark}{}", form(&content)), String::new(), "")

@@ -25,8 +25,9 @@ impl Switch {
             self.stillborn_leg();
             return Err(Cause::named("INVALID_GATEWAY"));
         }
-        let variables: Vec<(String, String)> =
+        let mut variables: Vec<(String, String)> =
             common.iter().chain(&leg.variables).cloned().collect();
+        variables.extend(leg.gateway().map(|name| ("sip_gateway_name".into(), name.into())));
         let uuid = self.name_leg(&variables, &target, purpose);
         self.describe_leg(&uuid, &variables, &target, purpose);
         self.modify(&uuid, |channel| channel.next_state = State::Init);

@@ -137,9 +137,14 @@ impl DialLeg {
         }
     }
 
+    /// The gateway that the leg goes through, if any.
+    pub(crate) fn gateway(&self) -> Option<&str> {
+        Some(self.target.strip_prefix("sofia/gateway/")?.split_once('/')?.0)
+    }
+
     /// sofia makes a session before it finds that it has no such gateway, and destroys it again.
     pub(crate) fn has_no_gateway(&self) -> bool {
-        self.target.starts_with("sofia/gateway/none/")
+        self.gateway() == Some("none")
     }
 }
 

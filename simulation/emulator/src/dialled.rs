@@ -148,6 +148,7 @@ impl Switch {
             }
         });
         self.fire_channel(uuid, "CHANNEL_PROGRESS", &[], &[]);
+        self.api_on(uuid, "api_on_ring");
         self.set_call_state(uuid, CallState::Ringing);
         self.tell_originator(uuid, false);
     }

@@ -1,5 +1,5 @@
 //! What variables name for a moment in a channel's life: applications such as those of
-//! `execute_on_answer`, and the command of `api_hangup_hook`.
+//! `execute_on_answer`, and commands such as that of `api_hangup_hook`.
 
 use std::collections::VecDeque;
 
@@ -69,14 +69,21 @@ impl Switch {
         }
     }
 
-    /// `api_hangup_hook`: a command without the channel.
-    pub(crate) fn run_hangup_hook(&mut self, uuid: &Uuid) {
-        let hook =
-            self.channels.get(uuid).and_then(|channel| channel.variables.get("api_hangup_hook"));
-        let Some(hook) = hook.map(str::to_owned) else { return };
-        let (command, argument) = hook.split_once("::").unwrap_or_else(|| split_word(&hook));
-        let argument = self.expand_for(uuid, None, argument);
-        self.run_api(ReplyTo::Nobody, &format!("{command} {argument}"));
+    /// `api_hangup_hook` and `api_reporting_hook`.
+    pub(crate) fn run_hangup_hooks(&mut self, uuid: &Uuid) {
+        self.api_on(uuid, "api_hangup_hook");
+        self.api_on(uuid, "api_reporting_hook");
+    }
+
+    /// Runs the commands that the variables beginning with `prefix` name, without the channel.
+    pub(crate) fn api_on(&mut self, uuid: &Uuid, prefix: &str) {
+        let Some(channel) = self.channels.get(uuid) else { return };
+        let hooks: Vec<_> = channel.variables.starting_with(prefix).map(str::to_owned).collect();
+        for hook in hooks {
+            let (command, argument) = hook.split_once("::").unwrap_or_else(|| split_word(&hook));
+            let argument = self.expand_for(uuid, None, argument);
+            self.run_api(ReplyTo::Nobody, &format!("{command} {argument}"));
+        }
     }
 }
 

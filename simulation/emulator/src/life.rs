@@ -316,6 +316,7 @@ impl Switch {
             sip::acknowledged(&mut channel.variables, &mut self.random);
         }
         self.execute_on(uuid, "execute_on_answer");
+        self.api_on(uuid, "api_on_answer");
         self.script_heard_answer(uuid);
         self.track(uuid);
     }
@@ -423,7 +424,7 @@ impl Switch {
             add_report(channel, wall);
         });
         self.set_call_state(uuid, CallState::Hangup);
-        self.run_hangup_hook(uuid);
+        self.run_hangup_hooks(uuid);
         self.release_attempt(uuid);
         self.release_others(uuid);
         self.is_its_own_call(uuid);

@@ -7,19 +7,19 @@ use serde_json::{Value, json};
 /// md5 of `ada:lovelace`.
 const MD5: &str = "474bcd8de460b0e4663522fc94f3dc59";
 
-fn ask(client: &Client, method: &str, path: &str, data: &Value) -> Answer {
+pub(crate) fn ask(client: &Client, method: &str, path: &str, data: &Value) -> Answer {
     let body = if data.is_null() { String::new() } else { json!({ "data": data }).to_string() };
     client.send(method, path, &body).expect("the node answers")
 }
 
 /// The data of an answer of success.
-fn done(client: &Client, method: &str, path: &str, data: &Value) -> Value {
+pub(crate) fn done(client: &Client, method: &str, path: &str, data: &Value) -> Value {
     let answer = ask(client, method, path, data);
     assert!(answer.status < 300, "{method} {path} {data}: {answer:?}");
     answer.body["data"].clone()
 }
 
-fn id(data: &Value) -> String {
+pub(crate) fn id(data: &Value) -> String {
     data["id"].as_str().expect("a document has an id").to_owned()
 }
 

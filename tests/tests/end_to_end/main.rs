@@ -38,6 +38,7 @@ mod a_real_freeswitch_keeps_its_calls_going;
 mod accounts_work_as_with_crossbar_and_stay_apart;
 mod boards_and_alerts_name_metrics_that_exist;
 mod callers_hear_their_own_language;
+mod calls_have_prices_and_costs;
 mod calls_that_come_together_get_one_owner;
 mod clients_of_kazoo_get_what_they_ask_for;
 mod data_of_the_first_release_opens_and_can_be_upgraded;

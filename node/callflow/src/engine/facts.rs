@@ -32,6 +32,10 @@ pub enum Wanted {
     /// The carriers that the account may use. `pvt_account_id` is the account that each one belongs
     /// to.
     Carriers,
+    /// What a call to this number costs, as the text of a [`Tariff`](fipple_rates::Tariff) in the
+    /// field `tariff`. Give the account's price under an empty ID, and each carrier's cost under
+    /// its own. The field is missing if a list lacks the number, and the entry if there is no list.
+    Tariffs(String),
     /// The channel variable with this name. Give its value as the ID.
     Variable(String),
 }

@@ -15,13 +15,15 @@ pub struct Outcome {
     /// The SIP status with which the last party refused the call, if nobody answered. Unlike the
     /// disposition, it tells a carrier that refuses from a person who declines.
     pub status: Option<u16>,
+    /// Whether the carrier has said that the called phone rings.
+    pub has_rung: bool,
     /// The device that has forwarded the call by itself, and the number, if nobody else answered.
     pub forwarded: Option<(String, String)>,
 }
 
 impl Outcome {
     /// Reads the script's words, `d=12,c=NO_ANSWER,s=7`. Unknown ones are from a newer script, and
-    /// older scripts have neither `p` nor `r`.
+    /// older scripts lack `p`, `g` and `r`.
     pub fn read(text: &str) -> Self {
         let mut outcome = Self::default();
         for (name, value) in text.split(',').filter_map(|word| word.split_once('=')) {
@@ -33,6 +35,7 @@ impl Outcome {
                 "c" => outcome.disposition = value,
                 "s" => outcome.seconds = value.parse().unwrap_or_default(),
                 "p" => outcome.status = value.parse().ok(),
+                "g" => outcome.has_rung = true,
                 "r" => {
                     let forwarded = value.split_once(':');
                     outcome.forwarded =

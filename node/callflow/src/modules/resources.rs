@@ -3,8 +3,8 @@
 use super::{Module, is_failure};
 use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::caller::{Caller, Party};
-use crate::carriers::{gateways, is_barred, is_final, meant};
-use crate::dial::{Bridge, Leg};
+use crate::carriers::{Outgoing, gateways, is_barred, is_final, meant};
+use crate::dial::Bridge;
 use crate::engine::{Move, Node, Turn, flag, number, text, texts};
 use crate::number::Class;
 use crate::sound::{is_stored, sound};
@@ -41,17 +41,14 @@ impl Module for Resources {
         let dialled = if is_fixed { text(turn.data, "to_did") } else { &turn.route.number };
         let dialled = meant(turn, dialled);
         let is_emergency = Class::of(&dialled, &turn.program.account.country) == Class::Emergency;
-        // Whatever the first gateway says, the next one may reach the emergency service.
-        if is_final(outcome) && !is_emergency {
-            return Move::Failed(outcome.disposition.clone());
-        }
-        if is_barred(turn, &Party::acting(turn), &dialled) {
+        let party = Party::acting(turn);
+        if is_barred(turn, &party, &dialled) {
             return Move::Failed("OUTGOING_CALL_BARRED".to_owned());
         }
-        let kind = match text(turn.data, "caller_id_type") {
-            _ if is_emergency => "emergency",
-            "" => "external",
-            kind => kind,
+        let caller = |of_carrier: &str| match (text(turn.data, "caller_id_type"), of_carrier) {
+            _ if is_emergency => Caller::outside(turn, "emergency"),
+            ("", "") => Caller::outside(turn, "external"),
+            ("", kind) | (kind, _) => Caller::outside(turn, kind),
         };
         let timeout = if is_emergency {
             u64::from(BRIDGE_TIMEOUT_MAX_SECONDS)
@@ -59,23 +56,19 @@ impl Module for Resources {
             number(turn.data, "timeout").unwrap_or(TIMEOUT_S)
         };
         let flags: Vec<_> = texts(turn.data, "outbound_flags").collect();
-        let tried = turn.memory.parse().map_or(0, |last: usize| last + 1);
-        let all = gateways(turn, &dialled, &flags).into_iter().enumerate();
-        let bridges = all.skip(tried).filter_map(|(place, gateway)| {
-            let leg = Leg {
-                target: gateway.target,
-                delay: 0,
-                timeout,
-                caller: None,
-                asks_for_key: false,
-                recording: None,
-                payer: payer.map(str::to_owned),
-                patience: gateway.patience.filter(|_| !is_emergency),
-                music: None,
-            };
+        let forwarder = party.forwarding_number(turn);
+        let call = Outgoing { number: &dialled, flags: &flags, caller: &caller, forwarder };
+        let (all, last) = (gateways(turn, &call), turn.memory.parse::<usize>().ok());
+        let codes = last.and_then(|last| all.get(last)).map(|gateway| gateway.codes.clone());
+        // Whatever the first gateway says, the next one may reach the emergency service.
+        if is_final(outcome, &codes.unwrap_or_default()) && !is_emergency {
+            return Move::Failed(outcome.disposition.clone());
+        }
+        let untried = all.into_iter().enumerate().skip(last.map_or(0, |last| last + 1));
+        let bridges = untried.filter_map(|(place, gateway)| {
             let bridge = Bridge {
-                legs: vec![leg],
-                caller: Caller::outside(turn, kind),
+                caller: gateway.caller.clone(),
+                legs: vec![gateway.leg(timeout, payer.map(str::to_owned))],
                 ringback: sound(turn, text(turn.data, "ringback")),
                 hears_network: flag(turn.data, "ignore_early_media") != Some(true),
                 fails_on_reject: false,

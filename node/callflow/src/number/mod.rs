@@ -11,7 +11,7 @@ pub(crate) use ringing::ringing_tone;
 
 /// The fewest digits of a number in the public network when it is dialled without a prefix for
 /// other countries. Extensions are shorter.
-const NATIONAL_MIN: usize = 7;
+pub(crate) const NATIONAL_MIN: usize = 7;
 
 /// The most digits of an international number, as of ITU-T E.164.
 const E164_MAX: usize = 15;
@@ -80,6 +80,25 @@ fn international(text: &str, home: &Country) -> Option<String> {
     };
     let digits = format!("{}{}", home.code, national?);
     Some(digits).filter(|digits| !home.code.is_empty() && is_number(digits))
+}
+
+/// An international number, without its `+`, as people in a country dial one of another country.
+pub(crate) fn dialled_abroad(digits: &str, from: &str) -> String {
+    format!("{}{digits}", country(from).international)
+}
+
+/// The same, but numbers of their own country have no country code.
+pub(crate) fn dialled_at_home(digits: &str, from: &str) -> String {
+    let home = country(from);
+    match digits.strip_prefix(home.code).filter(|_| !home.code.is_empty()) {
+        Some(national) => format!("{}{national}", home.trunk),
+        None => dialled_abroad(digits, from),
+    }
+}
+
+/// The country code of a number such as `+4930123456`.
+pub fn country_code(number: &str) -> Option<&'static str> {
+    countries::code_of(number.strip_prefix('+')?)
 }
 
 /// The country of a time zone, such as `US` for `America/Chicago`: not every account names its

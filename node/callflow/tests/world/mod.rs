@@ -96,6 +96,14 @@ impl World {
             Wanted::Sound(hash) => vec![(format!("/recordings/{hash}.wav"), Fields::new())],
             Wanted::Prompt(name) => all("media", "prompt_id", name),
             Wanted::Carriers => all("resource", "type", "resource"),
+            // A document stands for a price list: its `tariffs` has them by number.
+            Wanted::Tariffs(number) => {
+                let lists = self.documents.iter().filter_map(|(id, one)| {
+                    let tariff = json!({ "tariff": one.get("tariffs")?[number] });
+                    Some((id.replace("acme", ""), tariff.as_object().unwrap().clone()))
+                });
+                lists.collect()
+            }
             Wanted::Variable(name) => {
                 let value = self.channel.get(name).filter(|value| !value.is_empty());
                 value.map(|value| (value.clone(), Fields::new())).into_iter().collect()

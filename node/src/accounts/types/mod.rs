@@ -4,8 +4,10 @@
 //! schema, the defaults, the columns of lists and the OpenAPI description follow from that.
 
 mod callflows;
+mod carriers;
 mod numbers;
 mod people;
+mod prices;
 mod programs;
 mod shared;
 mod stored_only;
@@ -68,6 +70,10 @@ pub const WHITELABEL: &str = "whitelabel";
 pub const TASK: &str = "task";
 /// The kind for the trunks of telephone systems.
 pub const CONNECTIVITY: &str = "connectivity";
+/// The kind for carriers.
+pub const RESOURCE: &str = "resource";
+/// The kind for price lists.
+pub const RATEDECK: &str = "ratedeck";
 /// The kind for recordings of calls.
 pub const RECORDING: &str = "recording";
 /// The kind for entries of the audit log.
@@ -85,7 +91,7 @@ const fn kind(
 }
 
 /// All kinds.
-pub static TYPES: [Type; 29] = [
+pub static TYPES: [Type; 30] = [
     tenants::ACCOUNTS,
     people::USERS,
     people::DEVICES,
@@ -107,9 +113,10 @@ pub static TYPES: [Type; 29] = [
     programs::TASKS,
     callflows::DIRECTORIES,
     callflows::QUEUES,
-    numbers::RESOURCES,
+    carriers::RESOURCES,
     tenants::LIMITS,
-    numbers::RATES,
+    prices::RATES,
+    prices::RATEDECKS,
     programs::WEBHOOKS,
     programs::SWITCHES,
     tenants::API_KEYS,

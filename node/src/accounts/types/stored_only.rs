@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// By collection. docs/accounts.md has the same list.
-const STORED_ONLY: [(&str, &[&str]); 10] = [
+const STORED_ONLY: [(&str, &[&str]); 9] = [
     ("accounts", &["org", "preflow"]),
     ("conferences", &["conference_numbers", "play_name"]),
     (
@@ -33,7 +33,6 @@ const STORED_ONLY: [(&str, &[&str]); 10] = [
     ("media", &["streamable", "tts"]),
     ("menus", &["allow_record_from_offnet", "record_pin"]),
     ("phone_numbers", &["carrier_name", "cnam", "e911"]),
-    ("rates", &["rate_increment", "rate_minimum", "rate_nocharge_time", "rate_surcharge"]),
 ];
 
 /// Says so in the schema of a collection, for people and for programs.

@@ -74,7 +74,7 @@ const CALLS_MAX: i64 = 1_000_000;
 /// What Kazoo writes for "no limit".
 const UNLIMITED: i64 = -1;
 static QUANTITY: Kind = Kind::Integer { min: 0, max: CALLS_MAX };
-static LIMITS_FIELDS: [Field; 8] = [
+static LIMITS_FIELDS: [Field; 11] = [
     integer(
         "resource_consuming_calls",
         "The maximum number of simultaneous calls through carriers on each switch. Emergency calls \
@@ -83,6 +83,19 @@ static LIMITS_FIELDS: [Field; 8] = [
         CALLS_MAX,
     ),
     map("quantities", "How many documents the account may have, such as devices", &QUANTITY),
+    text_of("ratedeck_id", "The ID of the price list for its calls and those below it", 0, 64),
+    object(
+        "billing_address",
+        "Where the customer is taxed",
+        &[
+            text_of("street_address", "Street and house number", 0, 128),
+            text_of("locality", "The city", 0, 128),
+            text_of("region", "The state or region", 0, 128),
+            text_of("postal_code", "The postal code", 0, 16),
+            formed("country", "Such as DE", 0, 2, Form::Country),
+        ],
+    ),
+    word("customer_type", "As what the customer is taxed", &["business", "residential"]),
     integer("calls", STORED, UNLIMITED, CALLS_MAX),
     integer("twoway_trunks", STORED, UNLIMITED, CALLS_MAX),
     integer("inbound_trunks", STORED, UNLIMITED, CALLS_MAX),

@@ -12,7 +12,9 @@ use crate::api::route::Access::AccountAdmin;
 use crate::api::route::Content::List;
 use crate::api::route::{Route, account_route};
 use crate::api::switches::{ask_all, ask_attached};
-use crate::carriers::state::{GATEWAYS, Switches, reason_commands, running, states_of_carrier};
+use crate::carriers::state::{
+    FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
+};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/resources/status";
@@ -26,8 +28,10 @@ pub(super) fn routes() -> Vec<Route> {
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let (state, account) = (&request.state, request.account());
     let mut switches = Switches::new();
+    let mut failures = ask_all(state, FAILURES).await;
     for (switch, answer) in ask_attached(state, GATEWAYS).await? {
-        let mut gateways = running(&answer);
+        let failures = failures.remove(&switch).flatten().and_then(Result::ok);
+        let mut gateways = running(&answer, &failures.unwrap_or_default());
         gateways.retain(|name, _| name.starts_with(account));
         for (command, gateway) in reason_commands(&mut gateways) {
             let answer = ask_all(state, &command).await.remove(&switch).flatten();

@@ -36,8 +36,8 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
         cluster: state.cluster.clone(),
         log: state.log.clone(),
     });
-    let (database, id) = (format!("account.{}", place.account), state.accounts.new_id()?);
-    let problem = client.send(&database, &webhook, &id, &event).await.err();
+    let id = state.accounts.new_id()?;
+    let problem = client.send(place.account, &webhook, &id, &event).await.err();
     let problem = problem.map(|problem| problem.to_string());
     Ok(Success::ok(&json!({ "delivered": problem.is_none(), "problem": problem }))?.into_response())
 }

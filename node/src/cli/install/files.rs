@@ -14,13 +14,14 @@ pub(super) enum Present {
 }
 
 /// The scripts of this version. A node checks for the first four when it attaches.
-pub(super) const SCRIPTS: [(&str, Packed); 17] = [
+pub(super) const SCRIPTS: [(&str, Packed); 18] = [
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_watchdog.lua", packed!("fipple_watchdog.lua")),
     ("fipple_fallback.lua", packed!("fipple_fallback.lua")),
     ("fipple_take.lua", packed!("fipple_take.lua")),
     ("fipple_legs.lua", packed!("fipple_legs.lua")),
+    ("fipple_outside.lua", packed!("fipple_outside.lua")),
     ("fipple_arrival.lua", packed!("fipple_arrival.lua")),
     ("fipple_park.lua", packed!("fipple_park.lua")),
     ("fipple_phones.lua", packed!("fipple_phones.lua")),

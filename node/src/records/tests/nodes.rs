@@ -63,3 +63,36 @@ async fn new_records_can_be_followed() {
     }
     assert_eq!(found.len(), 2_504);
 }
+
+#[cfg(feature = "sinks")]
+#[tokio::test]
+async fn a_feed_skips_nothing_of_a_node_that_was_away() {
+    let directories = ["feeds", "was-away"].map(TestDirectory::new);
+    let wires = Arc::new(Wires::default());
+    let reader = join(&wires, &directories[0], 1);
+    let mut position = crate::log::FeedPosition::default();
+    let mut drain = async || {
+        let mut found = BTreeSet::new();
+        loop {
+            position = position.to_string().parse().unwrap();
+            let (records, _) = reader.feed(None, &mut position).await.unwrap();
+            if records.is_empty() {
+                return found.len();
+            }
+            found.extend(records.into_iter().map(|record| record.uuid));
+        }
+    };
+    // They lie in the files of two days, and take several pages.
+    reader.keep(made_up(2_500, "first")).await.unwrap();
+    assert_eq!(drain().await, 2_500);
+    // This one is stored in the same millisecond in which the feed was read.
+    reader.keep(made_up(1, "late")).await.unwrap();
+    assert_eq!(drain().await, 1);
+    // Another node has stored these long ago, while it was cut off.
+    let alone = Arc::new(Wires::default());
+    join(&alone, &directories[1], 2).keep(made_up(3, "away")).await.unwrap();
+    alone.kill(2);
+    drop(alone);
+    let _back = wires.join(host_at(&directories[1], NOW_MS + 1_000), 2, words::of_call);
+    assert_eq!(drain().await, 3);
+}

@@ -1,0 +1,88 @@
+//! Finds the settings of a carrier that calls would have to ignore.
+
+use serde_json::Value;
+
+use super::invite::{HEADERS_MAX, headers, is_codec, is_header};
+use super::numbers::{CALLED, CALLING, formatters};
+use crate::dial::is_number;
+use crate::engine::{Fields, object, text, texts};
+use crate::number::Class;
+use crate::routing::pattern;
+
+/// What is wrong with the settings of a carrier, by field.
+pub fn carrier_problems(carrier: &Fields) -> Vec<(&'static str, String)> {
+    let mut problems = Vec::new();
+    let formatters = CALLED.into_iter().chain(CALLING).flat_map(|name| formatters(carrier, name));
+    let patterns = ["rules", "cid_rules"]
+        .into_iter()
+        .flat_map(|field| texts(carrier, field).map(move |regex| (field, regex)))
+        .chain(formatters.map(|rule| ("formatters", text(rule, "regex"))));
+    for (field, regex) in patterns.filter(|(_, regex)| pattern(regex).is_none()) {
+        problems.push((field, format!("{regex:?} is not a regular expression")));
+    }
+    let names = |field: &str| object(carrier, field).into_iter().flat_map(Fields::keys);
+    let rewritten = [CALLED, CALLING].concat();
+    for name in names("formatters").filter(|name| !rewritten.contains(&name.as_str())) {
+        problems.push(("formatters", format!("{name:?} is none of {}", rewritten.join(", "))));
+    }
+    let is_class =
+        |name: &str| Class::ALL.iter().any(|one| [one.name(), one.name_in_kazoo()].contains(&name));
+    for name in names("classifiers").filter(|name| !is_class(name)) {
+        let classes = Class::ALL.map(Class::name).join(", ");
+        problems.push(("classifiers", format!("{name:?} is none of {classes}")));
+    }
+    for (field, word) in [("caller_id_number", ""), ("asserted_identity", "caller")] {
+        let number = text(carrier, field);
+        if !["", word].contains(&number) && !is_number(number) {
+            problems.push((field, format!("{number:?} is not a number such as +13125550100")));
+        }
+    }
+    let gateways = carrier.get("gateways").and_then(Value::as_array).into_iter().flatten();
+    let of_gateways = gateways.filter_map(Value::as_object).flat_map(gateway_problems);
+    problems.extend(of_gateways.map(|problem| ("gateways", problem)));
+    problems
+}
+
+fn gateway_problems(settings: &Fields) -> Vec<String> {
+    let codecs = texts(settings, "codecs").filter(|name| !is_codec(name));
+    let mut problems: Vec<_> =
+        codecs.map(|name| format!("{name:?} is not a codec such as PCMA")).collect();
+    for (name, _) in headers(settings).filter(|(name, value)| !is_header(name, value)) {
+        problems.push(format!(
+            "the header {name:?} cannot be sent: its name has to be Privacy or begin with X- or \
+             P-, and its value a short text without commas, quotes, square brackets, braces or $"
+        ));
+    }
+    if headers(settings).count() > HEADERS_MAX {
+        problems.push(format!("a gateway can have {HEADERS_MAX} headers"));
+    }
+    problems
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn each_setting_without_an_effect_is_named() {
+        let fields = |carrier: Value| -> Vec<_> {
+            carrier_problems(carrier.as_object().unwrap()).into_iter().map(|one| one.0).collect()
+        };
+        let headers = json!({ "X-Trunk": "a=1;b", "out": { "Privacy": "id" }, "in": {} });
+        let right = json!({
+            "cid_rules": ["^\\+49"], "asserted_identity": "caller", "classifiers": { "did_us": {} },
+            "gateways": [{ "codecs": ["G722"], "custom_sip_headers": headers }],
+        });
+        assert_eq!(fields(right), [""; 0]);
+        let headers = json!({ "Route": "<sip:192.0.2.1>", "X-A": "a,b", "X-B": "${b}" });
+        let wrong = json!({
+            "cid_rules": ["("], "formatters": { "contact": {} }, "classifiers": { "cell": {} },
+            "caller_id_number": "Office",
+            "gateways": [{ "codecs": ["PCMA,PCMU"], "custom_sip_headers": headers }],
+        });
+        let expected = ["cid_rules", "formatters", "classifiers", "caller_id_number"];
+        assert_eq!(fields(wrong), [expected, ["gateways"; 4]].concat());
+    }
+}

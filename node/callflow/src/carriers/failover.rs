@@ -1,0 +1,103 @@
+//! Whether the next gateway gets a call that one has not put through.
+
+use serde_json::Value;
+
+use crate::engine::{Fields, Outcome};
+
+/// How a call without a SIP status ends if the called party has decided, or the account has no free
+/// place.
+const FINAL_CAUSES: [&str; 8] = [
+    "INVALID_NUMBER_FORMAT",
+    "NO_ANSWER",
+    "NO_USER_RESPONSE",
+    "NUMBER_CHANGED",
+    "ORIGINATOR_CANCEL",
+    "OUTGOING_CALL_BARRED",
+    "UNALLOCATED_NUMBER",
+    "USER_BUSY",
+];
+
+/// The statuses with which one carrier means something else than most.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Codes {
+    next: Vec<u64>,
+    last: Vec<u64>,
+}
+
+impl Codes {
+    pub(super) fn of(carrier: &Fields) -> Self {
+        let codes = |name: &str| -> Vec<u64> {
+            let list = carrier.get(name).and_then(Value::as_array).into_iter().flatten();
+            list.filter_map(Value::as_u64).collect()
+        };
+        Self { next: codes("next_codes"), last: codes("final_codes") }
+    }
+}
+
+/// Whether a carrier has not taken the call. The cause can say something else, because a gateway
+/// may name one of its own.
+pub(crate) fn is_refused_by_carrier(outcome: &Outcome) -> bool {
+    matches!(outcome.status, Some(403 | 500..=599))
+}
+
+/// Whether it is of no use to try another gateway after this result.
+pub(crate) fn is_final(outcome: &Outcome, codes: &Codes) -> bool {
+    let cause = outcome.disposition.as_str();
+    match outcome.status {
+        // The status answers the switch's own CANCEL.
+        _ if cause == "PROGRESS_TIMEOUT" => false,
+        None => FINAL_CAUSES.contains(&cause),
+        Some(status) if codes.last.contains(&status.into()) => true,
+        // Cheap carriers send a 180 at once, and a 503 later.
+        _ if is_refused_by_carrier(outcome) => false,
+        _ if outcome.has_rung => true,
+        Some(status) if codes.next.contains(&status.into()) => false,
+        Some(status) => matches!(status, 404 | 410 | 480 | 484 | 486 | 487 | 600..),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn is_over(result: &str, codes: &Codes) -> bool {
+        is_final(&Outcome::read(result), codes)
+    }
+
+    #[test]
+    fn the_status_decides_whatever_cause_the_carrier_names() {
+        let over = [404, 410, 480, 484, 486, 487, 600, 603, 604];
+        let next = [302, 400, 401, 402, 403, 407, 408, 488, 500, 502, 503];
+        for cause in ["USER_BUSY", "CALL_REJECTED", "NO_ANSWER", "NORMAL_TEMPORARY_FAILURE"] {
+            for status in over.into_iter().chain(next) {
+                let (result, usual) = (format!("c={cause},p={status}"), Codes::default());
+                assert_eq!(is_over(&result, &usual), over.contains(&status), "{result}");
+                let is_carriers = status == 403 || (500..600).contains(&status);
+                assert_eq!(is_over(&format!("{result},g=1"), &usual), !is_carriers, "{result}");
+            }
+        }
+    }
+
+    #[test]
+    fn without_a_status_the_cause_decides() {
+        for (result, expected) in [
+            ("c=OUTGOING_CALL_BARRED", true),
+            ("c=USER_BUSY", true),
+            ("c=ALLOTTED_TIMEOUT", true),
+            ("c=CALL_REJECTED", false),
+            ("c=NORMAL_TEMPORARY_FAILURE", false),
+            ("c=GATEWAY_DOWN", false),
+            ("c=PROGRESS_TIMEOUT,p=487", false),
+            ("", false),
+        ] {
+            assert_eq!(is_over(result, &Codes::default()), expected, "{result}");
+        }
+    }
+
+    #[test]
+    fn a_carrier_has_codes_of_its_own_but_nobody_is_rung_twice() {
+        let codes = Codes { next: vec![404, 603], last: vec![503] };
+        assert!(!is_over("p=404", &codes) && !is_over("p=603", &codes));
+        assert!(is_over("p=503", &codes) && is_over("p=603,g=1", &codes));
+    }
+}

@@ -1,0 +1,99 @@
+//! Who may use which price list. The account that has a carrier sells the calls through it, so only
+//! its own lists apply.
+
+use serde_json::{Map, Value};
+
+use super::quantities::LIMITS;
+use super::rights::Standing;
+use super::types::{RATEDECK, RESOURCE};
+use super::{Accounts, Caller, Place, Problems, Reach, Rejection, database_of, text_in};
+use crate::Error;
+use crate::documents::TYPE_INDEX;
+use crate::rates::{RATEDECK_ID, Stored};
+
+impl Accounts {
+    /// Refuses a price list that a carrier or an account is given, if it would not apply.
+    pub(super) async fn check_ratedeck(
+        &self,
+        caller: &Caller,
+        place: Place<'_>,
+        before: &Map<String, Value>,
+        after: &Map<String, Value>,
+    ) -> Result<(), Error> {
+        let id = text_in(after, RATEDECK_ID);
+        let owners = match place.kind.name {
+            _ if id.is_empty() || id == text_in(before, RATEDECK_ID) => return Ok(()),
+            RESOURCE => vec![place.account.to_owned()],
+            LIMITS => self.possible_sellers(place.account).await?,
+            _ => return Ok(()),
+        };
+        for owner in owners {
+            let found = self.documents().get(&database_of(&owner), id).await?;
+            let fields = found.map(|entry| entry.fields()).unwrap_or_default();
+            if text_in(&fields, TYPE_INDEX) == RATEDECK
+                && Stored::of(&fields).is_some()
+                && self.reach(caller, &owner).await.is_ok_and(|reach| reach == Reach::All)
+            {
+                return Ok(());
+            }
+        }
+        let why = "must name a price list with prices, in the account that has the carriers";
+        Err(Rejection::Invalid(Problems::one(RATEDECK_ID, "invalid", why)).into())
+    }
+
+    /// The account whose carriers an account uses. While there is none, it and all above it.
+    async fn possible_sellers(&self, account: &str) -> Result<Vec<String>, Error> {
+        let standing = self.account(account).await?.map(|entry| Standing::of(&entry));
+        let mut line = standing.map(|standing| standing.pvt_tree).unwrap_or_default();
+        line.push(account.to_owned());
+        for one in line.iter().rev() {
+            let database = database_of(one);
+            if !self.documents().find(&database, TYPE_INDEX, RESOURCE, None, 1).await?.is_empty() {
+                return Ok(vec![one.clone()]);
+            }
+        }
+        Ok(line)
+    }
+
+    /// Refuses to delete a price list that is in use: calls would have no price.
+    pub(super) async fn check_unused(&self, list: Place<'_>) -> Result<(), Error> {
+        let users = self.users_of_ratedecks(list.account).await?;
+        let Some(user) = users.iter().find(|user| user.ratedeck_id == list.id) else {
+            return Ok(());
+        };
+        let why = format!("{} uses this price list: choose another one there first", user.name);
+        Err(Rejection::Invalid(Problems::one("id", "forbidden", why)).into())
+    }
+
+    /// The account's carriers, the account and the accounts below it, each with its price list.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub(crate) async fn users_of_ratedecks(&self, account: &str) -> Result<Vec<User>, Error> {
+        let documents = self.documents();
+        let mut users = Vec::new();
+        for carrier in documents.find_all(&database_of(account), TYPE_INDEX, RESOURCE).await? {
+            let fields = carrier.fields();
+            let [name, ratedeck_id] = ["name", RATEDECK_ID].map(|at| text_in(&fields, at).into());
+            users.push(User { kind: "carrier", id: carrier.document.clone(), name, ratedeck_id });
+        }
+        for id in [account.to_owned()].into_iter().chain(self.descendants(account).await?) {
+            let Some(entry) = self.account(&id).await? else { continue };
+            let limits = documents.get(&database_of(&id), LIMITS).await?;
+            let limits = limits.map(|limits| limits.fields()).unwrap_or_default();
+            let (name, ratedeck_id) = (Standing::of(&entry).name, text_in(&limits, RATEDECK_ID));
+            users.push(User { kind: "account", id, name, ratedeck_id: ratedeck_id.to_owned() });
+        }
+        Ok(users)
+    }
+}
+
+/// A carrier or an account that can have a price list.
+#[derive(serde::Serialize)]
+pub(crate) struct User {
+    kind: &'static str,
+    id: String,
+    name: String,
+    /// Empty if it has none.
+    ratedeck_id: String,
+}

@@ -1,0 +1,233 @@
+//! `fipple rates`
+
+mod import;
+
+use clap::{Args, Subcommand};
+use hyper::Method;
+use serde_json::{Value, json};
+
+use super::client::{Client, segment};
+use super::listings::{list, text};
+use super::output::{print, print_json};
+use super::phones::find_account;
+use super::table::{Table, or_dash};
+use crate::Error;
+use crate::log::time_text;
+
+pub(super) const EXAMPLES: &str = "\
+Examples:
+  fipple rates import telco-2027-01.xlsx --deck telco --dry-run
+  fipple rates import telco-2027-01.xlsx --deck telco --carrier telco
+  fipple rates import retail.csv --deck retail --currency EUR --for Bakery
+  fipple rates show telco +4915112345678
+  fipple rates
+
+A carrier's list says what calls cost you. An account's list says what it pays you, and so do the
+accounts below it that have none. `fipple records --since 30d --by account` adds up.";
+
+#[derive(Args)]
+pub(super) struct Wanted {
+    /// The account that has the carriers and the lists [default: the only one at the top]
+    #[arg(long, global = true, value_name = "ACCOUNT")]
+    account: Option<String>,
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Read a price list from a CSV or XLSX file, show what would change, and store it
+    #[command(after_help = EXAMPLES)]
+    Import(Box<import::Wanted>),
+    /// Show what a list charges for calls to a number
+    Show {
+        /// The list's name
+        deck: String,
+        /// The called number
+        number: String,
+    },
+    /// Give a list to carriers or accounts
+    #[command(arg_required_else_help = true)]
+    Use {
+        /// The list's name
+        deck: String,
+        #[command(flatten)]
+        users: Users,
+    },
+    /// Take their lists away from carriers or accounts
+    #[command(arg_required_else_help = true)]
+    Unset(Users),
+    /// Delete a list that nobody uses
+    Remove {
+        /// The list's name
+        deck: String,
+    },
+}
+
+/// Who uses a list.
+#[derive(Args)]
+struct Users {
+    /// A carrier that charges these prices. Repeat it for more
+    #[arg(long, value_name = "CARRIER")]
+    carrier: Vec<String>,
+    /// An account that pays these prices. Repeat it for more
+    #[arg(long = "for", value_name = "ACCOUNT")]
+    customers: Vec<String>,
+}
+
+/// The account that has the lists.
+struct Seller<'a> {
+    client: &'a Client,
+    /// Its path in REST.
+    path: String,
+    json: bool,
+}
+
+pub(super) async fn run(client: &Client, wanted: Wanted, json: bool) -> Result<(), Error> {
+    let account = match &wanted.account {
+        Some(account) => find_account(client, account).await?,
+        None => only_account(client).await?,
+    };
+    let seller = Seller { client, path: format!("/v2/accounts/{}", text(&account["id"])), json };
+    match wanted.command {
+        None => seller.list().await,
+        Some(Command::Import(wanted)) => seller.import(*wanted).await,
+        Some(Command::Show { deck, number }) => seller.show(&deck, &number).await,
+        Some(Command::Use { deck, users }) => {
+            seller.change(&users, seller.deck(&deck).await?).await
+        }
+        Some(Command::Unset(users)) => seller.change(&users, Value::Null).await,
+        Some(Command::Remove { deck }) => {
+            let path = format!("{}/ratedecks/{}", seller.path, text(&seller.deck(&deck).await?));
+            let removed = client.send_for_data(Method::DELETE, &path).await?;
+            if json { print_json(&removed) } else { print(&format!("removed price list {deck}")) }
+        }
+    }
+}
+
+async fn only_account(client: &Client) -> Result<Value, Error> {
+    let accounts = client.get("/v2/accounts?paginate=false").await?;
+    match list(&accounts).filter(|one| list(&one["tree"]).next().is_none()).collect::<Vec<_>>()[..]
+    {
+        [only] => Ok(only.clone()),
+        _ => Err(Error::Usage("name the account that has the carriers, with --account".into())),
+    }
+}
+
+/// The one with this name or ID.
+fn named<'a>(
+    all: impl Iterator<Item = &'a Value>,
+    kind: &str,
+    name: &str,
+) -> Result<&'a Value, Error> {
+    let is_it = |one: &&Value| {
+        one["id"] == name || text(&one["name"]).to_lowercase() == name.to_lowercase()
+    };
+    match all.filter(is_it).collect::<Vec<_>>()[..] {
+        [found] => Ok(found),
+        [] => Err(Error::Usage(format!("there is no {kind} {name:?}: check it, and --account"))),
+        _ => Err(Error::Usage(format!("more than one {kind} is named {name:?}: use its ID"))),
+    }
+}
+
+/// A rate in the notation of price lists, such as `0.012 60/1`.
+fn rate_text(rate: &Value) -> String {
+    let [minute, minimum, increment, fee] =
+        ["per_minute", "minimum_seconds", "increment_seconds", "connection_fee"]
+            .map(|name| text(&rate[name]));
+    let fee = if fee == "0.00" { String::new() } else { format!(" + {fee}") };
+    format!("{minute} {minimum}/{increment}{fee}")
+}
+
+impl Seller<'_> {
+    async fn decks(&self) -> Result<Value, Error> {
+        self.client.get(&format!("{}/ratedecks?paginate=false", self.path)).await
+    }
+
+    /// The ID of a list.
+    async fn deck(&self, name: &str) -> Result<Value, Error> {
+        Ok(named(list(&self.decks().await?), "price list", name)?["id"].clone())
+    }
+
+    async fn users(&self) -> Result<Value, Error> {
+        self.client.get(&format!("{}/ratedecks/users", self.path)).await
+    }
+
+    async fn list(&self) -> Result<(), Error> {
+        let (mut decks, users) = (self.decks().await?, self.users().await?);
+        let mut table =
+            Table::new(["LIST", "PREFIXES", "CURRENCY", "IMPORTED", "CARRIERS", "ACCOUNTS"]);
+        for deck in decks.as_array_mut().into_iter().flatten() {
+            let own: Vec<_> =
+                list(&users).filter(|user| user["ratedeck_id"] == deck["id"]).collect();
+            let names = |kind: &str| {
+                let names =
+                    own.iter().filter(|user| user["kind"] == kind).map(|user| text(&user["name"]));
+                or_dash(names.reduce(|all, name| format!("{all}, {name}")))
+            };
+            table.row([
+                text(&deck["name"]),
+                text(&deck["prefixes"]),
+                or_dash(deck["currency"].as_str()),
+                or_dash(deck["imported_at_ms"].as_u64().map(time_text)),
+                names("carrier"),
+                names("account"),
+            ]);
+            deck["users"] = json!(own);
+        }
+        match list(&decks).next() {
+            _ if self.json => print_json(&decks),
+            Some(_) => print(&table.render()),
+            None => {
+                print("there are no price lists. To add one:  fipple rates import FILE --deck NAME")
+            }
+        }
+    }
+
+    async fn show(&self, deck: &str, number: &str) -> Result<(), Error> {
+        let (id, number) = (text(&self.deck(deck).await?), segment(number));
+        let found =
+            self.client.get(&format!("{}/ratedecks/{id}/number/{number}", self.path)).await?;
+        if self.json {
+            return print_json(&found);
+        }
+        let mut table = Table::new(["NUMBER", "DESTINATION", "CURRENCY", "RATE"]);
+        let [number, name, currency] = ["number", "name", "currency"].map(|at| text(&found[at]));
+        table.row([number, name, currency, rate_text(&found["rate"])]);
+        print(&table.render())
+    }
+
+    /// The documents that name the lists of these users.
+    async fn documents_of(&self, wanted: &Users) -> Result<Vec<String>, Error> {
+        let (users, mut paths) = (self.users().await?, Vec::new());
+        let id = |kind: &str, name: &str| {
+            let user = named(list(&users).filter(|user| user["kind"] == kind), kind, name);
+            user.map(|user| text(&user["id"]))
+        };
+        for name in &wanted.carrier {
+            paths.push(format!("{}/resources/{}", self.path, id("carrier", name)?));
+        }
+        for name in &wanted.customers {
+            paths.push(format!("/v2/accounts/{}/limits", id("account", name)?));
+        }
+        Ok(paths)
+    }
+
+    async fn assign(&self, documents: &[String], deck: &Value) -> Result<(), Error> {
+        for path in documents {
+            self.client.patch(path, json!({ "ratedeck_id": deck })).await?;
+        }
+        Ok(())
+    }
+
+    async fn change(&self, users: &Users, deck: Value) -> Result<(), Error> {
+        let documents = self.documents_of(users).await?;
+        if documents.is_empty() {
+            return Err(Error::Usage(
+                "name a carrier with --carrier, or an account with --for".into(),
+            ));
+        }
+        self.assign(&documents, &deck).await?;
+        self.list().await
+    }
+}

@@ -1,0 +1,31 @@
+//! The price and the cost of a leg to a carrier. Their rates were fixed when it was dialled.
+
+use fipple_callflow::{COST, PRICE, RATED_NUMBER};
+use fipple_rates::Tariff;
+
+use super::Record;
+
+/// Fills them in for a leg that was answered for so many seconds.
+pub(super) fn read(record: &mut Record, seconds: u64, variable: impl Fn(&str) -> String) {
+    if let Ok(Tariff { rate, currency, account, .. }) = variable(COST).parse() {
+        record.cost = Some(rate.price(seconds));
+        (record.cost_currency, record.seller) = (currency, account);
+    }
+    if let Ok(Tariff { rate, currency, account, source, name }) = variable(PRICE).parse() {
+        record.price = Some(rate.price(seconds));
+        record.rate = Some(rate.per_minute);
+        record.charged_seconds = Some(rate.charged_seconds(seconds));
+        (record.currency, record.seller) = (currency, account);
+        (record.ratedeck, record.rate_name) = (source, name);
+    }
+    if !record.seller.is_empty() {
+        record.rated_number = variable(RATED_NUMBER);
+    }
+}
+
+impl Record {
+    /// Whether somebody has answered a leg that has a price or a cost.
+    pub(crate) fn is_charged(&self) -> bool {
+        !self.seller.is_empty() && self.answered_at_ms.is_some()
+    }
+}

@@ -1,0 +1,187 @@
+//! A seller imports price lists, and its customer's calls have prices and costs. The customer can
+//! neither see the costs nor choose its prices.
+
+use std::fs;
+
+use fipple_emulator::far_end::Act;
+use fipple_emulator::registrar::Phone;
+use fipple_tests::{Client, NodeProcess, TestCluster, TestSwitch, eventually};
+use serde_json::{Value, json};
+
+use crate::accounts_work_as_with_crossbar_and_stay_apart::{ask, done, id};
+use crate::phones_of_accounts_call_each_other_whoever_dies::dial;
+
+/// A seller with a carrier, its customer, and a branch of that with a phone.
+struct Market {
+    switch: TestSwitch,
+    cluster: TestCluster,
+    /// The paths of the accounts.
+    seller: String,
+    customer: String,
+    branch: String,
+    phone: Phone,
+}
+
+impl Market {
+    fn open() -> Self {
+        let switch = TestSwitch::start_with(TestSwitch::with_phones("fs1"), 44);
+        let cluster = TestCluster::start(1, &[&switch]);
+        switch.ask_nodes_of(&cluster);
+        let node = &cluster.nodes[0];
+        let put = |path: &str, data: Value| id(&done(&node.client, "PUT", path, &data));
+        let account = |above: &str, name: &str| {
+            let data = json!({ "name": name, "realm": format!("{name}.example"), "country": "DE" });
+            format!("/v2/accounts/{}", put(above, data))
+        };
+        let seller = account("/v2/accounts", "seller");
+        let customer = account(&seller, "customer");
+        let branch = account(&customer, "branch");
+        let carrier = json!({ "name": "telco", "gateways": [{ "server": "telco.example" }] });
+        put(&format!("{seller}/resources"), carrier);
+        let outside = json!({ "numbers": ["no_match"], "flow": { "module": "resources" } });
+        put(&format!("{branch}/callflows"), outside);
+        let sip = json!({ "username": "101", "password": "a password" });
+        put(&format!("{branch}/devices"), json!({ "name": "101", "sip": sip }));
+        let phone = Phone::new("101", "branch.example").with_password("a password");
+        eventually("the phone registers", || match switch.log_in(&phone) {
+            200 => Ok(()),
+            status => Err(status.to_string()),
+        });
+        Self { switch, cluster, seller, customer, branch, phone }
+    }
+
+    fn node(&self) -> &NodeProcess {
+        &self.cluster.nodes[0]
+    }
+
+    fn run(&self, words: &[&str]) -> Value {
+        let said = NodeProcess::run(self.node().data_directory(), &[words, &["--json"]].concat());
+        serde_json::from_str(&said).unwrap()
+    }
+
+    fn import(&self, deck: &str, rows: &str, flags: &[&str]) -> Value {
+        let file = self.cluster.directory().join("list.csv");
+        fs::write(&file, format!("Destination,Prefix,Rate EUR,Increment\n{rows}")).unwrap();
+        self.run(&[&["rates", "import", file.to_str().unwrap(), "--deck", deck], flags].concat())
+    }
+
+    fn admin_of(&self, account: &str) -> Client {
+        let operator = &self.node().client;
+        let key = done(operator, "PUT", &format!("{account}/api_keys"), &json!({ "name": "key" }));
+        let login = json!({ "api_key": key["api_key"] });
+        let answer = ask(&operator.with_token(""), "PUT", "/v2/api_auth", &login);
+        operator.with_token(answer.body["auth_token"].as_str().unwrap())
+    }
+
+    /// Calls a number, whose owner hangs up after a moment.
+    fn call(&self, number: &str) {
+        self.switch.set_habits(number, &[(50, Act::Answers), (300, Act::HangsUp)]);
+        dial(&self.switch, &self.phone, number);
+    }
+
+    /// The records of so many legs that have ended.
+    fn records(&self, count: usize) -> Vec<Value> {
+        eventually("the records are there", || {
+            let records = self.node().data("/v2/records")?.as_array().unwrap().clone();
+            if records.len() == count { Ok(records) } else { Err(format!("{records:?}")) }
+        })
+    }
+}
+
+#[test]
+fn a_call_has_the_price_of_its_seller_and_the_cost_of_its_carrier() {
+    let market = Market::open();
+    let Market { seller, customer, branch, .. } = &market;
+    market.import("cost", "Germany,49,0.01,60/60\n", &["--carrier", "telco", "--yes"]);
+    let rows = "Germany,49,0.03,60/60\nGermany Mobile,4915,0.005,60/60\n";
+    market.import("retail", rows, &["--for", "customer", "--yes"]);
+    let rate = |prefix: u64, cost: f64| json!({ "prefix": prefix, "rate_cost": cost });
+    done(&market.admin_of(seller), "PUT", &format!("{customer}/rates"), &rate(4989, 0.02));
+    // The customer may write into its branch, but that changes no price.
+    let buyer = market.admin_of(customer);
+    done(&buyer, "PUT", &format!("{branch}/rates"), &rate(49, 0.01));
+
+    // The mobile number would make a loss, and no list has France.
+    for number in ["+4930123456", "+4989123456", "+4915112345678", "+33123456789"] {
+        market.call(number);
+    }
+    let mut charged: Vec<_> = market.records(6);
+    charged.retain(|record| record["direction"] == "outbound");
+    charged.sort_by_key(|record| record["rated_number"].to_string());
+    let fields = ["rated_number", "price", "cost", "currency", "charged_seconds"];
+    let charged: Value = charged.iter().map(|one| json!(fields.map(|name| &one[name]))).collect();
+    assert_eq!(
+        charged,
+        json!([
+            ["+4930123456", "0.03", "0.01", "EUR", 60],
+            ["+4989123456", "0.02", "0.01", "EUR", 60]
+        ])
+    );
+
+    let sums = |account: &str| {
+        let found =
+            done(&market.admin_of(account), "GET", &format!("{account}/charges"), &Value::Null);
+        json!(["account", "carrier", "calls", "price", "cost"].map(|name| &found[0][name]))
+    };
+    assert_eq!(sums(seller), json!(["branch", "telco", 2, "0.05", "0.02"]));
+    assert_eq!(sums(branch), json!(["branch", null, 2, "0.05", "0.00"]));
+    let total = &market.run(&["records", "--since", "2026-01-01", "--by", "carrier"])[0];
+    assert_eq!((&total["carrier"], &total["price"]), (&json!("telco"), &json!("0.05")));
+    let cdrs = done(&buyer, "GET", &format!("{branch}/cdrs"), &Value::Null);
+    assert_eq!(cdrs.as_array().unwrap().iter().filter(|cdr| cdr["cost"] == 0.03).count(), 1);
+}
+
+#[test]
+fn lists_are_replaced_whole_and_apply_only_where_their_owner_says() {
+    let market = Market::open();
+    let Market { seller, customer, branch, .. } = &market;
+    let operator = &market.node().client;
+    let parts = || {
+        let database = format!("account.{}", seller.rsplit('/').next().unwrap());
+        let all = market.run(&["docs", "list", &database]);
+        all.as_array()
+            .unwrap()
+            .iter()
+            .filter(|one| one["fields"]["pvt_type"] == "attachment")
+            .count()
+    };
+    let price = |number: &str| {
+        market.run(&["rates", "show", "retail", number])["rate"]["per_minute"].clone()
+    };
+
+    assert_eq!(market.import("retail", "A,49,0.03,1/1\n", &["--dry-run"])["new"], 1);
+    assert_eq!((market.run(&["rates"]), parts()), (json!([]), 0));
+    // Prices that do not compress take several parts.
+    let row = |number: u64| {
+        let chance = number.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_pow(3);
+        format!("{chance:x},49{number},0.{:05},1/1\n", chance % 99_991)
+    };
+    let rows: String = (10_000..22_000).map(row).collect::<String>() + "B,33,0.07,1/1\n";
+    let deck = market.import("retail", &rows, &["--yes", "--for", "customer"])["id"].clone();
+    assert!(parts() > 1 && price("+33123456789") == "0.07");
+    let changed = market.import("Retail", "A,49,0.03,1/1\nB,33,0.08,1/1\n", &["--yes"]);
+    let counts = ["id", "new", "dearer", "gone"].map(|name| &changed[name]);
+    assert_eq!(json!(counts), json!([deck, 1, 1, 12_000]));
+    assert_eq!((price("030123456"), parts()), (json!("0.03"), 1));
+    let upload = format!("{seller}/ratedecks/raw?name=retail");
+    let refused =
+        operator.send("POST", &upload, "Prefix,Rate,Increment\n4.93E+11,0.1,1/1\n").unwrap();
+    assert_eq!((refused.status, price("030123456")), (400, json!("0.03")));
+
+    let buyer = market.admin_of(customer);
+    let own = format!("{customer}/ratedecks/raw?name=free&currency=EUR&steps=1/1");
+    let own = buyer.send("POST", &own, "Prefix,Rate\n49,0\n").unwrap().body["data"]["id"].clone();
+    let assign = |client: &Client, account: &str, deck: &Value| {
+        ask(client, "PATCH", &format!("{account}/limits"), &json!({ "ratedeck_id": deck })).status
+    };
+    assert!(own.is_string());
+    assert_eq!([&own, &deck].map(|deck| assign(&buyer, branch, deck)), [400, 400]);
+    assert_eq!(assign(&buyer, customer, &Value::Null), 403);
+    assert_eq!(buyer.get(&format!("{seller}/ratedecks")).unwrap().status, 403);
+
+    let list = format!("{seller}/ratedecks/{}", deck.as_str().unwrap());
+    assert_eq!(ask(operator, "DELETE", &list, &Value::Null).status, 400);
+    market.run(&["rates", "unset", "--for", "customer"]);
+    market.run(&["rates", "remove", "retail"]);
+    assert_eq!(parts(), 0);
+}
