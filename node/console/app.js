@@ -3,6 +3,7 @@ import { useChanges } from "./changes.js";
 import { follow } from "./events.js";
 import { Calls } from "./pages/calls.js";
 import { Carriers } from "./pages/carriers.js";
+import { Charges } from "./pages/charges.js";
 import { Conferences } from "./pages/conferences.js";
 import { Email } from "./pages/email.js";
 import { FirstRun } from "./pages/first-run.js";
@@ -20,6 +21,7 @@ import { Office } from "./pages/office.js";
 import { Operators } from "./pages/operators.js";
 import { People } from "./pages/people.js";
 import { Phones } from "./pages/phones.js";
+import { Prices } from "./pages/prices.js";
 import { Queues, Wallboard } from "./pages/queues.js";
 import { Updates } from "./pages/updates.js";
 import { Webhooks } from "./pages/webhooks.js";
@@ -53,6 +55,8 @@ function pages() {
     { path: "/queues", icon: "queue", name: t`Queues`, Content: Queues },
     { path: "/conferences", icon: "room", name: t`Conferences`, Content: Conferences },
     { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },
+    { path: "/prices", icon: "price", name: t`Prices`, Content: Prices },
+    { path: "/charges", icon: "sum", name: t`Charges`, Content: Charges },
     { path: "/webhooks", icon: "hook", name: t`Webhooks`, Content: Webhooks },
     { path: "/office", icon: "office", name: t`Office`, Content: Office },
     ...(isOperator() ? system.map((page) => ({ ...page, isSystem: true })) : []),

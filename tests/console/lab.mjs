@@ -97,18 +97,21 @@ export class Lab {
     await this.connectPhones([]);
   }
 
-  /** Connects phones that have these settings. They answer by themselves. */
-  async connectPhones(phones) {
+  /**
+   * Connects phones that have these settings. They answer by themselves. `flags` are for the
+   * emulated switch.
+   */
+  async connectPhones(phones, flags = []) {
     if (this.#real) for (const phone of phones) await this.#real.peers("register", phone);
-    else await this.#restartSwitch(phones);
+    else await this.#restartSwitch(phones, flags);
     const status = () =>
       this.nodes[0].ask("POST", "/v2/cluster/switches/fs1/api", { command: "status" });
     await eventually("a node is attached", status);
   }
 
-  async #restartSwitch(phones) {
+  async #restartSwitch(phones, flags) {
     if (this.#switch) await kill(this.#switch);
-    const words = ["switch", "--listen", this.switchAddress];
+    const words = ["switch", "--listen", this.switchAddress, ...flags];
     words.push(...this.nodes.flatMap((node) => ["--node", node.api]));
     words.push(
       ...phones.flatMap((one) => ["--phone", `${one.username}:${one.password}@${one.realm}`]),

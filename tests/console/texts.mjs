@@ -7,9 +7,16 @@ const NODE = fileURLToPath(new URL("../../node/", import.meta.url));
 /** The node's files whose sentences the console shows. */
 const SOURCES = [
   "../callflow/src/holidays.rs",
+  "../rates/src/import/amounts.rs",
+  "../rates/src/import/dates.rs",
+  "../rates/src/import/merging.rs",
+  "../rates/src/import/prefixes.rs",
+  "../rates/src/import/preview.rs",
+  "../rates/src/import/rows.rs",
   "accounts/operators.rs",
   "accounts/passwords.rs",
   "accounts/people/saving.rs",
+  "accounts/ratedecks.rs",
   "accounts/rejection.rs",
   "accounts/validation.rs",
   "api/crossbar/tasks/columns.rs",
@@ -61,7 +68,7 @@ export function ofNode() {
       .split("#[cfg(test)]")[0]
       .replace(/^\s*\/\/.*$/gm, "")
       // Neither the log nor commands for the switch reach the console.
-      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*|"(sofia|hash) .*"/g, "")
+      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*|"(sofia|hash|hash_dump) .*"/g, "")
       .replaceAll(`'"'`, "");
     return [...code.matchAll(/"((?:\\[^]|[^"\\])*)"/g)].map(([, text]) => {
       const plain = text.replace(/\\\n\s*/g, "").replaceAll('\\"', '"');

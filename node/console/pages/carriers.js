@@ -10,6 +10,12 @@ import { useData } from "../store.js";
 import { html, useRef } from "../ui.js";
 import { capital, t, told } from "../words.js";
 
+/** The fields of a gateway with the format of a number. */
+const FORMATS = ["invite_format", "caller_id_format"];
+
+/** The numbers of a carrier that may be empty. */
+const OPTIONAL = ["weight_cost", "margin_percent", "calls", "calls_per_second"];
+
 /** @returns {Doc[] | undefined} */
 const useGateways = () => useData(below("resources/status"), 3);
 
@@ -22,6 +28,7 @@ const stateOf = ({ state }) =>
     registered: ["good", t`Registered`],
     up: ["good", t`Up`],
     registering: ["warn", t`Registering`],
+    resting: ["warn", t`Resting`],
     missing: ["warn", t`Not on the switch yet`],
     disabled: ["", t`Disabled`],
     unusable: ["bad", t`A setting is wrong`],
@@ -86,8 +93,16 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
     const [, server, port] = /^(?:sips?:)?\[?(.*?)\]?(?::(\d+))?$/.exec(values.server.trim());
     const username = values.username.trim() || undefined;
     const password = username && (values.password || gateway.password);
-    const own = { ...gateway, server, port, username, password, ping: values.ping };
-    const fields = { name: values.name, enabled: values.enabled, gateways: [own, ...others] };
+    const [invite_format, caller_id_format] = FORMATS.map((name) => values[name] || undefined);
+    const sent = { ping: values.ping, invite_format, caller_id_format };
+    const own = { ...gateway, server, port, username, password, ...sent };
+    const fields = {
+      ...Object.fromEntries(OPTIONAL.map((name) => [name, values[name] || null])),
+      caller_id_number: values.caller_id_number.replace(/\(0\)|[^+\d]/g, "") || null,
+      name: values.name,
+      enabled: values.enabled,
+      gateways: [own, ...others],
+    };
     const written = await save("resources", id.current, fields);
     id.current = written.id;
     await ensureCallflow("no_match", "Outside", { module: "resources", data: {} });
@@ -134,5 +149,45 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
         initial=${gateway.ping !== false} />
       <${Field} name="enabled" type="checkbox" label=${t`Use this carrier`}
         initial=${carrier?.enabled !== false} />
+      <${OutboundFields} carrier=${carrier ?? {}} gateway=${gateway} />
     </${Form}>`;
+}
+
+/** @param {{ carrier: Doc, gateway: Doc }} properties */
+function OutboundFields({ carrier, gateway }) {
+  const format = (/** @type {string} */ name, /** @type {string} */ label) => {
+    const known = new Map([
+      ["", "+49 30 123456"],
+      ["strip_plus", "49 30 123456"],
+      ["international", "0049 30 123456"],
+      ["national", "030 123456"],
+    ]);
+    // What another program has chosen stays.
+    const initial = gateway[name] ?? "";
+    const options = known.has(initial) ? [...known] : [...known, [initial, initial]];
+    return html`<${Field} name=${name} label=${label} options=${options} initial=${initial} />`;
+  };
+  const number = (/** @type {string} */ name, /** @type {string} */ label, hint = "") =>
+    html`<${Field} name=${name} type="number" min="0" label=${label} hint=${hint}
+      initial=${carrier[name]} />`;
+  return html`
+    <details>
+      <summary>${t`Outbound calls`}</summary>
+      <div class="fields">
+        <div class="pair">
+          ${format("invite_format", t`Format of called numbers`)}
+          ${format("caller_id_format", t`Format of the caller ID`)}
+        </div>
+        <${Field} name="caller_id_number" type="tel" label=${t`Fixed caller ID`}
+          initial=${carrier.caller_id_number} hint=${t`If the carrier accepts only one.`} />
+        <div class="pair">
+          ${number("weight_cost", t`Rank`, t`Lower ones are tried first, and then cheaper ones.`)}
+          ${number("margin_percent", t`Least margin in percent`)}
+        </div>
+        <div class="pair">
+          ${number("calls", t`Most calls at a time`)}
+          ${number("calls_per_second", t`Most calls a second`)}
+        </div>
+      </div>
+    </details>`;
 }

@@ -21,7 +21,8 @@ const events = () => ({
   channel_bridge: t`Two parties are connected`,
   object: t`A setting has changed`,
   notice: t`Something needs a hand`,
-  all: t`Everything`,
+  tax: t`Calls wait for their taxes`,
+  all: t`Everything but taxes`,
 });
 
 /** @param {Doc} webhook */

@@ -30,11 +30,11 @@ export const Refused = ({ refusal }) =>
   refusal && html`<p class="refused" role="alert">${refusal.message}</p>`;
 
 /**
- * `submit` gets the values by the names of the fields.
+ * `submit` gets the values by the names of the fields. `done` says that it has succeeded.
  * @param {{ submit: (values: Record<string, any>) => Promise<unknown>, button: string,
- *   beside?: View, children: View }} properties
+ *   done?: string, beside?: View, children: View }} properties
  */
-export function Form({ submit, button, beside, children }) {
+export function Form({ submit, button, done = t`Saved`, beside, children }) {
   const [form, { run, reset, isBusy, isDone, refusal }] = [useRef(), useAction()];
   useEffect(() => form.current.querySelector("[aria-invalid=true]")?.focus(), [refusal]);
   const submitted = (/** @type {SubmitEvent} */ event) => {
@@ -52,7 +52,7 @@ export function Form({ submit, button, beside, children }) {
       <${Refused} refusal=${isShown ? undefined : refusal} />
       <div class="buttons">
         <button class="main" aria-disabled=${Boolean(isBusy)}>${button}</button>
-        <span class="done" role="status">${isDone && t`Saved`}</span>
+        <span class="done" role="status">${isDone && done}</span>
         ${beside}
       </div>
     </form>`;
