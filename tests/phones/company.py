@@ -55,6 +55,13 @@ class Company:
         lines = self.switch.ask("show channels").splitlines()
         return [line for line in lines if self.account.realm in line or f"@{self.host}" in line]
 
+    def forgive(self):
+        """Lets the switch forget the failures of the carriers, so that none rests."""
+        for line in self.switch.ask("hash_dump db fipple_failures").splitlines():
+            gateway = line.removeprefix("D/fipple_failures_").partition("/")[0]
+            if gateway.startswith(self.account.id):
+                self.switch.ask(f"hash delete/fipple_failures/{gateway}")
+
     def end_channels(self):
         """Ends all channels on the switch, and returns their names."""
         left = [line.split(",") for line in self.channels()]

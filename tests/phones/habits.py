@@ -15,8 +15,9 @@ from recording import Recording
 from ringing import RINGING
 from stories import STORIES, owner_dies
 from transfers import TRANSFERS
+from trunks import TRUNKS
 
-CASES = {**EMERGENCIES, **FORWARDS, **TRANSFERS, **RINGING, **OUTSIDE, **QUEUES, **STORIES}
+CASES = EMERGENCIES | TRUNKS | FORWARDS | TRANSFERS | RINGING | OUTSIDE | QUEUES | STORIES
 
 # The name of the situations in which nodes die.
 KILLS = "kills"
@@ -87,6 +88,7 @@ def attempt(name, company, is_recorded):
     """Tries one case, and says who has heard what if it fails."""
     case = CASES[name]
     company.forget()
+    company.forgive()
     recording = Recording(company.switch) if is_recorded else None
     try:
         case(company)
