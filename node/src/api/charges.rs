@@ -37,10 +37,10 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
     let mut search = Search {
         account: None,
         asker: Some(own.to_owned()),
-        terms: vec![words::charged(own)],
         limit: PAGE_MAX,
         ..search_of(&request, false)?
     };
+    search.terms.insert(0, words::charged(own));
     let timezone = field(&request, own, own, "timezone").await;
     let (mut totals, mut next, mut unanswered) = (Totals::default(), None, Vec::new());
     for _ in 0..PAGES_MAX {

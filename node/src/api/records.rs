@@ -187,8 +187,7 @@ pub(super) async fn feed(
     let mut position =
         position.map_err(|()| invalid("after", "must come from the previous page"))?;
     let (records, unanswered) = state.records.feed(account, &mut position).await?;
-    let members = state.cluster.members().borrow().clone();
-    position.keep_only(|node| members.all.contains_key(node));
+    position.follow_members(state.cluster.members().borrow().all.keys().copied());
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
     Ok(Success::ok(&with_sound(&records))?.gaps(gaps).next(Some(position.to_string())))
 }

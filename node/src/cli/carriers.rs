@@ -173,6 +173,13 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
         let name = text(&account, "name");
         print(&format!("The phones of {name} can call outside numbers."))?;
     }
+    let settings = client.get(&path).await?;
+    if add.caller_id.is_none() && !settings["caller_id"]["external"]["number"].is_string() {
+        print(
+            "The account has no caller ID, and many carriers refuse calls without one. Set its \
+             main number on the console's page Office, or add the carrier with --caller-id.",
+        )?;
+    }
     Ok(())
 }
 

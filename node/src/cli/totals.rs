@@ -9,6 +9,7 @@ use super::listings::text;
 use super::output::{print, print_json, print_on};
 use super::table::Table;
 use crate::Error;
+use crate::log::time_text;
 use crate::records::totals::{Group, Totals};
 use crate::records::{Record, csv};
 
@@ -25,6 +26,9 @@ const COLUMNS: [&str; 10] = [
     "cost_currency",
 ];
 
+/// After how many records the command says how far it is: every few seconds.
+const PROGRESS_RECORDS: u64 = 100_000;
+
 /// By what calls are added up.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum By {
@@ -38,14 +42,20 @@ pub(super) struct Adder<'a> {
     by: &'a [By],
     timezone: &'a str,
     totals: Totals,
+    read: u64,
 }
 
 impl<'a> Adder<'a> {
     pub(super) fn new(by: &'a [By], timezone: &'a str) -> Self {
-        Self { by, timezone, totals: Totals::default() }
+        Self { by, timezone, totals: Totals::default(), read: 0 }
     }
 
     pub(super) fn add(&mut self, record: &Value) {
+        self.read += 1;
+        if self.read.is_multiple_of(PROGRESS_RECORDS) {
+            let at = time_text(record["ended_at_ms"].as_u64().unwrap_or_default());
+            eprintln!("read {} records, back to {at}", self.read);
+        }
         let Some(record) = Record::deserialize(record).ok().filter(Record::is_charged) else {
             return;
         };

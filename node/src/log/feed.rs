@@ -26,9 +26,13 @@ impl FeedPosition {
         self.nodes.values().copied().min().unwrap_or(self.since_ms)
     }
 
-    /// Forgets the nodes that have left the cluster.
-    pub(crate) fn keep_only(&mut self, is_member: impl Fn(&NodeId) -> bool) {
-        self.nodes.retain(|node, _| is_member(node));
+    /// Forgets the nodes that have left the cluster, and adds those that have not answered yet.
+    pub(crate) fn follow_members(&mut self, members: impl Iterator<Item = NodeId>) {
+        self.nodes = members.map(|node| (node, self.after_ms(node))).collect();
+    }
+
+    fn after_ms(&self, node: NodeId) -> u64 {
+        self.nodes.get(&node).copied().unwrap_or(self.since_ms)
     }
 }
 
@@ -64,10 +68,7 @@ impl Log {
         account: Option<String>,
         position: &mut FeedPosition,
     ) -> Result<(Vec<String>, Vec<NodeId>), Error> {
-        let news = |node: NodeId| {
-            let after_ms = position.nodes.get(&node).copied().unwrap_or(position.since_ms);
-            News { account: account.clone(), after_ms }
-        };
+        let news = |node| News { account: account.clone(), after_ms: position.after_ms(node) };
         let asked = self.ask_each(false, |node| Question::Hear(news(node)));
         let (own, (answers, mut unanswered)) = join(self.hear(news(self.inner.node)), asked).await;
         let mut lines = Vec::new();

@@ -48,7 +48,7 @@ pub(super) fn merge(before: &Deck, list: &List, options: &Options) -> Result<Dec
 
 /// The entries of a list. Refuses a prefix with two prices for the same time.
 fn sorted(list: &List) -> Result<Vec<Entry>, String> {
-    let mut lines: Vec<_> = list.lines.iter().map(|line| (list.from_s(line), line)).collect();
+    let mut lines: Vec<_> = list.lines.iter().map(|line| (list.start_s(line), line)).collect();
     lines.sort_by_key(|(from_s, line)| (line.prefix, *from_s));
     let charge = |price: u32| list.prices.get(price as usize).map(|one| one.rate).ok_or(price);
     for pair in lines.windows(2) {

@@ -29,6 +29,7 @@ fn international(text: &str) -> &str {
 /// Reads a cell with whole prefixes: `4930`, `+49 30`, `4930, 4940`, `61 38,39` or `4930-4939`.
 pub(super) fn whole(cell: &str) -> Result<Vec<Prefix>, String> {
     refuse_shortened(cell)?;
+    refuse_grouped(cell, 3)?;
     let (mut prefixes, mut country) = (Vec::new(), "");
     for item in items(cell) {
         let plain = international(item);
@@ -63,6 +64,8 @@ pub(super) fn apart(country: &str, cell: &str) -> Result<Vec<Prefix>, String> {
         return whole(country);
     }
     refuse_shortened(cell)?;
+    // Area codes come in lists such as 150,151.
+    refuse_grouped(cell, 2)?;
     let (country, mut prefixes) = (international(country), Vec::new());
     if country.is_empty() {
         return Err("it has no country code".to_owned());
@@ -90,13 +93,30 @@ fn refuse_shortened(cell: &str) -> Result<(), String> {
     Ok(())
 }
 
+/// Refuses a list that looks like a number with thousands separators, and at most so many digits
+/// before the first.
+fn refuse_grouped(cell: &str, first_max: usize) -> Result<(), String> {
+    let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
+    let is_grouped = cell.split_once(',').is_some_and(|(first, rest)| {
+        first.len() <= first_max && rest.split(',').all(|part| part.len() == 3 && is_digits(part))
+    });
+    if is_grouped {
+        return Err(format!(
+            "{cell:?} may be one prefix or several: remove the thousands separator, or put a space \
+             after each comma"
+        ));
+    }
+    Ok(())
+}
+
 fn unclear_range(cell: &str) -> String {
     format!("{cell:?} may be one prefix or a range: write it as 4930, or as 4930-4939")
 }
 
 /// Adds a prefix or a range of them.
 fn add(prefixes: &mut Vec<Prefix>, country: &str, item: &str, cell: &str) -> Result<(), String> {
-    let item = item.replace([' ', '(', ')'], "");
+    // Programs that take prefixes for numbers write 49.0.
+    let item = item.strip_suffix(".0").unwrap_or(item).replace([' ', '(', ')'], "");
     let prefix = |rest: &str| {
         let digits = format!("{country}{rest}");
         let wrong = || format!("{cell:?} is not a prefix with a country code, such as 4930");
@@ -131,6 +151,8 @@ mod tests {
     fn prefixes_are_joined_and_expanded() {
         for (cell, expected) in [
             ("004930", "4930"),
+            ("49.0", "49"),
+            ("351, 352", "351 352"),
             ("+52 33", "5233"),
             ("011 44 20 7", "44207"),
             ("1-212", "1212"),
@@ -144,12 +166,16 @@ mod tests {
         }
         assert_eq!(shown(apart("+39", "06, 08-10")), "3906 3908 3909 3910");
         assert_eq!(shown(apart("49", "")), "49");
+        assert_eq!(shown(apart("49", "150,151")), "49150 49151");
+        assert!(apart("49", "1,511").is_err());
     }
 
     #[test]
     fn what_can_be_read_in_two_ways_is_refused() {
         for (cell, reason) in [
             ("4,93E+11", "last digits are lost"),
+            ("4,915", "thousands separator"),
+            ("212,555", "thousands separator"),
             ("30-49", "one prefix or a range"),
             ("353-87", "one prefix or a range"),
             ("4930-39", "one prefix or a range"),

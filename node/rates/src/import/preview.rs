@@ -130,7 +130,7 @@ fn samples(list: &List) -> Vec<Sample> {
     let spread = list.lines.iter().step_by(list.lines.len().div_ceil(SHOWN).max(1));
     let samples = spread.filter_map(|line| {
         let Price { rate, name } = list.prices.get(line.price as usize)?.clone();
-        let from_ms = Some(u64::from(list.from_s(line)) * 1_000).filter(|from_ms| *from_ms > 0);
+        let from_ms = Some(u64::from(list.start_s(line)) * 1_000).filter(|from_ms| *from_ms > 0);
         Some(Sample { row: line.row, prefix: line.prefix.to_string(), name, rate, from_ms })
     });
     samples.collect()

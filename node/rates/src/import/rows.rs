@@ -47,7 +47,7 @@ pub(super) struct List {
 
 impl List {
     /// When a line begins to apply, in Unix seconds; 0 if it has no date.
-    pub(super) fn from_s(&self, line: &Line) -> u32 {
+    pub(super) fn start_s(&self, line: &Line) -> u32 {
         line.date.in_order(self.order).unwrap_or_default()
     }
 }
@@ -238,7 +238,7 @@ impl<'a> Reader<'a> {
                 name = format!("{name} {part}");
             }
         }
-        name.chars().filter(|c| !c.is_control()).take(NAME_MAX).collect()
+        name.chars().map(|c| if c.is_control() { ' ' } else { c }).take(NAME_MAX).collect()
     }
 
     fn finish(self) -> Result<List, String> {
