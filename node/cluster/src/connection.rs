@@ -250,7 +250,7 @@ impl Connection {
                 stream = self.quic.accept_uni() => match stream {
                     // QUIC bounds how many there are at a time.
                     Ok(stream) => {
-                        drop(tokio::spawn(self.clone().read_stream(stream, inbox.clone())))
+                        drop(crate::spawn(self.clone().read_stream(stream, inbox.clone())))
                     }
                     Err(error) => break error,
                 },
@@ -389,7 +389,7 @@ impl Connection {
                 match self.in_flight.clone().try_acquire_owned() {
                     Ok(permit) => {
                         let (connection, inbox) = (self.clone(), inbox.clone());
-                        tokio::spawn(request_id::done_for(request_id, async move {
+                        crate::spawn(request_id::done_for(request_id, async move {
                             tracing::debug!(peer = %connection.peer, "received a request");
                             let response = inbox.handler.request(connection.peer, request).await;
                             connection.respond(id, response).await;

@@ -46,6 +46,7 @@ mod seeds;
 mod strangers;
 mod streams;
 mod table;
+mod task;
 #[cfg(test)]
 mod tests;
 mod time;
@@ -94,6 +95,7 @@ pub use metrics::Metrics;
 pub use newcomer::{Joined, Newcomer};
 pub use registry::{Enrolled, Exclusion, Registry, Role, Standing};
 pub use scrape::Scrape;
+pub use task::{boxed, spawn};
 pub use time::EARLIEST_UNIX_MS;
 pub use token::{InvalidToken, IssuedToken, JoinToken, Terms};
 pub use watchdog::Watchdog;
@@ -262,14 +264,16 @@ impl Cluster {
 
         let (mut tasks, watchdog) = (JoinSet::new(), Watchdog::default());
         let relay = relay::run(peers.clone(), tunnel_ends, relayed);
-        tasks.spawn(watchdog.clone().vital("connections", peers.clone().accept()));
-        tasks.spawn(watchdog.clone().vital("relay", relay));
-        tasks.spawn(watchdog.clone().vital("membership", membership.run(probes, signals)));
-        tasks.spawn(watchdog.clone().vital("registry", upkeep::run(peers.clone(), statements)));
+        tasks.spawn(boxed(watchdog.clone().vital("connections", peers.clone().accept())));
+        tasks.spawn(boxed(watchdog.clone().vital("relay", relay)));
+        tasks.spawn(boxed(watchdog.clone().vital("membership", membership.run(probes, signals))));
+        tasks.spawn(boxed(
+            watchdog.clone().vital("registry", upkeep::run(peers.clone(), statements)),
+        ));
         let mut seeds = config.seeds;
         seeds.extend(seeds::recall(&host)?);
         for seed in seeds {
-            tasks.spawn(seeds::dial_seed(seed, host.network.clone(), peers.clone()));
+            tasks.spawn(boxed(seeds::dial_seed(seed, host.network.clone(), peers.clone())));
         }
         tracing::info!(node = %local, %address, "the node listens for other nodes");
         let tasks = Mutex::new(tasks);

@@ -58,7 +58,7 @@ pub(super) fn wire_versions(host: &Host) -> WireVersions {
 /// knows.
 pub(super) fn speak(connection: Arc<Connection>) {
     connection.says_more.store(true, Ordering::Relaxed);
-    tokio::spawn(async move {
+    crate::spawn(async move {
         let Ok(pending) = connection.requests.begin() else { return };
         let rumour = LaterMessage::Rumour("there are later versions".into());
         let greeting = LaterRequest::Greet("how do you do".into());

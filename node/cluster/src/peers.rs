@@ -270,7 +270,7 @@ impl Peers {
                     let address = incoming.remote_address();
                     match incoming.accept() {
                         Ok(connecting) => {
-                            drop(tokio::spawn(self.clone().shake_hands(connecting, address)))
+                            drop(crate::spawn(self.clone().shake_hands(connecting, address)))
                         }
                         Err(error) => {
                             tracing::debug!(
@@ -369,7 +369,7 @@ impl Peers {
         if !dial.in_flight {
             dial.in_flight = true;
             let peers = self.clone();
-            tokio::spawn(async move { peers.run_dial(address).await });
+            crate::spawn(async move { peers.run_dial(address).await });
         }
         Dialling::InFlight
     }
@@ -439,7 +439,7 @@ impl Peers {
         self.metrics.handshakes.inc();
         let connection = Arc::new(Connection::new(quic, peer, dialled, self.metrics.clone()));
         if let Some(loser) = self.lock().add(self.local, &connection) {
-            tokio::spawn(async move {
+            crate::spawn(async move {
                 tokio::time::sleep(DUPLICATE_LINGER).await;
                 loser.close(Close::Duplicate, "there is already another connection");
             });
@@ -456,7 +456,7 @@ impl Peers {
         self.inbox.signal(Signal::Connected(peer));
         self.changes.send_replace(());
         self.count();
-        tokio::spawn(self.clone().run(connection));
+        crate::spawn(self.clone().run(connection));
         Ok(())
     }
 
@@ -559,7 +559,7 @@ impl Peers {
     /// other way round. One is asked at a time, and not too often.
     pub(super) fn ask_for_renewal(self: &Arc<Self>, address: SocketAddr) {
         let peers = self.clone();
-        tokio::spawn(async move {
+        crate::spawn(async move {
             let Ok(mut next_at) = peers.renewal.try_lock() else { return };
             if next_at.is_some_and(|next_at| Instant::now() < next_at) {
                 return;

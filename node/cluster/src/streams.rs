@@ -96,7 +96,7 @@ impl Outgoing {
         let start = || {
             let (sender, queue) = mpsc::channel(queue_frames(slot.0));
             let (quic, metrics) = (self.quic.clone(), self.metrics.clone());
-            tokio::spawn(async move {
+            crate::spawn(async move {
                 // The connection has ended, as whoever reads from it is told.
                 let _connection_ended = write(&quic, slot.0, queue, &metrics).await;
             });

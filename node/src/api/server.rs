@@ -158,7 +158,7 @@ async fn serve(
                 match accepted {
                     Ok((stream, peer)) => {
                         let serving = connection.clone().run(stream, peer, &idle);
-                        connections.spawn(serving.instrument(tracing::info_span!("api", %peer)));
+                        connections.spawn(crate::boxed(serving.instrument(tracing::info_span!("api", %peer))));
                     }
                     Err(error) => {
                         // Usually out of file descriptors, until other connections close.

@@ -118,7 +118,7 @@ async fn spawn(working: &mut JoinSet<()>, work: impl Future<Output = ()> + Send 
     if working.len() >= APPOINT_CONCURRENCY {
         working.join_next().await;
     }
-    working.spawn(work);
+    working.spawn(crate::boxed(work));
 }
 
 /// Gives many calls to one owner.

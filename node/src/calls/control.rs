@@ -29,7 +29,7 @@ impl Calls {
             return work.await;
         };
         let work = request_id::done_for(request_id::current(), work);
-        let mut asked = Asked(control.spawn(work));
+        let mut asked = Asked(control.spawn(crate::boxed(work)));
         match (&mut asked.0).await {
             Ok(result) => result,
             Err(error) if error.is_panic() => resume_unwind(error.into_panic()),

@@ -194,11 +194,13 @@ impl Calls {
             switches.insert(config.name.clone(), switch.clone());
             let supervisor =
                 Supervisor::new(switch, links.clone(), inner.intent.subscribe(), started);
-            tasks.spawn(watchdog.clone().vital("switch", supervisor.run()));
+            tasks.spawn(crate::boxed(watchdog.clone().vital("switch", supervisor.run())));
         }
-        tasks.spawn(watchdog.clone().vital("call timers", owned.clone().keep_time()));
-        tasks.spawn(watchdog.clone().vital("takeover", deaths.watch(peers.clone())));
-        tasks.spawn(watchdog.vital("load", load::tell(inner.metrics.clone(), peers.clone())));
+        tasks.spawn(crate::boxed(watchdog.clone().vital("call timers", owned.clone().keep_time())));
+        tasks.spawn(crate::boxed(watchdog.clone().vital("takeover", deaths.watch(peers.clone()))));
+        tasks.spawn(crate::boxed(
+            watchdog.vital("load", load::tell(inner.metrics.clone(), peers.clone())),
+        ));
         *lock(&inner.running) = Some(Arc::new(Running { peers, switches, owned, trace }));
     }
 

@@ -337,7 +337,7 @@ impl OwnedCalls {
                 self.count.set(self.len() as u64);
             }
             Some(effect) => {
-                tokio::spawn(self.clone().carry_out(call.to_owned(), effect));
+                crate::spawn(self.clone().carry_out(call.to_owned(), effect));
             }
         }
     }

@@ -23,7 +23,7 @@ impl Service {
     pub(super) fn start() -> Self {
         let watched = ServiceManager::from_environment();
         if let Some(watchdog) = watched.watchdog() {
-            tokio::spawn(async move {
+            crate::spawn(async move {
                 loop {
                     watched.notify("WATCHDOG=1");
                     // sd_watchdog_enabled(3) advises half of the time; a busy machine needs more.

@@ -220,7 +220,7 @@ impl Documents {
                 }
             }
         };
-        let tasks = [tokio::spawn(comparing).abort_handle(), tokio::spawn(pushing).abort_handle()];
+        let tasks = [crate::spawn(comparing).abort_handle(), crate::spawn(pushing).abort_handle()];
         *self.running() = Some(Running { cluster, messages, written, tasks });
     }
 

@@ -47,7 +47,7 @@ async fn send(
     let stream = encrypt(stream?, server.host().trim_matches(['[', ']'])).await?;
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     // It ends when the answer has been read.
-    tokio::spawn(connection);
+    crate::spawn(connection);
     *request.uri_mut() = uri.path_and_query().map_or("/", |path| path.as_str()).parse()?;
     request.headers_mut().insert(HOST, server.as_str().parse()?);
     request

@@ -160,7 +160,7 @@ impl Log {
         }
         *lock(&self.inner.others) = Some(others);
         let log = self.clone();
-        let keeping_up = tokio::spawn(watchdog.restarting("log", move || log.clone().keep_up()));
+        let keeping_up = crate::spawn(watchdog.restarting("log", move || log.clone().keep_up()));
         lock(&self.inner.tasks).push(keeping_up.abort_handle());
     }
 
@@ -344,7 +344,7 @@ impl Log {
                 // A node that gets no answer asks another one, or asks again later.
                 if let Ok(permit) = self.inner.answering.clone().try_acquire_owned() {
                     let log = self.clone();
-                    tokio::spawn(async move {
+                    crate::spawn(async move {
                         let answer = log.answer(from, question).await;
                         if let Some(others) = log.others() {
                             others.send(from, &Message::Answer(number, answer).to_bytes());

@@ -81,7 +81,7 @@ impl Notices {
     /// If the documents cannot be read.
     pub(crate) async fn warnings(&self) -> Result<Vec<Warning>, Error> {
         let accounts = self.accounts.clone();
-        let reading = tokio::spawn(async move { accounts.review().await });
+        let reading = crate::spawn(async move { accounts.review().await });
         if let Ok(Ok(Err(error))) = timeout(READING_MAX, reading).await {
             return Err(error);
         }

@@ -110,7 +110,9 @@ impl Records {
     /// Reads the legs that were waiting when the node stopped.
     pub(super) async fn recall_lost(&self) -> Result<(), Error> {
         let bytes = self.inner.log.load(LOST_FILE).await?.unwrap_or_default();
-        let records: Vec<Record> = serde_json::from_slice(&bytes).unwrap_or_default();
+        // Reading bytes would compile a second parser for records: 35 KB on a router.
+        let text = String::from_utf8_lossy(&bytes);
+        let records: Vec<Record> = serde_json::from_str(&text).unwrap_or_default();
         let mut lost = lock(&self.inner.lost);
         for record in records {
             lost.0.entry(record.uuid.clone()).or_insert(record);

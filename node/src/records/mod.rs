@@ -160,7 +160,7 @@ impl Records {
     pub(crate) fn run(&self, watchdog: Watchdog) {
         let records = self.clone();
         let settle = move || records.clone().settle_all_lost();
-        let settling = tokio::spawn(watchdog.restarting("lost calls", settle));
+        let settling = crate::spawn(watchdog.restarting("lost calls", settle));
         lock(&self.inner.tasks).push(settling.abort_handle());
     }
 

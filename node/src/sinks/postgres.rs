@@ -110,7 +110,7 @@ impl Postgres {
         let (client, connection) =
             config.ssl_mode(SslMode::Disable).connect_raw(stream, NoTls).await?;
         // It ends when the server or the client does.
-        tokio::spawn(connection);
+        crate::spawn(connection);
         let columns: String =
             COLUMNS.iter().map(|(name, kind)| format!("{name} {kind}, ")).collect();
         for (table, columns) in [

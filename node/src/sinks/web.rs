@@ -43,7 +43,7 @@ impl Web {
         }
         let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
         // It ends when the server or `sender` does.
-        tokio::spawn(connection);
+        crate::spawn(connection);
         match sender.send_request(request).await?.status() {
             status if status.is_success() => Ok(()),
             status => Err(format!("it answers {status}").into()),

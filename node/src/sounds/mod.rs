@@ -140,7 +140,7 @@ impl Sounds {
         let sounds = self.clone();
         let upkeep = cluster.watchdog().restarting("recordings", move || sounds.clone().keep_up());
         let _ = self.inner.cluster.set(cluster);
-        *lock(&self.inner.upkeep) = Some(tokio::spawn(upkeep).abort_handle());
+        *lock(&self.inner.upkeep) = Some(crate::spawn(upkeep).abort_handle());
     }
 
     pub(crate) fn shutdown(&self) {
@@ -161,7 +161,7 @@ impl Sounds {
                 // A node that gets no answer asks another one, or asks again later.
                 if let Ok(permit) = self.inner.answering.clone().try_acquire_owned() {
                     let sounds = self.clone();
-                    tokio::spawn(async move {
+                    crate::spawn(async move {
                         let answer = sounds.answer(from, question).await;
                         sounds.send(from, &Message::Answer(number, answer));
                         drop(permit);

@@ -135,8 +135,8 @@ impl Connection {
         });
         let (reader, writer) = tokio::io::split(stream);
         let mut tasks = JoinSet::new();
-        tasks.spawn(read(shared.clone(), reader, decoder, sink));
-        tasks.spawn(write(shared.clone(), writer));
+        tasks.spawn(crate::boxed(read(shared.clone(), reader, decoder, sink)));
+        tasks.spawn(crate::boxed(write(shared.clone(), writer)));
         Self { shared, _tasks: tasks }
     }
 

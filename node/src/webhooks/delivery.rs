@@ -161,7 +161,7 @@ impl WebClient {
         let (sender, connection) =
             http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
         // It ends when the server or `sender` does.
-        tokio::spawn(connection);
+        crate::spawn(connection);
         Ok(sender)
     }
 

@@ -149,7 +149,7 @@ pub trait StoreThread: Send + Sync {
     /// Begins to serve requests that may keep a processor busy, such as those of REST. The system's
     /// threads do this on one of their own; others on the thread of the calls.
     fn serve(&self, work: ServiceWork) {
-        tokio::spawn(work);
+        crate::spawn(work);
     }
 }
 

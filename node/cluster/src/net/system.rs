@@ -317,7 +317,7 @@ impl SecondRuntime {
         }
         match self.0.get() {
             Some(running) => drop(running.handle.spawn(work)),
-            None => drop(tokio::spawn(work)),
+            None => drop(crate::spawn(work)),
         }
     }
 }

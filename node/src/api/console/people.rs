@@ -51,7 +51,7 @@ pub(super) async fn to_the_end(
 ) -> Result<Response, Failure> {
     let message = "The request has failed. Look at the result before you repeat it.";
     let failed = |_| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message);
-    tokio::spawn(work).await.map_err(failed)?
+    crate::spawn(work).await.map_err(failed)?
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {

@@ -257,7 +257,7 @@ pub(super) async fn start_call(
     let start = |calls: Calls| async move { calls.originate_once(originate, None).await };
     let place = state.places.waiting.take(request.who())?;
     if request.method == GET {
-        tokio::spawn(async move {
+        crate::spawn(async move {
             // Limits how many phones ring at the same time.
             let _place = place;
             if let Err(error) = state.ask_calls(start).await {

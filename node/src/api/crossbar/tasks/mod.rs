@@ -263,7 +263,7 @@ async fn start(request: AccountRequest) -> Result<Response, Failure> {
         account: place.account.to_owned(),
         id: place.id.to_owned(),
     };
-    tokio::spawn(async move {
+    crate::spawn(async move {
         let (account, id) = (run.account.clone(), run.id.clone());
         if let Err(failure) = run.work(task).await {
             tracing::warn!(account, id, error = failure.message, "a task has stopped");
