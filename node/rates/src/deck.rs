@@ -19,6 +19,7 @@ const FORMAT: u8 = 1;
 pub(crate) const CLOSED: u32 = u32::MAX;
 
 /// In place of a price: numbers with the prefix cannot be called.
+#[cfg(any(test, feature = "import"))]
 pub(crate) const BLOCKED: u32 = u32::MAX - 1;
 
 /// A rate with the name of its destination.
@@ -38,7 +39,7 @@ pub(crate) struct Entry {
     pub(crate) prefix: Prefix,
     /// In Unix seconds; 0 if it applied when it was imported.
     pub(crate) from_s: u32,
-    /// A place in the prices, [`CLOSED`] or [`BLOCKED`].
+    /// A place in the prices, [`CLOSED`] or `BLOCKED`.
     pub(crate) price: u32,
 }
 

@@ -12,8 +12,8 @@ use super::lists::summary;
 use super::numbers::{MAY_ADD, number_of};
 use super::rights::check_from_above;
 use super::types::{
-    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES, Type,
-    USER, WHITELABEL, type_of_collection,
+    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATE, RATEDECK, RECORDING, RESOURCE, TASK, TYPES,
+    Type, USER, WHITELABEL, type_of_collection,
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
@@ -439,10 +439,11 @@ impl Accounts {
             let Shown { data: existing, revision } = shown;
             return Err(Rejection::Changed { requested: Value::Null, existing, revision }.into());
         }
-        if place.kind.name == USER {
-            self.disable_phones(requester, place).await?;
-        } else if place.kind.name == RATEDECK {
-            self.check_unused(place).await?;
+        match place.kind.name {
+            USER => self.disable_phones(requester, place).await?,
+            RATE => check_from_above(&requester.caller, place, &Map::new(), &Map::new())?,
+            RATEDECK => self.check_unused(place).await?,
+            _ => {}
         }
         let write = Write::new(database_of(place.account), place.id, fipple_crdt::Edit::Delete);
         let write = Write { expected, ..write };
@@ -486,9 +487,10 @@ fn check(
         Some(Problems::one("flow", "invalid", new)).filter(|_| kind.name == CALLFLOW)
     };
     let ignored = || {
-        let had = before.as_object().map(carrier_problems).unwrap_or_default();
+        let before = before.as_object().filter(|_| kind.name == RESOURCE)?;
+        let had = carrier_problems(before);
         let (field, why) = carrier_problems(shown).into_iter().find(|one| !had.contains(one))?;
-        Some(Problems::one(field, "invalid", why)).filter(|_| kind.name == RESOURCE)
+        Some(Problems::one(field, "invalid", why))
     };
     problems
         .or_else(silent)

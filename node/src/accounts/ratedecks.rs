@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use super::quantities::LIMITS;
 use super::rights::Standing;
-use super::types::{RATEDECK, RESOURCE};
+use super::types::{RATEDECK, RESOURCE, type_of_collection};
 use super::{Accounts, Caller, Place, Problems, Reach, Rejection, database_of, text_in};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
@@ -39,6 +39,18 @@ impl Accounts {
         }
         let why = "must name a price list with prices, in the account that has the carriers";
         Err(Rejection::Invalid(Problems::one(RATEDECK_ID, "invalid", why)).into())
+    }
+
+    /// The same for the limits of an account that is about to be created below another one.
+    pub(super) async fn check_ratedeck_of_new(
+        &self,
+        caller: &Caller,
+        parent: Option<&str>,
+        limits: &Map<String, Value>,
+    ) -> Result<(), Error> {
+        let kind = type_of_collection(LIMITS).ok_or(Rejection::Forbidden)?;
+        let place = Place { account: parent.unwrap_or_default(), kind, id: LIMITS };
+        self.check_ratedeck(caller, place, &Map::new(), limits).await
     }
 
     /// The account whose carriers an account uses. While there is none, it and all above it.

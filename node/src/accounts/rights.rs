@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::numbers::MAY_ADD;
-use super::types::{ACCOUNT, USER, WHITELABEL};
+use super::types::{ACCOUNT, RATE, USER, WHITELABEL};
 use super::{Accounts, Place, Rejection, Session, text_in};
 use crate::Error;
 use crate::shares::Who;
@@ -89,7 +89,7 @@ const READ_ONLY_FOR_USERS: [&str; 9] = [
 
 /// The kinds of documents that only someone above the account writes: what limits it, and the
 /// domain of its Monster UI, which must not be another company's.
-const FROM_ABOVE: [&str; 3] = ["limits", "rate", WHITELABEL];
+const FROM_ABOVE: [&str; 3] = ["limits", RATE, WHITELABEL];
 
 /// Checks whether the caller may change what only someone above the account decides.
 ///

@@ -152,6 +152,7 @@ impl Accounts {
             return Err(Rejection::Forbidden.into());
         }
         let limits = limits_of_new(data.remove(LIMITS))?;
+        self.check_ratedeck_of_new(&requester.caller, parent, &limits).await?;
         let id = self.new_id()?;
         // The top-level domain `internal` is reserved for private use.
         data.entry("realm").or_insert_with(|| format!("{}.sip.internal", &id[..8]).into());

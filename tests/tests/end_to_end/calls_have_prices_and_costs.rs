@@ -96,10 +96,13 @@ fn a_call_has_the_price_of_its_seller_and_the_cost_of_its_carrier() {
     let rows = "Germany,49,0.03,60/60\nGermany Mobile,4915,0.005,60/60\n";
     market.import("retail", rows, &["--for", "customer", "--yes"]);
     let rate = |prefix: u64, cost: f64| json!({ "prefix": prefix, "rate_cost": cost });
-    done(&market.admin_of(seller), "PUT", &format!("{customer}/rates"), &rate(4989, 0.02));
+    let munich =
+        done(&market.admin_of(seller), "PUT", &format!("{customer}/rates"), &rate(4989, 0.02));
     // The customer may write into its branch, but that changes no price.
     let buyer = market.admin_of(customer);
     done(&buyer, "PUT", &format!("{branch}/rates"), &rate(49, 0.01));
+    let munich = format!("{customer}/rates/{}", id(&munich));
+    assert_eq!(ask(&buyer, "DELETE", &munich, &Value::Null).status, 403);
 
     // The mobile number would make a loss, and no list has France.
     for number in ["+4930123456", "+4989123456", "+4915112345678", "+33123456789"] {
@@ -177,6 +180,11 @@ fn lists_are_replaced_whole_and_apply_only_where_their_owner_says() {
     assert!(own.is_string());
     assert_eq!([&own, &deck].map(|deck| assign(&buyer, branch, deck)), [400, 400]);
     assert_eq!(assign(&buyer, customer, &Value::Null), 403);
+    let new = json!({ "name": "new", "limits": { "ratedeck_id": deck } });
+    assert_eq!(ask(&buyer, "PUT", customer, &new).status, 400);
+    // The refusal has left no account with this name behind.
+    let new = format!("/v2/accounts/{}", id(&done(operator, "PUT", customer, &new)));
+    assert_eq!(assign(operator, &new, &Value::Null), 200);
     assert_eq!(buyer.get(&format!("{seller}/ratedecks")).unwrap().status, 403);
 
     let list = format!("{seller}/ratedecks/{}", deck.as_str().unwrap());

@@ -72,6 +72,8 @@ pub const TASK: &str = "task";
 pub const CONNECTIVITY: &str = "connectivity";
 /// The kind for carriers.
 pub const RESOURCE: &str = "resource";
+/// The kind for single prices.
+pub const RATE: &str = "rate";
 /// The kind for price lists.
 pub const RATEDECK: &str = "ratedeck";
 /// The kind for recordings of calls.

@@ -1,7 +1,7 @@
 //! What calls cost.
 
 use super::shared::{INTEGER_MAX, name};
-use super::{RATEDECK, Type, kind};
+use super::{RATE, RATEDECK, Type, kind};
 use crate::accounts::field::{Field, Kind, amount, integer, list, text, text_of};
 
 static DIRECTION: Kind = Kind::Word(&["inbound", "outbound"]);
@@ -19,7 +19,7 @@ static RATE_FIELDS: [Field; 11] = [
     list("direction", "The direction of the calls", &DIRECTION),
 ];
 pub(super) const RATES: Type = kind(
-    ("rate", "rates"),
+    (RATE, "rates"),
     ("a rate", "rates"),
     "The price of calls to a destination. It applies instead of the price list",
     &RATE_FIELDS,
