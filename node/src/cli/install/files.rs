@@ -20,8 +20,9 @@ pub(super) const SCRIPTS: [(&str, Packed); 18] = [
     ("fipple_watchdog.lua", packed!("fipple_watchdog.lua")),
     ("fipple_fallback.lua", packed!("fipple_fallback.lua")),
     ("fipple_take.lua", packed!("fipple_take.lua")),
-    ("fipple_legs.lua", packed!("fipple_legs.lua")),
+    // Before the script that loads it, because calls go on during an upgrade.
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
+    ("fipple_legs.lua", packed!("fipple_legs.lua")),
     ("fipple_arrival.lua", packed!("fipple_arrival.lua")),
     ("fipple_park.lua", packed!("fipple_park.lua")),
     ("fipple_phones.lua", packed!("fipple_phones.lua")),
