@@ -1,5 +1,5 @@
-//! Price lists in the forms that carriers send. The files in `lists/` and their expected prices
-//! are model-labelled; their layouts follow carriers' guidelines.
+//! Price lists in the forms that carriers send. The files in `tests/fixtures/price-lists` and their
+//! expected prices are model-labelled; their layouts follow carriers' guidelines.
 
 #![expect(clippy::disallowed_methods, reason = "it reads its own files")]
 #![expect(clippy::unwrap_used, reason = "a test may panic")]
@@ -14,7 +14,8 @@ fn options() -> Options {
 }
 
 fn file(name: &str) -> Vec<u8> {
-    std::fs::read(format!("{}/tests/lists/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/price-lists");
+    std::fs::read(format!("{folder}/{name}")).unwrap()
 }
 
 fn read(name: &str, options: &Options) -> Result<(Deck, Preview), String> {

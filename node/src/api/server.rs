@@ -158,7 +158,8 @@ async fn serve(
                 match accepted {
                     Ok((stream, peer)) => {
                         let serving = connection.clone().run(stream, peer, &idle);
-                        connections.spawn(crate::boxed(serving.instrument(tracing::info_span!("api", %peer))));
+                        let serving = serving.instrument(tracing::info_span!("api", %peer));
+                        connections.spawn(crate::boxed(serving));
                     }
                     Err(error) => {
                         // Usually out of file descriptors, until other connections close.

@@ -94,7 +94,7 @@ impl Rates {
     /// Deletes the parts of a version that does not apply.
     pub(crate) async fn discard(&self, owner: &str, id: &str, list: &Stored) {
         if let Err(error) = delete_parts(&self.inner.documents, owner, &list.stem(id)).await {
-            tracing::warn!(%error, list = id, "old prices stay on the disk until the list is deleted");
+            tracing::warn!(%error, list = id, "old prices stay until the list is deleted");
         }
     }
 }
