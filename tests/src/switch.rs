@@ -157,10 +157,14 @@ impl TestSwitch {
     /// returns is dropped.
     pub fn freeze(&self) -> Frozen {
         let (thaw, thawed) = std::sync::mpsc::channel();
+        let (freezes, frozen) = std::sync::mpsc::channel();
         // It has one thread, which now waits for somebody outside.
         self.runtime.spawn(async move {
+            let _gone = freezes.send(());
             let _dropped: Result<(), _> = thawed.recv();
         });
+        // Until then, it could answer one more command.
+        frozen.recv().expect("the switch is there");
         Frozen { _thaw: thaw }
     }
 
