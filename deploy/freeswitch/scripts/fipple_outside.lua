@@ -124,13 +124,14 @@ function Outside:take_places(uuid, own, variables)
   end
 end
 
--- Returns how many seconds earlier gateways have taken, if the last step tried one.
+-- Returns how many seconds earlier gateways have taken, if the last step tried one. The wait for a
+-- node does not count: after a takeover, the next gateway would have no time left.
 function Outside:seconds_used(is_retry)
-  local now, done = now_ms(), tonumber(self:variable("fipple_done")) or 0
-  local step, since_ms = self:variable("fipple_dialled"):match("^(%d+) (%d+)$")
-  since_ms = is_retry and tonumber(step) == done and tonumber(since_ms) or now
-  self.session:setVariable("fipple_dialled", string.format("%d %d", done + 1, since_ms))
-  return math.max(0, math.floor((now - since_ms) / 1000))
+  local done = tonumber(self:variable("fipple_done")) or 0
+  local step, used_ms = self:variable("fipple_dialled"):match("^(%d+) (%d+)$")
+  used_ms = is_retry and tonumber(step) == done and tonumber(used_ms) or 0
+  self.step, self.since_ms = done + 1, now_ms() - used_ms
+  return math.floor(used_ms / 1000)
 end
 
 -- Only a leg that rings alone can be told from others by what the caller's channel says afterwards.
@@ -223,6 +224,10 @@ function Outside:finish()
   end
   -- Without a gateway there was no leg that could free them.
   self:free_places(1)
+  if self.step then
+    local used_ms = math.max(0, now_ms() - self.since_ms)
+    self.session:setVariable("fipple_dialled", string.format("%d %d", self.step, used_ms))
+  end
   if self.gateway then
     self:judge()
   end
