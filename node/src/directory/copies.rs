@@ -151,8 +151,21 @@ impl Directory {
         let Some(account) = self.account_without_copy(switch, &copies.accounts) else {
             return Ok(false);
         };
+        let commands = match self.offline_copy(&account).await {
+            Err(Error::NotKept { database, .. }) => {
+                tracing::warn!(
+                    switch,
+                    account,
+                    "this node cannot update the switch's copy of the account's phones: let it \
+                     keep the database {database}, or new phones cannot register or call 911 \
+                     while no node answers"
+                );
+                Vec::new()
+            }
+            commands => commands?,
+        };
         let mut answer = String::new();
-        for command in self.offline_copy(&account).await? {
+        for command in commands {
             answer = api.run(&command).await?;
             if !answer.starts_with("+OK") {
                 tracing::warn!(

@@ -1,8 +1,8 @@
 //! The switch's own copy of an account's phones. It lets them register, and call for help, while no
 //! node answers, even if the switch has restarted since.
 
-use super::Directory;
 use super::answer::domain;
+use super::{ACCOUNT_DATABASE, Directory};
 use crate::Error;
 use crate::hex::to_hex;
 
@@ -15,8 +15,11 @@ impl Directory {
     /// file when it starts, and with `reloadxml`.
     ///
     /// # Errors
-    /// If the documents cannot be read at the moment.
+    /// [`Error::NotKept`] if the account is on other nodes; others if the documents cannot be read
+    /// at the moment.
     pub(crate) async fn offline_copy(&self, account: &str) -> Result<Vec<String>, Error> {
+        // Such a node finds no phones, and would replace the switch's copy with an empty one.
+        self.documents.check_kept(&format!("{ACCOUNT_DATABASE}{account}"))?;
         let mut entries = Vec::new();
         for device in self.devices_of(account, None).await? {
             let Some(found) = self.find(account, &device).await? else { continue };

@@ -74,7 +74,7 @@ impl Documents {
     }
 
     /// Fails if this node keeps nothing of a database.
-    pub(super) fn check_kept(&self, database: &str) -> Result<(), Error> {
+    pub(crate) fn check_kept(&self, database: &str) -> Result<(), Error> {
         match self.cluster() {
             Some(cluster) if !self.scope(&cluster).keeps(cluster.local(), database) => {
                 Err(self.elsewhere(&cluster, database))

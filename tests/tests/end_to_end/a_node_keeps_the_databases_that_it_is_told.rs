@@ -2,8 +2,10 @@
 //! a copy of one when it is asked, and has all again when it is told so. In the same way, a full
 //! member or an edge keeps some documents of a database.
 
-use fipple_tests::{NodeProcess, TestCluster, eventually, own_address};
+use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually, own_address};
 use serde_json::Value;
+
+use crate::phones_of_accounts_call_each_other_whoever_dies::Office;
 
 /// Starts a node again with another line in its configuration.
 fn restart_with(cluster: &mut TestCluster, index: usize, line: &str) {
@@ -182,4 +184,33 @@ fn a_database_moves_to_another_zone_and_back_without_a_loss() {
     docs(&cluster.nodes[1], &["put", "account.1", "new", "{}"]);
     needed_in(&cluster, "west");
     shows(&cluster.nodes[0], "account.1", &["desk", "new"]);
+}
+
+#[test]
+fn a_node_without_an_account_leaves_the_switchs_copy_of_its_phones_alone() {
+    let switch = TestSwitch::start_with(TestSwitch::with_phones("fs1"), 1);
+    let mut cluster = TestCluster::start(2, &[&switch]);
+    restart_with(&mut cluster, 1, "keep = [\"account.other\"]");
+    cluster.nodes[1].stop();
+    switch.ask_nodes_of(&cluster);
+    let Office { phones: [desk, lobby], .. } = Office::found(&cluster.nodes[0], "east", 7_031);
+    let registers = |phone| match switch.log_in(phone) {
+        200 => Ok(()),
+        status => Err(format!("the switch answers {status}")),
+    };
+    eventually("a phone registers", || registers(&desk));
+    eventually("the switch has a copy of the other phone", || {
+        // The node waits half a second for further changes before it copies.
+        std::thread::sleep(std::time::Duration::from_secs(2));
+        cluster.nodes[0].stop();
+        registers(&lobby).inspect_err(|_| cluster.restart_node(0))
+    });
+
+    cluster.restart_node(1);
+    eventually("the other node attaches, and warns", || {
+        let log = cluster.nodes[1].log();
+        if log.contains("cannot update the switch's copy") { Ok(()) } else { Err(log) }
+    });
+    cluster.nodes[1].stop();
+    assert_eq!(registers(&lobby), Ok(()));
 }
