@@ -67,7 +67,7 @@ pub(crate) fn open(
     let wrong = |why: &str| Err(Error::Usage(why.to_owned()));
     match scheme {
         _ if table.is_some() && !is_postgres => wrong("--table is for PostgreSQL"),
-        _ if secret.is_some() && !is_web => wrong("--secret is for web servers"),
+        _ if secret.is_some() && !is_web => wrong("--secret works only with an HTTP URL"),
         Some(_) if is_csv => wrong("--csv is for files"),
         _ if is_postgres => Ok(Box::new(postgres::Postgres::new(host, to, table, &account)?)),
         _ if is_web => {

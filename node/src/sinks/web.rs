@@ -22,7 +22,7 @@ pub(super) struct Web {
 
 impl Web {
     pub(super) fn new(host: Host, url: &str, key: Option<String>) -> Result<Self, Error> {
-        let wrong = |_| Error::Usage("--to: this is not the URL of a web server".to_owned());
+        let wrong = |_| Error::Usage("--to: this is not a valid HTTP URL".to_owned());
         let (target, uri) = target(url).map_err(wrong)?;
         Ok(Self { host, target, uri, secrets: Secrets { key, password: None } })
     }

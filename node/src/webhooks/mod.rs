@@ -52,7 +52,7 @@ pub(crate) const HOOKS: [(&str, &str, &str); 8] = [
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
     (NOTICE, "Notice", "Something needs a hand, or is in order again"),
-    (TAX, "Tax", "Calls that the account has sold wait for their taxes"),
+    (TAX, "Tax", "Rated calls are ready to be taxed"),
     (ALL, "All", "Everything but taxes"),
 ];
 

@@ -76,7 +76,7 @@ static RESOURCE_FIELDS: [Field; 26] = [
     list("next_codes", "SIP statuses after which the next carrier is tried", &STATUS),
     list("final_codes", "SIP statuses after which no other carrier is tried", &STATUS),
     text_of("ratedeck_id", "The ID of the price list with its costs", 0, 64),
-    integer("margin_percent", "By how much the price must exceed its cost", 0, 1_000),
+    integer("margin_percent", "The minimum markup over its cost, in percent", 0, 1_000),
     flag("allow_loss", "Whether it also takes calls that cost more than their price"),
 ];
 pub(super) const RESOURCES: Type = kind(

@@ -95,7 +95,7 @@ static LIMITS_FIELDS: [Field; 11] = [
             formed("country", "Such as DE", 0, 2, Form::Country),
         ],
     ),
-    word("customer_type", "As what the customer is taxed", &["business", "residential"]),
+    word("customer_type", "The tax class of the customer", &["business", "residential"]),
     integer("calls", STORED, UNLIMITED, CALLS_MAX),
     integer("twoway_trunks", STORED, UNLIMITED, CALLS_MAX),
     integer("inbound_trunks", STORED, UNLIMITED, CALLS_MAX),
