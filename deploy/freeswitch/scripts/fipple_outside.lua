@@ -1,11 +1,16 @@
 -- Writes the legs to carriers. fipple_legs.lua loads this file when a callflow dials one.
 --
+--   API: lua fipple_outside.lua legs
+--          Answers +OK, then a line for each leg to a carrier, and for those abroad that began in
+--          the last 15 minutes: <leg> <account> <number if abroad, or -> <age in seconds> <whether
+--          it exists>. A node looks for fraud in them.
 --   API: lua fipple_outside.lua version
 --
 -- The switch sees every call to a carrier, whichever node decides it. So this script
 --
 --   gives each leg one of the account's places, if their number is limited (fipple_places)
 --   keeps to the carrier's limits (fipple_limits=<carrier>/<calls>/<calls a second>, 0 for none)
+--   reserves the money of prepaid accounts (fipple_credit=<payers>: see fipple_credit.lua)
 --   lets a gateway rest that keeps failing, if another one follows (fipple_may_rest)
 --   gives the next gateway only what is left of the ring time (fipple_retry)
 --   notes whether the called phone has rung (fipple_rang)
@@ -25,6 +30,12 @@ local REST_MS = 60000
 
 -- The hash has "<failures> <Unix milliseconds until which it rests>" for each gateway that fails.
 local FAILURES = "fipple_failures/"
+
+-- The hash has "<account> <number if abroad, or -> <Unix seconds>" for each leg, for so long.
+local DIALLED, ABROAD_KEPT_SECONDS = "fipple_outside", 900
+
+-- Keep in line with node/callflow/src/carriers/failover.rs.
+local NO_CREDIT = "FACILITY_NOT_SUBSCRIBED"
 
 local api = freeswitch.API()
 
@@ -100,26 +111,58 @@ function Outside:free_places(first)
   end
 end
 
--- Takes the places that a leg needs. Returns the cause if one is missing.
+-- Returns the accounts that pay for a leg, or nil if one of them has no money.
+function Outside:reserve(uuid, number, payers)
+  self.credit = self.credit
+    or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_credit.lua")
+  self.paid[uuid] = self.credit.hold(uuid, number, payers, self.waiting)
+  return self.paid[uuid]
+end
+
+function Outside:release(uuid)
+  if self.paid[uuid] then
+    self.credit.release(uuid, self.paid[uuid])
+  end
+end
+
+-- Takes the places and the money that a leg needs. Returns the cause if something is missing.
 function Outside:take_places(uuid, own, variables)
   local holder, start = uuid .. "_" .. self.session:get_uuid(), tonumber(uuid:sub(1, 4), 16) or 0
-  local function take(name, most, hook)
+  local function take(name, most)
     local place = take_place(name, most, holder, are_gone, start)
-    if place then
-      self.taken[#self.taken + 1] = place
-      variables[#variables + 1] = hook .. "=hash delete_ifmatch/" .. place
-    end
+    self.taken[#self.taken + 1] = place
     return place
   end
   local account, places = self:variable("fipple_account"), tonumber(self:variable("fipple_places"))
-  if places and account ~= "" and not take("fipple_places/" .. account, places, "api_hangup_hook")
-  then
-    return "OUTGOING_CALL_BARRED"
+  if places and account ~= "" then
+    local place = take("fipple_places/" .. account, places)
+    if not place then
+      return "OUTGOING_CALL_BARRED"
+    end
+    variables[#variables + 1] = "api_hangup_hook=hash delete_ifmatch/" .. place
   end
   local carrier, calls, per_second = own:match(",fipple_limits=([%w_-]+)/(%d+)/(%d+)")
   calls, per_second = tonumber(calls) or 0, tonumber(per_second) or 0
-  if calls > 0 and not take("fipple_trunks/" .. carrier, calls, "api_reporting_hook")
-    or per_second > 0 and not may_start(carrier, per_second, start) then
+  local trunk = calls > 0 and take("fipple_trunks/" .. carrier, calls)
+  if calls > 0 and not trunk then
+    return "NORMAL_CIRCUIT_CONGESTION"
+  end
+  -- A leg has two hooks for its end, so the trunk and the money share one.
+  local hook = trunk and "hash delete_ifmatch/" .. trunk
+  local payers = own:match(",fipple_credit=([^,]+)")
+  if payers then
+    local accounts = self:reserve(uuid, own:match(",fipple_number=([^,]+)") or "-", payers)
+    if not accounts then
+      return NO_CREDIT
+    end
+    local leg = uuid .. " " .. accounts
+    hook = "lua fipple_credit.lua ended " .. leg .. (trunk and " " .. trunk or "")
+    variables[#variables + 1] = "fipple_payers=" .. accounts
+      .. ",api_on_answer_credit=lua fipple_credit.lua answered " .. leg
+  end
+  variables[#variables + 1] = hook and "api_reporting_hook=" .. hook or nil
+  if per_second > 0 and not may_start(carrier, per_second, start) then
+    self:release(uuid)
     return "NORMAL_CIRCUIT_CONGESTION"
   end
 end
@@ -184,6 +227,11 @@ function Outside:add(target, own, is_alone)
     self:free_places(held + 1)
     return nil, refusal
   end
+  local account, abroad = self:variable("fipple_account"), own:match(",fipple_abroad=([+%d]+)")
+  if account ~= "" then
+    local seconds_now = math.floor(now_ms() / 1000)
+    hash(string.format("insert/%s/%s/%s %s %d", DIALLED, uuid, account, abroad or "-", seconds_now))
+  end
   if failures > 0 then
     variables[#variables + 1] = "api_on_answer_fipple=hash delete/" .. FAILURES .. gateway
   end
@@ -224,6 +272,9 @@ function Outside:finish()
   end
   -- Without a gateway there was no leg that could free them.
   self:free_places(1)
+  for uuid in pairs(self.paid) do
+    self:release(uuid)
+  end
   if self.step then
     local used_ms = math.max(0, now_ms() - self.since_ms)
     self.session:setVariable("fipple_dialled", string.format("%d %d", self.step, used_ms))
@@ -233,14 +284,33 @@ function Outside:finish()
   end
 end
 
+local function list_legs()
+  local lines, now = { "+OK\n" }, math.floor(now_ms() / 1000)
+  local form = "D/" .. DIALLED .. "_([%x-]+)/(%S+) (%S+) (%d+)"
+  for leg, account, number, since in api:execute("hash_dump", "db " .. DIALLED):gmatch(form) do
+    local age, lives = math.abs(now - tonumber(since)), exists(leg)
+    -- A leg is noted just before it exists.
+    if lives or age < (number == "-" and 5 or ABROAD_KEPT_SECONDS) then
+      lines[#lines + 1] = ("%s %s %s %d %s\n"):format(leg, account, number, age, tostring(lives))
+    else
+      hash("delete/" .. DIALLED .. "/" .. leg)
+    end
+  end
+  return table.concat(lines)
+end
+
 if argv and argv[1] == "version" then
   stream:write("+OK " .. VERSION .. "\n")
+  return
+elseif argv and argv[1] == "legs" then
+  stream:write(list_legs())
   return
 end
 
 return {
   -- The legs to carriers of one step of this channel.
   of = function(session)
-    return setmetatable({ session = session, taken = {} }, { __index = Outside })
+    local outside = { session = session, taken = {}, paid = {}, waiting = {} }
+    return setmetatable(outside, { __index = Outside })
   end,
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::lua::Answer;
+use crate::switch::Switch;
 
 /// Bytes of all files together: some 5,000 call records. A node collects them every few seconds.
 pub const DISK_MAX_BYTES: usize = 64 << 20;
@@ -43,7 +44,8 @@ impl Disk {
     fn rename(&mut self, from: &str, to: &str) -> bool {
         // Scripts rename something to its own name to see whether it exists.
         if from == to {
-            return self.files.contains_key(from) || self.folders.contains(from);
+            let has_files = self.files(from, "").next().is_some();
+            return self.files.contains_key(from) || self.folders.contains(from) || has_files;
         }
         self.remove(from).is_some_and(|text| self.write(to, text))
     }
@@ -75,6 +77,26 @@ impl Disk {
                 Answer::Text(self.files(path, "").map(|(name, _)| format!("{name}\n")).collect())
             }
             _ => Answer::Nothing,
+        }
+    }
+}
+
+impl Switch {
+    fn storage_path(&self, name: &str) -> String {
+        format!("{}/{name}", self.config.global("storage_dir"))
+    }
+
+    /// A file in the switch's storage folder.
+    pub fn stored_file(&self, name: &str) -> Option<&str> {
+        self.disk.files.get(&self.storage_path(name)).map(String::as_str)
+    }
+
+    /// Replaces such a file, or removes it.
+    pub fn set_stored_file(&mut self, name: &str, text: Option<String>) {
+        let path = self.storage_path(name);
+        match text {
+            Some(text) => drop(self.disk.write(&path, text)),
+            None => drop(self.disk.remove(&path)),
         }
     }
 }

@@ -82,6 +82,12 @@ impl Switch {
         for hook in hooks {
             let (command, argument) = hook.split_once("::").unwrap_or_else(|| split_word(&hook));
             let argument = self.expand_for(uuid, None, argument);
+            if command == "lua"
+                && let Some(channel) = self.channels.get(uuid)
+            {
+                let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
+                self.scripts.hook_headers = channel.variables.headers().map(owned).collect();
+            }
             self.run_api(ReplyTo::Nobody, &format!("{command} {argument}"));
         }
     }

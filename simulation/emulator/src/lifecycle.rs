@@ -284,6 +284,10 @@ impl Switch {
         self.config.globals.clone_from(&self.configured_globals);
         self.forget_timers();
         self.arm(self.now + self.config.heartbeat, Timer::Heartbeat);
+        // The startup-script that `fipple switch install` adds to lua.conf.xml.
+        if self.config.mod_lua && self.config.lua_scripts.contains_key("fipple_credit.lua") {
+            self.api_luarun(None, "fipple_credit.lua start");
+        }
     }
 
     /// Writes a call to disk, if it is one that can come back.

@@ -71,6 +71,7 @@ pub(crate) const KNOWN: &[&str] = &[
     "read",
     "record",
     "record_session",
+    "respond",
     "ring_ready",
     "sched_cancel",
     "sched_hangup",

@@ -42,6 +42,8 @@ impl Switch {
                 }
             }
             "hangup" => self.hang_up(uuid, Cause::named(argument), by),
+            // Only refusals are emulated.
+            "respond" => self.hang_up(uuid, Cause::named("CALL_REJECTED"), by),
             "event" => self.fire_from_application(uuid, argument),
             "mkdir" => self.disk.make_folder(argument.trim()),
             "log" => {

@@ -79,8 +79,9 @@ impl Switch {
         if self.scripts.depth >= SCRIPT_DEPTH_MAX {
             return Err(format!("{name}: too many nested scripts"));
         }
-        let surroundings =
-            Surroundings { arguments: &arguments, channel, writes, depth: self.scripts.depth };
+        let (headers, depth) =
+            (&std::mem::take(&mut self.scripts.hook_headers), self.scripts.depth);
+        let surroundings = Surroundings { arguments: &arguments, channel, writes, headers, depth };
         self.scripts.begin(name, source, &surroundings)
     }
 

@@ -47,6 +47,8 @@ pub(crate) struct Scripts {
     compiled: BTreeMap<String, Arc<[u8]>>,
     /// States whose scripts have ended.
     idle: Vec<State>,
+    /// The variables of the channel whose hook runs: the `env` of a script that begins.
+    pub(crate) hook_headers: Vec<(String, String)>,
 }
 
 impl Scripts {
@@ -139,6 +141,8 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) channel: Option<&'a str>,
     /// It answers an API command: it has a `stream`.
     pub(crate) writes: bool,
+    /// Its `env`, if it has one.
+    pub(crate) headers: &'a [(String, String)],
     /// How many scripts it runs inside of.
     pub(crate) depth: usize,
 }

@@ -210,11 +210,16 @@ local function is_as_given()
   return getmetatable(environment) == nil
 end
 
-local function make_ready(arguments, uuid_, writes)
+local headers
+local env_ = {}
+function env_:getHeader(name) return headers[name] end
+
+local function make_ready(arguments, uuid_, writes, headers_)
   for name in next, environment do environment[name] = globals[name] end
   for name, value in next, globals do environment[name] = value end
   uuid, callback, argv, freeswitch = uuid_, nil, arguments, freeswitch_
   session, stream = uuid and session_, writes and stream_ or nil
+  headers, env = headers_, headers_ and env_
 end
 
 return make_ready, is_as_given

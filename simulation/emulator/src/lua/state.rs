@@ -64,7 +64,15 @@ impl State {
         for (index, argument) in surroundings.arguments.iter().enumerate() {
             arguments.raw_set(index, argument.as_str())?;
         }
-        self.make_ready.call::<()>((arguments, surroundings.channel, surroundings.writes))?;
+        let headers = surroundings.headers.iter().map(|(name, value)| (&**name, &**value));
+        let headers =
+            (headers.len() > 0).then(|| self.lua.create_table_from(headers)).transpose()?;
+        self.make_ready.call::<()>((
+            arguments,
+            surroundings.channel,
+            surroundings.writes,
+            headers,
+        ))?;
         let main = match self.loaded.get(name) {
             Some(main) => {
                 // It may have given itself another one.

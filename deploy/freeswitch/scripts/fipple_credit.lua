@@ -1,0 +1,470 @@
+-- Keeps the prepaid money of accounts, and ends calls when it is used up, even if no node is
+-- running. fipple_pot.lua has the rules and the format. fipple_outside.lua loads this file to
+-- reserve money for a leg.
+--
+-- For nodes. Each answers +OK and the pot, or +CLOSED and the pot if there is a file:
+--
+--   API: lua fipple_credit.lua read <account>
+--   API: lua fipple_credit.lua pay <account> <total>
+--   API: lua fipple_credit.lua give|take|owe <account> <switch> <total>
+--   API: lua fipple_credit.lua charge <account> <ID> sms|debit <number or -> <amount>
+--   API: lua fipple_credit.lua stored <account> <life> <serial>
+--   API: lua fipple_credit.lua confirm <account> <copy, with , for spaces and ; for line breaks>
+--   API: lua fipple_credit.lua close <account>
+--
+-- For the switch itself:
+--
+--   API: lua fipple_credit.lua answered <leg> <account>[+<account>]
+--   API: lua fipple_credit.lua ended <leg> <account>[+<account>] [<place to free>]
+--   API: lua fipple_credit.lua renew|warn <account> <leg>
+--   API: lua fipple_credit.lua start|sweep|version
+--
+-- Each pot is a file in STORAGE_DIR/fipple_credit. After a start of the switch the file may be old
+-- or gone, so a pot is closed until a node confirms it with its copy. A closed pot still ends and
+-- books its legs.
+--
+-- Keys in the switch's hash, by account:
+--
+--   fipple_open       the pot is open
+--   fipple_busy       it has holds
+--   fipple_attention  it needs a node: `closed`, `need` or `copy`. An event fipple::credit says so
+
+local VERSION = "fipple_credit 1"
+
+-- How long a new call waits for nodes to bring money, in milliseconds.
+local PATIENCE_MS = 3000
+local LOOK_MS = 50
+
+-- A change takes milliseconds, and hundreds of legs can end at once.
+local LOCK_WAIT_MS = 3000
+
+local SWEEP_SECONDS = 10
+
+-- A leg exists this long after its hold at the latest.
+local BEGINS_SECONDS = 20
+
+-- How long after its start the switch looks for legs that `sofia recover` has brought back.
+local RECOVERY_SECONDS = 3600
+
+-- How long nodes have to bring money before the caller is warned, and what he hears.
+local WARNS_SECONDS = 2
+local WARNING = "tone_stream://%(150,100,1400);loops=3"
+
+local api = freeswitch.API()
+local Pot = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_pot.lua")
+local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_credit"
+local is_windows = package.config:sub(1, 1) == "\\"
+local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
+
+local function hash(command)
+  return api:execute("hash", command)
+end
+
+local function is_ok(reply)
+  return reply:sub(1, 3) == "+OK"
+end
+
+local function exists(leg)
+  return api:execute("uuid_exists", leg) == "true"
+end
+
+local function now()
+  return tonumber(api:execute("strepoch"))
+end
+
+local function load_text(account)
+  local file = io.open(folder .. "/" .. account, "rb")
+  local text = file and file:read("*a")
+  if file then
+    file:close()
+  end
+  return text or ""
+end
+
+local function save_text(account, text)
+  local path = folder .. "/" .. account
+  local file = io.open(path .. ".new", "wb")
+  if not file then
+    os.execute((is_windows and "mkdir " or "mkdir -p ") .. quoted)
+    file = assert(io.open(path .. ".new", "wb"))
+  end
+  local written, problem = file:write(text)
+  assert(file:close() and written, problem or "cannot write a pot")
+  if is_windows then
+    os.remove(path)
+  end
+  assert(os.rename(path .. ".new", path))
+end
+
+local function timer_group(account, leg, seconds)
+  return string.format("fipple-credit-%s-%s-%d", account, leg, seconds)
+end
+
+local function disarm(account, leg, seconds)
+  api:execute("sched_del", timer_group(account, leg, seconds))
+  hash(string.format("delete_ifmatch/fipple_armed/%s.%s/%d", account, leg, seconds))
+end
+
+-- The new timer is set before the old one goes, so the leg always has one. A time that has passed
+-- would never come, so all are relative.
+local function arm(account, hold)
+  local key = string.format("fipple_armed/%s.%s", account, hold.leg)
+  local armed = tonumber(hash("select/" .. key))
+  if armed == hold.seconds then
+    return
+  end
+  local left = hold.answered + hold.seconds - Pot.GUARD - now()
+  local function schedule(seconds, command)
+    local group = timer_group(account, hold.leg, hold.seconds)
+    api:execute("sched_api", string.format("+%d %s %s", math.max(0, seconds), group, command))
+  end
+  -- For the record, whose price must not exceed the booked one.
+  schedule(left, string.format("uuid_setvar %s fipple_paid_%s %d", hold.leg, account, hold.seconds))
+  schedule(left, "uuid_kill " .. hold.leg .. " ALLOTTED_TIMEOUT")
+  -- With &, scripts do not delay the timers of other calls.
+  local renews = math.max(1, left - Pot.LEAD)
+  schedule(renews, string.format("lua fipple_credit.lua renew %s %s &", account, hold.leg))
+  schedule(renews + WARNS_SECONDS,
+    string.format("lua fipple_credit.lua warn %s %s &", account, hold.leg))
+  hash(string.format("insert/%s/%d", key, hold.seconds))
+  if armed then
+    disarm(account, hold.leg, armed)
+  end
+end
+
+local function ask_for_attention(account, reason)
+  local key = "fipple_attention/" .. account
+  if not reason then
+    return hash("delete/" .. key)
+  elseif hash("select/" .. key) ~= reason then
+    hash("insert/" .. key .. "/" .. reason)
+    freeswitch.Event("CUSTOM", "fipple::credit"):fire()
+  end
+end
+
+local function keep_sweeping()
+  if is_ok(hash(string.format("insert_ifempty/fipple_sweeps/since/%d", now()))) then
+    local command = "@%d fipple-credit lua fipple_credit.lua sweep &"
+    api:execute("sched_api", command:format(SWEEP_SECONDS))
+  end
+end
+
+-- `action` gets the pot and whether it is open. It can open the pot by returning the one that
+-- counts from then on.
+local function change_locked(account, action)
+  local before = load_text(account)
+  local on_disk, is_open = Pot.read(before), hash("select/fipple_open/" .. account) ~= ""
+  if is_open and not on_disk then
+    is_open = false
+    hash("delete/fipple_open/" .. account)
+  end
+  local pot = on_disk or Pot.new()
+  local stored, paid_seconds = pot.stored, {}
+  for _, hold in ipairs(pot.holds) do
+    paid_seconds[hold.leg] = hold.answered > 0 and hold.seconds or nil
+  end
+  local reopened = action(pot, is_open)
+  pot, is_open = reopened or pot, is_open or reopened ~= nil
+  if is_open then
+    -- That nodes have a copy is no change of which they need one.
+    local copied = not reopened and pot.stored ~= stored and pot:text() or before
+    pot:serve(now(), exists)
+    pot.serial = pot.serial + (pot:text() ~= copied and 1 or 0)
+  end
+  if (on_disk or reopened) and pot:text() ~= before then
+    save_text(account, pot:text())
+  end
+  if reopened then
+    hash("insert/fipple_open/" .. account .. "/1")
+  end
+  for _, hold in ipairs(pot.holds) do
+    paid_seconds[hold.leg] = nil
+    if hold.answered > 0 then
+      arm(account, hold)
+    end
+  end
+  for leg, seconds in pairs(paid_seconds) do
+    disarm(account, leg, seconds)
+  end
+  if pot.holds[1] then
+    hash("insert/fipple_busy/" .. account .. "/1")
+    keep_sweeping()
+  else
+    hash("delete/fipple_busy/" .. account)
+  end
+  if is_open then
+    ask_for_attention(account, pot.need > 0 and "need" or pot.serial > pot.stored and "copy")
+  elseif pot.holds[1] or pot.booked[1] and pot.booked[#pot.booked].serial > pot.stored then
+    ask_for_attention(account, "closed")
+  end
+  return (on_disk or reopened) and pot, is_open
+end
+
+-- Changes a pot, one script at a time. Returns the pot, if there is one, and whether it is open; or
+-- nil, nil and the error.
+local function change(account, action)
+  local lock, token = "fipplelock/credit." .. account, api:execute("create_uuid"):match("%S+")
+  for _ = 1, LOCK_WAIT_MS do
+    if is_ok(hash("insert_ifempty/" .. lock .. "/" .. token)) then
+      local ran, pot, is_open = pcall(change_locked, account, action)
+      hash("delete_ifmatch/" .. lock .. "/" .. token)
+      if ran then
+        return pot, is_open
+      end
+      freeswitch.consoleLog("ERR", "fipple_credit.lua: " .. tostring(pot) .. "\n")
+      return nil, nil, tostring(pot)
+    end
+    freeswitch.msleep(1)
+  end
+  return nil, nil, "locked"
+end
+
+local function settle(accounts, leg, seconds)
+  for account in accounts:gmatch("[%w_-]+") do
+    change(account, function(pot) pot:settle(leg, seconds, "call", now()) end)
+  end
+end
+
+-- Waits until a pot has money for a new leg. Returns whether it has.
+local function reserve(account, hold, waiting)
+  local is_placed = false
+  repeat
+    local pot
+    if is_placed then
+      -- The file is replaced as a whole, so reading needs no lock.
+      pot = Pot.read(load_text(account))
+    elseif hash("select/fipple_open/" .. account) == "" then
+      ask_for_attention(account, "closed")
+    else
+      pot, is_placed = change(account, function(opened, is_open)
+        if is_open then
+          table.insert(opened.holds, hold)
+        end
+      end)
+    end
+    local own = pot and pot:hold_of(hold.leg)
+    if own and own.seconds > 0 then
+      return true
+    end
+    freeswitch.msleep(LOOK_MS)
+    waiting.ms = waiting.ms + LOOK_MS
+  until waiting.ms >= PATIENCE_MS
+  return false
+end
+
+local Credit = {}
+
+-- Reserves money for a leg in the pots of all its payers, or in none. `payers` has
+-- <account>/<the five numbers of a rate> for each, joined by +. Returns their accounts, or nil.
+-- The legs of one step share the table `waiting`, and so the caller's patience.
+function Credit.hold(leg, number, payers, waiting)
+  waiting.ms = waiting.ms or 0
+  local accounts = {}
+  for account, per_minute, fee, minimum, increment, free_seconds in
+    payers:gmatch("([%w_-]+)/(%d+)/(%d+)/(%d+)/(%d+)/(%d+)")
+  do
+    accounts[#accounts + 1] = account
+    local hold = {
+      leg = leg, number = number, seconds = 0, created = now(), answered = 0,
+      per_minute = tonumber(per_minute), fee = tonumber(fee), minimum = tonumber(minimum),
+      increment = tonumber(increment), free_seconds = tonumber(free_seconds),
+    }
+    if not reserve(account, hold, waiting) then
+      return settle(table.concat(accounts, "+"), leg, 0)
+    end
+  end
+  return table.concat(accounts, "+")
+end
+
+-- Frees the money of a leg that nobody has answered, without waiting for it to end.
+function Credit.release(leg, accounts)
+  for account in accounts:gmatch("[%w_-]+") do
+    change(account, function(pot)
+      local hold = pot:hold_of(leg)
+      if hold and hold.answered == 0 and not exists(leg) then
+        pot:settle(leg, 0, "call", now())
+      end
+    end)
+  end
+end
+
+-- Better no call than a free one.
+local function answered(leg, accounts)
+  local time = api:execute("eval", "uuid:" .. leg .. " ${Caller-Channel-Answered-Time}")
+  local since = tonumber(time:match("^(%d+)%d%d%d%d%d%d")) or now()
+  for account in accounts:gmatch("[%w_-]+") do
+    local pot = change(account, function(pot)
+      local hold = pot:hold_of(leg)
+      if hold and hold.answered == 0 then
+        hold.answered = since
+      end
+    end)
+    if not (pot and pot:hold_of(leg)) then
+      local booking = pot and pot:booking(leg)
+      if booking then
+        local paid = string.format("%s fipple_paid_%s %d", leg, account, booking.seconds)
+        api:execute("uuid_setvar", paid)
+      end
+      api:execute("uuid_kill", leg .. " ALLOTTED_TIMEOUT")
+    end
+  end
+end
+
+-- Counts as the record does: each second that has begun.
+local function ended(leg, accounts, place)
+  if place then
+    hash("delete_ifmatch/" .. place)
+  end
+  local from = tonumber(env:getHeader("variable_answer_uepoch")) or 0
+  local to = tonumber(env:getHeader("variable_end_uepoch")) or from
+  settle(accounts, leg, from > 0 and math.ceil(math.floor((to - from) / 1000) / 1000) or 0)
+end
+
+local function warn(account, leg)
+  local pot = change(account, function() end)
+  local hold = pot and pot:hold_of(leg)
+  if hold and hold.answered + hold.seconds - Pot.GUARD - now() <= Pot.LEAD and pot.need > 0 then
+    local partner = api:execute("uuid_getvar", leg .. " signal_bond"):match("^[%x-]+$")
+    if partner then
+      api:execute("uuid_displace", partner .. " start " .. WARNING .. " 0 mux")
+    end
+  end
+end
+
+-- Settles the holds of legs that never began, or that died with the switch. Nobody knows how long
+-- the latter went on, and `sofia recover` can bring them back until their paid time is over.
+local function sweep_pot(account)
+  change(account, function(pot, is_open)
+    local time = now()
+    for index = is_open and #pot.holds or 0, 1, -1 do
+      local hold = pot.holds[index]
+      local was_answered = hold.answered > 0
+      local ends = was_answered and hold.answered + hold.seconds or hold.created + BEGINS_SECONDS
+      if time > ends and not exists(hold.leg) then
+        pot:settle(hold.leg, was_answered and hold.seconds or 0, "lost", time)
+      end
+    end
+  end)
+end
+
+-- A recovered leg does not run its hook for the answer again, and its timer may be over.
+local function sweep_recovered()
+  for leg in api:execute("show", "channels as delim |"):gmatch("\n([%x-]+)|outbound|") do
+    local variables = "${variable_recovered}:${variable_fipple_payers}"
+    local accounts = api:execute("eval", "uuid:" .. leg .. " " .. variables):match("^true:(%S+)")
+    if accounts and is_ok(hash("insert_ifempty/fipple_recovered/" .. leg .. "/1")) then
+      for account in accounts:gmatch("[%w_-]+") do
+        hash(string.format("delete/fipple_armed/%s.%s", account, leg))
+      end
+      answered(leg, accounts)
+    end
+  end
+end
+
+local function sweep()
+  if now() - (tonumber(hash("select/fipple_sweeps/since")) or 0) < RECOVERY_SECONDS then
+    sweep_recovered()
+  end
+  for account in api:execute("hash_dump", "db fipple_busy"):gmatch("D/fipple_busy_([%w_-]+)/") do
+    sweep_pot(account)
+  end
+end
+
+-- Runs when FreeSWITCH starts, possibly before the modules that it needs. It sets the timers of all
+-- legs, whether or not they are back yet.
+local function start()
+  for _ = 1, 600 do
+    if hash("select/fipple_sweeps/since") == "" and tonumber(api:execute("strepoch")) then
+      break
+    end
+    freeswitch.msleep(100)
+  end
+  if not os.rename(folder, folder) then
+    return
+  end
+  local output = io.popen((is_windows and "dir /b " or "ls -f ") .. quoted)
+  for name in output:lines() do
+    if name:match("^[%w_-]+$") and load_text(name):find("\nhold ", 1, true) then
+      sweep_pot(name)
+    end
+  end
+  output:close()
+  keep_sweeping()
+end
+
+-- What nodes ask of an open pot: the forms of the arguments, and the change.
+local NAME, AMOUNT = "^[%w_.+*#-]+$", "^%d+$"
+local CHANGES = {
+  read = { {}, function() end },
+  pay = { { AMOUNT }, Pot.pay },
+  give = { { NAME, AMOUNT }, Pot.give },
+  take = { { NAME, AMOUNT }, Pot.take },
+  owe = { { NAME, AMOUNT }, Pot.owe },
+  charge = { { NAME, "^%l+$", NAME, AMOUNT }, function(pot, id, kind, number, amount)
+    pot:charge(id, kind, number, amount, now())
+  end },
+  stored = { { AMOUNT, AMOUNT }, function(pot, life, serial)
+    if life == pot.life then
+      pot:forget(serial, now())
+    end
+  end },
+}
+
+local function for_node(command, account)
+  if command == "confirm" then
+    local copy = Pot.read(((argv[3] or ""):gsub(",", " "):gsub(";", "\n")))
+    -- A second one that comes late must change nothing.
+    return copy and function(pot, is_open)
+      return not is_open and pot:reopened(copy, now()) or nil
+    end
+  elseif command == "close" then
+    hash("delete/fipple_open/" .. account)
+    return function() end
+  end
+  local forms, action = table.unpack(CHANGES[command] or {})
+  local arguments = {}
+  for index, form in ipairs(forms or {}) do
+    local word = (argv[2 + index] or ""):match(form)
+    arguments[#arguments + 1] = form == AMOUNT and tonumber(word) or word
+  end
+  return forms and #arguments == #forms and function(pot, is_open)
+    if is_open then
+      action(pot, table.unpack(arguments))
+    end
+  end
+end
+
+local OWN = {
+  answered = answered, ended = ended, warn = warn, sweep = sweep, start = start,
+  renew = function(account) change(account, function() end) end,
+}
+
+local function answer()
+  local command, account = argv[1], (argv[2] or ""):match("^[%w_-]+$")
+  if command == "version" then
+    return "+OK " .. VERSION .. "\n"
+  elseif OWN[command] then
+    OWN[command](argv[2], argv[3], argv[4])
+    return "+OK\n"
+  end
+  local action = account and for_node(command, account)
+  if not action then
+    return "-USAGE: see fipple_credit.lua\n"
+  end
+  local pot, is_open, problem = change(account, action)
+  if problem then
+    return "-ERR " .. problem .. "\n"
+  elseif command == "close" then
+    ask_for_attention(account, nil)
+  end
+  return (is_open and "+OK\n" or "+CLOSED\n") .. (pot and pot:text() or "")
+end
+
+if argv and (argv[0] or ""):find("fipple_credit.lua", 1, true) then
+  local reply = answer()
+  if stream then
+    stream:write(reply)
+  end
+end
+
+return Credit

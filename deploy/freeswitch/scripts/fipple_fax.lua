@@ -1,0 +1,139 @@
+-- Sends a fax. The switch dials, sends and notes the result by itself, so no node has to live
+-- meanwhile.
+--
+--   API: lua fipple_fax.lua send <attempt> <account> <places or -> t38|plain <path> <from> <leg>...
+--          Begins an attempt, unless it has begun. The path of the TIFF file, the sender's number
+--          and the dial strings are in hex. The legs are tried in turn.
+--   API: lua fipple_fax.lua state <attempt>
+--          Answers +OK with `unknown`, `running`, `sent <pages>` or `failed <pages> <cause>`.
+--   API: lua fipple_fax.lua version
+--
+-- Each attempt has a file in STORAGE_DIR/fipple_faxes for a week.
+
+local VERSION = "fipple_fax 1"
+
+-- How long a number rings, in seconds.
+local RINGS_SECONDS = 60
+
+-- After these causes, another gateway would do no better.
+local FINAL = {
+  FACILITY_NOT_SUBSCRIBED = true, INVALID_NUMBER_FORMAT = true, NO_ANSWER = true,
+  NO_USER_RESPONSE = true, NUMBER_CHANGED = true, OUTGOING_CALL_BARRED = true,
+  UNALLOCATED_NUMBER = true, USER_BUSY = true,
+}
+
+local api = freeswitch.API()
+local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_faxes"
+local is_windows = package.config:sub(1, 1) == "\\"
+local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
+
+local function from_hex(hex)
+  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
+end
+
+local function note(attempt, state)
+  local file = assert(io.open(folder .. "/" .. attempt, "wb"))
+  assert(file:write(state) and file:close())
+end
+
+-- The hash says what runs, because it forgets that when the switch dies.
+local function state_of(attempt)
+  if api:execute("hash", "select/fipple_faxes/" .. attempt) ~= "" then
+    return "running"
+  end
+  local file = io.open(folder .. "/" .. attempt, "rb")
+  local state = file and file:read("*a")
+  if file then
+    file:close()
+  end
+  return state and (state:match("^%l+ %d.*") or "failed 0 the switch was restarted") or "unknown"
+end
+
+-- fipple_outside.lua reads the account's limits from the caller's channel, and there is none.
+local function caller_of(account, places)
+  local variables = { fipple_account = account, fipple_places = places }
+  local uuid = api:execute("create_uuid"):match("%S+")
+  return {
+    getVariable = function(_, name) return variables[name] end,
+    setVariable = function(_, name, value) variables[name] = value end,
+    get_uuid = function() return uuid end,
+  }
+end
+
+local function transmit(leg, manner, path, from)
+  local settings = {
+    fax_enable_t38 = tostring(manner == "t38"), fax_disable_v17 = tostring(manner ~= "t38"),
+    fax_use_ecm = "true", fax_ident = from, fax_header = "_undef_",
+  }
+  for name, value in pairs(settings) do
+    leg:setVariable(name, value)
+  end
+  leg:execute("txfax", path)
+  local pages = tonumber(leg:getVariable("fax_document_transferred_pages")) or 0
+  local is_sent, result = leg:getVariable("fax_success") == "1", leg:getVariable("fax_result_text")
+  leg:hangup("NORMAL_CLEARING")
+  return is_sent and ("sent %d"):format(pages) or ("failed %d %s"):format(pages, result or "no fax")
+end
+
+-- Returns the state in which the attempt ends.
+local function dial(account, places, manner, path, from, ...)
+  if api:execute("module_exists", "mod_spandsp") ~= "true" then
+    return "failed 0 the switch lacks mod_spandsp"
+  end
+  local legs = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_outside.lua")
+  local common = ("{fipple_account=%s,ignore_early_media=true,originate_timeout=%d,"
+    .. "absolute_codec_string=^^:PCMA:PCMU}"):format(account, RINGS_SECONDS)
+  local cause
+  for _, hex in ipairs({ ... }) do
+    local outside = legs.of(caller_of(account, places))
+    local own, target = from_hex(hex):match("^%[(.-)%](.*)$")
+    local variables
+    variables, cause = outside:add(target, own, false)
+    if variables then
+      local leg = freeswitch.Session(common .. "[" .. variables .. "]" .. target)
+      if leg:ready() then
+        return transmit(leg, manner, from_hex(path), from_hex(from))
+      end
+      cause = leg:hangupCause()
+      outside:finish()
+    end
+    if FINAL[cause] then
+      break
+    end
+  end
+  return "failed 0 " .. cause
+end
+
+local function send(attempt)
+  local claim = "insert_ifempty/fipple_faxes/" .. attempt .. "/1"
+  if state_of(attempt) == "unknown" and api:execute("hash", claim):sub(1, 3) == "+OK" then
+    api:execute("luarun", "fipple_fax.lua run " .. table.concat(argv, " ", 2))
+  end
+end
+
+local function run(attempt)
+  os.execute(is_windows and "mkdir " .. quoted
+    or ("mkdir -p %s; find %s -type f -mtime +7 -delete"):format(quoted, quoted))
+  local _, state = pcall(function()
+    note(attempt, "begun")
+    return dial(table.unpack(argv, 3))
+  end)
+  local is_state = state:match("^sent %d") or state:match("^failed %d")
+  -- Without its file the attempt would begin again, so it goes on running if the disk is full.
+  note(attempt, is_state and state or "failed 0 " .. state)
+  api:execute("hash", "delete/fipple_faxes/" .. attempt)
+end
+
+local command, attempt = argv[1], (argv[2] or ""):match("^[%w_-]+$")
+if command == "version" then
+  stream:write("+OK " .. VERSION .. "\n")
+elseif command == "run" and attempt then
+  run(attempt)
+elseif (command == "state" or command == "send" and argv[8]) and attempt then
+  if command == "send" then
+    send(attempt)
+  end
+  stream:write("+OK " .. state_of(attempt) .. "\n")
+else
+  stream:write("-USAGE: fipple_fax.lua send <attempt> ... | state <attempt>\n")
+end

@@ -1,0 +1,198 @@
+-- Text messages of phones. Each waits in a file until a node has stored it, so none is lost while
+-- nodes are down.
+--
+--   chatplan: lua fipple_messages.lua
+--   API: lua fipple_messages.lua list
+--          Answers +OK, then a line for each of the oldest messages:
+--          <name> <account> <device> <to in hex> <text in hex>
+--   API: lua fipple_messages.lua delete <name>
+--   API: lua fipple_messages.lua send <device>*<account> <From header in hex> <text in hex>
+--          Sends a message to each place where the phone is registered, and answers +OK <the best
+--          SIP status>, which is 0 if none has come.
+--   API: lua fipple_messages.lua version
+--
+-- The files are in STORAGE_DIR/fipple_messages. An event fipple::spool announces each.
+
+local VERSION = "fipple_messages 1"
+
+-- In one answer, which then has 400 KB at most.
+local LISTED_MAX = 50
+
+-- Nodes refuse more than 4,000 bytes, and tell the phone.
+local BODY_MAX_BYTES = 4001
+
+-- How many messages of one phone may wait, so that it cannot fill the disk.
+local WAITING_MAX = 200
+
+-- The switch waits 20 s for a phone.
+local REPORT_WAIT_SECONDS = 22
+
+local api = freeswitch.API()
+local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_messages"
+local is_windows = package.config:sub(1, 1) == "\\"
+local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
+
+local function to_hex(text)
+  return (text:gsub(".", function(letter) return ("%02x"):format(letter:byte()) end))
+end
+
+local function from_hex(hex)
+  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
+end
+
+-- Counts a phone's messages that wait, and returns their number.
+local function count(phone, more)
+  local key = "fipple_written/" .. phone
+  local waiting = math.max(0, (tonumber(api:execute("hash", "select/" .. key)) or 0) + more)
+  api:execute("hash", waiting > 0 and ("insert/%s/%d"):format(key, waiting) or "delete/" .. key)
+  return waiting
+end
+
+-- The switch checks a password, but not whose it is. So a message is from the phone that From names
+-- only if it comes from where that phone is registered.
+local function is_registered_there(phone)
+  local profile = (message:getHeader("sip_profile") or ""):match("^[%w_.-]+$") or "-"
+  local domain = api:execute("global_getvar", "domain")
+  local question = ("xmlstatus profile %s user %s@%s"):format(profile, phone, domain)
+  local all, own = api:execute("sofia", question), message:getHeader("from_sip_ip")
+  for address, port in all:gmatch("<network%-ip>([^<]*)</network%-ip>%s*<network%-port>(%d+)<") do
+    if address == own and port == message:getHeader("from_sip_port") then
+      return true
+    end
+  end
+  return false
+end
+
+local function save(account, device, to, body)
+  -- Names sort by time.
+  local time = api:execute("strmicroepoch"):match("%d+")
+  local path = folder .. "/" .. time .. "-" .. api:execute("create_uuid"):sub(1, 8)
+  local file = io.open(path .. ".new", "wb")
+  if not file then
+    os.execute(is_windows and "mkdir " .. quoted or "mkdir -p -m 700 " .. quoted)
+    file = assert(io.open(path .. ".new", "wb"))
+  end
+  assert(file:write(table.concat({ account, device, to_hex(to), to_hex(body) }, " ")))
+  assert(file:close() and os.rename(path .. ".new", path))
+  freeswitch.Event("CUSTOM", "fipple::spool"):fire()
+end
+
+local function take()
+  local from, to = message:getHeader("from") or "", message:getHeader("to_user") or ""
+  local user, realm = from:match("^([%w+._-]+)@([%w._-]+)$")
+  local xml = user and api:execute("find_user_xml", "id " .. user .. " " .. realm) or ""
+  local account = xml:match('name="fipple_account" value="([%w_-]+)"')
+  local device = xml:match('name="fipple_device" value="([%w_.-]+)"')
+  -- The switch delivers the messages of the operator's own users, but not to fipple's phones.
+  if not (account and device) and not to:find("*", 1, true) and not to:lower():find("%%2a") then
+    return
+  end
+  message:addHeader("final_delivery", "true")
+  local body, phone = message:getBody() or "", account and device and device .. "*" .. account
+  -- Phones also send notices that a message was read, and the like.
+  if not (message:getHeader("type") or ""):lower():find("^text/") or body == "" then
+    return
+  elseif not (phone and is_registered_there(phone)) then
+    local source = (message:getHeader("from_sip_ip") or "?") .. " is not where " .. from
+    freeswitch.consoleLog("WARNING", "fipple_messages.lua: " .. source .. " is registered\n")
+  elseif count(phone, 0) >= WAITING_MAX then
+    freeswitch.consoleLog("WARNING", "fipple_messages.lua: too many messages of " .. from .. "\n")
+  else
+    to = to:gsub("%%(%x%x)", from_hex)
+    save(account, device, to, body:sub(1, BODY_MAX_BYTES))
+    count(phone, 1)
+  end
+end
+
+local function read(name)
+  local file = io.open(folder .. "/" .. name, "rb")
+  local text = file and file:read("*a")
+  if file then
+    file:close()
+  end
+  -- After a power failure, a file can contain zeros.
+  return text and text:gsub("%c", "")
+end
+
+local function list()
+  local names, lines = {}, { "+OK\n" }
+  -- Renaming something to its own name only fails if it does not exist.
+  if os.rename(folder, folder) then
+    local output = io.popen((is_windows and "dir /b " or "ls -f ") .. quoted)
+    for name in output:lines() do
+      names[#names + 1] = name:match("^%d+%-%x+$")
+    end
+    output:close()
+  end
+  table.sort(names)
+  for index = 1, math.min(#names, LISTED_MAX) do
+    local text = read(names[index])
+    lines[#lines + 1] = text and names[index] .. " " .. text .. "\n" or nil
+  end
+  return table.concat(lines)
+end
+
+local function delete(name)
+  local account, device = (read(name) or ""):match("^([%w_-]+) ([%w_.-]+) ")
+  local is_removed, problem = os.remove(folder .. "/" .. name)
+  if is_removed and account then
+    count(device .. "*" .. account, -1)
+  end
+  return (is_removed or not read(name)) and "+OK\n" or "-ERR " .. problem .. "\n"
+end
+
+-- Returns the phone's SIP status.
+local function send_to(contact, from, body)
+  local token = api:execute("create_uuid"):match("%S+")
+  local reports = freeswitch.EventConsumer("CUSTOM", "SMS::DELIVERY_REPORT")
+  local event = freeswitch.Event("CUSTOM", "SMS::SEND_MESSAGE")
+  local headers = {
+    proto = "sip", dest_proto = "sip", from = from, from_full = from, to = contact,
+    type = "text/plain;charset=UTF-8", blocking = "true", fipple_token = token,
+  }
+  for name, value in pairs(headers) do
+    event:addHeader(name, value)
+  end
+  event:addBody(body)
+  event:fire()
+  local ends = tonumber(api:execute("strepoch")) + REPORT_WAIT_SECONDS
+  while tonumber(api:execute("strepoch")) < ends do
+    local report = reports:pop(1, 500)
+    if report and report:getHeader("fipple_token") == token then
+      return tonumber(report:getHeader("Delivery-Result-Code")) or 0
+    end
+  end
+  return 0
+end
+
+local function send(phone, from, body)
+  if api:execute("module_exists", "mod_sms") ~= "true" then
+    return "-ERR mod_sms is not loaded\n"
+  end
+  local best = 0
+  for contact in api:execute("sofia_contact", "*/" .. phone):gmatch("sofia/([^,]+)") do
+    local status = send_to(contact, from, body)
+    best = status > 0 and (best == 0 or status < best) and status or best
+  end
+  return ("+OK %d\n"):format(best)
+end
+
+local function answer()
+  local command, name = argv[1], argv[2] or ""
+  if command == "version" then
+    return "+OK " .. VERSION .. "\n"
+  elseif command == "list" then
+    return list()
+  elseif command == "delete" and name:match("^%d+%-%x+$") then
+    return delete(name)
+  elseif command == "send" and name:match("^[%w_.-]+%*[%w_-]+$") and argv[4] then
+    return send(name, from_hex(argv[3]), from_hex(argv[4]))
+  end
+  return "-USAGE: fipple_messages.lua list | delete <name> | send <phone> <from> <text>\n"
+end
+
+if message then
+  take()
+else
+  stream:write(answer())
+end
