@@ -30,12 +30,15 @@ pub use action::{
     Action, BRIDGE_TIMEOUT_MAX_SECONDS, CollectDigits, DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS,
     DIGITS_TRIES_MAX, InvalidField, RECORD_MAX_SECONDS,
 };
-pub use carriers::{COST, NUMBER_FORMATS, PRICE, RATED_NUMBER, carrier_problems, gateway_name};
+pub use carriers::{
+    COST, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER, carrier_problems,
+    gateway_name,
+};
 pub use cause::is_cause;
 pub use flow::{FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, Flow, InvalidFlow, STEP_MAX_BYTES, Step};
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
-    LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change, queue_name, room_name,
+    FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change, queue_name, room_name,
 };
 pub use recording::queue_recording;
 pub use routing::{Routing, Selected, pattern};

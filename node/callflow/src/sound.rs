@@ -5,7 +5,7 @@ use crate::text::{is_plain, is_word};
 
 /// fipple's prompts, by Kazoo's names for them, each with the files of FreeSWITCH's own sounds that
 /// say it. An account can replace a prompt by a media with this `prompt_id`.
-const PROMPTS: [(&str, &str); 73] = [
+const PROMPTS: [(&str, &str); 74] = [
     ("agent-logged_in", "ivr/ivr-you_are_now_logged_in.wav"),
     ("agent-logged_out", "ivr/ivr-you_are_now_logged_out.wav"),
     ("agent-not_call_center_agent", "ivr/ivr-not_have_permission.wav"),
@@ -41,6 +41,7 @@ const PROMPTS: [(&str, &str); 73] = [
     ("menu-invalid_entry", "ivr/ivr-that_was_an_invalid_entry.wav"),
     ("menu-no_prompt", "ivr/ivr-enter_ext_pound.wav"),
     ("menu-transferring_call", "ivr/ivr-hold_connect_call.wav"),
+    ("no_credit", "ivr/ivr-account_balance_is.wav digits/0.wav"),
     ("office-closed", "ivr/ivr-thank_you_for_calling.wav"),
     (
         "office-menu",

@@ -38,6 +38,8 @@ pub(super) struct Offer<'a> {
     pub(super) number: &'a str,
     pub(super) price: Option<Tariff>,
     pub(super) cost: Option<Tariff>,
+    /// The prepaid accounts that pay, each with its rate, as `fipple_credit.lua` reads them.
+    pub(super) payers: String,
 }
 
 /// The gateways for a call, in the order in which to try them. A node that takes over the call
@@ -52,7 +54,7 @@ pub(crate) fn gateways(turn: &Turn<'_>, call: &Outgoing<'_>) -> Vec<Gateway> {
     }
     let offers = carriers.into_iter().filter_map(|(id, carrier)| {
         let (number, classifier, price, cost) = (call.number, None, None, None);
-        let plain = Offer { id, carrier, classifier, number, price, cost };
+        let plain = Offer { id, carrier, classifier, number, price, cost, payers: String::new() };
         if is_emergency {
             Some(plain)
         } else {
@@ -105,7 +107,13 @@ impl<'a> Offer<'a> {
             let tariff = text(found, "tariff").parse().ok();
             (tariff.is_some() || class == Class::TollFree).then_some(tariff)
         };
-        let offer = Self { price: of("")?, cost: of(self.id)?, ..self };
+        let own = tariffs.iter().find(|(id, _)| id.is_empty());
+        let payers = own.map_or("", |(_, found)| text(found, "payers")).to_owned();
+        let offer = Self { price: of("")?, cost: of(self.id)?, payers, ..self };
+        if class == Class::TollFree && !offer.payers.is_empty() {
+            // Such a call needs no credit, so its record must not show a price.
+            return Some(Self { price: None, payers: String::new(), ..offer });
+        }
         offer.pays().then_some(offer)
     }
 

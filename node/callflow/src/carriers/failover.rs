@@ -4,9 +4,13 @@ use serde_json::Value;
 
 use crate::engine::{Fields, Outcome};
 
+/// The cause with which `fipple_outside.lua` refuses a prepaid account that has no money.
+pub const NO_CREDIT: &str = "FACILITY_NOT_SUBSCRIBED";
+
 /// How a call without a SIP status ends if the called party has decided, or the account has no free
-/// place.
-const FINAL_CAUSES: [&str; 8] = [
+/// place or no money.
+const FINAL_CAUSES: [&str; 9] = [
+    NO_CREDIT,
     "INVALID_NUMBER_FORMAT",
     "NO_ANSWER",
     "NO_USER_RESPONSE",

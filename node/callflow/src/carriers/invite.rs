@@ -9,7 +9,7 @@ use super::numbers::{CALLED, CALLING, in_format, rewritten};
 use crate::caller::Caller;
 use crate::dial::{Leg, Target, is_number};
 use crate::engine::{Fields, Turn, flag, number, object, text, texts};
-use crate::number::normalized;
+use crate::number::{Class, normalized};
 use crate::text::{self, is_plain};
 
 /// The variable of a leg with the [`fipple_rates::Tariff`] that its account pays.
@@ -76,6 +76,9 @@ impl Invite<'_> {
         if !self.is_emergency {
             variables = self.identity(turn, &caller);
             variables.extend(self.limits(turn).into_iter().chain(self.charges()));
+            if Class::of(self.call.number, &turn.program.account.country).attracts_fraud() {
+                variables.push(format!("fipple_abroad={}", text::number(self.call.number)));
+            }
             caller.number = self.calling(turn, self.fixed_caller().unwrap_or(&caller.number));
             patience = self::number(settings, "progress_timeout");
             patience = patience.or(self::number(carrier, "grace_period"));
@@ -174,6 +177,9 @@ impl Invite<'_> {
         let mut variables: Vec<_> = known.map(|(name, one)| format!("{name}={one}")).collect();
         if !variables.is_empty() {
             variables.push(format!("{RATED_NUMBER}={}", text::number(self.call.number)));
+        }
+        if is_plain(&self.offer.payers, "-_/+") {
+            variables.push(format!("fipple_credit={}", self.offer.payers));
         }
         variables
     }

@@ -16,6 +16,7 @@ use crate::number::{Class, normalized};
 
 pub use check::carrier_problems;
 pub(crate) use choice::{Outgoing, gateways};
+pub use failover::NO_CREDIT;
 pub(crate) use failover::{Codes, is_final, is_refused_by_carrier};
 pub use invite::{COST, PRICE, RATED_NUMBER};
 pub use numbers::NUMBER_FORMATS;
@@ -45,6 +46,17 @@ pub(crate) fn is_barred(turn: &Turn<'_>, party: &Party<'_>, dialled: &str) -> bo
     };
     party.settings.iter().filter_map(action).any(|is_denied| is_denied)
         || class.is_expensive() && !account.allowed.contains(class.name())
+        || is_stopped(turn, class)
+}
+
+/// The ID of the document that says why an account's calls look like fraud.
+pub const FRAUD_ALARM: &str = "fraud-alarm";
+
+/// Whether the account's fraud alarm stops calls of this class.
+fn is_stopped(turn: &Turn<'_>, class: Class) -> bool {
+    let stops = turn.document(FRAUD_ALARM).map_or("", |alarm| text(alarm, "stops"));
+    let is_free = matches!(class, Class::Internal | Class::TollFree);
+    stops == "all" && !is_free || stops == "abroad" && class.attracts_fraud()
 }
 
 /// The number that a text from a document or a caller means in this account.

@@ -35,6 +35,7 @@ pub enum Wanted {
     /// What a call to this number costs, as the text of a [`Tariff`](fipple_rates::Tariff) in the
     /// field `tariff`. Give the account's price under an empty ID, and each carrier's cost under
     /// its own. The field is missing if a list lacks the number, and the entry if there is no list.
+    /// Beside the price, `payers` names the prepaid accounts that pay for the call.
     Tariffs(String),
     /// The channel variable with this name. Give its value as the ID.
     Variable(String),

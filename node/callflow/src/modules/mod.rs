@@ -23,6 +23,7 @@ mod park;
 mod pins;
 mod play;
 mod queue;
+mod receive_fax;
 mod record_call;
 mod record_greeting;
 mod resources;
@@ -41,6 +42,7 @@ use crate::engine::{Move, Node, Turn};
 pub use caller_list::LIST_ENTRIES;
 pub use conference::room_name;
 pub use queue::{QUEUE, agent_change, queue_name};
+pub use receive_fax::FAX;
 pub use record_call::RECORDING;
 pub use set_variables::PREFIX;
 pub use voicemail::MESSAGE;
@@ -131,6 +133,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &park::Park,
     &play::Play,
     &caller_id::PrependCid,
+    &receive_fax::ReceiveFax,
     &record_call::RecordCall,
     &record_greeting::RecordGreeting,
     &resources::Resources("resources"),

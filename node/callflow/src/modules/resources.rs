@@ -3,11 +3,11 @@
 use super::{Module, is_failure};
 use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::caller::{Caller, Party};
-use crate::carriers::{Outgoing, gateways, is_barred, is_final, meant};
+use crate::carriers::{NO_CREDIT, Outgoing, gateways, is_barred, is_final, meant};
 use crate::dial::Bridge;
-use crate::engine::{Move, Node, Turn, flag, number, text, texts};
+use crate::engine::{Application, Move, Node, Turn, flag, number, text, texts};
 use crate::number::Class;
-use crate::sound::{is_stored, sound};
+use crate::sound::{is_stored, playlist, prompt, sound};
 
 /// How long a number rings, in seconds. Its own voicemail answers earlier. Emergency calls ring as
 /// long as a step can.
@@ -30,6 +30,9 @@ impl Module for Resources {
         let outcome = turn.outcome;
         if outcome.was_answered() {
             return Move::HangUp("NORMAL_CLEARING".to_owned());
+        }
+        if let Some(refusal) = without_credit(turn) {
+            return refusal;
         }
         let is_fixed = !text(turn.data, "to_did").is_empty();
         let payer = turn.acting_device();
@@ -93,4 +96,19 @@ impl Module for Resources {
     fn can_choose(&self, _: &Node, branch: &str) -> bool {
         is_failure(branch)
     }
+}
+
+/// Tells a caller that the prepaid credit is used up, unless the callflow has a branch for that.
+fn without_credit(turn: &Turn<'_>) -> Option<Move> {
+    let is_refused = turn.outcome.disposition == NO_CREDIT && turn.outcome.status.is_none();
+    Some(match turn.memory {
+        "told" if !turn.facts.is_answered => {
+            Move::run(Application::new("respond", "402 Payment Required"), "refused")
+        }
+        "told" | "refused" => Move::HangUp(NO_CREDIT.to_owned()),
+        _ if is_refused && turn.node.child(NO_CREDIT).is_none() => {
+            Move::run(Application::new("playback", playlist(&prompt(turn, "no_credit"))), "told")
+        }
+        _ => return None,
+    })
 }

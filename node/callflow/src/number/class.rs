@@ -196,7 +196,7 @@ impl Class {
     }
 
     /// The name that accounts from Kazoo have in `call_restriction`.
-    pub(crate) fn name_in_kazoo(self) -> &'static str {
+    pub fn name_in_kazoo(self) -> &'static str {
         match self {
             Self::TollFree => "tollfree_us",
             Self::Premium => "toll_us",
@@ -208,6 +208,11 @@ impl Class {
     /// Whether such calls are blocked until the operator allows them.
     pub fn is_expensive(self) -> bool {
         matches!(self, Self::Premium | Self::Satellite)
+    }
+
+    /// Whether thieves earn money with such calls.
+    pub(crate) fn attracts_fraud(self) -> bool {
+        self.is_expensive() || self == Self::International
     }
 }
 

@@ -1,0 +1,71 @@
+//! `receive_fax`: receives a fax, for a user and for email addresses.
+
+use super::answer::answer;
+use super::{Module, Nature, Refers};
+use crate::engine::{Application, Move, Node, Turn, flag, object, text, texts};
+use crate::sound::folder;
+use crate::text::is_plain;
+
+/// The channel variable with the path of the fax, the ID of its user or `-`, and its addresses, all
+/// separated by spaces. The record of the call has it, so a fax needs no node once it has begun.
+pub const FAX: &str = "fipple_fax";
+
+/// The most addresses. They travel with every event of the call.
+const ADDRESSES_MAX: usize = 10;
+
+pub(super) struct ReceiveFax;
+
+fn is_address(text: &str) -> bool {
+    text.contains('@') && text.len() <= 254 && is_plain(text, "@.+-_'")
+}
+
+impl Module for ReceiveFax {
+    fn name(&self) -> &'static str {
+        "receive_fax"
+    }
+
+    fn settings(&self) -> &'static [&'static str] {
+        &["emails", "media", "owner_id"]
+    }
+
+    fn next(&self, turn: &Turn<'_>) -> Move {
+        let path = folder(turn).filter(|_| is_plain(&turn.facts.call, "-"));
+        let Some(folder) = path.map(|path| format!("{path}/faxes")) else { return Move::next() };
+        match turn.memory {
+            "" | "answered" => answer(turn, "answered")
+                .unwrap_or_else(|| Move::run(Application::new("mkdir", folder), "ready")),
+            "ready" => {
+                let path = format!("{folder}/{}.tif", turn.facts.call);
+                let owner = Some(text(turn.data, "owner_id")).filter(|id| is_plain(id, "-_."));
+                let addresses = texts(turn.data, "emails").filter(|one| is_address(one));
+                let words = [&path, owner.unwrap_or("-")].into_iter();
+                let words: Vec<_> = words.chain(addresses.take(ADDRESSES_MAX)).collect();
+                let option = object(turn.data, "media").and_then(|media| flag(media, "fax_option"));
+                // If the carrier refuses T.38, the fax goes on as sound.
+                let t38 = if option == Some(false) { "false" } else { "true" };
+                let own = Some(&*turn.route.number).filter(|number| is_plain(number, "+"));
+                let application = Application::new("rxfax", &*path)
+                    .with(FAX, words.join(" "))
+                    .with("fax_enable_t38", t38)
+                    .with("fax_enable_t38_request", t38)
+                    .with("fax_ident", own.unwrap_or_default());
+                Move::run(application, "done")
+            }
+            _ => Move::HangUp("NORMAL_CLEARING".to_owned()),
+        }
+    }
+
+    fn refers(&self, node: &Node) -> Refers {
+        Refers::live([text(&node.data, "owner_id")])
+    }
+
+    fn problem(&self, node: &Node) -> Option<String> {
+        let mut all = texts(&node.data, "emails").enumerate();
+        let wrong = all.any(|(count, one)| count == ADDRESSES_MAX || !is_address(one));
+        wrong.then(|| format!("set `emails` to a list of up to {ADDRESSES_MAX} email addresses"))
+    }
+
+    fn nature(&self, _: &Node) -> Nature {
+        Nature::Ends
+    }
+}
