@@ -13,6 +13,8 @@ mod carriers;
 mod changes;
 pub mod cli;
 pub mod config;
+#[cfg(feature = "stewards")]
+mod credit;
 #[cfg(feature = "webhooks")]
 mod delivery;
 #[cfg(feature = "demo")]
@@ -28,6 +30,8 @@ mod email_address;
 mod emergency;
 mod error;
 mod events;
+#[cfg(feature = "fax")]
+mod faxes;
 mod generated;
 mod hex;
 #[cfg(feature = "console")]
@@ -49,7 +53,11 @@ mod routing;
 mod shares;
 #[cfg(feature = "sinks")]
 mod sinks;
+#[cfg(feature = "stewards")]
+mod sms;
 mod sounds;
+#[cfg(feature = "stewards")]
+mod stewards;
 mod stories;
 mod support;
 mod terminal;

@@ -23,11 +23,15 @@ use crate::cluster::{
 };
 use crate::config::Config;
 use crate::config::shown::{secrets, shown};
+#[cfg(feature = "stewards")]
+use crate::credit::Credit;
 #[cfg(feature = "webhooks")]
 use crate::delivery::{Couriers, Deliveries};
 use crate::directory::{Absences, Addresses, Directory, Locations};
 use crate::documents::Documents;
 use crate::events::Events;
+#[cfg(feature = "fax")]
+use crate::faxes::Faxes;
 #[cfg(feature = "console")]
 use crate::https::Https;
 use crate::log::{Custody, Log};
@@ -42,7 +46,11 @@ use crate::provisioning::Provisioning;
 use crate::rates::Rates;
 use crate::records::{Records, words};
 use crate::routing::{Expiry, Router};
+#[cfg(feature = "stewards")]
+use crate::sms::{Inbox, Sms};
 use crate::sounds::Sounds;
+#[cfg(feature = "stewards")]
+use crate::stewards::{Bells, Stewards};
 use crate::support::{RecentLog, Support};
 #[cfg(feature = "webhooks")]
 use crate::webhooks::WebClient;
@@ -121,7 +129,7 @@ impl Node {
         calls.add_service(Arc::new(Expiry(host.clone())));
         let records = Records::new(host.clone(), log.clone());
         records.deliver_to(sounds.clone());
-        records.look_in(router);
+        records.look_in(router.clone());
         calls.add_service(Arc::new(records.clone()));
         let addresses = Addresses::new(config.sip_addresses);
         let locations = Locations::new(documents.clone(), addresses.clone());
@@ -132,6 +140,10 @@ impl Node {
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Lamps::new(documents.clone(), directory.clone())));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
+        #[cfg(feature = "stewards")]
+        let bells = Bells::default();
+        #[cfg(feature = "stewards")]
+        calls.add_service(Arc::new(bells.clone()));
         let provisioning = Provisioning::new(host.clone(), documents.clone());
         let logins = logins.iter().map(|(name, key)| (&**name, &**key));
         let phones = Phones::new(directory, provisioning, logins);
@@ -155,8 +167,13 @@ impl Node {
             weight: config.weight,
             api_address: Some(listening.address().to_string()),
             is_sender: cfg!(feature = "webhooks"),
+            is_steward: cfg!(feature = "stewards"),
         };
+        #[cfg(feature = "stewards")]
+        let inbox = Inbox::default();
         let rooms = Arc::new(Rooms {
+            #[cfg(feature = "stewards")]
+            inbox: inbox.clone(),
             calls: calls.clone(),
             documents: documents.clone(),
             log: log.clone(),
@@ -197,6 +214,37 @@ impl Node {
         let https = Https::new(host.clone(), documents.clone(), cluster.clone());
         #[cfg(feature = "console")]
         chores.start("https", https.clone(), Https::run);
+        #[cfg(feature = "stewards")]
+        let stewards = Stewards {
+            cluster: cluster.clone(),
+            calls: calls.clone(),
+            documents: documents.clone(),
+            bells,
+        };
+        #[cfg(feature = "stewards")]
+        let credit = Credit::new(log.clone(), stewards.clone());
+        #[cfg(feature = "stewards")]
+        chores.start("credit", credit.clone(), Credit::run);
+        #[cfg(feature = "webhooks")]
+        let outbox = Outbox {
+            host: host.clone(),
+            documents: documents.clone(),
+            cluster: cluster.clone(),
+            log: log.clone(),
+        };
+        #[cfg(feature = "stewards")]
+        let sms = Sms::new(
+            (outbox.clone(), stewards.clone()),
+            (rates.clone(), credit.clone()),
+            announcer.clone(),
+            inbox.clone(),
+        );
+        #[cfg(feature = "stewards")]
+        chores.start("text messages", sms.clone(), Sms::run);
+        #[cfg(feature = "fax")]
+        let faxes = Faxes::new(outbox.clone(), stewards.clone(), sounds.clone(), router);
+        #[cfg(feature = "fax")]
+        chores.start("faxes", faxes.clone(), Faxes::run);
         let notices = Notices {
             host: host.clone(),
             cluster: cluster.clone(),
@@ -207,18 +255,16 @@ impl Node {
             log: log.clone(),
             events: events.clone(),
             announcer,
+            #[cfg(feature = "stewards")]
+            stewards,
+            #[cfg(feature = "stewards")]
+            sms: inbox,
             #[cfg(feature = "console")]
             https,
         };
         chores.start("notices", notices.clone(), Notices::run);
         #[cfg(feature = "webhooks")]
         {
-            let outbox = Outbox {
-                host: host.clone(),
-                documents: documents.clone(),
-                cluster: cluster.clone(),
-                log: log.clone(),
-            };
             let couriers = Couriers {
                 web: Arc::new(WebClient::new(outbox.clone())),
                 #[cfg(feature = "email")]
@@ -244,8 +290,14 @@ impl Node {
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
             phones,
-            #[cfg(feature = "rates")]
+            #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
+            #[cfg(feature = "stewards")]
+            credit,
+            #[cfg(feature = "stewards")]
+            sms,
+            #[cfg(feature = "fax")]
+            faxes,
             records: records.clone(),
             log: log.clone(),
             events,
@@ -361,6 +413,8 @@ struct Rooms {
     log: Log,
     sounds: Sounds,
     events: Events,
+    #[cfg(feature = "stewards")]
+    inbox: Inbox,
 }
 
 #[async_trait]
@@ -377,6 +431,8 @@ impl Handler for Rooms {
         let is_taken = self.log.receive(from, message)
             || self.sounds.receive(from, message)
             || self.events.receive(from, message);
+        #[cfg(feature = "stewards")]
+        let is_taken = is_taken || self.inbox.receive(from, message);
         if !is_taken {
             self.documents.receive(from, message);
         }

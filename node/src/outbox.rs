@@ -32,7 +32,8 @@ pub(crate) type Place = (String, String);
 pub(crate) type Fields = Map<String, Value>;
 
 /// What `notify` can say, what the IDs of such documents begin with, and what becomes of them.
-const REQUESTS: [(&str, &str, Kind); 3] = [
+const REQUESTS: [(&str, &str, Kind); 4] = [
+    ("fax", "fax-", Kind::Mail),
     ("email", "message-", Kind::Mail),
     ("recovery", "recovery-", Kind::Mail),
     // Releases without a log write a document for each event.

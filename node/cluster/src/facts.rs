@@ -100,6 +100,9 @@ pub(super) struct Facts {
     /// Whether it tells switches the tickets for calls between them; none in an earlier release.
     #[n(19)]
     pub(super) gives_tickets: Option<bool>,
+    /// Whether it can be the steward of a switch; none in a release without prepaid credit.
+    #[n(20)]
+    pub(super) is_steward: Option<bool>,
 }
 
 /// Facts as they travel.
@@ -309,6 +312,7 @@ mod tests {
             log_format: Some(1),
             is_sender: Some(true),
             gives_tickets: Some(true),
+            is_steward: Some(true),
         }
     }
 

@@ -155,6 +155,7 @@ mod tests {
             log_format: Some(1),
             is_sender: Some(true),
             gives_tickets: Some(true),
+            is_steward: Some(true),
         };
         let signed = own.sign(&identity).unwrap().0;
         assert!(facts(&signed));

@@ -132,6 +132,8 @@ pub struct ClusterConfig {
     pub api_address: Option<String>,
     /// Whether it can send webhooks and emails.
     pub is_sender: bool,
+    /// Whether it can look after prepaid credit, text messages and faxes.
+    pub is_steward: bool,
 }
 
 impl Default for ClusterConfig {
@@ -145,6 +147,7 @@ impl Default for ClusterConfig {
             weight: 1,
             api_address: None,
             is_sender: false,
+            is_steward: false,
         }
     }
 }
@@ -563,6 +566,7 @@ fn own_facts(
         log_format: Some(members::LOG_FORMAT),
         is_sender: Some(config.is_sender),
         gives_tickets: Some(true),
+        is_steward: Some(config.is_steward),
     }
 }
 

@@ -91,6 +91,9 @@ pub struct Member {
     pub is_sender: bool,
     /// Whether it tells switches the tickets that they need for calls to each other.
     pub gives_tickets: bool,
+    /// Whether it can look after prepaid credit, text messages and faxes. Programs for routers
+    /// cannot. None in a release without prepaid credit, and until it has been heard of.
+    pub is_steward: Option<bool>,
     /// How busy it is.
     pub load: Load,
     /// The switches it is configured for.
@@ -118,6 +121,7 @@ impl Member {
             log_format: 0,
             is_sender: false,
             gives_tickets: false,
+            is_steward: None,
             load: Load::default(),
             switches: Vec::new(),
         }

@@ -32,6 +32,18 @@ pub enum Planted {
     AnswersHastily,
     /// A node does not look whether it reaches the owners of calls.
     IgnoresReach,
+    /// Nodes accept payments from edges.
+    TrustsEdges,
+    /// A node puts the payments into every pot that it reaches.
+    PaysEverywhere,
+    /// A node opens a pot with the file that the switch has, however old.
+    TrustsOldPots,
+    /// A node opens an empty pot where the file is missing.
+    OpensEmptyPots,
+    /// A node pays out a debit without storing a copy of the pot.
+    ForgetsDebits,
+    /// A node writes off a switch without the money that was on its way there.
+    LosesMoneyInTransit,
     /// A node does not store the messages that callers have left.
     LosesMessages,
     /// A node stores each message again, under a name of its own.

@@ -75,6 +75,7 @@ fn member(id: NodeId, facts: &Facts, registry: &Registry, alive: bool) -> Option
         log_format: facts.log_format.unwrap_or_default(),
         is_sender: facts.is_sender.unwrap_or_default(),
         gives_tickets: facts.gives_tickets.unwrap_or_default(),
+        is_steward: facts.is_steward,
         load: facts.load,
         switches: facts.switches.clone(),
     })
@@ -121,6 +122,7 @@ mod tests {
             log_format: 0,
             is_sender: false,
             gives_tickets: false,
+            is_steward: None,
             load: Load::default(),
             switches,
         };

@@ -178,7 +178,7 @@ fn database_of(account: &str) -> String {
 
 /// Whether this can be the ID of an account or a document. IDs appear in paths, logs and the names
 /// of databases.
-fn is_id(text: &str) -> bool {
+pub(crate) fn is_id(text: &str) -> bool {
     const LONGEST: usize = 64;
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"+-_.".contains(&byte);
     !text.is_empty() && text.len() <= LONGEST && text.bytes().all(fits)

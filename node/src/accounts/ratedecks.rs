@@ -9,7 +9,7 @@ use super::types::{RATEDECK, RESOURCE, type_of_collection};
 use super::{Accounts, Caller, Place, Problems, Reach, Rejection, database_of, text_in};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
-use crate::rates::{RATEDECK_ID, Stored};
+use crate::rates::{RATEDECK_ID, SMS_RATEDECK_ID, Stored, takes_calls};
 
 impl Accounts {
     /// Refuses a price list that a carrier or an account is given, if it would not apply.
@@ -20,11 +20,25 @@ impl Accounts {
         before: &Map<String, Value>,
         after: &Map<String, Value>,
     ) -> Result<(), Error> {
-        let id = text_in(after, RATEDECK_ID);
+        for field in [RATEDECK_ID, SMS_RATEDECK_ID] {
+            let id = text_in(after, field);
+            if !id.is_empty() && id != text_in(before, field) {
+                self.check_list(caller, place, field, id).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_list(
+        &self,
+        caller: &Caller,
+        place: Place<'_>,
+        field: &str,
+        id: &str,
+    ) -> Result<(), Error> {
         let owners = match place.kind.name {
-            _ if id.is_empty() || id == text_in(before, RATEDECK_ID) => return Ok(()),
             RESOURCE => vec![place.account.to_owned()],
-            LIMITS => self.possible_sellers(place.account).await?,
+            LIMITS => self.possible_sellers(place.account, field == SMS_RATEDECK_ID).await?,
             _ => return Ok(()),
         };
         for owner in owners {
@@ -38,7 +52,7 @@ impl Accounts {
             }
         }
         let why = "must name a price list with prices, in the account that has the carriers";
-        Err(Rejection::Invalid(Problems::one(RATEDECK_ID, "invalid", why)).into())
+        Err(Rejection::Invalid(Problems::one(field, "invalid", why)).into())
     }
 
     /// The same for the limits of an account that is about to be created below another one.
@@ -54,13 +68,18 @@ impl Accounts {
     }
 
     /// The account whose carriers an account uses. While there is none, it and all above it.
-    async fn possible_sellers(&self, account: &str) -> Result<Vec<String>, Error> {
+    async fn possible_sellers(&self, account: &str, for_sms: bool) -> Result<Vec<String>, Error> {
         let standing = self.account(account).await?.map(|entry| Standing::of(&entry));
         let mut line = standing.map(|standing| standing.pvt_tree).unwrap_or_default();
         line.push(account.to_owned());
         for one in line.iter().rev() {
-            let database = database_of(one);
-            if !self.documents().find(&database, TYPE_INDEX, RESOURCE, None, 1).await?.is_empty() {
+            let carriers =
+                self.documents().find_all(&database_of(one), TYPE_INDEX, RESOURCE).await?;
+            let fits = |carrier: Map<String, Value>| match for_sms {
+                true => carrier.contains_key("smpp"),
+                false => takes_calls(&carrier),
+            };
+            if carriers.iter().any(|carrier| fits(carrier.fields())) {
                 return Ok(vec![one.clone()]);
             }
         }
@@ -70,7 +89,10 @@ impl Accounts {
     /// Refuses to delete a price list that is in use: calls would have no price.
     pub(super) async fn check_unused(&self, list: Place<'_>) -> Result<(), Error> {
         let users = self.users_of_ratedecks(list.account).await?;
-        let Some(user) = users.iter().find(|user| user.ratedeck_id == list.id) else {
+        let Some(user) = users
+            .iter()
+            .find(|user| [&user.ratedeck_id, &user.sms_ratedeck_id].contains(&&list.id.to_owned()))
+        else {
             return Ok(());
         };
         let why = format!("{} uses this price list: choose another one there first", user.name);
@@ -87,14 +109,17 @@ impl Accounts {
         for carrier in documents.find_all(&database_of(account), TYPE_INDEX, RESOURCE).await? {
             let fields = carrier.fields();
             let [name, ratedeck_id] = ["name", RATEDECK_ID].map(|at| text_in(&fields, at).into());
-            users.push(User { kind: "carrier", id: carrier.document.clone(), name, ratedeck_id });
+            let (id, sms_ratedeck_id) = (carrier.document.clone(), String::new());
+            users.push(User { kind: "carrier", id, name, ratedeck_id, sms_ratedeck_id });
         }
         for id in [account.to_owned()].into_iter().chain(self.descendants(account).await?) {
             let Some(entry) = self.account(&id).await? else { continue };
             let limits = documents.get(&database_of(&id), LIMITS).await?;
             let limits = limits.map(|limits| limits.fields()).unwrap_or_default();
-            let (name, ratedeck_id) = (Standing::of(&entry).name, text_in(&limits, RATEDECK_ID));
-            users.push(User { kind: "account", id, name, ratedeck_id: ratedeck_id.to_owned() });
+            let [ratedeck_id, sms_ratedeck_id] =
+                [RATEDECK_ID, SMS_RATEDECK_ID].map(|at| text_in(&limits, at).into());
+            let name = Standing::of(&entry).name;
+            users.push(User { kind: "account", id, name, ratedeck_id, sms_ratedeck_id });
         }
         Ok(users)
     }
@@ -108,4 +133,5 @@ pub(crate) struct User {
     name: String,
     /// Empty if it has none.
     ratedeck_id: String,
+    sms_ratedeck_id: String,
 }

@@ -13,7 +13,7 @@ use super::types::{ACCOUNT, API_KEY, CALLFLOW, NUMBER, TYPES, USER};
 use super::validation::{correct, validate};
 use super::{Accounts, PRIVATE, Rejection, Requester, database_of, is_id, text_in};
 use crate::Error;
-use crate::documents::{HIDDEN, TYPE_INDEX, redacted};
+use crate::documents::{HIDDEN, PAYMENT_DOCUMENT, TYPE_INDEX, redacted};
 use crate::emergency;
 
 /// What happened to an imported document.
@@ -46,7 +46,10 @@ impl Accounts {
         let mut documents = Vec::new();
         for entry in &page {
             // The audit log and the sessions have no meaning in another cluster.
-            if !entry.document.starts_with(AUDIT_DOCUMENT) && entry.document != SESSIONS {
+            // Payments without their pots would be spent a second time.
+            let is_local =
+                [AUDIT_DOCUMENT, PAYMENT_DOCUMENT].iter().any(|it| entry.document.starts_with(it));
+            if !is_local && entry.document != SESSIONS {
                 documents.push(self.exported(&database, entry, with_secrets).await?);
             }
         }
@@ -137,6 +140,11 @@ impl Accounts {
             ));
         }
         let database = database_of(account);
+        if id.starts_with(PAYMENT_DOCUMENT)
+            && !self.documents().find(&database, TYPE_INDEX, "payment", None, 1).await?.is_empty()
+        {
+            return Ok(imported("skipped", Some("the account has credit here already".to_owned())));
+        }
         let present = self.documents().get(&database, id).await?.map(|entry| entry.fields());
         self.index(account, id, present.as_ref(), &mut fields).await?;
         let kind = TYPES.iter().find(|kind| kind.name == text_in(&fields, TYPE_INDEX));

@@ -271,6 +271,7 @@ mod tests {
             log_format: 0,
             is_sender: false,
             gives_tickets: true,
+            is_steward: Some(true),
             load: crate::cluster::Load::default(),
             switches: links.iter().map(fact).collect(),
         }

@@ -29,12 +29,18 @@ mod crossbar;
 pub(crate) mod documents;
 mod envelope;
 mod events;
+#[cfg(feature = "fax")]
+mod faxes;
 mod feed;
 mod fetch;
+#[cfg(feature = "stewards")]
+mod fraud;
 mod health;
 mod history;
 mod idempotency;
 mod idle;
+#[cfg(feature = "stewards")]
+mod ledgers;
 mod log_pages;
 mod messages;
 mod metrics;
@@ -59,6 +65,8 @@ mod router;
 mod routes;
 pub(crate) mod server;
 mod slot;
+#[cfg(feature = "stewards")]
+mod sms;
 #[cfg(feature = "websocket")]
 mod socket;
 mod sounds;
@@ -128,8 +136,14 @@ pub(crate) struct ApiParts {
     /// What the switches ask about.
     pub(crate) phones: Phones,
     /// The price lists.
-    #[cfg(feature = "rates")]
+    #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(crate) rates: crate::rates::Rates,
+    #[cfg(feature = "stewards")]
+    pub(crate) credit: crate::credit::Credit,
+    #[cfg(feature = "stewards")]
+    pub(crate) sms: crate::sms::Sms,
+    #[cfg(feature = "fax")]
+    pub(crate) faxes: crate::faxes::Faxes,
     /// The records of ended calls.
     pub(crate) records: Records,
     /// What machines have written.
@@ -171,8 +185,14 @@ impl Api {
             proxies,
             metrics_key,
             phones,
-            #[cfg(feature = "rates")]
+            #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
+            #[cfg(feature = "stewards")]
+            credit,
+            #[cfg(feature = "stewards")]
+            sms,
+            #[cfg(feature = "fax")]
+            faxes,
             records,
             log,
             events,
@@ -204,8 +224,14 @@ impl Api {
             proxies,
             metrics_key,
             phones,
-            #[cfg(feature = "rates")]
+            #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
+            #[cfg(feature = "stewards")]
+            credit,
+            #[cfg(feature = "stewards")]
+            sms,
+            #[cfg(feature = "fax")]
+            faxes,
             records,
             log,
             events,

@@ -14,14 +14,14 @@ use crate::accounts::Rejection;
 pub const API_RETRY_AFTER_SECONDS: u32 = 1;
 
 /// Error texts start in lower case and have no period.
-fn sentence(error: &impl Display) -> String {
+pub(super) fn sentence(error: &impl Display) -> String {
     let text = error.to_string();
     let mut rest = text.chars();
     let first: String = rest.next().into_iter().flat_map(char::to_uppercase).collect();
     format!("{first}{}.", rest.as_str())
 }
 
-fn try_again(code: &'static str, message: String) -> Failure {
+pub(super) fn try_again(code: &'static str, message: String) -> Failure {
     Failure::new(StatusCode::SERVICE_UNAVAILABLE, code, message)
         .retry_after(API_RETRY_AFTER_SECONDS)
 }
@@ -30,7 +30,7 @@ fn too_many(code: &'static str, message: String) -> Failure {
     Failure::new(StatusCode::TOO_MANY_REQUESTS, code, message).retry_after(API_RETRY_AFTER_SECONDS)
 }
 
-fn conflict(code: &'static str, message: String) -> Failure {
+pub(super) fn conflict(code: &'static str, message: String) -> Failure {
     Failure::new(StatusCode::CONFLICT, code, message)
 }
 

@@ -57,6 +57,13 @@ pub(super) fn all() -> Vec<Route> {
     let all = all.chain(super::console::routes());
     #[cfg(feature = "rates")]
     let all = all.chain(super::ratedecks::routes()).chain(super::charges::routes());
+    #[cfg(feature = "stewards")]
+    let all = all
+        .chain(super::ledgers::routes())
+        .chain(super::fraud::routes())
+        .chain(super::sms::routes());
+    #[cfg(feature = "fax")]
+    let all = all.chain(super::faxes::routes());
     all.chain(of_accounts).chain(kinds).collect()
 }
 

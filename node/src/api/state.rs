@@ -42,8 +42,14 @@ pub(super) struct ApiState {
     pub(super) proxies: Vec<IpAddr>,
     pub(super) metrics_key: Option<KeyDigest>,
     pub(super) phones: Phones,
-    #[cfg(feature = "rates")]
+    #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(super) rates: crate::rates::Rates,
+    #[cfg(feature = "stewards")]
+    pub(super) credit: crate::credit::Credit,
+    #[cfg(feature = "stewards")]
+    pub(super) sms: crate::sms::Sms,
+    #[cfg(feature = "fax")]
+    pub(super) faxes: crate::faxes::Faxes,
     pub(super) records: Records,
     pub(super) log: Log,
     pub(super) sounds: Sounds,

@@ -23,7 +23,12 @@ pub(super) async fn export(request: AccountRequest) -> Result<Response, Failure>
     let name = accounts.read(&Reach::All, Place::of_account(account)).await?.data["name"].take();
     let first = json!({ "fipple_export": EXPORT_FORMAT, "account_id": account, "name": name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
+    #[cfg(feature = "stewards")]
+    let balance = request.state.credit.balance(account).await?.exported(request.state.log.now_ms());
+    #[cfg(not(feature = "stewards"))]
+    let balance = None;
     let rest = Rest {
+        balance,
         accounts,
         account: account.to_owned(),
         after: None,
@@ -42,6 +47,8 @@ struct Rest {
     /// The last document that was sent.
     after: Option<String>,
     count: usize,
+    /// The payment that stands for the account's prepaid credit.
+    balance: Option<Value>,
     with_secrets: bool,
     is_complete: bool,
 }
@@ -51,8 +58,9 @@ impl Rest {
         if self.is_complete {
             return Ok(None);
         }
-        let (documents, last) =
+        let (mut documents, last) =
             self.accounts.export(&self.account, self.after.take(), self.with_secrets).await?;
+        documents.extend(self.balance.take_if(|_| last.is_some()));
         self.count += documents.len();
         let mut text: String =
             documents.into_iter().map(|document| format!("{document}\n")).collect();

@@ -90,6 +90,15 @@ impl SwitchStore<'_> {
         Ok(self.api(format!("global_getvar {name}")).await?.trim().to_owned())
     }
 
+    /// Whether the switch's scripts have an ability.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub(crate) async fn has_feature(&self, wanted: &str) -> Result<bool, Refusal> {
+        let features = self.api("lua fipple_step.lua features".to_owned()).await?;
+        Ok(features.split_whitespace().any(|feature| feature == wanted))
+    }
+
     /// Whether the switch has a file or folder.
     ///
     /// # Errors

@@ -232,6 +232,18 @@ pub(super) enum Command {
     #[cfg(feature = "rates")]
     #[command(after_help = super::rates::EXAMPLES)]
     Rates(super::rates::Wanted),
+    /// Prepaid credit: balances, payments and the ledger
+    #[cfg(feature = "stewards")]
+    #[command(after_help = super::credit::EXAMPLES)]
+    Credit(super::credit::Wanted),
+    /// Show or clear an account's fraud alarm
+    #[cfg(feature = "stewards")]
+    #[command(subcommand)]
+    Fraud(super::credit::Fraud),
+    /// Draw a PDF as a fax. A node runs this for each one
+    #[cfg(feature = "fax")]
+    #[command(name = crate::faxes::COMMAND, hide = true)]
+    DrawFax,
     /// List the records of ended calls, or print new ones as calls end
     #[command(after_help = super::records::HELP)]
     Records(Box<super::records::Wanted>),

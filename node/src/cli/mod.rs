@@ -10,6 +10,8 @@ mod carriers;
 mod check;
 #[cfg(feature = "console")]
 mod console;
+#[cfg(feature = "stewards")]
+mod credit;
 mod daemon;
 pub(crate) mod documents;
 mod edit;
@@ -184,6 +186,12 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Rabbitmq(wanted) => rabbitmq::run(&client()?, &data_dir, wanted).await,
         #[cfg(feature = "rates")]
         Command::Rates(wanted) => rates::run(&client()?, wanted, json).await,
+        #[cfg(feature = "stewards")]
+        Command::Credit(wanted) => credit::run(&client()?, wanted, json).await,
+        #[cfg(feature = "stewards")]
+        Command::Fraud(command) => credit::fraud(&client()?, command, json).await,
+        #[cfg(feature = "fax")]
+        Command::DrawFax => crate::faxes::serve(),
         Command::Records(wanted) => match *wanted {
             #[cfg(feature = "sinks")]
             records::Wanted { command: Some(command), .. } => {

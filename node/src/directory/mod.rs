@@ -42,6 +42,8 @@ pub(crate) use answer::NOT_FOUND;
 pub(crate) use changes::{log_out, read_configuration};
 pub(crate) use locations::{Addresses, Locations};
 pub(crate) use phone::device_of_registration;
+#[cfg(feature = "stewards")]
+pub(crate) use phone::registered_name;
 pub(crate) use request::FETCH_MAX_BYTES;
 
 /// The name of an account's database is this prefix and the account's ID.

@@ -19,7 +19,7 @@ pub(crate) mod lately;
 mod maintenance;
 mod metrics;
 mod outgoing;
-#[cfg(feature = "console")]
+#[cfg(feature = "stewards")]
 mod putting;
 pub(crate) mod replication;
 mod reporters;
@@ -64,7 +64,7 @@ pub(crate) use schema::OPERATORS_DATABASE;
 pub(crate) use schema::SCHEMA;
 pub use schema::{CLUSTER_DATABASE, TYPE_INDEX};
 pub(crate) use schema::{MAIL_SERVER, NOTIFY_INDEX};
-pub(crate) use schema::{MAILBOX_INDEX, SOUND_INDEX, UNCOLLECTED_INDEX};
+pub(crate) use schema::{MAILBOX_INDEX, PAYMENT_DOCUMENT, SOUND_INDEX, UNCOLLECTED_INDEX};
 pub use scope::{Kept, document_of};
 use scope::{Said, Scope};
 pub use secrets::{HIDDEN, SECRET_FIELDS, redact, redacted};
@@ -815,7 +815,10 @@ impl Inner {
     fn scope(&self, cluster: &Cluster) -> Scope {
         let (registry, members) =
             (cluster.registry().borrow().clone(), cluster.members().borrow().clone());
-        Scope::new(registry, &members, self.said().clone())
+        let scope = Scope::new(registry, &members, self.said().clone());
+        #[cfg(feature = "planted")]
+        let scope = scope.planted(self.host.planted);
+        scope
     }
 
     /// Acts on what the documents say about the cluster.

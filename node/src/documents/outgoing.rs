@@ -20,10 +20,11 @@ use crate::Error;
 const ACCOUNT_DATABASE: &str = "account.";
 
 /// The types of documents that only this program writes, to remember something.
-const BOOKKEEPING_TYPES: [&str; 4] = ["audit", "recovery", "session", "webhook_event"];
+const BOOKKEEPING_TYPES: [&str; 5] = ["audit", "pot", "recovery", "session", "webhook_event"];
 
 /// Fields in which this program remembers something, by the type of their documents.
-const BOOKKEEPING_FIELDS: [(&str, &[&str]); 5] = [
+const BOOKKEEPING_FIELDS: [(&str, &[&str]); 6] = [
+    ("fax", &["notify", "path", "sound", "uncollected"]),
     ("device", &["pvt_switch"]),
     ("message", &["notify", "path", "sound", "uncollected"]),
     ("recording", &["path", "sound", "uncollected"]),

@@ -11,6 +11,9 @@ pub(crate) const OPERATORS_DATABASE: &str = "cluster.operators";
 /// The document in the cluster's database with the SMTP server for emails.
 pub(crate) const MAIL_SERVER: &str = "email";
 
+/// The names of all documents about an account's prepaid credit begin so. No edge may write them.
+pub(crate) const PAYMENT_DOCUMENT: &str = "payment-";
+
 /// The field by which documents of a kind are found, as Kazoo's documents have it.
 pub const TYPE_INDEX: &str = "pvt_type";
 

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::CLUSTER_DATABASE;
 use super::format::{FORMAT_DOCUMENT, FORMAT_FIELD};
-use super::schema::OPERATORS_DATABASE;
+use super::schema::{OPERATORS_DATABASE, PAYMENT_DOCUMENT};
 use crate::cluster::{DOCUMENT_FORMAT, Members, Registry, Role, Standing};
 
 /// Documents of the cluster's database whose names begin so say of a database in which zones it is
@@ -231,6 +231,8 @@ pub(super) struct Scope {
     /// The zones of the edges.
     edges: BTreeMap<NodeId, String>,
     said: Arc<Said>,
+    #[cfg(feature = "planted")]
+    trusts_edges: bool,
 }
 
 impl Scope {
@@ -243,7 +245,13 @@ impl Scope {
             },
         );
         let edges = edges.collect();
-        Self { registry, edges, said }
+        Self {
+            registry,
+            edges,
+            said,
+            #[cfg(feature = "planted")]
+            trusts_edges: false,
+        }
     }
 
     pub(super) fn registry(&self) -> &Registry {
@@ -319,17 +327,31 @@ impl Scope {
     }
 
     /// Whether a member may write a document: a full one any, an edge those of its zone and the one
-    /// about itself.
+    /// about itself. A stolen edge could print money with a payment.
     pub(super) fn permits(&self, author: NodeId, database: &str, document: &str) -> bool {
         match self.registry.standing(author) {
             Standing::Enrolled(Role::Full) => true,
             Standing::Enrolled(Role::Edge) => {
                 let is_about_author =
                     database == CLUSTER_DATABASE && document == document_of(author);
-                is_about_author || self.is_of_its_zone(author, database)
+                is_about_author
+                    || self.is_of_its_zone(author, database) && !self.is_payment(document)
             }
             Standing::Excluded(_) | Standing::Unknown => false,
         }
+    }
+
+    #[cfg(feature = "planted")]
+    pub(super) fn planted(self, bug: Option<crate::planted::Planted>) -> Self {
+        Self { trusts_edges: bug == Some(crate::planted::Planted::TrustsEdges), ..self }
+    }
+
+    fn is_payment(&self, document: &str) -> bool {
+        #[cfg(feature = "planted")]
+        if self.trusts_edges {
+            return false;
+        }
+        document.starts_with(PAYMENT_DOCUMENT)
     }
 
     /// Every edge with every database that is needed in its zone.
@@ -411,6 +433,7 @@ mod tests {
         );
         assert!(
             !scope.permits(edge, "account.2", "desk")
+                && !scope.permits(edge, "account.1", "payment-1")
                 && !scope.permits(edge, CLUSTER_DATABASE, "realm")
                 && !scope.permits(edge, CLUSTER_DATABASE, &format!("{REVOCATION_DOCUMENT}{edge}"))
         );

@@ -9,7 +9,7 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::calendar::day_of;
 use super::days::{Appended, COPIED_BYTES};
-use super::entry::Entry;
+use super::entry::{Entry, Kind};
 use super::head::Head;
 use super::nodes::{Answer, Question, ask};
 use super::series::Series;
@@ -103,7 +103,12 @@ impl Log {
     /// Reads the lines of another node, except those that it may not report: an edge can be stolen.
     pub(super) fn believed(&self, from: NodeId, lines: &[String]) -> Vec<Fields> {
         let custody = self.custody();
+        let is_full = self.others().is_none_or(|others| others.is_full(from));
         let may_report = |fields: &Fields| {
+            if !is_full && fields.get("kind").and_then(Value::as_str).is_some_and(Kind::is_guarded)
+            {
+                return false;
+            }
             let switch = fields.get("switch").or_else(|| fields.get("content")?.get("switch"));
             let (account, switch) = (account_of(fields), switch.and_then(Value::as_str));
             let switch = switch.unwrap_or_default();

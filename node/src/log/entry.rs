@@ -23,9 +23,23 @@ pub(crate) enum Kind {
     Mail,
     /// The taxes on the price of a leg.
     Tax,
+    /// A copy of the prepaid money that an account has on a switch.
+    Pot,
+    /// What a call or a message has cost a prepaid account.
+    Booking,
+    /// A text message.
+    Sms,
 }
 
 impl Kind {
+    /// Kinds that cost or are money. Only full members write them, because an edge can be stolen.
+    const GUARDED: [Self; 3] = [Self::Pot, Self::Booking, Self::Sms];
+
+    /// Whether this is the name of such a kind.
+    pub(super) fn is_guarded(name: &str) -> bool {
+        Self::GUARDED.iter().any(|kind| kind.name() == name)
+    }
+
     /// Its name in the lines.
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -37,6 +51,9 @@ impl Kind {
             Self::Event => "event",
             Self::Mail => "mail",
             Self::Tax => "tax",
+            Self::Pot => "pot",
+            Self::Booking => "booking",
+            Self::Sms => "sms",
         }
     }
 }
@@ -106,7 +123,7 @@ mod tests {
     #[test]
     fn kinds_are_called_by_their_names() {
         use Kind::*;
-        for kind in [Change, Story, Attempt, Notice, Click, Event, Mail] {
+        for kind in [Change, Story, Attempt, Notice, Click, Event, Mail, Tax, Pot, Booking, Sms] {
             assert_eq!(serde_json::to_value(kind).unwrap(), kind.name());
         }
     }

@@ -190,6 +190,12 @@ impl Log {
         self.inner.node
     }
 
+    /// The bug that this node has.
+    #[cfg(feature = "planted")]
+    pub(crate) fn planted(&self) -> Option<crate::planted::Planted> {
+        self.inner.host.planted
+    }
+
     /// Replaces a small file beside the log.
     ///
     /// # Errors
@@ -315,8 +321,11 @@ impl Log {
     ) -> (Vec<(NodeId, Answer)>, Vec<NodeId>) {
         let Some(others) = self.others() else { return Default::default() };
         let able = others.alive().into_iter().filter(|other| other.has_log || !needs_log);
-        let asked = able.map(|other| {
-            let (others, question) = (others.clone(), question(other.node));
+        let questions = able.map(|other| (question(other.node), other));
+        let believed =
+            questions.filter(|(question, other)| other.is_full || !question.is_guarded());
+        let asked = believed.map(|(question, other)| {
+            let others = others.clone();
             async move {
                 let is_silent = lock(&self.inner.questions).is_silent(other.node);
                 let ask = ask(&*others, &self.inner.questions, other.node, question);

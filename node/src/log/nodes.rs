@@ -6,6 +6,7 @@ use std::sync::Mutex;
 use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
 
+use super::entry::Kind;
 use super::follow::{Heard, News};
 use super::positions::Report;
 use super::search::{Found, Search};
@@ -148,6 +149,13 @@ pub(super) enum Question {
     /// How far are the receivers after this one? Only nodes that have a log understand it.
     #[n(7)]
     Report(#[n(0)] String),
+}
+
+impl Question {
+    /// Whether only full members are believed who answer it.
+    pub(super) fn is_guarded(&self) -> bool {
+        matches!(self, Self::Find(Search { kind: Some(kind), .. }) if Kind::is_guarded(kind))
+    }
 }
 
 /// A leg that may have a record.

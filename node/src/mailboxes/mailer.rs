@@ -54,6 +54,11 @@ impl Mailer {
             Some(as_written(entry, &server.sender)?)
         } else if document.starts_with("recovery-") {
             recovery::letters(&self.outbox, place, &server.sender).await?
+        } else if document.starts_with("fax-") {
+            #[cfg(not(feature = "fax"))]
+            return Err(Problem::Later("this program cannot turn a fax into a PDF".to_owned()));
+            #[cfg(feature = "fax")]
+            super::fax::letters(&self.outbox, &self.sounds, place, &server.sender).await?
         } else {
             email::letters(&self.outbox, &self.sounds, place, &server.sender).await?
         };

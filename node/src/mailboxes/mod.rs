@@ -5,6 +5,8 @@
 
 #[cfg(feature = "email")]
 mod email;
+#[cfg(feature = "fax")]
+mod fax;
 mod lamps;
 #[cfg(feature = "email")]
 mod mailer;

@@ -40,6 +40,17 @@ impl Notices {
                 "Check that the node can reach a full member: `fipple members` on its machine.",
             ));
         }
+        #[cfg(feature = "stewards")]
+        for ((account, carrier), problem) in self.sms.problems() {
+            let lost = Notice::new(
+                format!("smsc/{account}/{carrier}"),
+                format!("A carrier's SMSC is not connected: {problem}"),
+                "No SMS arrive through it. Those to be sent wait for a day, or use another \
+                 carrier.",
+                format!("Check `smpp` of the carrier {carrier}, or ask the carrier."),
+            );
+            found.push(lost.of_account(&account));
+        }
         if self.cluster.is_copied() {
             let copied = Notice::new(
                 "copied",

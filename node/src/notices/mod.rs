@@ -1,12 +1,14 @@
 //! Notices: one place for everything that needs a hand.
 //!
 //! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
-//! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, and bad
-//! `sound`. `board` decides when a finding becomes a notice. The log keeps it, so every node can
-//! list it, and `telling` sends the event, the webhook and the email.
+//! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
+//! `sound`, and `fraud`. `board` decides when a finding becomes a notice. The log keeps it, so
+//! every node can list it, and `telling` sends the event, the webhook and the email.
 
 mod board;
 mod deliveries;
+#[cfg(feature = "stewards")]
+mod fraud;
 #[cfg(feature = "console")]
 mod https;
 mod machine;
@@ -26,7 +28,7 @@ use tokio::time::sleep;
 use crate::Error;
 use crate::accounts::Accounts;
 use crate::calls::Calls;
-use crate::cluster::{Cluster, LOG_FORMAT, MemberState, Role};
+use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
 use crate::documents::Documents;
 use crate::events::Events;
 use crate::log::{Entry, Kind, Log, Search};
@@ -56,6 +58,10 @@ pub(crate) struct Notices {
     pub(crate) log: Log,
     pub(crate) events: Events,
     pub(crate) announcer: Announcer,
+    #[cfg(feature = "stewards")]
+    pub(crate) stewards: crate::stewards::Stewards,
+    #[cfg(feature = "stewards")]
+    pub(crate) sms: crate::sms::Inbox,
     #[cfg(feature = "console")]
     pub(crate) https: crate::https::Https,
 }
@@ -68,6 +74,9 @@ struct Watch {
     was_lead: Option<bool>,
     /// What it found when it last looked thoroughly.
     thorough: Vec<Notice>,
+    /// The accounts that may have a fraud alarm.
+    #[cfg(feature = "stewards")]
+    alarmed: std::collections::BTreeSet<String>,
 }
 
 impl Notices {
@@ -138,6 +147,10 @@ impl Notices {
             };
             watch.board.resume(stored.into_iter().filter(is_own));
             watch.thorough = if is_lead { self.look_thoroughly().await? } else { Vec::new() };
+            #[cfg(feature = "stewards")]
+            if is_lead {
+                watch.alarmed = self.alarmed().await?;
+            }
             watch.was_lead = Some(is_lead);
         }
         let mut findings = self.about_machine();
@@ -145,6 +158,8 @@ impl Notices {
             findings.extend(members::findings(&self.cluster.members().borrow()));
             #[cfg(feature = "console")]
             findings.extend(self.about_certificate());
+            #[cfg(feature = "stewards")]
+            findings.extend(self.about_fraud(&mut watch.alarmed).await?);
             findings.extend(watch.thorough.iter().cloned());
         }
         let now_ms = self.log.now_ms();
@@ -180,8 +195,11 @@ impl Notices {
                 && member.state != MemberState::Down
                 && member.log_format >= LOG_FORMAT
         });
-        let lead = able.map(|member| (!keep_all.contains(&member.id), member.id)).min();
-        lead.is_some_and(|(_, lead)| lead == self.cluster.local())
+        // Older releases choose without regard to stewards, and all have to agree.
+        let all_know = able.clone().all(|member| member.is_steward.is_some());
+        let is_small = |member: &Member| all_know && member.is_steward == Some(false);
+        let lead = able.map(|it| (!keep_all.contains(&it.id), is_small(it), it.id)).min();
+        lead.is_some_and(|(.., lead)| lead == self.cluster.local())
     }
 
     /// A field of a document; null if this node does not have it.

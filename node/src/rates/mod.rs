@@ -29,6 +29,12 @@ pub(crate) use stored::{Stored, delete_parts};
 /// The field of a carrier, or of an account's limits, that names a price list.
 pub(crate) const RATEDECK_ID: &str = "ratedeck_id";
 
+/// The field of an account's limits that names the price list for its SMS.
+pub(crate) const SMS_RATEDECK_ID: &str = "sms_ratedeck_id";
+
+/// The field of an account's limits that makes it pay before it calls.
+pub(crate) const PREPAID: &str = "prepaid";
+
 type Fields = Map<String, Value>;
 
 /// The prices in the documents. Cloning is cheap: clones share the lists in memory.
@@ -101,6 +107,53 @@ impl Rates {
         Ok(Found::Tariff(Tariff { rate, currency, account: (*seller).to_owned(), source, name }))
     }
 
+    /// The prepaid accounts of such a line, each with the price that it pays.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub(crate) async fn prepaid(
+        &self,
+        line: &[&str],
+        number: &str,
+    ) -> Result<Vec<(String, Found)>, Error> {
+        let mut payers = Vec::new();
+        for (depth, account) in line.iter().enumerate().rev() {
+            if self.fields(account, "limits").await?.get(PREPAID) == Some(&Value::Bool(true)) {
+                payers.push(((*account).to_owned(), self.price(&line[..=depth], number).await?));
+            }
+        }
+        Ok(payers)
+    }
+
+    /// The currency of the price list that an account has or inherits; empty if there is none.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    #[cfg(feature = "stewards")]
+    pub(crate) async fn currency(&self, account: &str) -> Result<String, Error> {
+        let line = self.line_of(account).await?;
+        for (depth, customer) in line.iter().enumerate().rev() {
+            let limits = self.fields(customer, "limits").await?;
+            for seller in &line[..=depth] {
+                if let Some(list) = self.stored(seller, text(&limits, RATEDECK_ID)).await? {
+                    return Ok(list.currency);
+                }
+            }
+        }
+        Ok(String::new())
+    }
+
+    /// The IDs of the accounts above an account, from the top, and its own.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    #[cfg(feature = "stewards")]
+    pub(crate) async fn line_of(&self, account: &str) -> Result<Vec<String>, Error> {
+        let own = self.fields(account, account).await?;
+        let above = own.get("pvt_tree").and_then(Value::as_array).into_iter().flatten();
+        Ok(above.filter_map(Value::as_str).chain([account]).map(str::to_owned).collect())
+    }
+
     /// What a price list says about a number in international form.
     ///
     /// # Errors
@@ -136,6 +189,13 @@ impl Rates {
         self.inner.host.store_thread.hash(job).map_err(|_| Error::StoreBusy)?;
         Ok(deck.await.ok().flatten())
     }
+}
+
+/// Whether a carrier is not only for SMS. One that is does not make its account the seller of
+/// calls.
+pub(crate) fn takes_calls(carrier: &Fields) -> bool {
+    let gateways = carrier.get("gateways").and_then(Value::as_array);
+    !carrier.contains_key("smpp") || gateways.is_some_and(|all| !all.is_empty())
 }
 
 /// Nothing, in place of what this node does not keep.

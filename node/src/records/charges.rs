@@ -12,6 +12,9 @@ pub(super) fn read(record: &mut Record, seconds: u64, variable: impl Fn(&str) ->
         (record.cost_currency, record.seller) = (currency, account);
     }
     if let Ok(Tariff { rate, currency, account, source, name }) = variable(PRICE).parse() {
+        // A prepaid leg that the switch has ended too late pays only what it had reserved.
+        let paid = variable(&format!("fipple_paid_{}", record.account));
+        let seconds = seconds.min(paid.parse().unwrap_or(u64::MAX));
         record.price = Some(rate.price(seconds));
         record.rate = Some(rate.per_minute);
         record.charged_seconds = Some(rate.charged_seconds(seconds));

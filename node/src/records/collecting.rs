@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content, FILES_PER_COMMAND, LISTED_FILES};
-use super::{Records, cdr, lock, steps};
+use super::{Records, cdr, faxes, lock, steps};
 use crate::sounds::Length;
 
 /// How often a node looks for new files, if nobody leaves a message. Starting `ls` on the switch
@@ -161,7 +161,7 @@ where
         let answer = self.command(script::read(names)).await?;
         let now_ms = self.records.inner.host.clock.unix_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
-        let (mut voicemail, mut stories) = (Vec::new(), Vec::new());
+        let (mut documents, mut stories) = (Vec::new(), Vec::new());
         for (name, content) in script::lines(&answer)?.filter_map(script::file) {
             answered += 1;
             let content = match content {
@@ -175,16 +175,17 @@ where
             stories.extend(steps::entry(&parsed.0, &record));
             for recorded in messages::read(content, &record) {
                 if self.is_kept(&recorded).await? {
-                    voicemail.push(recorded.write);
+                    documents.push(recorded.write);
                 }
             }
+            documents.extend(faxes::read(&parsed.0, &record));
             records.push(record);
             stored.push(name.to_owned());
         }
         if answered == 0 {
             return Err("the switch returned none of the files".to_owned().into());
         }
-        self.records.deliver(voicemail).await.map_err(|error| error.to_string())?;
+        self.records.deliver(documents).await.map_err(|error| error.to_string())?;
         // The files stay on the switch until programs have been told, so nothing is lost if this
         // node dies. A webhook must not delay the records.
         self.records.keep(records.clone()).await.map_err(|error| error.to_string())?;

@@ -13,6 +13,7 @@ pub(crate) mod csv;
 mod damaged;
 mod events;
 pub(crate) mod export;
+mod faxes;
 mod lost;
 mod messages;
 mod record;

@@ -2,13 +2,14 @@
 
 use fipple_callflow::engine::{Account, Fields, Wanted};
 use fipple_callflow::user_of;
+use fipple_rates::{Money, Rate, Tariff};
 use serde_json::Value;
 
 use super::{ACCOUNT_DATABASE, Router};
 use crate::Error;
 use crate::calls::AccountCall;
 use crate::documents::{MAILBOX_INDEX, TYPE_INDEX};
-use crate::rates::{Found, RATEDECK_ID};
+use crate::rates::{Found, RATEDECK_ID, takes_calls};
 use crate::sounds::SoundId;
 
 impl Router {
@@ -64,7 +65,7 @@ impl Router {
             }
             Wanted::Prompt(name) => all("media", "prompt_id", name).await?,
             Wanted::Carriers => self.carriers(account).await?,
-            Wanted::Tariffs(number) => self.tariffs(account, number).await?,
+            Wanted::Tariffs(number) => self.tariffs(account, number, Some(call)).await?,
             Wanted::Variable(name) => {
                 let value = call.switch.variable(name).await?;
                 value.map(|value| (value, Fields::new())).into_iter().collect()
@@ -102,7 +103,7 @@ impl Router {
     }
 
     /// The carriers of an account, or else of the nearest account above it that has any.
-    async fn carriers(&self, account: &Account) -> Result<Vec<(String, Fields)>, Error> {
+    pub(super) async fn carriers(&self, account: &Account) -> Result<Vec<(String, Fields)>, Error> {
         for id in line_of(account).into_iter().rev() {
             let database = format!("{ACCOUNT_DATABASE}{id}");
             let found = self.documents.find_all(&database, TYPE_INDEX, "resource");
@@ -114,6 +115,7 @@ impl Router {
                     fields.insert("pvt_account_id".to_owned(), id.into());
                     (entry.document.clone(), fields)
                 })
+                .filter(|(_, fields)| takes_calls(fields))
                 .collect();
             if !found.is_empty() {
                 return Ok(found);
@@ -123,17 +125,23 @@ impl Router {
     }
 
     /// What the account pays for a call to a number, and what each carrier charges.
-    async fn tariffs(
+    pub(super) async fn tariffs(
         &self,
         account: &Account,
         number: &str,
+        call: Option<&AccountCall<'_>>,
     ) -> Result<Vec<(String, Fields)>, Error> {
         let carriers = self.carriers(account).await?;
         let text = |fields: &Fields, name: &str| Some(fields.get(name)?.as_str()?.to_owned());
         let seller = carriers.first().and_then(|(_, first)| text(first, "pvt_account_id"));
         let seller = seller.unwrap_or_default();
         let line: Vec<_> = line_of(account).into_iter().skip_while(|id| *id != seller).collect();
-        let mut found = vec![(String::new(), self.rates.price(&line, number).await?)];
+        let payers = self.payers(&line, number, call).await?;
+        let price = match payers {
+            Some(_) => self.rates.price(&line, number).await?,
+            None => Found::NotListed,
+        };
+        let mut found = vec![(String::new(), price)];
         for (id, carrier) in carriers {
             let list = text(&carrier, RATEDECK_ID).unwrap_or_default();
             found.push((id, self.rates.listed(&seller, &list, number).await?));
@@ -145,7 +153,45 @@ impl Router {
                 Some(Fields::from_iter([("tariff".into(), one.to_string().into())]))
             }
         };
-        Ok(found.into_iter().filter_map(|(id, found)| Some((id, fields(found)?))).collect())
+        let mut found: Vec<_> =
+            found.into_iter().filter_map(|(id, found)| Some((id, fields(found)?))).collect();
+        if let Some((_, own)) = found.iter_mut().find(|(id, _)| id.is_empty()) {
+            own.insert("payers".to_owned(), payers.into());
+        }
+        Ok(found)
+    }
+
+    /// The prepaid accounts that pay for a call, as `fipple_credit.lua` reads them. None if one of
+    /// them cannot be charged: the call would be free.
+    async fn payers(
+        &self,
+        line: &[&str],
+        number: &str,
+        call: Option<&AccountCall<'_>>,
+    ) -> Result<Option<String>, Error> {
+        let mut payers = Vec::new();
+        for (account, price) in self.rates.prepaid(line, number).await? {
+            let Found::Tariff(Tariff { rate, .. }) = price else {
+                tracing::info!(account, number, "a prepaid account has no price for a number");
+                return Ok(None);
+            };
+            let (Money(per_minute), Money(fee)) = (rate.per_minute, rate.connection_fee);
+            let Rate { minimum_seconds: minimum, increment_seconds: increment, .. } = rate;
+            if per_minute > 0 || fee > 0 {
+                let free = rate.free_seconds;
+                payers.push(format!("{account}/{per_minute}/{fee}/{minimum}/{increment}/{free}"));
+            }
+        }
+        if let Some(call) = call.filter(|_| !payers.is_empty())
+            && !call.switch.has_feature("credit").await?
+        {
+            tracing::warn!(
+                switch = call.channel.switch,
+                "the switch cannot charge prepaid calls: run `fipple switch install` on it"
+            );
+            return Ok(None);
+        }
+        Ok(Some(payers.join("+")))
     }
 
     /// PINs are sealed in documents; the engine compares what the caller presses.

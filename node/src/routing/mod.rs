@@ -8,6 +8,8 @@ mod blacklists;
 mod expiry;
 mod lookups;
 mod origin;
+#[cfg(feature = "fax")]
+mod outside;
 mod programs;
 mod voices;
 

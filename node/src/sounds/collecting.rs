@@ -216,7 +216,8 @@ impl Sounds {
                 }
             }
         }
-        if !wav::is_finished(&file) {
+        // A fax is only reported when its call is over.
+        if !path.ends_with(".tif") && !wav::is_finished(&file) {
             return Err(Problem::Later("the switch still writes it".to_owned()));
         }
         let (sound, copies) = self.keep_copies(database, &file).await?;

@@ -1,4 +1,4 @@
-//! Recordings, such as voicemail messages and greetings.
+//! Recordings, such as voicemail messages and greetings. The pages of faxes are kept the same way.
 //!
 //! The switch records into files. The attached node fetches them (`collecting`, `script`), and two
 //! nodes keep each on their disks (`keeping`, `disk`), in different zones if possible. The field

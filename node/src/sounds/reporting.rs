@@ -14,7 +14,7 @@ use crate::documents::{SOUND_INDEX, UNCOLLECTED_INDEX};
 const REPORTED_MAX: usize = 10_000;
 
 /// What the names of documents about recordings begin with. Other nodes write no others here.
-const KINDS: [&str; 3] = ["message-", "greeting-", "recording-"];
+const KINDS: [&str; 4] = ["message-", "greeting-", "recording-", "fax-"];
 
 /// The fields that change when a recording was fetched.
 const COLLECTED: [&str; 3] = [UNCOLLECTED_INDEX, SOUND_INDEX, "path"];

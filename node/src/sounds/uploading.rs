@@ -9,7 +9,7 @@ use crate::documents::TYPE_INDEX;
 use crate::shares::Who;
 
 /// The kinds of documents that have recordings.
-const KINDS: [&str; 3] = ["message", "media", "recording"];
+const KINDS: [&str; 4] = ["message", "media", "recording", "fax"];
 
 /// Documents that are read at a time to add up the recordings of an account.
 const PAGE_DOCUMENTS: usize = 200;
@@ -51,7 +51,15 @@ impl Sounds {
 
     /// Converts a file and stores it. Returns the field `sound` of its document.
     pub(crate) async fn upload(&self, account: &str, file: Vec<u8>) -> Result<Value, Refused> {
-        let file = self.converted(account, file).await?;
+        self.keep_within_limit(account, &self.converted(account, file).await?).await
+    }
+
+    /// Stores a file as it is, if the account has room for it.
+    pub(crate) async fn keep_within_limit(
+        &self,
+        account: &str,
+        file: &[u8],
+    ) -> Result<Value, Refused> {
         let database = format!("account.{account}");
         let documents = &self.inner.documents;
         let limit = documents.get(&database, account).await?.map(|entry| entry.fields());
@@ -61,7 +69,7 @@ impl Sounds {
         if used > limit.saturating_mul(BYTES_IN_MB) {
             return Err(Refused::Full(limit));
         }
-        let sound = self.keep(&database, &file).await?;
+        let sound = self.keep(&database, file).await?;
         Ok(json!({ "hash": sound.hash, "bytes": file.len() }))
     }
 

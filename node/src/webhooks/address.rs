@@ -1,12 +1,41 @@
-//! Which addresses webhooks may reach.
+//! Which addresses webhooks and SMPP may reach.
 //!
-//! A tenant chooses the URL, and the node sends the request. So by default it goes to the internet
+//! A tenant chooses the server, and the node connects to it. So by default it goes to the internet
 //! only: not to the node's own machine, its neighbours, or the metadata service of a cloud.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use serde_json::Value;
+
+use crate::carriers::Network;
+use crate::documents::CLUSTER_DATABASE;
+use crate::net::BoxStream;
+use crate::outbox::Outbox;
+use crate::outside::Problem;
+
+/// The document in the database `cluster` whose `allow` has addresses and networks that may be
+/// reached although they are not public.
+const SETTINGS: &str = "webhooks";
+
+/// Connects to `HOST:PORT`, at an address that was checked, whatever the name means a moment later.
+pub(crate) async fn connect(outbox: &Outbox, server: &str) -> Result<BoxStream, Problem> {
+    let addresses = outbox.host.network.resolve(server).await?;
+    let settings = outbox.fields(CLUSTER_DATABASE, SETTINGS).await?.unwrap_or_default();
+    let allowed = settings.get("allow").and_then(Value::as_array).into_iter().flatten();
+    let allowed: Vec<Network> = allowed.filter_map(|one| one.as_str()?.parse().ok()).collect();
+    let may_reach = |ip| is_public(ip) || allowed.iter().any(|one| one.contains(ip));
+    let address = addresses.into_iter().find(|address| may_reach(address.ip()));
+    let address = address.ok_or_else(|| {
+        Problem::Later(format!(
+            "{server} is not a public address: an operator can allow it in the document \
+             `{SETTINGS}` of the database `{CLUSTER_DATABASE}`"
+        ))
+    })?;
+    Ok(outbox.host.network.connect_tcp(address).await?)
+}
+
 /// Whether an address belongs to the public internet.
-pub(super) fn is_public(address: IpAddr) -> bool {
+fn is_public(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(address) => is_public_v4(address),
         IpAddr::V6(address) => is_public_v6(address),

@@ -11,16 +11,12 @@ use hyper::client::conn::http1::{self, SendRequest};
 use hyper::header::RETRY_AFTER;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
-use serde_json::Value;
 use tokio::time::{Instant, timeout};
 
-use super::address::is_public;
+use super::address::connect;
 use super::request::{Secrets, Target, request, target};
 use super::{TAX, tax_answer};
-use crate::Error;
 use crate::accounts::webhook_login::URL_PASSWORD;
-use crate::carriers::Network;
-use crate::documents::CLUSTER_DATABASE;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::{Problem, encrypt};
 
@@ -32,10 +28,6 @@ const KEPT_FOR: Duration = Duration::from_secs(30);
 
 /// How many idle connections are kept, at some 20 KB each.
 const KEPT_MAX: usize = 256;
-
-/// The document in the database `cluster` whose `allow` has addresses and networks that webhooks
-/// may reach although they are not public.
-const SETTINGS: &str = "webhooks";
 
 /// How much of other responses is read so that their connections can be kept.
 const READ_MAX_BYTES: usize = 64 * 1024;
@@ -141,20 +133,7 @@ impl WebClient {
     }
 
     async fn connect(&self, target: &Target) -> Result<Connection, Problem> {
-        // The connection goes to an address that was checked, whatever the name means a moment
-        // later.
-        let addresses = self.outbox.host.network.resolve(&target.address).await?;
-        let allowed = self.allowed().await?;
-        let may_reach = |ip| is_public(ip) || allowed.iter().any(|one| one.contains(ip));
-        let address = addresses.into_iter().find(|address| may_reach(address.ip()));
-        let address = address.ok_or_else(|| {
-            Problem::Later(format!(
-                "{} is not a public address: an operator can allow it in the document \
-                 `{SETTINGS}` of the database `{CLUSTER_DATABASE}`",
-                target.address
-            ))
-        })?;
-        let mut stream = self.outbox.host.network.connect_tcp(address).await?;
+        let mut stream = connect(&self.outbox, &target.address).await?;
         if let Some(name) = &target.tls_name {
             stream = encrypt(stream, name).await?;
         }
@@ -191,12 +170,5 @@ impl WebClient {
         if idle.values().map(Vec::len).sum::<usize>() < KEPT_MAX {
             idle.entry(target).or_default().push((Instant::now(), connection));
         }
-    }
-
-    /// The networks that an operator allows.
-    async fn allowed(&self) -> Result<Vec<Network>, Error> {
-        let settings = self.outbox.fields(CLUSTER_DATABASE, SETTINGS).await?.unwrap_or_default();
-        let allowed = settings.get("allow").and_then(Value::as_array).into_iter().flatten();
-        Ok(allowed.filter_map(|network| network.as_str()?.parse().ok()).collect())
     }
 }

@@ -25,6 +25,8 @@ use crate::documents::{Documents, TYPE_INDEX};
 use crate::log::{Entry, Kind, Log, Term};
 use crate::records::{Record, ended};
 
+#[cfg(feature = "stewards")]
+pub(crate) use address::connect;
 #[cfg(feature = "webhooks")]
 pub(crate) use delivery::WebClient;
 pub(crate) use live_calls::LiveCalls;
@@ -38,6 +40,10 @@ const ENDED: &str = "channel_destroy";
 /// The hook for what needs a hand.
 pub(crate) const NOTICE: &str = "notice";
 
+/// The hooks for text messages: one has come for the account, and one has a new state.
+pub(crate) const INBOUND_SMS: &str = "inbound_sms";
+pub(crate) const SMS_STATE: &str = "sms_state";
+
 /// The hook that asks a tax engine.
 const TAX: &str = "tax";
 
@@ -45,13 +51,15 @@ const TAX: &str = "tax";
 const ALL: &str = "all";
 
 /// What webhooks can be told: the name in `hook`, the label and the description.
-pub(crate) const HOOKS: [(&str, &str, &str); 8] = [
+pub(crate) const HOOKS: [(&str, &str, &str); 10] = [
     ("channel_create", "Channel Create", "A leg of a call begins"),
     ("channel_answer", "Channel Answer", "A leg is answered"),
     ("channel_bridge", "Channel Bridge", "Two legs are connected"),
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
     (NOTICE, "Notice", "Something needs a hand, or is in order again"),
+    (INBOUND_SMS, "Inbound SMS", "A text message has come for a number or extension"),
+    (SMS_STATE, "SMS State", "A text message was sent or delivered, or has failed"),
     (TAX, "Tax", "Rated calls are ready to be taxed"),
     (ALL, "All", "Everything but taxes"),
 ];
@@ -228,6 +236,16 @@ pub(crate) fn sample(hook: &str, now_ms: u64) -> Option<Value> {
             "remedy": "Start it.",
             "since_ms": now_ms,
             "is_cleared": false,
+        })),
+        INBOUND_SMS | SMS_STATE => Some(json!({
+            "hook_event": hook,
+            "id": "5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
+            "direction": "inbound",
+            "from": "+13125550177",
+            "to": "+13125550100",
+            "body": "Running late",
+            "state": if hook == INBOUND_SMS { "queued" } else { "delivered" },
+            "created": now_ms / 1_000 + GREGORIAN_1970_S,
         })),
         TAX => Some(taxes::sample(now_ms)),
         ALL => None,

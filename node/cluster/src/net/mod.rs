@@ -20,6 +20,7 @@ use tokio::sync::oneshot;
 mod access_list;
 mod capacity;
 pub(crate) mod disk;
+pub mod isolated;
 mod memory;
 pub(crate) mod priority;
 mod service_manager;

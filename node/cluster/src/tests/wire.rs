@@ -106,6 +106,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         log_format: None,
         is_sender: None,
         gives_tickets: None,
+        is_steward: None,
     };
     vec![
         ("admission", admission),

@@ -42,7 +42,7 @@ static GATEWAY: Kind = Kind::Object(&[
 ]);
 const CALLER_ID_TYPES: &[&str] = &["internal", "external", "emergency"];
 static STATUS: Kind = Kind::Integer { min: 300, max: 699 };
-static RESOURCE_FIELDS: [Field; 26] = [
+static RESOURCE_FIELDS: [Field; 27] = [
     name("The name of the carrier"),
     ENABLED,
     list("gateways", "The carrier's gateways", &GATEWAY).required(),
@@ -77,6 +77,18 @@ static RESOURCE_FIELDS: [Field; 26] = [
     list("final_codes", "SIP statuses after which no other carrier is tried", &STATUS),
     text_of("ratedeck_id", "The ID of the price list with its costs", 0, 64),
     integer("margin_percent", "The minimum markup over its cost, in percent", 0, 1_000),
+    object(
+        "smpp",
+        "Its SMSC, for text messages. A carrier with only this has no gateways",
+        &[
+            text_of("server", "The host name or IP address", 1, 253).required(),
+            integer("port", "The port: 2775, or 3550 with TLS", 1, 65_535),
+            flag("tls", "Whether the connection is encrypted"),
+            text_of("system_id", "The login", 1, 15).required(),
+            text_of("password", "The password (write-only)", 0, 8),
+            text_of("system_type", "What the carrier wants here, if anything", 0, 12),
+        ],
+    ),
     flag("allow_loss", "Whether it also takes calls that cost more than their price"),
 ];
 pub(super) const RESOURCES: Type = kind(

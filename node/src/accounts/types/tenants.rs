@@ -74,7 +74,8 @@ const CALLS_MAX: i64 = 1_000_000;
 /// What Kazoo writes for "no limit".
 const UNLIMITED: i64 = -1;
 static QUANTITY: Kind = Kind::Integer { min: 0, max: CALLS_MAX };
-static LIMITS_FIELDS: [Field; 11] = [
+static PERCENT: Kind = Kind::Integer { min: 0, max: 100 };
+static LIMITS_FIELDS: [Field; 16] = [
     integer(
         "resource_consuming_calls",
         "The maximum number of simultaneous calls through carriers on each switch. Emergency calls \
@@ -84,6 +85,32 @@ static LIMITS_FIELDS: [Field; 11] = [
     ),
     map("quantities", "How many documents the account may have, such as devices", &QUANTITY),
     text_of("ratedeck_id", "The ID of the price list for its calls and those below it", 0, 64),
+    flag("prepaid", "Whether its calls and text messages need credit"),
+    map("credit_share", "The percentage of its credit that a zone gets beforehand", &PERCENT),
+    text_of("sms_ratedeck_id", "The ID of the price list for its text messages", 0, 64),
+    integer(
+        "sms_per_day",
+        "How many SMS it may send in 24 hours, or -1 for any number. Without it, 100 unless it is \
+         prepaid",
+        UNLIMITED,
+        CALLS_MAX,
+    ),
+    object(
+        "fraud",
+        "What raises a fraud alarm. 0 switches a limit off",
+        &[
+            integer("calls", "The most outside calls at once: 50", 0, CALLS_MAX),
+            integer("calls_abroad", "The most calls abroad at once: 8", 0, CALLS_MAX),
+            integer(
+                "calls_to_new_destinations",
+                "The most calls in 15 minutes to countries that it has not called before: 4",
+                0,
+                CALLS_MAX,
+            ),
+            list("usual_destinations", "Prefixes that are never new, such as +44", &ID),
+            flag("stop", "Whether an alarm also stops such calls"),
+        ],
+    ),
     object(
         "billing_address",
         "Where the customer is taxed",

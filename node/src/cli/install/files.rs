@@ -13,16 +13,18 @@ pub(super) enum Present {
     Save,
 }
 
-/// The scripts of this version. A node checks for the first four when it attaches.
-pub(super) const SCRIPTS: [(&str, Packed); 18] = [
+/// The scripts of this version. Each comes before those that load it, because calls go on during an
+/// upgrade.
+pub(super) const SCRIPTS: [(&str, Packed); 22] = [
+    ("fipple_pot.lua", packed!("fipple_pot.lua")),
+    ("fipple_credit.lua", packed!("fipple_credit.lua")),
+    ("fipple_outside.lua", packed!("fipple_outside.lua")),
+    ("fipple_legs.lua", packed!("fipple_legs.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_watchdog.lua", packed!("fipple_watchdog.lua")),
     ("fipple_fallback.lua", packed!("fipple_fallback.lua")),
     ("fipple_take.lua", packed!("fipple_take.lua")),
-    // Before the script that loads it, because calls go on during an upgrade.
-    ("fipple_outside.lua", packed!("fipple_outside.lua")),
-    ("fipple_legs.lua", packed!("fipple_legs.lua")),
     ("fipple_arrival.lua", packed!("fipple_arrival.lua")),
     ("fipple_park.lua", packed!("fipple_park.lua")),
     ("fipple_phones.lua", packed!("fipple_phones.lua")),
@@ -34,6 +36,8 @@ pub(super) const SCRIPTS: [(&str, Packed); 18] = [
     ("fipple_lamps.lua", packed!("fipple_lamps.lua")),
     ("fipple_sounds.lua", packed!("fipple_sounds.lua")),
     ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
+    ("fipple_messages.lua", packed!("fipple_messages.lua")),
+    ("fipple_fax.lua", packed!("fipple_fax.lua")),
 ];
 
 /// The name of the file with the extension that hands calls to fipple, relative to the dialplan
@@ -54,10 +58,11 @@ pub(super) const SITE: &str = "dialplan/fipple/site.xml";
 pub(super) const NODES: &str = "autoload_configs/xml_curl.conf.xml";
 
 /// What phones need. The files are relative to the configuration directory.
-pub(super) const PHONES: [(&str, Present, Packed); 9] = [
+pub(super) const PHONES: [(&str, Present, Packed); 10] = [
     (SITE, Present::Keep, packed!("site.xml")),
     ("dialplan/fipple_phones.xml", Present::Replace, packed!("phones.xml")),
     ("dialplan/public/00_fipple_carriers.xml", Present::Replace, packed!("carriers.xml")),
+    ("chatplan/fipple.xml", Present::Replace, packed!("chatplan.xml")),
     ("sip_profiles/external/fipple.xml", Present::Replace, packed!("gateways.xml")),
     ("directory/fipple_phones.xml", Present::Replace, packed!("directory.xml")),
     ("sip_profiles/fipple/internal.xml", Present::Replace, packed!("profile.xml")),

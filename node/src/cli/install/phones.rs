@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::disk::{Disk, read};
 use super::files::{DIALPLAN, FLOWS, NODES, PHONES, Present, SCRIPTS, SITE};
-use super::stock::{CHANGES, MODULES, choosable_flow, lock_sample_users, undo};
+use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, lock_sample_users, undo};
 use crate::Error;
 use crate::hex::to_hex;
 use crate::net::Random;
@@ -76,7 +76,10 @@ pub(super) fn install(
                 .into(),
         );
     }
-    disk.report.extend(missing_modules(&folders.modules));
+    let needed: Vec<_> = MODULES.into_iter().chain(["mod_lua"]).collect();
+    disk.report.extend(missing_modules(&folders.modules, "MISSING  ", &needed));
+    let optional = "optional: text messages and faxes need ";
+    disk.report.extend(missing_modules(&folders.modules, optional, &OPTIONAL_MODULES));
     Ok(disk.report)
 }
 
@@ -150,16 +153,16 @@ fn with_gateway(site: &str, gateway: &str) -> String {
 }
 
 /// What to install if a module is not there: its package, or the module in a source build.
-fn missing_modules(folder: &Path) -> Option<String> {
+fn missing_modules(folder: &Path, heading: &str, modules: &[&str]) -> Option<String> {
     if !folder.is_dir() {
         return None;
     }
     let is_missing = |module: &&str| !folder.join(format!("{module}.so")).exists();
-    let missing: Vec<_> = MODULES.into_iter().chain(["mod_lua"]).filter(is_missing).collect();
+    let missing: Vec<_> = modules.iter().copied().filter(is_missing).collect();
     let packages = missing.iter().map(|module| format!(" freeswitch-{}", module.replace('_', "-")));
     (!missing.is_empty()).then(|| {
         format!(
-            "MISSING  {}. Install the packages:\n  apt install{}\nIf you have built FreeSWITCH \
+            "{heading}{}. Install the packages:\n  apt install{}\nIf you have built FreeSWITCH \
              yourself, enable the modules in modules.conf and build again.",
             missing.join(", "),
             packages.collect::<String>()

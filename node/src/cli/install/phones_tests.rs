@@ -96,8 +96,8 @@ fn the_packages_of_missing_modules_are_named() {
     for name in ["mod_lua", "mod_http_cache"] {
         write(&modules.path().join(format!("{name}.so")), "");
     }
-    let missing = missing_modules(modules.path()).unwrap();
+    let missing = missing_modules(modules.path(), "", &MODULES).unwrap();
     let command = "apt install freeswitch-mod-xml-curl freeswitch-mod-json-cdr\n";
     assert!(missing.contains(command), "{missing}");
-    assert_eq!(missing_modules(Path::new("")), None);
+    assert_eq!(missing_modules(Path::new(""), "", &MODULES), None);
 }

@@ -11,6 +11,9 @@ const REMOVED: (&str, &str) = ("<!-- fipple removed: ", " -->");
 /// its own.
 pub(super) const MODULES: [&str; 3] = ["mod_xml_curl", "mod_json_cdr", "mod_http_cache"];
 
+/// The modules for text messages and faxes. Calls work without them.
+pub(super) const OPTIONAL_MODULES: [&str; 2] = ["mod_sms", "mod_spandsp"];
+
 /// How many registrations FreeSWITCH handles at the same time. While a node hangs, each waits for
 /// two seconds, so this allows 100 a second. A thread takes about 250 kB.
 const REGISTRATION_THREADS: u32 = 200;
@@ -22,12 +25,13 @@ const FLOWS: &str = include_str!("../../../../deploy/freeswitch/fipple.xml");
 type Change = (&'static str, fn(&str) -> String);
 
 /// What changes in the files that FreeSWITCH ships with.
-pub(super) const CHANGES: [Change; 5] = [
+pub(super) const CHANGES: [Change; 6] = [
     ("sip_profiles/internal.xml", profile),
     ("sip_profiles/external.xml", external),
     ("freeswitch.xml", transfers),
     ("autoload_configs/sofia.conf.xml", sofia),
     ("autoload_configs/modules.conf.xml", modules),
+    ("autoload_configs/lua.conf.xml", lua),
 ];
 
 /// Lets the dialplan choose the flow of a call, in the file that an earlier release has written and
@@ -104,9 +108,16 @@ fn sofia(text: &str) -> String {
     insert_missing(&undo(text), "</global_settings>", [(parameter(name), line)])
 }
 
+/// Ends prepaid calls on time after a crash, even if no node is running.
+fn lua(text: &str) -> String {
+    let line = format!("{} value=\"fipple_credit.lua start\"/>", parameter("startup-script"));
+    insert(&undo(text), "</settings>", &[line])
+}
+
 fn modules(text: &str) -> String {
     let load = |module| format!("<load module=\"{module}\"");
-    let lines = MODULES.map(|module| (load(module), format!("{}/>", load(module))));
+    let all = MODULES.into_iter().chain(OPTIONAL_MODULES);
+    let lines = all.map(|module| (load(module), format!("{}/>", load(module))));
     insert_missing(&undo(text), "</modules>", lines)
 }
 
@@ -115,7 +126,11 @@ fn parameter(name: &str) -> String {
 }
 
 /// Inserts those lines that the file does not have yet. Each stands beside its beginning.
-fn insert_missing<const N: usize>(text: &str, end: &str, lines: [(String, String); N]) -> String {
+fn insert_missing(
+    text: &str,
+    end: &str,
+    lines: impl IntoIterator<Item = (String, String)>,
+) -> String {
     let has = |start: &String| text.lines().any(|line| line.trim_start().starts_with(start));
     let missing = lines.into_iter().filter(|(start, _)| !has(start)).map(|(_, line)| line);
     insert(text, end, &missing.collect::<Vec<_>>())
@@ -154,7 +169,7 @@ mod tests {
                        module=\"mod_json_cdr\"/>\n</modules>\n";
         let sofia = "<global_settings>\n</global_settings>\n";
         let all = "<document type=\"freeswitch/xml\">\n</document>\n";
-        let texts = [PROFILE, PROFILE, all, sofia, modules];
+        let texts = [PROFILE, PROFILE, all, sofia, modules, PROFILE];
         for ((name, change), text) in CHANGES.into_iter().zip(texts) {
             let changed = change(text);
             assert_ne!(changed, text, "{name}");
@@ -164,7 +179,7 @@ mod tests {
         }
         let changed = super::modules(modules);
         let added: Vec<_> = changed.lines().filter(|line| line.ends_with(ADDED)).collect();
-        assert_eq!(added.len(), 2, "{changed}");
+        assert_eq!(added.len(), 4, "{changed}");
     }
 
     #[test]

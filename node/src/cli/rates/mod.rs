@@ -13,6 +13,7 @@ use super::phones::find_account;
 use super::table::{Table, or_dash};
 use crate::Error;
 use crate::log::time_text;
+use crate::rates::{RATEDECK_ID, SMS_RATEDECK_ID};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -73,6 +74,9 @@ struct Users {
     /// An account that pays these prices. Repeat it for more
     #[arg(long = "for", value_name = "ACCOUNT")]
     customers: Vec<String>,
+    /// The accounts pay these prices for each SMS, not for calls
+    #[arg(long, requires = "customers", conflicts_with = "carrier")]
+    sms: bool,
 }
 
 /// The account that has the lists.
@@ -158,8 +162,9 @@ impl Seller<'_> {
         let mut table =
             Table::new(["LIST", "PREFIXES", "CURRENCY", "IMPORTED", "CARRIERS", "ACCOUNTS"]);
         for deck in decks.as_array_mut().into_iter().flatten() {
-            let own: Vec<_> =
-                list(&users).filter(|user| user["ratedeck_id"] == deck["id"]).collect();
+            let own: Vec<_> = list(&users)
+                .filter(|it| [&it[RATEDECK_ID], &it[SMS_RATEDECK_ID]].contains(&&deck["id"]))
+                .collect();
             let names = |kind: &str| {
                 let names =
                     own.iter().filter(|user| user["kind"] == kind).map(|user| text(&user["name"]));
@@ -197,8 +202,8 @@ impl Seller<'_> {
         print(&table.render())
     }
 
-    /// The documents that name the lists of these users.
-    async fn documents_of(&self, wanted: &Users) -> Result<Vec<String>, Error> {
+    /// The documents and fields that name the lists of these users.
+    async fn documents_of(&self, wanted: &Users) -> Result<Vec<(String, &'static str)>, Error> {
         let (users, mut paths) = (self.users().await?, Vec::new());
         let id = |kind: &str, name: &str| {
             let user = named(list(&users).filter(|user| user["kind"] == kind), kind, name);
@@ -210,12 +215,13 @@ impl Seller<'_> {
         for name in &wanted.customers {
             paths.push(format!("/v2/accounts/{}/limits", id("account", name)?));
         }
-        Ok(paths)
+        let field = if wanted.sms { SMS_RATEDECK_ID } else { RATEDECK_ID };
+        Ok(paths.into_iter().map(|path| (path, field)).collect())
     }
 
-    async fn assign(&self, documents: &[String], deck: &Value) -> Result<(), Error> {
-        for path in documents {
-            self.client.patch(path, json!({ "ratedeck_id": deck })).await?;
+    async fn assign(&self, documents: &[(String, &str)], deck: &Value) -> Result<(), Error> {
+        for (path, field) in documents {
+            self.client.patch(path, json!({ *field: deck })).await?;
         }
         Ok(())
     }

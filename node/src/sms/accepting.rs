@@ -1,0 +1,226 @@
+//! Decides where a new message goes, and whether it may.
+
+use fipple_callflow::number::{Class, country_of, normalized};
+use serde_json::Value;
+
+use super::message::{Direction, SENT_OUT, State};
+use super::{Message, Sms, alphabet, lock, text_at};
+use crate::Error;
+use crate::log::{Kind, Search, Term};
+use crate::outbox::Fields;
+use crate::rates::PREPAID;
+
+/// The most parts of an SMS: 1,530 plain characters. Handsets fail with many more.
+const PARTS_MAX: usize = 10;
+
+/// The longest text, in bytes. Over UDP, phones fail with far less.
+const BODY_MAX_BYTES: usize = 4_000;
+
+/// How many SMS an account without prepaid credit may send in 24 hours, unless its limits say.
+const USUAL_PER_DAY: i64 = 100;
+
+/// A message as its sender has written it.
+#[derive(Debug, Default)]
+pub(crate) struct Draft {
+    pub(crate) id: String,
+    pub(crate) account: String,
+    /// For a program: one of the account's numbers. Empty for the account's caller ID.
+    pub(crate) from: String,
+    pub(crate) to: String,
+    pub(crate) body: String,
+    /// The device that has written it, and its switch. Both are empty for a program.
+    pub(crate) device: String,
+    pub(crate) switch: String,
+}
+
+/// Why a message was not accepted.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Refused {
+    /// The field, and what is wrong with it.
+    #[error("{1}")]
+    Invalid(&'static str, String),
+    #[error("the account may send {0} SMS in 24 hours")]
+    DailyLimit(u64),
+    #[error(transparent)]
+    Credit(#[from] crate::credit::Refused),
+    #[error(transparent)]
+    Node(#[from] Error),
+}
+
+fn invalid(field: &'static str, problem: &str) -> Refused {
+    Refused::Invalid(field, problem.to_owned())
+}
+
+/// Counts an SMS against the daily limit until it is in the log.
+struct Counted<'a>(&'a Sms, &'a str);
+
+impl Drop for Counted<'_> {
+    fn drop(&mut self) {
+        let mut all = lock(&self.0.accepting);
+        all.entry(self.1.to_owned()).and_modify(|count| *count -= 1);
+        all.retain(|_, count| *count > 0);
+    }
+}
+
+/// The settings of a sender, the most specific first: device, user, account.
+struct Sender([Fields; 3]);
+
+impl Sender {
+    fn caller_id(&self, kind: &str) -> Option<&str> {
+        self.0.iter().find_map(|fields| text_at(fields, &["caller_id", kind, "number"]))
+    }
+
+    fn country(&self) -> String {
+        country_in(&self.0[2])
+    }
+
+    fn is_barred(&self, class: Class) -> bool {
+        let allowed = self.0[2].get("pvt_allowed_classes").and_then(Value::as_array);
+        let is_allowed = allowed.is_some_and(|all| all.iter().any(|one| one == class.name()));
+        let mut actions = self.0.iter().flat_map(|fields| {
+            let names = [class.name(), class.name_in_kazoo()].into_iter();
+            names.filter_map(|name| text_at(fields, &["call_restriction", name, "action"]))
+        });
+        actions.any(|action| action == "deny") || class.is_expensive() && !is_allowed
+    }
+}
+
+/// How people dial in an account.
+pub(super) fn country_in(account: &Fields) -> String {
+    let place = text_at(account, &["country"]).or(text_at(account, &["timezone"]));
+    country_of(place.unwrap_or_default())
+}
+
+impl Sms {
+    /// Charges and stores a message, and has it delivered.
+    ///
+    /// # Errors
+    /// [`Refused`]. Nothing is stored then.
+    pub(crate) async fn accept(&self, draft: &Draft) -> Result<Message, Refused> {
+        let account = draft.account.as_str();
+        if draft.body.is_empty() || draft.body.len() > BODY_MAX_BYTES || draft.body.contains('\0') {
+            return Err(invalid("body", "the text must have 1 to 4,000 bytes, and no NUL"));
+        }
+        let device = self.fields(account, &draft.device).await?;
+        let user = self.fields(account, fipple_callflow::user_of(&device)).await?;
+        let sender = Sender([device, user, self.fields(account, account).await?]);
+        let mut message = self.message_of(draft);
+        message.to = normalized(&draft.to, &sender.country());
+        let counted = if self.recipients(account, &message.to).await?.is_some() {
+            let own = sender.0[..2]
+                .iter()
+                .find_map(|it| text_at(it, &["caller_id", "internal", "number"]));
+            message.from = match own.or(text_at(&sender.0[0], &["sip", "username"])) {
+                Some(extension) => extension.to_owned(),
+                None => self.own_number(draft, &sender).await?,
+            };
+            None
+        } else {
+            let counted = self.count(account).await?;
+            self.prepare_sms(&mut message, draft, &sender).await?;
+            Some(counted)
+        };
+        self.store(&message, true).await?;
+        drop(counted);
+        self.hand_over(&message);
+        Ok(message)
+    }
+
+    /// Stores a message that a phone has written as failed, which tells the phone.
+    pub(super) async fn refuse(&self, draft: &Draft, why: &Refused) -> Result<(), Error> {
+        let device = self.fields(&draft.account, &draft.device).await?;
+        let mut message = self.message_of(draft);
+        message.from = text_at(&device, &["sip", "username"]).unwrap_or_default().to_owned();
+        message.body = message.body.chars().take(BODY_MAX_BYTES).collect();
+        message.direction = Direction::Outbound;
+        message.end(State::Failed, why.to_string());
+        self.store(&message, true).await
+    }
+
+    fn message_of(&self, draft: &Draft) -> Message {
+        Message {
+            id: draft.id.clone(),
+            account: draft.account.clone(),
+            at_ms: self.outbox.log.now_ms(),
+            to: draft.to.clone(),
+            body: draft.body.clone(),
+            device: draft.device.clone(),
+            ..Message::default()
+        }
+    }
+
+    /// The number from which a message comes. Receivers trust it, so the account has to own it.
+    async fn own_number(&self, draft: &Draft, sender: &Sender) -> Result<String, Refused> {
+        let given = Some(&*draft.from).filter(|from| !from.is_empty());
+        let number = given.or(sender.caller_id("external"));
+        let number = number.ok_or_else(|| invalid("from", "there is no external caller ID"))?;
+        let number = normalized(number, &sender.country());
+        if self.owner_of(&number).await?.as_deref() != Some(&*draft.account) {
+            return Err(invalid("from", &format!("{number} is not a phone number of the account")));
+        }
+        Ok(number)
+    }
+
+    /// The account that has a phone number.
+    pub(super) async fn owner_of(&self, number: &str) -> Result<Option<String>, Error> {
+        let claimants = self.outbox.documents.claimants("phone_number", "", number).await?;
+        Ok(claimants.first().and_then(|it| Some(it.database.strip_prefix("account.")?.to_owned())))
+    }
+
+    async fn prepare_sms(
+        &self,
+        message: &mut Message,
+        draft: &Draft,
+        sender: &Sender,
+    ) -> Result<(), Refused> {
+        let digits = message.to.strip_prefix('+').unwrap_or_default();
+        if !(7..=15).contains(&digits.len()) || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+            return Err(invalid("to", "it is no extension with a phone, and no public number"));
+        }
+        if sender.is_barred(Class::of(&message.to, &sender.country())) {
+            return Err(invalid("to", "this kind of number is barred"));
+        }
+        let parts = alphabet::encode(&message.body).1.len();
+        if parts > PARTS_MAX {
+            return Err(invalid(
+                "body",
+                &format!("it needs {parts} SMS, and {PARTS_MAX} is the most"),
+            ));
+        }
+        message.from = self.own_number(draft, sender).await?;
+        (message.direction, message.parts) = (Direction::Outbound, parts as u8);
+        let carriers = self.carriers_for(&message.account, &message.to).await?;
+        let none = || invalid("to", "no carrier takes SMS to this number");
+        let seller = &carriers.first().ok_or_else(none)?.account;
+        self.charge(message, seller, Some(&*draft.switch).filter(|it| !it.is_empty())).await
+    }
+
+    /// Checks the daily limit.
+    async fn count<'a>(&'a self, account: &'a str) -> Result<Counted<'a>, Refused> {
+        let limits = self.fields(account, "limits").await?;
+        let usual =
+            if limits.get(PREPAID) == Some(&Value::Bool(true)) { -1 } else { USUAL_PER_DAY };
+        let most = limits.get("sms_per_day").and_then(Value::as_i64).unwrap_or(usual);
+        let mut count = {
+            let mut all = lock(&self.accepting);
+            *all.entry(account.to_owned()).and_modify(|count| *count += 1).or_insert(1)
+        };
+        let counted = Counted(self, account);
+        let Ok(most) = u64::try_from(most) else { return Ok(counted) };
+        let mut search = Search {
+            kind: Some(Kind::Sms.name().to_owned()),
+            terms: vec![vec![Term::whole(SENT_OUT)]],
+            since_ms: self.outbox.log.now_ms().saturating_sub(86_400_000),
+            ..Search::all(Some(account.to_owned()))
+        };
+        loop {
+            let page = self.outbox.log.page(search.clone()).await?;
+            count += page.lines.len() as u64;
+            match page.next {
+                _ if count > most => return Err(Refused::DailyLimit(most)),
+                Some(next) => search.before = next,
+                None => return Ok(counted),
+            }
+        }
+    }
+}
