@@ -38,7 +38,7 @@ impl Faults {
                     Place::Client => {}
                 }
             }
-            Fault::Crash { place, .. } => {
+            Fault::Crash { place, .. } | Fault::PowerCut { place, .. } => {
                 add(&mut self.down, *place);
                 if let Place::Switch(switch) = place {
                     world.crash_switch(*switch);
@@ -50,7 +50,7 @@ impl Faults {
                     let _ = world.act(*switch, |switch, now| switch.recover_calls(now));
                 }
             }
-            Fault::PowerOff { place } => {
+            Fault::PowerOff { place } | Fault::Destroy { place } => {
                 add(&mut self.down, *place);
                 match place {
                     Place::Node(node) => world.power_off_node(*node),
@@ -102,11 +102,14 @@ impl Faults {
                     return start(world, *place);
                 }
             }
-            Fault::Crash { place, recover } => {
+            Fault::Crash { place, .. } | Fault::PowerCut { place, .. } => {
                 if let Place::Switch(switch) = place
                     && remove(&mut self.down, *place)
                 {
-                    world.restart_switch(*switch, *recover);
+                    world.restart_switch(
+                        *switch,
+                        matches!(fault, Fault::Crash { recover: true, .. }),
+                    );
                 }
             }
             Fault::Pause { place } => {
@@ -122,7 +125,10 @@ impl Faults {
                 on_node(*place, |node| world.set_disk_delay_ms(node, 0));
             }
             Fault::FullDisk { place } => on_node(*place, |node| world.set_disk_full(node, false)),
-            Fault::RestartRouter { .. } | Fault::FlippedBits { .. } | Fault::Recover { .. } => {}
+            Fault::RestartRouter { .. }
+            | Fault::FlippedBits { .. }
+            | Fault::Recover { .. }
+            | Fault::Destroy { .. } => {}
             Fault::Partition { away } => partition(world, away, false),
             Fault::Split { some, others } => split(world, some, others, false),
             Fault::CutOneWay { from, to } => world.set_cut(*from, *to, false),

@@ -22,6 +22,7 @@ mod office;
 mod outsiders;
 mod panics;
 mod planted;
+mod prepaid;
 mod run;
 mod scenario;
 mod speed;
@@ -43,7 +44,9 @@ pub use liveness::{
 pub use log::log_to_stderr;
 pub use network::{LinkQuality, UdpTraffic};
 pub use run::{Report, run};
-pub use scenario::{ClockSetting, Fault, Neighbours, PlantedBug, Scenario, TimedFault, Workload};
+pub use scenario::{
+    ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, TimedFault, Workload,
+};
 pub use speed::{Speed, measure_speed};
 pub use trace::Trace;
 pub use workload::Outcomes;

@@ -54,6 +54,12 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         PlantedBug::ShortDeletes => world.plant_in_documents(fipple_crdt::Planted::ShortDeletes),
         PlantedBug::DoubledMessages => world.plant(Planted::DoublesMessages),
         PlantedBug::ForgedFacts => world.plant(Planted::ForgesFacts),
+        PlantedBug::PaidTwice => world.plant(Planted::PaysEverywhere),
+        PlantedBug::OldPot => world.plant(Planted::TrustsOldPots),
+        PlantedBug::EmptyPot => world.plant(Planted::OpensEmptyPots),
+        PlantedBug::LostInTransit => world.plant(Planted::LosesMoneyInTransit),
+        PlantedBug::UncopiedDebit => world.plant(Planted::ForgetsDebits),
+        PlantedBug::EdgePayment => world.plant(Planted::TrustsEdges),
         // It is the workload that believes them.
         PlantedBug::ForgottenWrites => {}
         // They are in the scripts.
@@ -66,6 +72,15 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::UnpaidCalls
         | PlantedBug::EndlessForwards
         | PlantedBug::ForgottenCallers
+        | PlantedBug::AddedTotals
+        | PlantedBug::NoGuard
+        | PlantedBug::UnlockedPots
+        | PlantedBug::SettledEarlyLegs
+        | PlantedBug::UnservedCalls
+        | PlantedBug::BookedTwice
+        | PlantedBug::ForgottenHolds
+        | PlantedBug::BookedOtherLength
+        | PlantedBug::SweepNeedsNode
         | PlantedBug::ForgottenPosition => {}
     }
 }
@@ -141,7 +156,10 @@ pub(crate) fn plant_in_scripts(
         PlantedBug::IgnoredRefusal | PlantedBug::AppointsAfterLoss => {
             ("fipple_fence.lua", r#"if gate ~= "-" then"#, "if false then".to_owned())
         }
-        _ => return Ok(()),
+        _ => match in_credit(bug) {
+            Some((script, deployed, planted)) => (script, deployed, planted.to_owned()),
+            None => return Ok(()),
+        },
     };
     match scripts.get_mut(script).filter(|text| text.contains(deployed)) {
         Some(text) => *text = text.replacen(deployed, &planted, 1),
@@ -151,6 +169,43 @@ pub(crate) fn plant_in_scripts(
         }
     }
     Ok(())
+}
+
+/// The script, what it says, and what a bug in prepaid credit makes of that.
+fn in_credit(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static str)> {
+    let (pot, credit) = ("fipple_pot.lua", "fipple_credit.lua");
+    Some(match bug {
+        PlantedBug::AddedTotals => {
+            (pot, "math.max(self.taken[switch] or 0, total)", "(self.taken[switch] or 0) + total")
+        }
+        PlantedBug::NoGuard => (pot, "local GUARD = 2", "local GUARD = -1"),
+        PlantedBug::UnlockedPots => (credit, "insert_ifempty/\" .. lock", "insert/\" .. lock"),
+        PlantedBug::SettledEarlyLegs => (
+            pot,
+            "pot.life = pot.life + 1",
+            "pot.life = pot.life + 1 \
+             while pot.holds[1] do pot:settle(pot.holds[1].leg, 1, 'lost', now) end",
+        ),
+        PlantedBug::UnservedCalls => (
+            pot,
+            "local lack = self:extend(hold)",
+            "local lack = argv[0] == 'fipple_credit.lua' and hold.seconds == 0 and 1 \
+             or self:extend(hold)",
+        ),
+        PlantedBug::BookedTwice => (
+            pot,
+            "booking.amount = amount",
+            "booking.amount = amount self.spent = self.spent + amount",
+        ),
+        PlantedBug::ForgottenHolds => (credit, "if time > ends and", "if false and"),
+        PlantedBug::BookedOtherLength => {
+            (credit, "variable_answer_uepoch", "variable_start_uepoch")
+        }
+        PlantedBug::SweepNeedsNode => {
+            (credit, "if not os.rename(folder, folder) then", "if true then")
+        }
+        _ => return None,
+    })
 }
 
 /// Makes the scripts of a switch those of the release before, which cannot take over all calls at
@@ -183,6 +238,11 @@ pub(crate) fn provoked(scenario: &Scenario) -> Scenario {
         Some(PlantedBug::FinalAdoption | PlantedBug::ForgottenCallers) => {
             provoked.workload.patience_s = 600;
         }
+        // Money is on its way for longer, and scripts overlap.
+        Some(PlantedBug::LostInTransit) => {
+            (provoked.network.latency_min_ms, provoked.network.latency_max_ms) = (40, 60);
+        }
+        Some(PlantedBug::UnlockedPots) => provoked.script_pause_ms = 10,
         _ => {}
     }
     provoked

@@ -6,6 +6,7 @@ use std::time::Duration;
 use fipple::cluster::Members;
 use fipple::config::Config as NodeConfig;
 use fipple::documents::CLUSTER_DATABASE;
+use fipple::planted::Planted;
 use fipple::switch::{Fallback, SwitchConfig};
 use fipple_emulator::config::Destination;
 use fipple_emulator::{Binding, Config, Disorder, Time};
@@ -25,6 +26,7 @@ use crate::office::{self, OFFICE_DATABASE, People};
 use crate::outsiders::Outsiders;
 use crate::panics;
 use crate::planted;
+use crate::prepaid::{self, Customer};
 use crate::scenario::{Fault, Scenario};
 use crate::trace::Trace;
 use crate::workload::{Outcomes, Workload};
@@ -96,6 +98,7 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
     let mut neighbours =
         Neighbours::new(scenario.neighbours, seed, full_members.clone(), last_fault);
     let mut history = LongHistory::new(scenario.neighbours.edits_of_one_document, &full_members);
+    let mut customer = Customer::of(scenario, seed, &full_members);
     let mut next_sample = Time(0);
     while world.now() < end && checks.violation().is_none() {
         played.play(&mut world, &mut checks)?;
@@ -107,9 +110,13 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         filing.act(&mut world);
         neighbours.act(&mut world);
         history.act(&mut world);
+        if let Some(Err((rule, what))) = customer.as_mut().map(|it| it.act(&mut world)) {
+            checks.violated(rule, world.now(), what);
+        }
         while let Some(answer) = world.next_answer() {
             workload.answered(&answer);
             people.answered(&answer);
+            customer.iter_mut().for_each(|customer| customer.answered(&answer));
             checks.answered(&answer);
         }
         if world.now() >= next_sample {
@@ -118,6 +125,11 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         }
         world.step(&mut checks);
         note_panics(&world, &mut checks);
+    }
+    if let Some(customer) = customer.as_mut().filter(|_| checks.violation().is_none())
+        && let Err((rule, what)) = customer.at_rest(&mut world)
+    {
+        checks.violated(rule, world.now(), what);
     }
     if checks.violation().is_none() {
         let acknowledged = workload.acknowledged().clone();
@@ -189,7 +201,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             lua_pause_ms: 0..=scenario.script_pause_ms,
             xml_dialplan: xml_dialplan.clone(),
             scripts: scripts.clone(),
-            habits: office::habits(),
+            habits: [office::habits(), prepaid::habits()].concat(),
             destinations: destinations.clone(),
             default_playback: PROMPT,
             ..Config::with_phones(bindings(number, &full_members))
@@ -230,6 +242,10 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
         world.set_clock_drift_ppm(clock.node - 1, clock.drift_ppm);
     }
     scenario.upgraded.iter().for_each(|node| world.upgrade_node(node - 1));
+    if scenario.prepaid.calls_per_100_s > 0 {
+        // Whoever steals an edge takes out its own checks.
+        scenario.edges.iter().for_each(|edge| world.plant_in_node(edge - 1, Planted::TrustsEdges));
+    }
     if let Some(bug) = scenario.planted {
         planted::plant(&mut world, bug);
     }

@@ -253,7 +253,9 @@ impl Workload {
         let outcomes = match answer.purpose {
             Purpose::Command(_) => &mut self.commands,
             Purpose::List => &mut self.listings,
-            Purpose::SetUp(_) | Purpose::Originate(_) | Purpose::Fetch => return,
+            Purpose::SetUp(_) | Purpose::Originate(_) | Purpose::Fetch | Purpose::Credit(_) => {
+                return;
+            }
         };
         outcomes.done += u64::from(matches!(answer.outcome, Ok((200, _))));
     }

@@ -28,7 +28,8 @@ impl Checker for EmergencyCalls {
 
     // The journal reports these calls as ended only when the switch runs again.
     fn faulted(&mut self, _: Time, fault: &Fault, begins: bool) {
-        if let Fault::Crash { place: Place::Switch(crashed), .. } = fault
+        if let Fault::Crash { place: Place::Switch(crashed), .. }
+        | Fault::PowerCut { place: Place::Switch(crashed), .. } = fault
             && begins
         {
             self.waiting.retain(|(switch, _), _| switch != crashed);

@@ -189,6 +189,8 @@ pub(crate) struct Listed {
     pub(crate) uuid: String,
     pub(crate) switch: String,
     pub(crate) owner: Option<String>,
+    #[serde(default)]
+    pub(crate) state: String,
 }
 
 /// A rule that was broken.

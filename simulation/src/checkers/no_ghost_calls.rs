@@ -40,6 +40,11 @@ fn check_listed(
     for listed in channels.values() {
         let number =
             listed.switch.strip_prefix("fs").and_then(|number| number.parse::<usize>().ok());
+        // Nodes cannot know whether a switch is destroyed or only cut off.
+        let is_destroyed = number.is_some_and(|it| rest.world.switch(it.wrapping_sub(1)).is_none());
+        if is_destroyed && listed.state == "unreachable" {
+            continue;
+        }
         let life =
             number.and_then(|number| Life::of(rest.world, number.checked_sub(1)?, &listed.uuid));
         if life.is_none_or(|life| {

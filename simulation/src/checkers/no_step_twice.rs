@@ -126,10 +126,13 @@ impl Checker for NoStepTwice {
 
     fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
         match fault {
-            Fault::Crash { place: Place::Switch(switch), .. } if begins => {
+            Fault::Crash { place: Place::Switch(switch), .. }
+            | Fault::PowerCut { place: Place::Switch(switch), .. }
+                if begins =>
+            {
                 self.crashes.insert(*switch, at);
             }
-            Fault::Crash { .. } | Fault::Recover { .. } => {}
+            Fault::Crash { .. } | Fault::PowerCut { .. } | Fault::Recover { .. } => {}
             _ => self.disturbances.faulted(at, fault, begins),
         }
     }

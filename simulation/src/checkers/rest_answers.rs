@@ -27,8 +27,8 @@ impl Checker for RestAnswers {
     }
 
     fn answered(&mut self, answer: &RestAnswer) -> Verdict {
-        if matches!(answer.purpose, Purpose::Originate(_)) {
-            // It fails with the phone.
+        if matches!(answer.purpose, Purpose::Originate(_) | Purpose::Credit(_)) {
+            // It fails with the phone, or with a switch that is gone for good.
             return Ok(());
         }
         // A call may be over before a command comes, which is no server's fault.

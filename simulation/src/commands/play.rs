@@ -40,7 +40,7 @@ impl PlayArguments {
     pub(crate) fn scenario(&self, seed: u64) -> Result<Scenario, Error> {
         let mut scenario = match &self.scenario {
             Some(path) => {
-                let mut scenario = Scenario::from_file(path)?;
+                let mut scenario = Scenario::from_file(path)?.drawn(seed);
                 scenario.nodes = self.nodes.unwrap_or(scenario.nodes);
                 scenario.switches = self.switches.unwrap_or(scenario.switches);
                 scenario

@@ -56,6 +56,8 @@ pub enum Purpose {
     Originate(String),
     /// A question about a phone, with the name and the password of the first switch.
     Fetch,
+    /// Something about prepaid credit, by its number in the customer's list.
+    Credit(usize),
 }
 
 /// What became of a request.

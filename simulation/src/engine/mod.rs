@@ -341,6 +341,18 @@ impl World {
         site.crashed = Some(host);
     }
 
+    /// Replaces or removes a file in the storage folder of a switch that has crashed.
+    pub(crate) fn set_file_of_crashed_switch(
+        &mut self,
+        switch: usize,
+        name: &str,
+        text: Option<String>,
+    ) {
+        if let Some(host) = self.switches.get_mut(switch).and_then(|site| site.crashed.as_mut()) {
+            host.act(self.now, |switch, _| switch.set_stored_file(name, text));
+        }
+    }
+
     /// Starts a switch again that has crashed: another Core-UUID, and those of its calls that come
     /// back if they are to. One that was not crashed, or was killed since, is started anew.
     pub fn restart_switch(&mut self, switch: usize, recover: bool) {
@@ -410,6 +422,11 @@ impl World {
     /// From their next start on all nodes have this bug.
     pub(crate) fn plant(&mut self, planted: Planted) {
         self.nodes.iter_mut().for_each(|node| node.plant(planted));
+    }
+
+    /// The same for one node.
+    pub(crate) fn plant_in_node(&mut self, node: usize, planted: Planted) {
+        self.with_node(node, |host, _, _| host.plant(planted));
     }
 
     /// From their next start on the documents of all nodes have this bug.

@@ -61,6 +61,18 @@ pub enum Fault {
         /// Whether the answered calls come back, as with `sofia recover`.
         recover: bool,
     },
+    /// The same without recovery, and the switch's disk lacks the last changes of prepaid credit.
+    PowerCut {
+        /// A switch.
+        place: Place,
+        /// How far back the file goes, in milliseconds.
+        lost_ms: u64,
+    },
+    /// A switch is destroyed with its disk. Nobody repairs it: the operator writes it off.
+    Destroy {
+        /// A switch.
+        place: Place,
+    },
     /// Somebody runs `sofia recover` on a switch that has crashed and runs again. This needs no
     /// repair.
     Recover {
@@ -169,6 +181,8 @@ impl Fault {
                 needs(matches!(place, Place::Node(_)), &what)
             }
             Self::Crash { place, .. }
+            | Self::PowerCut { place, .. }
+            | Self::Destroy { place }
             | Self::Recover { place }
             | Self::SlowSwitch { place, .. } => {
                 let what = format!("this kind of fault needs a switch, not {place}");
@@ -218,6 +232,8 @@ impl Fault {
             | Self::Stop { place }
             | Self::Pause { place }
             | Self::Crash { place, .. }
+            | Self::PowerCut { place, .. }
+            | Self::Destroy { place }
             | Self::Recover { place }
             | Self::SlowSwitch { place, .. }
             | Self::SlowDisk { place, .. }

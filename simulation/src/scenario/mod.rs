@@ -1,5 +1,6 @@
 //! Scenarios: the machines, the workload and the faults of a run, from a TOML file or a seed.
 
+mod credit;
 mod fault;
 mod shapes;
 mod swarm;
@@ -15,6 +16,7 @@ use crate::error::Error;
 use crate::network::LinkQuality;
 use crate::network::links::LATENCY_MAX_MS;
 
+pub use credit::Prepaid;
 pub use fault::{Fault, TimedFault};
 use swarm::swarm;
 
@@ -76,6 +78,8 @@ pub struct Scenario {
     pub workload: Workload,
     /// What other tenants do.
     pub neighbours: Neighbours,
+    /// What a customer with prepaid credit does.
+    pub prepaid: Prepaid,
     /// Nodes whose clocks are off from the start.
     pub clocks: Vec<ClockSetting>,
     /// What breaks, and when.
@@ -232,6 +236,36 @@ pub enum PlantedBug {
     ForgottenCallers,
     /// Members change what others have signed about themselves, and nodes believe it
     ForgedFacts,
+    /// A pot adds up the totals that it takes, instead of keeping the largest
+    AddedTotals,
+    /// Each pot gets all payments
+    PaidTwice,
+    /// Prepaid legs end at their last paid second, without a reserve for the scheduler
+    NoGuard,
+    /// Two scripts can change a pot at once
+    UnlockedPots,
+    /// After a power cut, a pot opens with its old file
+    OldPot,
+    /// A pot whose file is missing opens empty
+    EmptyPot,
+    /// Opening a pot settles the legs that are running
+    SettledEarlyLegs,
+    /// Money that arrives in a pot is not reserved for the calls that wait for it
+    UnservedCalls,
+    /// A leg is booked twice
+    BookedTwice,
+    /// The hold of a leg that died with its switch is never settled
+    ForgottenHolds,
+    /// Money on its way to a switch is lost when that switch is written off
+    LostInTransit,
+    /// A debit is paid out although no node has a copy of the pot
+    UncopiedDebit,
+    /// A pot books another length than the leg's record has
+    BookedOtherLength,
+    /// After a crash, prepaid legs get no timers until a node is attached
+    SweepNeedsNode,
+    /// Full members accept a payment that an edge has written
+    EdgePayment,
 }
 
 impl Default for Scenario {
@@ -253,6 +287,7 @@ impl Default for Scenario {
             script_pause_ms: 0,
             workload: Workload::default(),
             neighbours: Neighbours::default(),
+            prepaid: Prepaid::default(),
             clocks: Vec::new(),
             faults: Vec::new(),
         }
@@ -324,6 +359,7 @@ impl Scenario {
 
     fn check_numbers(&self) -> Result<(), String> {
         within("nodes", self.nodes as u64, 1..=NODES_MAX as u64)?;
+        self.prepaid.rates().try_for_each(|(name, rate)| within(name, rate, 0..=PER_100_S_MAX))?;
         // The first node creates the cluster and lets the others join.
         self.edges
             .iter()

@@ -93,6 +93,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         script_pause_ms,
         workload,
         neighbours: super::Neighbours::default(),
+        prepaid: super::Prepaid::default(),
         clocks,
         faults: troubles,
     }

@@ -1,0 +1,310 @@
+//! The rules of prepaid credit.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use fipple::Node;
+use fipple_emulator::ledger::CallRecord;
+use fipple_emulator::{Switch, Time};
+
+use super::TICK;
+use super::bank::{Bank, millionths};
+use super::losses::{self, Loss, is_calm};
+use super::pots::{FILE, Pot};
+use super::shop::{DATABASE, Price};
+use crate::clock::EPOCH;
+use crate::engine::{Place, World};
+use crate::scenario::{Scenario, TimedFault};
+
+/// The name of a rule that was broken, and what was seen.
+pub(super) type Broken = (&'static str, String);
+
+const OVERSPENT: &str = "credit is not overspent";
+const REFUSED: &str = "calls get the credit within reach";
+const LOST: &str = "no credit is lost";
+const PRICES: &str = "records have the booked prices";
+const OUTLIVED: &str = "no leg outlives its credit";
+
+/// For how long a new call looks for money, and a running one.
+const NEW_CALL_LOOKS: Duration = Duration::from_secs(3);
+const RUNNING_CALL_LOOKS: Duration = Duration::from_secs(15);
+
+/// How long a switch may take to find a leg without a timer, or a hold without a leg.
+const SWEEP_S: u64 = 12;
+
+/// A leg to the carrier that was answered, as the carrier sees it.
+struct Leg {
+    switch: usize,
+    price: &'static Price,
+    /// Each second that has begun.
+    seconds: u64,
+    /// The most that its pot has ever reserved for it.
+    paid_seconds: u64,
+    /// When it was last seen alive.
+    seen: Time,
+    /// When it came back after a crash, if it did.
+    recovered: Option<Time>,
+    is_down: bool,
+}
+
+impl Leg {
+    fn new(switch: usize, price: &'static Price, seen: Time) -> Self {
+        Self { switch, price, seconds: 0, paid_seconds: 0, seen, recovered: None, is_down: false }
+    }
+}
+
+/// What one switch's file was, and since when.
+#[derive(Default)]
+struct Disk {
+    versions: VecDeque<(Time, Option<String>)>,
+    pot: Pot,
+    /// What the file is when the switch runs again.
+    after_power_cut: Option<Option<String>>,
+}
+
+/// Everything that was seen in one run.
+pub(super) struct Audit {
+    faults: Vec<TimedFault>,
+    losses: Vec<Loss>,
+    /// What the losses may cost the operator.
+    allowance: u64,
+    disks: Vec<Disk>,
+    legs: BTreeMap<String, Leg>,
+    /// The free money in all pots that are running, lately.
+    free: VecDeque<(Time, u64)>,
+    /// Calls that ended for lack of money, and were judged.
+    judged: Vec<String>,
+}
+
+fn check(holds: bool, rule: &'static str, what: impl FnOnce() -> String) -> Result<(), Broken> {
+    if holds { Ok(()) } else { Err((rule, what())) }
+}
+
+impl Audit {
+    pub(super) fn new(scenario: &Scenario) -> Self {
+        Self {
+            faults: scenario.faults.clone(),
+            losses: losses::all(scenario),
+            allowance: 0,
+            disks: (0..scenario.switches).map(|_| Disk::default()).collect(),
+            legs: BTreeMap::new(),
+            free: VecDeque::new(),
+            judged: Vec::new(),
+        }
+    }
+
+    /// Notes each change of a pot, and sets files back after a power cut.
+    pub(super) fn follow_disks(&mut self, world: &mut World) {
+        let now = world.now();
+        for (number, disk) in self.disks.iter_mut().enumerate() {
+            let losses = || self.losses.iter().filter(move |loss| loss.switch == number);
+            let Some(switch) = world.switch(number) else {
+                let cut =
+                    losses().filter(|loss| loss.window.end <= now).max_by_key(|it| it.window.end);
+                if let Some(Loss { lost_ms: Some(lost_ms), window, .. }) = cut
+                    && now < window.end + Duration::from_millis(200)
+                {
+                    let back = Time(window.end.0.saturating_sub(lost_ms * 1_000));
+                    let older = disk.versions.iter().rfind(|(since, _)| *since <= back);
+                    disk.after_power_cut = Some(older.and_then(|(_, text)| text.clone()));
+                }
+                continue;
+            };
+            let text = switch.stored_file(FILE);
+            if disk.versions.back().is_some_and(|(_, last)| last.as_deref() == text) {
+                continue;
+            }
+            let pot = Pot::read(text.unwrap_or_default());
+            let at_risk =
+                losses().filter(|loss| (loss.window.start..=loss.window.end).contains(&now));
+            self.allowance += at_risk.map(|loss| loss.risk(&disk.pot, &pot)).max().unwrap_or(0);
+            disk.versions.push_back((now, text.map(str::to_owned)));
+            let calls = switch.ledger();
+            for (uuid, hold) in pot.holds.iter().filter(|(_, hold)| hold.answered > 0) {
+                let call = calls.call(uuid).filter(|call| call.answered.is_some());
+                if let Some(price) = call.and_then(|call| Price::of(&call.destination)) {
+                    let leg = self.legs.entry(uuid.clone()).or_insert(Leg::new(number, price, now));
+                    leg.paid_seconds = leg.paid_seconds.max(hold.seconds);
+                }
+            }
+            disk.pot = pot;
+        }
+        for (number, disk) in self.disks.iter_mut().enumerate() {
+            if let Some(text) = disk.after_power_cut.take() {
+                world.set_file_of_crashed_switch(number, FILE, text);
+            }
+        }
+    }
+
+    /// Checks the rules that hold at every moment.
+    pub(super) fn look(&mut self, world: &World, bank: &Bank) -> Result<(), Broken> {
+        let now = world.now();
+        let running = (0..self.disks.len()).filter_map(|at| Some((at, world.switch(at)?)));
+        let running: Vec<_> = running.collect();
+        self.free.push_back((now, running.iter().map(|(at, _)| self.disks[*at].pot.free()).sum()));
+        self.free.retain(|(at, _)| *at + 2 * RUNNING_CALL_LOOKS > now);
+        for leg in self.legs.values_mut().filter(|leg| now < leg.seen + 2 * TICK) {
+            leg.is_down |= world.switch(leg.switch).is_none();
+        }
+        for (number, switch) in running {
+            for call in switch.ledger().calls() {
+                let Some(price) = Price::of(&call.destination) else { continue };
+                if call.outbound {
+                    self.follow_leg((number, switch), call, price, now)?;
+                }
+                self.judge_refusal((number, switch), call, price, now)?;
+            }
+        }
+        let (cost, has) = (self.cost(), bank.paid - bank.debited().min(bank.paid));
+        check(cost <= has + self.allowance, OVERSPENT, || {
+            format!("calls have cost {cost} of {has}; lost disks excuse {}", self.allowance)
+        })
+    }
+
+    /// What the carrier charges. Time that a switch was down for too long is the operator's loss.
+    fn cost(&self) -> u64 {
+        let seconds = |leg: &Leg| match leg.is_down || leg.recovered.is_some() {
+            true => leg.seconds.min(leg.paid_seconds),
+            false => leg.seconds,
+        };
+        self.legs.values().map(|leg| leg.price.of_seconds(seconds(leg))).sum()
+    }
+
+    fn follow_leg(
+        &mut self,
+        (number, switch): (usize, &Switch),
+        call: &CallRecord,
+        price: &'static Price,
+        now: Time,
+    ) -> Result<(), Broken> {
+        let Some(answered) = call.answered else { return Ok(()) };
+        let leg = self.legs.entry(call.uuid.to_string()).or_insert(Leg::new(number, price, now));
+        let until = call.ended.unwrap_or(switch.now());
+        leg.seconds = (until.micros_since(answered) / 1_000).div_ceil(1_000);
+        if call.ended.is_some() {
+            return Ok(());
+        }
+        leg.seen = now;
+        if std::mem::take(&mut leg.is_down) {
+            leg.recovered = Some(now);
+        }
+        // A leg that comes back after its paid time has no timer until the switch finds it.
+        let back_s = leg.recovered.map(|since| now.micros_since(since) / 1_000_000);
+        let is_excused =
+            back_s.is_some_and(|it| it < SWEEP_S && leg.seconds + 3 >= leg.paid_seconds + it);
+        check(leg.seconds <= leg.paid_seconds || is_excused, OUTLIVED, || {
+            let (uuid, place) = (&call.uuid, Place::Switch(number));
+            format!("leg {uuid} on {place} is in second {} of {}", leg.seconds, leg.paid_seconds)
+        })
+    }
+
+    /// Checks a call that was refused or ended for lack of money.
+    fn judge_refusal(
+        &mut self,
+        (number, switch): (usize, &Switch),
+        call: &CallRecord,
+        price: &Price,
+        now: Time,
+    ) -> Result<(), Broken> {
+        let told = call.executions.iter().find(|run| run.argument.contains("account_balance"));
+        let (at, looks, need) = match (told, self.legs.get(&*call.uuid)) {
+            (Some(told), _) => (told.started, NEW_CALL_LOOKS, price.of_seconds(3)),
+            (None, Some(leg)) if call.cause == "ALLOTTED_TIMEOUT" => {
+                let paid = leg.paid_seconds;
+                let need = price.of_seconds(paid + 1) - price.of_seconds(paid);
+                (call.ended.unwrap_or(switch.now()), RUNNING_CALL_LOOKS, need)
+            }
+            _ => return Ok(()),
+        };
+        if self.judged.iter().any(|uuid| *uuid == *call.uuid) {
+            return Ok(());
+        }
+        self.judged.push(call.uuid.to_string());
+        let ago = switch.now().micros_since(at);
+        let window = Time(now.0.saturating_sub(ago + looks.as_micros() as u64))..Time(now.0 - ago);
+        let free = self.free.iter().filter(|(at, _)| window.contains(at)).map(|(_, free)| *free);
+        let least = free.min().unwrap_or(0);
+        check(least < need || !is_calm(&self.faults, &window), REFUSED, || {
+            format!(
+                "call {} on {} needs {need}, and {least} was free",
+                call.uuid,
+                Place::Switch(number)
+            )
+        })
+    }
+
+    /// Checks the rules for the end of a run.
+    pub(super) fn at_rest(&self, world: &mut World, bank: &Bank) -> Result<(), Broken> {
+        check(!self.legs.is_empty() || bank.paid == 0 || !self.judged.is_empty(), REFUSED, || {
+            "no call was connected or refused".to_owned()
+        })?;
+        if let Some(path) = bank.unconfirmed() {
+            return Err((LOST, format!("no node has confirmed the request to {path}")));
+        }
+        let list = async |node: &Node| node.documents().list(DATABASE, None, usize::MAX).await.ok();
+        let documents = world.ask(0, list).flatten().unwrap_or_default();
+        let fields = documents.iter().map(|document| document.fields());
+        let lost = fields.filter(|fields| fields["pvt_type"] == "write_off");
+        let lost: Vec<_> = lost.filter_map(|it| Some(Pot::read(it["pot"].as_str()?))).collect();
+        let living = self.disks.iter().enumerate().filter(|(at, _)| world.switch(*at).is_some());
+        let living: Vec<_> = living.map(|(_, disk)| &disk.pot).collect();
+        let now_s = EPOCH.as_secs() + world.now().0 / 1_000_000;
+        for (leg, hold) in living.iter().flat_map(|pot| &pot.holds) {
+            let may_return = now_s < hold.answered + hold.seconds + SWEEP_S;
+            check(may_return, LOST, || format!("leg {leg} is gone, and still holds money"))?;
+        }
+        let sum = |of: fn(&Pot) -> u64| living.iter().map(|pot| of(pot)).sum::<u64>();
+        let came = sum(|pot| pot.paid + pot.taken) + lost.iter().map(Pot::used).sum::<u64>();
+        let (has, paid) = (came as i64 - sum(|pot| pot.given) as i64, bank.paid);
+        let is_excused = has > paid as i64 && has <= (paid + self.allowance) as i64;
+        check(has == paid as i64 || is_excused, LOST, || format!("the pots have {has} of {paid}"))?;
+        let all = || living.iter().copied().chain(&lost);
+        let (withdrawn, debited) = (all().map(|pot| pot.withdrawn).sum::<u64>(), bank.debited());
+        let is_excused = withdrawn < debited && self.losses.iter().any(|loss| !loss.is_alone);
+        check(withdrawn == debited || is_excused, LOST, || {
+            format!("the pots know of {withdrawn} in debits, and {debited} were paid out")
+        })?;
+        // A leg that dies with its switch pays what it has held.
+        let most = |leg: &Leg| match self.is_near_fault(leg) {
+            true => leg.price.of_seconds(leg.paid_seconds),
+            false => leg.price.of_seconds(leg.seconds),
+        };
+        let (least, most) =
+            (self.cost().saturating_sub(self.allowance), self.legs.values().map(most).sum());
+        let spent: u64 = all().map(|pot| pot.spent + pot.held).sum();
+        self.compare_records(bank)?;
+        check((least..=most).contains(&spent), LOST, || {
+            format!("the pots have booked {spent} for calls that cost {least} to {most}")
+        })
+    }
+
+    /// Whether a leg died with its switch, or its end may have been lost with it.
+    fn is_near_fault(&self, leg: &Leg) -> bool {
+        let (last, end) = (leg.seen, leg.seen + Duration::from_millis(300));
+        let is_lost = |loss: &Loss| {
+            loss.switch == leg.switch && end >= loss.window.start && last <= loss.window.end
+        };
+        let has_crashed = |timed: &TimedFault| {
+            timed.fault.places() == [Place::Switch(leg.switch)]
+                && (last..end).contains(&Time(timed.at_ms * 1_000))
+        };
+        self.losses.iter().any(is_lost) || self.faults.iter().any(has_crashed)
+    }
+
+    fn compare_records(&self, bank: &Bank) -> Result<(), Broken> {
+        let [ledger, records] = bank.ledger_and_records();
+        for (uuid, _) in self.legs.iter().filter(|(_, leg)| !self.is_near_fault(leg)) {
+            let entries = ledger.iter().filter(|entry| entry["id"] == **uuid);
+            let booked: Vec<_> = entries.map(|entry| millionths(&entry["amount"])).collect();
+            let record = records.iter().find(|record| record["uuid"] == **uuid);
+            // A record can be lost with a switch's disk before a node has collected it.
+            let price = record.and_then(|record| record.get("price")).map(millionths);
+            check(
+                booked.len() == 1 && price.is_none_or(|price| price == booked[0]),
+                PRICES,
+                || format!("the record of leg {uuid} has {price:?}, and the ledger {booked:?}"),
+            )?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,82 @@
+//! How much money a switch may lose with its disk: what no two nodes can have had a copy of.
+
+use std::ops::Range;
+
+use fipple_emulator::Time;
+
+use super::pots::Pot;
+use super::shop::Price;
+use crate::engine::Place;
+use crate::scenario::{Fault, Scenario, TimedFault};
+
+/// How long a change takes to reach two nodes, in milliseconds.
+const COPIED_MS: u64 = 1_000;
+
+/// How long a cluster takes to settle after a fault, in milliseconds.
+const SETTLED_MS: u64 = 12_000;
+
+/// A fault that takes changes of a pot with it.
+pub(super) struct Loss {
+    pub(super) switch: usize,
+    /// When changes may be lost. It ends with the beginning of the fault.
+    pub(super) window: Range<Time>,
+    /// How far a power cut sets the file back, in milliseconds; none if the file is gone.
+    pub(super) lost_ms: Option<u64>,
+    /// Whether nothing else was wrong, so that nodes could keep their copies.
+    pub(super) is_alone: bool,
+}
+
+/// When a fault and its aftermath last, in milliseconds.
+fn span(timed: &TimedFault) -> Range<u64> {
+    timed.at_ms..timed.at_ms + timed.for_ms + SETTLED_MS
+}
+
+/// Whether the cluster is undisturbed for the whole of this time.
+pub(super) fn is_calm(faults: &[TimedFault], time: &Range<Time>) -> bool {
+    let apart =
+        |span: Range<u64>| span.end * 1_000 < time.start.0 || span.start * 1_000 > time.end.0;
+    faults.iter().map(span).all(apart)
+}
+
+/// The losses of a scenario.
+pub(super) fn all(scenario: &Scenario) -> Vec<Loss> {
+    let loss = |timed: &TimedFault| {
+        let (switch, lost_ms) = match timed.fault {
+            Fault::PowerCut { place: Place::Switch(switch), lost_ms } => (switch, Some(lost_ms)),
+            Fault::Kill { place: Place::Switch(switch) }
+            | Fault::PowerOff { place: Place::Switch(switch) }
+            | Fault::Destroy { place: Place::Switch(switch) } => (switch, None),
+            _ => return None,
+        };
+        let others = || scenario.faults.iter().filter(|other| *other != timed).map(span);
+        let mut since_ms = timed.at_ms;
+        while let Some(earlier) = others().find(|it| it.start < since_ms && it.end >= since_ms) {
+            since_ms = earlier.start;
+        }
+        let own = span(timed);
+        let is_alone = others().all(|other| other.end < own.start || other.start > own.end);
+        since_ms = match lost_ms {
+            Some(lost_ms) if !is_alone => timed.at_ms.saturating_sub(lost_ms),
+            _ => since_ms,
+        };
+        let window = Time(since_ms.saturating_sub(COPIED_MS) * 1_000)..Time(timed.at_ms * 1_000);
+        Some(Loss { switch, window, lost_ms, is_alone })
+    };
+    scenario.faults.iter().filter_map(loss).collect()
+}
+
+impl Loss {
+    /// What may be spent twice if this change of the pot is lost. A give and a debit count only
+    /// after two nodes have them, so these are safe unless nodes fail too.
+    pub(super) fn risk(&self, before: &Pot, after: &Pot) -> u64 {
+        let talks = |pot: &Pot, leg: &String| {
+            let hold = pot.holds.get(leg).filter(|hold| hold.answered > 0);
+            hold.and_then(|hold| Some(Price::of(&hold.number)?.of_seconds(hold.seconds)))
+                .unwrap_or(0)
+        };
+        let legs =
+            after.holds.keys().map(|leg| talks(after, leg).saturating_sub(talks(before, leg)));
+        let gone = |pot: &Pot| pot.given + pot.withdrawn;
+        legs.sum::<u64>() + if self.is_alone { 0 } else { gone(after).saturating_sub(gone(before)) }
+    }
+}
