@@ -5,8 +5,11 @@ import { Calls } from "./pages/calls.js";
 import { Carriers } from "./pages/carriers.js";
 import { Charges } from "./pages/charges.js";
 import { Conferences } from "./pages/conferences.js";
+import { Credit } from "./pages/credit.js";
 import { Email } from "./pages/email.js";
+import { Faxes } from "./pages/faxes.js";
 import { FirstRun } from "./pages/first-run.js";
+import { Fraud } from "./pages/fraud.js";
 import { Greetings } from "./pages/greetings.js";
 import { Groups } from "./pages/groups.js";
 import { Home } from "./pages/home.js";
@@ -23,6 +26,7 @@ import { People } from "./pages/people.js";
 import { Phones } from "./pages/phones.js";
 import { Prices } from "./pages/prices.js";
 import { Queues, Wallboard } from "./pages/queues.js";
+import { Texts } from "./pages/texts.js";
 import { Updates } from "./pages/updates.js";
 import { Webhooks } from "./pages/webhooks.js";
 import { Frame, Silence } from "./parts/frame.js";
@@ -51,12 +55,16 @@ function pages() {
     { path: "/hours", icon: "clock", name: t`Hours`, Content: Hours },
     { path: "/greetings", icon: "sound", name: t`Greetings`, Content: Greetings },
     { path: "/messages", icon: "voicemail", name: t`Messages`, Content: Messages },
+    { path: "/texts", icon: "text", name: t`Text messages`, Content: Texts },
+    { path: "/faxes", icon: "fax", name: t`Faxes`, Content: Faxes },
     { path: "/groups", icon: "group", name: t`Groups`, Content: Groups },
     { path: "/queues", icon: "queue", name: t`Queues`, Content: Queues },
     { path: "/conferences", icon: "room", name: t`Conferences`, Content: Conferences },
     { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },
     { path: "/prices", icon: "price", name: t`Prices`, Content: Prices },
     { path: "/charges", icon: "sum", name: t`Charges`, Content: Charges },
+    { path: "/credit", icon: "coin", name: t`Credit`, Content: Credit },
+    { path: "/fraud", icon: "shield", name: t`Fraud`, Content: Fraud },
     { path: "/webhooks", icon: "hook", name: t`Webhooks`, Content: Webhooks },
     { path: "/office", icon: "office", name: t`Office`, Content: Office },
     ...(isOperator() ? system.map((page) => ({ ...page, isSystem: true })) : []),

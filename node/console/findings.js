@@ -26,6 +26,8 @@ const buttons = () => ({
   conflicts: { text: t`Decide`, href: "/machines" },
   email: { text: t`Open Email`, href: "/email" },
   webhook: { text: t`Open Webhooks`, href: "/webhooks" },
+  fraud: { text: t`Open Fraud`, href: "/fraud" },
+  smsc: { text: t`Open Carriers`, href: "/carriers" },
   https: { text: t`Open HTTPS`, href: "/https" },
   https_port: { text: t`Open HTTPS`, href: "/https" },
 });

@@ -39,6 +39,8 @@ export async function eventually(what, check, seconds = 40) {
 export class Lab {
   folder = mkdtempSync(join(tmpdir(), "fipple-console-"));
   nodes = [];
+  /** What a test has started by itself, and has to end. */
+  afterwards = [];
   #processes = [];
   #switch;
   #real;
@@ -119,8 +121,20 @@ export class Lab {
     this.#switch = this.spawn("switch", CONSOLE_SIMULATOR, words);
   }
 
+  /** The node that has a TCP connection from this port. */
+  nodeWithPort(port) {
+    const hex = port.toString(16).toUpperCase().padStart(4, "0");
+    const rows = readFileSync("/proc/net/tcp", "utf8").split("\n");
+    const own = rows.map((row) => row.trim().split(/\s+/)).filter((row) => row[1]?.endsWith(hex));
+    return this.nodes.find(({ process: { pid } }) => {
+      const files = execFileSync("ls", ["-l", `/proc/${pid}/fd`]).toString();
+      return own.some((row) => files.includes(`socket:[${row[9]}]`));
+    });
+  }
+
   /** After a failure, the logs stay. */
   async stop(hasPassed) {
+    this.afterwards.forEach((end) => end());
     await Promise.all(this.#processes.map(kill));
     if (hasPassed) rmSync(this.folder, { recursive: true });
     else console.log(`logs and pictures: ${this.folder}`);

@@ -30,6 +30,7 @@ const SOURCES = [
   "https/schedule.rs",
   "https/stored.rs",
   "notices/deliveries.rs",
+  "notices/fraud.rs",
   "notices/https.rs",
   "notices/machine.rs",
   "notices/members.rs",
@@ -68,7 +69,7 @@ export function ofNode() {
       .split("#[cfg(test)]")[0]
       .replace(/^\s*\/\/.*$/gm, "")
       // Neither the log nor commands for the switch reach the console.
-      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*|"(sofia|hash|hash_dump) .*"/g, "")
+      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*|"(sofia|hash|hash_dump|lua|uuid_kill) .*"/g, "")
       .replaceAll(`'"'`, "");
     return [...code.matchAll(/"((?:\\[^]|[^"\\])*)"/g)].map(([, text]) => {
       const plain = text.replace(/\\\n\s*/g, "").replaceAll('\\"', '"');

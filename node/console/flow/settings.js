@@ -1,4 +1,5 @@
 // The settings of one step.
+import { entriesIn } from "../documents.js";
 import { ConferenceForm } from "../forms/conference.js";
 import { GreetingForm } from "../forms/greeting.js";
 import { GroupForm } from "../forms/group.js";
@@ -37,6 +38,12 @@ export function Settings(setting) {
   if (id === "record") {
     return html`<${Check} label=${t`Tell the caller`} isOn=${step.data.announce}
       toggle=${(announce) => set({ announce })} />`;
+  }
+  if (id === "fax") {
+    return html`
+      <label class="field">${t`Email addresses that get it`}
+        <input type="email" multiple value=${step.data.emails?.join(", ") ?? ""}
+          onChange=${(event) => set({ emails: entriesIn(event.target.value) })} /></label>`;
   }
   if (id) return undefined;
   return html`

@@ -125,6 +125,18 @@ export const kinds = () => ({
     title: (step, things) => t`Take a message for ${named(step, things)}`,
     does: (step, things) => t`leaves a message for ${named(step, things)}`,
   },
+  fax: {
+    modules: ["receive_fax"],
+    data: { emails: [] },
+    icon: "fax",
+    tone: "talk",
+    isLast: true,
+    name: t`Receive a fax`,
+    about: t`As a PDF, here and by email`,
+    title: () => t`Receive a fax`,
+    detail: ({ data }) => data.emails?.join(", "),
+    says: () => t`a fax is received`,
+  },
   play: {
     modules: ["play"],
     fits: ({ data }) => !data.id?.includes("://"),

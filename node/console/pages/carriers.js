@@ -1,6 +1,7 @@
 // Who connects the office with the public telephone network.
 import { ask } from "../api.js";
 import { ensureCallflow, entriesIn, reread, save, useDocuments } from "../documents.js";
+import { SmscFields, hostAndPort, smscIn } from "../forms/smsc.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
@@ -40,7 +41,7 @@ export function Carriers({ id }) {
   const rowOf = (/** @type {Doc} */ carrier) => {
     const states = gateways.filter(({ resource_id }) => resource_id === carrier.id).map(stateOf);
     const [tone, state] = states.find(([own]) => own !== "good") ?? states[0] ?? [];
-    return { about: carrier.gateways?.[0]?.server, tone, state };
+    return { about: carrier.gateways?.[0]?.server ?? carrier.smpp?.server, tone, state };
   };
   return html`
     <${Collection} path="/carriers" id=${id} title=${t`Carriers`} rowOf=${rowOf}
@@ -90,7 +91,8 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
   const setEmergencies = (/** @type {string | null} */ name) =>
     ask("PATCH", storedPath(account.id), { pvt_emergency_gateway: name });
   const submit = async (/** @type {Record<string, any>} */ values) => {
-    const [, server, port] = /^(?:sips?:)?\[?(.*?)\]?(?::(\d+))?$/.exec(values.server.trim());
+    const [{ server, port }, smpp] = [hostAndPort(values.server), smscIn(values)];
+    if (!server && !smpp) throw new Error(t`Enter a server for calls, or a host for SMS.`);
     const username = values.username.trim() || undefined;
     const password = username && (values.password || gateway.password);
     const [invite_format, caller_id_format] = FORMATS.map((name) => values[name] || undefined);
@@ -101,12 +103,13 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
       caller_id_number: values.caller_id_number.replace(/\(0\)|[^+\d]/g, "") || null,
       name: values.name,
       enabled: values.enabled,
-      gateways: [own, ...others],
+      gateways: server ? [own, ...others] : others,
+      smpp: smpp ?? (carrier?.smpp && null),
     };
     const written = await save("resources", id.current, fields);
     id.current = written.id;
     await ensureCallflow("no_match", "Outside", { module: "resources", data: {} });
-    if (isOperator()) {
+    if (isOperator() && (server || takesEmergencies)) {
       const allowed = new Set([...entriesIn(values.addresses), ...(username ? [] : [server])]);
       await ask("PATCH", storedPath(written.id), { pvt_addresses: [...allowed] });
       const states = await ask("GET", below("resources/status"));
@@ -127,7 +130,7 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
   return html`
     <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
       <${Field} name="name" label=${t`Name`} initial=${carrier?.name} required first=${!carrier} />
-      <${Field} name="server" label=${t`Server`} initial=${present} required
+      <${Field} name="server" label=${t`Server`} initial=${present}
         hint=${t`Your carrier may call it the registrar or the SIP domain.`} />
       <div class="pair">
         <${Field} name="username" label=${t`Username`} initial=${gateway.username}
@@ -150,6 +153,7 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
       <${Field} name="enabled" type="checkbox" label=${t`Use this carrier`}
         initial=${carrier?.enabled !== false} />
       <${OutboundFields} carrier=${carrier ?? {}} gateway=${gateway} />
+      <${SmscFields} smpp=${carrier?.smpp} />
     </${Form}>`;
 }
 

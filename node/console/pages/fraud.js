@@ -1,0 +1,65 @@
+// The fraud alarm, and what raises it.
+import { ask } from "../api.js";
+import { entriesIn } from "../documents.js";
+import { Field, Form, Refused, useAction } from "../parts/form.js";
+import { Waiting } from "../parts/layers.js";
+import { below, isAbove } from "../session.js";
+import { refresh, useAnswer, useData } from "../store.js";
+import { html } from "../ui.js";
+import { capital, t, told } from "../words.js";
+
+/** The limits, with what counts without them. Keep in line with node/src/notices/fraud.rs. */
+const limits = () => [
+  ["calls", 50, t`Most outside calls at once`],
+  ["calls_abroad", 8, t`Most calls abroad at once`],
+  ["calls_to_new_destinations", 4, t`Most calls to new countries in 15 minutes`],
+];
+
+export function Fraud() {
+  const { data: alarm, refusal } = useAnswer(below("fraud"), 5);
+  const [own, clearing] = [useData(below("limits")), useAction()];
+  if (!alarm || !own) return html`<${Waiting} refusal=${refusal} />`;
+  const clear = () => ask("DELETE", below("fraud")).then(() => refresh(/fraud|notices/));
+  return html`
+    <div class="page">
+      <header class="head">
+        <div>
+          <h1>${t`Fraud`}</h1>
+          <p>${alarm.is_raised ? capital(told(alarm.reason)) : t`There is no alarm.`}</p>
+        </div>
+      </header>
+      ${
+        alarm.is_raised &&
+        html`
+        <div class="buttons">
+          <a class="button" href="/calls">${t`Show the calls`}</a>
+          <button onClick=${() => clearing.run(clear)}>${t`Clear the alarm`}</button>
+          ${alarm.stops && t`Until then, such calls are refused.`}
+        </div>`
+      }
+      <${Refused} refusal=${clearing.refusal} />
+      ${isAbove() && html`<${Limits} fraud=${own.fraud ?? {}} />`}
+    </div>`;
+}
+
+/** @param {{ fraud: Doc }} properties */
+function Limits({ fraud }) {
+  const submit = async (/** @type {Record<string, any>} */ values) => {
+    const usual_destinations = entriesIn(values.usual_destinations);
+    await ask("PATCH", below("limits"), { fraud: { ...values, usual_destinations } });
+    await refresh(/limits/);
+  };
+  const number = (/** @type {any[]} */ [name, usual, label]) => html`
+    <${Field} name=${name} type="number" min="0" label=${label} initial=${fraud[name] ?? usual}
+      hint=${t`0 switches this limit off.`} required />`;
+  return html`
+    <section class="card">
+      <${Form} submit=${submit} button=${t`Save`}>
+        ${limits().map(number)}
+        <${Field} name="usual_destinations" label=${t`Countries that are never new`}
+          initial=${fraud.usual_destinations?.join(", ")} hint=${t`Such as +44, +33.`} />
+        <${Field} name="stop" type="checkbox" initial=${fraud.stop}
+          label=${t`Stop such calls when there is an alarm`} />
+      </${Form}>
+    </section>`;
+}
