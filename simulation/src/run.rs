@@ -124,6 +124,7 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
             sample(&mut world, &mut checks);
         }
         world.step(&mut checks);
+        customer.iter_mut().for_each(|customer| customer.follow_disks(&mut world));
         note_panics(&world, &mut checks);
     }
     if let Some(customer) = customer.as_mut().filter(|_| checks.violation().is_none())

@@ -34,6 +34,7 @@ const CAUSES: &[Cause] = &[
     cause("NORMAL_TEMPORARY_FAILURE", 41, 503, "Service Unavailable"),
     cause("SWITCH_CONGESTION", 42, 503, "Service Unavailable"),
     cause("REQUESTED_CHAN_UNAVAIL", 44, 503, "Service Unavailable"),
+    cause("FACILITY_NOT_SUBSCRIBED", 50, 480, "Temporarily Unavailable"),
     cause("OUTGOING_CALL_BARRED", 52, 403, "Forbidden"),
     cause("INCOMPATIBLE_DESTINATION", 88, 488, "Not Acceptable Here"),
     cause("CHAN_NOT_IMPLEMENTED", 66, 501, "Not Implemented"),

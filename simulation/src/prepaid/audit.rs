@@ -25,6 +25,9 @@ const LOST: &str = "no credit is lost";
 const PRICES: &str = "records have the booked prices";
 const OUTLIVED: &str = "no leg outlives its credit";
 
+/// What a switch dials instead of a carrier if the money has not come.
+const REFUSAL: &str = "error/FACILITY_NOT_SUBSCRIBED";
+
 /// For how long a new call looks for money, and a running one.
 const NEW_CALL_LOOKS: Duration = Duration::from_secs(3);
 const RUNNING_CALL_LOOKS: Duration = Duration::from_secs(15);
@@ -179,6 +182,9 @@ impl Audit {
     ) -> Result<(), Broken> {
         let Some(answered) = call.answered else { return Ok(()) };
         let leg = self.legs.entry(call.uuid.to_string()).or_insert(Leg::new(number, price, now));
+        if let Some(hold) = self.disks[number].pot.holds.get(&*call.uuid) {
+            leg.paid_seconds = leg.paid_seconds.max(hold.seconds);
+        }
         let until = call.ended.unwrap_or(switch.now());
         leg.seconds = (until.micros_since(answered) / 1_000).div_ceil(1_000);
         if call.ended.is_some() {
@@ -206,7 +212,7 @@ impl Audit {
         price: &Price,
         now: Time,
     ) -> Result<(), Broken> {
-        let told = call.executions.iter().find(|run| run.argument.contains("account_balance"));
+        let told = call.executions.iter().find(|run| run.argument == REFUSAL);
         let (at, looks, need) = match (told, self.legs.get(&*call.uuid)) {
             (Some(told), _) => (told.started, NEW_CALL_LOOKS, price.of_seconds(3)),
             (None, Some(leg)) if call.cause == "ALLOTTED_TIMEOUT" => {

@@ -53,7 +53,6 @@ impl Customer {
 
     /// Does what is due, and checks the rules.
     pub(crate) fn act(&mut self, world: &mut World) -> Result<(), Broken> {
-        self.audit.follow_disks(world);
         let now = world.now();
         if now < self.next_tick {
             return Ok(());
@@ -65,6 +64,11 @@ impl Customer {
         }
         shop::end_calls(world, self.last_call);
         self.audit.look(world, &self.bank)
+    }
+
+    /// Notes what the switches have written, before a fault can take it away.
+    pub(crate) fn follow_disks(&mut self, world: &mut World) {
+        self.audit.follow_disks(world);
     }
 
     pub(crate) fn answered(&mut self, answer: &RestAnswer) {

@@ -48,6 +48,9 @@ impl Scenario {
         self.edges =
             if self.nodes > 2 && draw.happens(300_000) { vec![self.nodes] } else { vec![] };
         self.script_pause_ms = *draw.choose(&[0, 0, 1]).unwrap_or(&0);
+        if draw.happens(100_000) {
+            return self.with_long_outage(draw.in_range(FIRST_FAULT_MS..=2 * FIRST_FAULT_MS));
+        }
         let (mut at_ms, mut may_destroy) = (FIRST_FAULT_MS, self.switches > 1);
         loop {
             at_ms += draw.in_range(1_000..=30_000);
@@ -63,6 +66,16 @@ impl Scenario {
             }
             at_ms += if draw.happens(700_000) { for_ms } else { 0 };
         }
+    }
+
+    /// All nodes are dead for longer than calls have paid, and all switches crash at the beginning.
+    fn with_long_outage(mut self, at_ms: u64) -> Self {
+        let for_ms = (self.disturbed_s * 1_000).saturating_sub(at_ms);
+        let nodes = (0..self.nodes).map(|node| (Fault::Kill { place: Place::Node(node) }, for_ms));
+        let crash = |switch| (Fault::Crash { place: Place::Switch(switch), recover: true }, 2_000);
+        let all = nodes.chain((0..self.switches).map(crash));
+        self.faults.extend(all.map(|(fault, for_ms)| TimedFault { at_ms, for_ms, fault }));
+        self
     }
 
     /// Faults that happen together.
