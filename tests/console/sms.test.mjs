@@ -38,7 +38,7 @@ browserTest("an office with SMS and credit", async ({ lab, open, step }) => {
   const balance = async () => (await ask("GET", "ledgers/total")).amount;
   const submissions = () => smsc.submitted.splice(0);
   node.run("docs", "put", "cluster", "webhooks", '{"allow": ["127.0.0.1"]}');
-  await ask("PUT", `phone_numbers/${OWN}`, {});
+  await ask("PUT", "callflows", { numbers: [OWN], flow: { module: "hangup" } });
   const uri = `http://127.0.0.1:${program.address().port}/`;
   for (const hook of ["inbound_sms", "sms_state"])
     await ask("PUT", "webhooks", { name: hook, hook, uri, format: "json" });
@@ -160,6 +160,7 @@ browserTest("an office with SMS and credit", async ({ lab, open, step }) => {
         source_addr_ton: 1,
         destination_addr: OWN.slice(1),
         esm_class: 0x40,
+        data_coding: 0,
         short_message: { udh: Buffer.from([5, 0, 3, 7, 2, number]), message },
       });
     const message = await becomes(await send("Before the kill"), "sent");

@@ -63,7 +63,7 @@ end
 local function transmit(leg, manner, path, from)
   local settings = {
     fax_enable_t38 = tostring(manner == "t38"), fax_disable_v17 = tostring(manner ~= "t38"),
-    fax_use_ecm = "true", fax_ident = from, fax_header = "_undef_",
+    fax_use_ecm = "true", fax_ident = from, fax_header = from,
   }
   for name, value in pairs(settings) do
     leg:setVariable(name, value)

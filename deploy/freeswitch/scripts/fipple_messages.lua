@@ -6,9 +6,10 @@
 --          Answers +OK, then a line for each of the oldest messages:
 --          <name> <account> <device> <to in hex> <text in hex>
 --   API: lua fipple_messages.lua delete <name>
---   API: lua fipple_messages.lua send <device>*<account> <From header in hex> <text in hex>
+--   API: lua fipple_messages.lua send <device>*<account> <ID> <From header in hex> <text in hex>
 --          Sends a message to each place where the phone is registered, and answers +OK <the best
---          SIP status>, which is 0 if none has come.
+--          SIP status>, which is 0 if none has come. A message that the phone has taken, or that
+--          is on its way, is not sent again.
 --   API: lua fipple_messages.lua version
 --
 -- The files are in STORAGE_DIR/fipple_messages. An event fipple::spool announces each.
@@ -26,6 +27,9 @@ local WAITING_MAX = 200
 
 -- The switch waits 20 s for a phone.
 local REPORT_WAIT_SECONDS = 22
+
+-- How long the switch remembers a message that it has sent. A node takes over within seconds.
+local SENT_KEPT_SECONDS = 600
 
 local api = freeswitch.API()
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_messages"
@@ -165,15 +169,21 @@ local function send_to(contact, from, body)
   return 0
 end
 
-local function send(phone, from, body)
+local function send(phone, id, from, body)
   if api:execute("module_exists", "mod_sms") ~= "true" then
     return "-ERR mod_sms is not loaded\n"
   end
-  local best = 0
+  local best, key = 0, "fipple_sent/" .. phone .. "." .. id
+  if api:execute("hash", "insert_ifempty/" .. key .. "/0"):sub(1, 3) ~= "+OK" then
+    return ("+OK %d\n"):format(tonumber(api:execute("hash", "select/" .. key)) or 0)
+  end
+  api:execute("sched_api", ("+%d fipple-sent hash delete/%s"):format(SENT_KEPT_SECONDS, key))
   for contact in api:execute("sofia_contact", "*/" .. phone):gmatch("sofia/([^,]+)") do
     local status = send_to(contact, from, body)
     best = status > 0 and (best == 0 or status < best) and status or best
   end
+  local is_taken = best >= 200 and best < 300
+  api:execute("hash", is_taken and ("insert/%s/%d"):format(key, best) or "delete/" .. key)
   return ("+OK %d\n"):format(best)
 end
 
@@ -185,10 +195,10 @@ local function answer()
     return list()
   elseif command == "delete" and name:match("^%d+%-%x+$") then
     return delete(name)
-  elseif command == "send" and name:match("^[%w_.-]+%*[%w_-]+$") and argv[4] then
-    return send(name, from_hex(argv[3]), from_hex(argv[4]))
+  elseif command == "send" and name:match("^[%w_.-]+%*[%w_-]+$") and argv[5] then
+    return send(name, argv[3]:match("^[%w_-]*"), from_hex(argv[4]), from_hex(argv[5]))
   end
-  return "-USAGE: fipple_messages.lua list | delete <name> | send <phone> <from> <text>\n"
+  return "-USAGE: fipple_messages.lua list | delete <name> | send <phone> <ID> <from> <text>\n"
 end
 
 if message then

@@ -1,4 +1,5 @@
 // The numbers of a text message or a fax.
+import { useDocuments } from "../documents.js";
 import { account, below } from "../session.js";
 import { useData } from "../store.js";
 import { html } from "../ui.js";
@@ -10,7 +11,9 @@ export const dialled = (text) => text.replace(/\(0\)|[^+\d]/g, "");
 
 /** The names of both fields. @param {{ from: string, to: string }} names */
 export function SenderAndReceiver({ from, to }) {
-  const numbers = Object.keys(useData(below("phone_numbers?paginate=false"))?.numbers ?? {});
+  const owned = Object.keys(useData(below("phone_numbers?paginate=false"))?.numbers ?? {});
+  const routed = useDocuments("callflows")?.flatMap((callflow) => callflow.numbers ?? []) ?? [];
+  const numbers = [...new Set([...owned, ...routed.filter((number) => number.startsWith("+"))])];
   const usual = numbers.find((one) => one === account.caller_id?.external?.number);
   return html`
     <div class="pair">

@@ -4,7 +4,7 @@ use fipple_callflow::number::{Class, country_of, normalized};
 use serde_json::Value;
 
 use super::message::{Direction, SENT_OUT, State};
-use super::{Message, Sms, alphabet, lock, text_at};
+use super::{Message, Sms, alphabet, database_of, lock, text_at};
 use crate::Error;
 use crate::log::{Kind, Search, Term};
 use crate::outbox::Fields;
@@ -18,6 +18,9 @@ const BODY_MAX_BYTES: usize = 4_000;
 
 /// How many SMS an account without prepaid credit may send in 24 hours, unless its limits say.
 const USUAL_PER_DAY: i64 = 100;
+
+/// How far the time of a switch may be from the present, in milliseconds, and still be believed.
+const CLOCK_OFF_MS: u64 = 600_000;
 
 /// A message as its sender has written it.
 #[derive(Debug, Default)]
@@ -112,7 +115,7 @@ impl Sms {
                 .find_map(|it| text_at(it, &["caller_id", "internal", "number"]));
             message.from = match own.or(text_at(&sender.0[0], &["sip", "username"])) {
                 Some(extension) => extension.to_owned(),
-                None => self.own_number(draft, &sender).await?,
+                None => self.own_number(draft, &sender, account).await?,
             };
             None
         } else {
@@ -138,10 +141,14 @@ impl Sms {
     }
 
     fn message_of(&self, draft: &Draft) -> Message {
+        // The ID from a switch begins with its time, so a node that takes over stores the same.
+        let now_ms = self.outbox.log.now_ms();
+        let written_us = draft.id.split_once('-').and_then(|(time, _)| time.parse::<u64>().ok());
+        let written_ms = written_us.map(|time| time / 1_000);
         Message {
             id: draft.id.clone(),
             account: draft.account.clone(),
-            at_ms: self.outbox.log.now_ms(),
+            at_ms: written_ms.filter(|it| it.abs_diff(now_ms) < CLOCK_OFF_MS).unwrap_or(now_ms),
             to: draft.to.clone(),
             body: draft.body.clone(),
             device: draft.device.clone(),
@@ -149,13 +156,18 @@ impl Sms {
         }
     }
 
-    /// The number from which a message comes. Receivers trust it, so the account has to own it.
-    async fn own_number(&self, draft: &Draft, sender: &Sender) -> Result<String, Refused> {
+    /// The number from which a message comes. Receivers trust it, so the account has to have it.
+    async fn own_number(
+        &self,
+        draft: &Draft,
+        sender: &Sender,
+        seller: &str,
+    ) -> Result<String, Refused> {
         let given = Some(&*draft.from).filter(|from| !from.is_empty());
         let number = given.or(sender.caller_id("external"));
         let number = number.ok_or_else(|| invalid("from", "there is no external caller ID"))?;
         let number = normalized(number, &sender.country());
-        if self.owner_of(&number).await?.as_deref() != Some(&*draft.account) {
+        if self.holder_of(&number, seller).await?.as_deref() != Some(&*draft.account) {
             return Err(invalid("from", &format!("{number} is not a phone number of the account")));
         }
         Ok(number)
@@ -165,6 +177,22 @@ impl Sms {
     pub(super) async fn owner_of(&self, number: &str) -> Result<Option<String>, Error> {
         let claimants = self.outbox.documents.claimants("phone_number", "", number).await?;
         Ok(claimants.first().and_then(|it| Some(it.database.strip_prefix("account.")?.to_owned())))
+    }
+
+    /// The same for the SMSC of an account. As for calls, a callflow is enough for the numbers of
+    /// an account's own carrier.
+    pub(super) async fn holder_of(
+        &self,
+        number: &str,
+        seller: &str,
+    ) -> Result<Option<String>, Error> {
+        let owner = self.owner_of(number).await?;
+        if owner.is_some() {
+            return Ok(owner);
+        }
+        let found =
+            self.outbox.documents.find(&database_of(seller), "number", number, None, 1).await?;
+        Ok((number.starts_with('+') && !found.is_empty()).then(|| seller.to_owned()))
     }
 
     async fn prepare_sms(
@@ -187,11 +215,11 @@ impl Sms {
                 &format!("it needs {parts} SMS, and {PARTS_MAX} is the most"),
             ));
         }
-        message.from = self.own_number(draft, sender).await?;
         (message.direction, message.parts) = (Direction::Outbound, parts as u8);
         let carriers = self.carriers_for(&message.account, &message.to).await?;
         let none = || invalid("to", "no carrier takes SMS to this number");
         let seller = &carriers.first().ok_or_else(none)?.account;
+        message.from = self.own_number(draft, sender, seller).await?;
         self.charge(message, seller, Some(&*draft.switch).filter(|it| !it.is_empty())).await
     }
 

@@ -43,6 +43,10 @@ const SEARCHED_BACK_MS: u64 = 120_000;
 /// Every so many searches go through all days, for messages that had no room.
 const WHOLE_SEARCH_EVERY: u32 = 240;
 
+/// How long a node waits before it begins. If it has just started, it has to reach the others, or
+/// it would send again what they have sent meanwhile.
+const SETTLES: Duration = Duration::from_secs(2);
+
 /// The shortest and the longest pause before a message is tried again.
 const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(30);
@@ -148,6 +152,7 @@ impl Sms {
 
 impl Dispatcher<'_> {
     async fn run(&self) {
+        sleep(SETTLES).await;
         // A receipt must find its message, so nothing is bound before that.
         while self.search(PHONE_WAITS_MS * 2).await.is_err() {
             sleep(RETRY_MIN).await;
@@ -368,8 +373,14 @@ impl Dispatcher<'_> {
     /// found by a search that began before it was sent, or another node may have sent it.
     pub(super) async fn is_current(&self, message: &Message) -> Result<bool, Error> {
         let latest = self.sms.get(&message.account, &message.id).await?;
-        let later = latest.filter(|latest| latest.revision > message.revision);
-        Ok(later.map(|later| self.add(later)).is_none())
+        // Two nodes can have accepted it, each with its own time.
+        let is_later = |it: &Message| (it.at_ms, it.revision) > (message.at_ms, message.revision);
+        let Some(later) = latest.filter(is_later) else { return Ok(true) };
+        if later.at_ms != message.at_ms {
+            lock(&self.open).remove(&key_of(message));
+        }
+        self.add(later);
+        Ok(false)
     }
 
     /// Sends a message to the phones that are registered. It is delivered if one takes it.

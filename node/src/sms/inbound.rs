@@ -58,7 +58,7 @@ impl Dispatcher<'_> {
     ) -> Result<Option<(String, String)>, Error> {
         let country = country_in(&self.sms.fields(&carrier.account, &carrier.account).await?);
         for number in [format!("+{}", to.trim_start_matches('+')), normalized(to, &country)] {
-            if let Some(account) = self.sms.owner_of(&number).await?
+            if let Some(account) = self.sms.holder_of(&number, &carrier.account).await?
                 && self.sms.rates.line_of(&account).await?.contains(&carrier.account)
             {
                 return Ok(Some((account, number)));

@@ -121,7 +121,8 @@ impl Sms {
         let user: String = message.from.chars().filter(is_plain).collect();
         let from = format!("<sip:{}@{realm}>", if user.is_empty() { "anonymous" } else { &user });
         let [from, body] = [&from, &message.body].map(|text| to_hex(text.as_bytes()));
-        let command = format!("lua fipple_messages.lua send {} {from} {body}", phone.name);
+        let command =
+            format!("lua fipple_messages.lua send {} {} {from} {body}", phone.name, message.id);
         let answer =
             self.stewards.run(&phone.switch, command, SEND_PATIENCE).await.unwrap_or_default();
         let status = answer.trim().strip_prefix("+OK ").and_then(|status| status.parse().ok());
