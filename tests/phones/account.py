@@ -17,6 +17,7 @@ NUMBERS = {
     "queue": 5,
     "long": 6,
     "parking": 7,
+    "fax": 8,
     "site": 99,
 }
 

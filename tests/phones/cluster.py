@@ -1,5 +1,6 @@
 """Three nodes, one switch, and what a test does with them."""
 
+import contextlib
 import functools
 import io
 import json
@@ -8,6 +9,8 @@ import re
 import signal
 import socket
 import subprocess
+import time
+import urllib.error
 import urllib.request
 import wave
 from pathlib import Path
@@ -51,6 +54,41 @@ class Switch:
         """The CPU time that it has used."""
         fields = Path(f"/proc/{self.process}/stat").read_text().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def crash(self):
+        """Kills it without a warning, and starts it again as it was started."""
+        process = self.process
+        del self.process
+        words = Path(f"/proc/{process}/cmdline").read_text().split("\0")[:-1]
+        program = Path(f"/proc/{process}/exe").readlink()
+        os.kill(process, signal.SIGKILL)
+        time.sleep(1)
+        quiet = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.DEVNULL)
+        subprocess.Popen(words, executable=program, start_new_session=True, **quiet)
+
+        def is_ready():
+            with contextlib.suppress(OSError, ValueError):
+                return "is ready" in self.ask("status") and "RUNNING" in self.ask("sofia status")
+
+        wait_for("the switch is back", is_ready, 60)
+
+    @contextlib.contextmanager
+    def tracking_calls(self):
+        """Lets it save its calls for `sofia recover`."""
+        folder = Path(self.ask("global_getvar conf_dir"), "sip_profiles")
+        texts = {name: (folder / f"{name}.xml").read_text() for name in ["internal", "external"]}
+        tracking = '<settings><param name="track-calls" value="true"/>'
+
+        def use(texts):
+            for name, text in texts.items():
+                (folder / f"{name}.xml").write_text(text)
+                self.ask(f"sofia profile {name} rescan")
+
+        use({name: text.replace("<settings>", tracking, 1) for name, text in texts.items()})
+        try:
+            yield
+        finally:
+            use(texts)
 
     def asked(self):
         """The addresses at which the switch asks for phones."""
@@ -102,8 +140,12 @@ class Cluster:
         }
         url = f"http://{self.rest[node]}{path}"
         request = urllib.request.Request(url, body, headers, method=method)
-        with urllib.request.urlopen(request, timeout=10) as answer:
-            return answer.read()
+        try:
+            with urllib.request.urlopen(request, timeout=10) as answer:
+                return answer.read()
+        except urllib.error.HTTPError as error:
+            error.add_note(error.read().decode(errors="replace"))
+            raise
 
     def api(self, command):
         """Runs an API command on the switch."""

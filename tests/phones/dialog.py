@@ -20,6 +20,8 @@ class Dialog:
         self.number, self.count, self.invite = "", 0, None
         # Every answer to the call with its SDP, the final one, and answers to other requests.
         self.progress, self.status, self.answers = [], 0, {}
+        # When this side has answered the call, and the text if it is a message.
+        self.answered, self.text = None, ""
         self.sound = Sound(peer.host, peer.name)
 
     # What a test asks
@@ -93,6 +95,7 @@ class Dialog:
         branch = branch or secrets.token_hex(6)
         if method == "INVITE":
             self.invite = (count, branch)
+        kind = "text/plain" if self.text else "application/sdp"
         lines = [
             f"{method} {self.target} SIP/2.0",
             f"Via: SIP/2.0/UDP {self.peer.address};branch=z9hG4bK{branch}",
@@ -103,7 +106,7 @@ class Dialog:
             f"Contact: <sip:{self.peer.user}@{self.peer.address}>",
             "Max-Forwards: 70",
             *headers,
-            *(["Content-Type: application/sdp"] if body else []),
-            f"Content-Length: {len(body)}",
+            *([f"Content-Type: {kind}"] if body else []),
+            f"Content-Length: {len(body.encode())}",
         ]
         self.peer.post("\r\n".join(lines) + "\r\n\r\n" + body)

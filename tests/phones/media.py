@@ -24,12 +24,14 @@ LOUD, SHARE = 150, 0.6
 
 AMPLITUDE = 6000
 
-# The frequencies of each sound, in Hz. The switch plays the first three, of which the beep begins a
-# message in a mailbox. Pieces can tell frequencies apart that differ by 10 Hz.
+# The frequencies of each sound, in Hz. The switch plays the first four: the beep begins a message
+# in a mailbox, and the warning says that credit runs out. Pieces can tell frequencies apart that
+# differ by 10 Hz.
 SOUNDS = {
     "ringing": (440, 480),
     "busy": (480, 620),
     "beep": (640,),
+    "warning": (1400,),
     "101": (700,),
     "102": (850,),
     "103": (1000,),

@@ -2,6 +2,7 @@
 
 import json
 import math
+import re
 import socket
 import subprocess
 import wave
@@ -23,12 +24,14 @@ auplay_srate 8000
 ausrc_channels 1
 auplay_channels 1
 module_path {modules}
+module stdio.so
 module g711.so
 module sndfile.so
 module aufile.so
 module aubridge.so
 module_tmp uuid.so
 module_tmp account.so
+module_app contact.so
 module_app menu.so
 module_app ctrl_tcp.so
 statmode_default off
@@ -44,7 +47,7 @@ MODULES = "/usr/lib/baresip/modules"
 class Phone:
     """A registered phone, which answers by itself."""
 
-    def __init__(self, folder, login, switch, tone):
+    def __init__(self, folder, login, switch, tone, contact=None):
         self.folder = folder
         self.tone = tone
         self.name = login["username"]
@@ -53,7 +56,7 @@ class Phone:
         port, self.control = free_port(), free_port()
         config = CONFIG.format(port=port, control=self.control, folder=folder, modules=MODULES)
         (folder / "config").write_text(config)
-        (folder / "contacts").write_text("")
+        (folder / "contacts").write_text(f"<sip:{contact}@{login['realm']}>\n" if contact else "")
         (folder / "accounts").write_text(
             f'<sip:{login["username"]}@{login["realm"]}>;outbound="sip:{switch.sip}"'
             f";auth_user={login['username']};auth_pass={login['password']}"
@@ -62,7 +65,7 @@ class Phone:
         self.log = folder / "log"
         self.process = subprocess.Popen(
             ["baresip", "-4", "-f", folder, "-v"],
-            stdin=subprocess.DEVNULL,
+            stdin=subprocess.PIPE,
             stdout=self.log.open("wb"),
             stderr=subprocess.STDOUT,
             cwd=folder,
@@ -88,6 +91,16 @@ class Phone:
                 if not more:
                     return ""
                 received += more
+
+    def write(self, text):
+        """Sends a text message to its contact."""
+        self.command("message", text)
+
+    @property
+    def texts(self):
+        """The sender and the text of each text message that has come."""
+        log = self.log.read_text(errors="replace")
+        return re.findall(r'sip:([^@\s]*)@\S*: "(.*)"', log)
 
     def is_talking(self):
         """Whether a call is up."""

@@ -47,6 +47,7 @@ pub(super) fn reason_for(cause: &str) -> String {
     let known = match cause {
         NO_CREDIT => "the account has no credit left",
         "NO_ANSWER" | "NO_USER_RESPONSE" => "nobody answers",
+        "NORMAL_CLEARING" => "the other side has hung up",
         "NO_ROUTE_DESTINATION" => "no carrier takes calls to this number",
         "OUTGOING_CALL_BARRED" => "the account may not call this number, or all its lines are busy",
         "UNALLOCATED_NUMBER" | "INVALID_NUMBER_FORMAT" => "the number does not exist",

@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use super::{ACCOUNT_DATABASE, Router};
 use crate::Error;
 
-/// The device that seems to call. No document can have this ID.
-const DEVICE: &str = "(fax)";
+/// The device that seems to call, and that the record names as the payer.
+const DEVICE: &str = "fax";
 
 /// How many gateways are tried at most, and how many decisions that may take.
 const LEGS_MAX: usize = 8;

@@ -1,0 +1,156 @@
+"""Faxes between fipple's switch and a second FreeSWITCH, which is a carrier and a fax machine."""
+
+import contextlib
+import email
+import itertools
+import json
+import math
+import socketserver
+import subprocess
+import threading
+from pathlib import Path
+
+from account import Account
+from eight_steps import extension
+from waiting import wait_for
+
+MACHINE = "+13125550188"
+
+# A letter with a line of text and three bars of different lengths.
+DRAWING = "BT /F 48 Tf 60 700 Td (Prescription 4711) Tj ET"
+DRAWING += " 60 560 480 40 re 60 400 300 40 re 60 240 120 40 re f"
+PDF = f"""%PDF-1.4
+1 0 obj <</Type /Catalog /Pages 2 0 R>> endobj
+2 0 obj <</Type /Pages /Count 1 /Kids [3 0 R]>> endobj
+3 0 obj <</Type /Page /Parent 2 0 R /MediaBox [0 0 612 792] /Contents 4 0 R /Resources
+<</Font <</F <</Type /Font /Subtype /Type1 /BaseFont /Helvetica-Bold>> >> >> >> endobj
+4 0 obj <</Length {len(DRAWING)}>> stream
+{DRAWING}
+endstream endobj
+trailer <</Root 1 0 R>>
+""".encode()
+
+EMAILS = []
+
+
+class MailServer(socketserver.StreamRequestHandler):
+    """Puts each email into EMAILS."""
+
+    def handle(self):
+        self.wfile.write(b"220 mail.example\r\n")
+        for line in self.rfile:
+            if line.upper().startswith(b"DATA"):
+                self.wfile.write(b"354 go on\r\n")
+                text = b"".join(iter(self.rfile.readline, b".\r\n"))
+                EMAILS.append(email.message_from_bytes(text))
+            self.wfile.write(b"250 ok\r\n")
+
+
+def shapes(pdf):
+    """The size of each bar in points, and the ink of the text, as poppler draws them."""
+    command = ["pdftoppm", "-gray", "-r", "72", "-"]
+    image = subprocess.run(command, input=pdf, capture_output=True, check=True).stdout
+    _, size, _, pixels = image.split(b"\n", 3)
+    width = int(size.split()[0])
+    rows = [pixels[start : start + width] for start in range(0, len(pixels), width)]
+    dark = [sum(grey < 128 for grey in row) for row in rows]
+    runs = [(length, len(list(same))) for length, same in itertools.groupby(dark) if length]
+    # Each sender prints a line at the top, which moves the page down a little.
+    return [run for run in runs if run[1] > 30], sum(dark[45:160])
+
+
+def check_page(pdf):
+    """The page looks like the one that was sent."""
+    (sent, text), (bars, ink) = shapes(PDF), shapes(pdf)
+    assert len(bars) == len(sent) == 3, bars
+    assert all(math.dist(*pair) < 5 for pair in zip(sent, bars, strict=True)), bars
+    assert 0.8 < ink / text < 1.25, f"the text has {ink} dark pixels instead of {text}"
+
+
+@contextlib.contextmanager
+def machine(far, file, has_t38):
+    """Lets the second switch receive a fax into a file."""
+    dialplan = Path(far.ask("global_getvar conf_dir"), "dialplan/public/00_a_fax_machine.xml")
+    t38 = f"fax_enable_t38={has_t38} fax_enable_t38_request={has_t38}".lower()
+    actions = [("multiset", t38), ("answer", ""), ("rxfax", file), ("hangup", "")]
+    dialplan.write_text(f"<include>\n{extension('.?' + MACHINE[1:], actions)}</include>\n")
+    try:
+        far.ask("reloadxml")
+        yield t38.replace(" ", ",")
+    finally:
+        dialplan.unlink()
+        far.ask("reloadxml")
+
+
+def kill_during_fax(cluster, far, victims):
+    """Kills nodes when the fax has begun. Returns whether it goes as T.38."""
+
+    def channel():
+        rows = json.loads(far.ask("show channels as json")).get("rows", [])
+        return next((row["uuid"] for row in rows if row["application"].endswith("xfax")), None)
+
+    uuid = wait_for("the fax begins", channel)
+    cluster.kill(*victims())
+    seen = set()
+
+    def has_ended():
+        seen.add(far.ask(f"uuid_getvar {uuid} has_t38"))
+        return not channel()
+
+    wait_for("the fax ends", has_ended, 120)
+    return "true" in seen
+
+
+def there_and_back(cluster, account, far, has_t38):
+    """Sends the page, and has the other switch send back what it has received."""
+    number, file = account.number("fax"), cluster.folder / f"fax-{has_t38}.tif"
+    path = f"/v2/accounts/{account.id}/faxes"
+    cluster.settle()
+    EMAILS.clear()
+    before = len(account.ask("GET", "faxes/inbox"))
+    with machine(far, file, has_t38) as settings:
+        query = f"raw?from_number={number}&to_number={MACHINE}&retries=0"
+        sent = json.loads(cluster.ask("a", "POST", f"{path}/{query}", PDF, "application/pdf"))
+        was_t38 = [kill_during_fax(cluster, far, lambda: list(cluster.nodes))]
+    cluster.settle()
+
+    def result():
+        fax = account.ask("GET", f"faxes/outgoing/{sent['data']['id']}")
+        return fax["folder"] == "outbox" and fax
+
+    fax = wait_for("the fax is in the outbox", result, 60)
+    assert (fax["status"], fax["pages"], fax["attempts"]) == ("completed", 1, 1), fax
+    settings += f",origination_caller_id_number={MACHINE}"
+    call = f"sofia/external/{number}@{cluster.switch.external}"
+    far.ask(f"bgapi originate {{{settings}}}{call} &txfax({file})")
+    was_t38.append(kill_during_fax(cluster, far, lambda: {cluster.attached(), "b"}))
+    assert was_t38 == [has_t38] * 2, f"T.38 there and back: {was_t38}"
+    wait_for("the fax is in the inbox", lambda: len(account.ask("GET", "faxes/inbox")) > before, 60)
+    fax = account.ask("GET", "faxes/inbox")[0]
+    assert (fax["from_number"], fax["to_number"], fax["pages"]) == (MACHINE, number, 1), fax
+    cluster.settle()
+    check_page(cluster.ask("a", "GET", f"{path}/inbox/{fax['id']}/attachment"))
+    [message] = wait_for("the email arrives", lambda: EMAILS, 90)
+    [pdf] = [part for part in message.walk() if part.get_content_type() == "application/pdf"]
+    check_page(pdf.get_payload(decode=True))
+
+
+def faxes(cluster, far, check):
+    """Tries both kinds of carriers, and returns how many failed."""
+    account = Account(cluster, 1)
+    account.add_carrier("telco", far.external, "--address", far.host)
+    account.ask("PUT", f"phone_numbers/{account.number('fax')}", {})
+    account.add_flow(["fax"], "receive_fax", {"emails": ["desk@practice.example"]}, {})
+    server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), MailServer)
+    server.daemon_threads = True
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    mail = {"server": "{}:{}".format(*server.server_address), "encryption": "none"}
+    cluster.run("docs", "put", "cluster", "email", json.dumps({**mail, "from": "pbx@pbx.example"}))
+    wait_for("the gateway is there", lambda: account.id in cluster.switch.ask("sofia status"))
+    titles = {True: "a fax there and back as T.38", False: "the same as sound"}
+    try:
+        case = there_and_back, cluster, account, far
+        return sum(not check(title, *case, has_t38) for has_t38, title in titles.items())
+    finally:
+        cluster.settle()
+        cluster.run("carrier", "remove", account.id, "telco")

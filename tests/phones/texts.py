@@ -1,0 +1,109 @@
+"""Text messages between a scripted phone and baresip."""
+
+import time
+
+from company import Company
+from phone import Phone
+from waiting import wait_for
+
+# How many messages each phone writes, and after how many a node is killed.
+COUNT, BETWEEN_KILLS = 30, 10
+
+
+def texts(cluster, check):
+    """Tries all cases, and returns how many failed."""
+    company = Company(cluster, 1)
+    account = company.account
+    login = {"username": "102", "realm": account.realm, "password": account.passwords["102"]}
+    softphone = Phone(cluster.folder / "softphone", login, cluster.switch, 1000, contact="101")
+    failed = 0
+    try:
+        for case in [both_ways, switched_off, under_another_name, to_nobody, no_node, kills]:
+            cluster.settle()
+            company.phone("101").texts.clear()
+            failed += not check(case.__doc__.removesuffix("."), case, company, softphone)
+    finally:
+        softphone.stop()
+        cluster.settle()
+        account.remove_carriers()
+    return failed
+
+
+def gets(phone, sender, text, seconds=10):
+    """Waits until a phone has a message."""
+    wait_for(f"{phone.name} gets {text!r}", lambda: (sender, text) in phone.texts, seconds)
+
+
+def states(company):
+    """The state of each message of the account, by its text."""
+    return {one["body"]: one["state"] for one in company.account.ask("GET", "sms?page_size=500")}
+
+
+def both_ways(company, softphone):
+    """Two kinds of phones write to each other, and a program to both."""
+    desk, text = company.phone("101"), "Grüße: 5 € ${domain} 'x' 😀"
+    assert desk.write("102", text) == 202
+    gets(softphone, "101", text)
+    softphone.write("Thanks")
+    gets(desk, "102", "Thanks")
+    number = company.account.number("desk")
+    company.account.ask("PUT", f"phone_numbers/{number}", {})
+    company.account.ask("PUT", "sms", {"from": number, "to": "101", "body": "From a program"})
+    gets(desk, number, "From a program")
+    wait_for("all are delivered", lambda: set(states(company).values()) == {"delivered"})
+
+
+def switched_off(company, _):
+    """Messages for a phone that is off arrive when it registers, in their order."""
+    for text in ["First", "Second"]:
+        company.phone("101").write("104", text)
+    wait_for("they wait", lambda: states(company).get("Second") == "queued")
+    time.sleep(3)
+    late = company.phone("104")
+    gets(late, "101", "Second", 45)
+    assert late.texts == [("101", "First"), ("101", "Second")], late.texts
+
+
+def under_another_name(company, softphone):
+    """Nobody writes under the name of another phone."""
+    company.phone("103").write("102", "Forged", sender="101")
+    company.phone("103").write("102", "Honest")
+    gets(softphone, "103", "Honest")
+    assert "Forged" not in [text for _, text in softphone.texts] + list(states(company))
+
+
+def to_nobody(company, _):
+    """A phone is told when its message cannot be delivered."""
+    desk = company.phone("101")
+    desk.write("999", "Anybody?")
+    wait_for("the phone is told", lambda: desk.texts)
+    assert "was not delivered" in desk.texts[0][1], desk.texts
+    assert states(company)["Anybody?"] == "failed"
+
+
+def no_node(company, softphone):
+    """A message that is written while no node is running arrives later."""
+    company.cluster.kill(*list(company.cluster.nodes))
+    assert company.phone("101").write("102", "In the dark") == 202
+    company.cluster.settle()
+    gets(softphone, "101", "In the dark", 60)
+
+
+def kills(company, softphone):
+    """Every message arrives once and in order while each node is killed in turn."""
+    cluster, desk = company.cluster, company.phone("101")
+    victims, wanted = iter(sorted(cluster.nodes)), [f"Number {one}" for one in range(COUNT)]
+    for number, text in enumerate(wanted):
+        assert desk.write("102", text) == 202
+        softphone.write(text)
+        if number % BETWEEN_KILLS == 2:
+            cluster.settle()
+            cluster.kill(next(victims))
+        time.sleep(1)
+    cluster.settle()
+    for phone, sender in [(desk, "102"), (softphone, "101")]:
+        for text in wanted:
+            gets(phone, sender, text, 90)
+        got = [text for _, text in phone.texts if text in wanted]
+        assert got == wanted, f"{phone.name} got {got}"
+    return f"{2 * COUNT} messages"
