@@ -49,9 +49,9 @@ fn each_fault_is_reported_with_its_step_and_its_cure() {
              acdc_member, acdc_queue, answer, branch_variable, call_forward, callflow, \
              cidlistmatch, collect_dtmf, conference, device, directory, do_not_disturb, \
              group_pickup, group_pickup_feature, hangup, hotdesk, intercom, lookupcidname, menu, \
-             noop, offnet, page_group, park, play, prepend_cid, record_call, record_greeting, \
-             resources, response, ring_group, set_cid, set_variable, set_variables, sleep, \
-             temporal_route, transfer, user, voicemail",
+             noop, offnet, page_group, park, play, prepend_cid, receive_fax, record_call, \
+             record_greeting, resources, response, ring_group, set_cid, set_variable, \
+             set_variables, sleep, temporal_route, transfer, user, voicemail",
         ),
         (
             step("sleep", json!({ "seconds": 5 }), json!({ "_": end() })),

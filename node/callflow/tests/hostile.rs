@@ -39,8 +39,9 @@ const VARIABLES: [&str; 19] = [
 ];
 
 /// The variables of single legs.
-const LEG_VARIABLES: [&str; 12] = [
+const LEG_VARIABLES: [&str; 13] = [
     "execute_on_pre_bridge_fipple",
+    "fipple_abroad",
     "fipple_may_rest",
     "fipple_payer",
     "fipple_retry",

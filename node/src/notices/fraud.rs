@@ -67,7 +67,8 @@ struct Leg {
     is_running: bool,
 }
 
-/// The beginning of a number that names where it goes. Code 1 is many countries.
+/// The beginning of a number that names where it goes. Code 1 is many countries, and codes
+/// that belong to no country are many networks.
 fn destination(number: &str) -> &str {
     let digits = country_code(number).filter(|code| *code != "1").map_or(4, str::len);
     number.get(..=digits).unwrap_or(number)
@@ -263,7 +264,7 @@ mod tests {
     #[test]
     fn a_destination_is_a_country_or_an_area_under_code_1() {
         let numbers = ["+5372345678", "+2348012345678", "+18765550100", "+88216123456"];
-        assert_eq!(numbers.map(destination), ["+53", "+234", "+1876", "+882"]);
+        assert_eq!(numbers.map(destination), ["+53", "+234", "+1876", "+8821"]);
     }
 
     #[test]

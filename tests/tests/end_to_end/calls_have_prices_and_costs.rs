@@ -12,18 +12,18 @@ use crate::accounts_work_as_with_crossbar_and_stay_apart::{ask, done, id};
 use crate::phones_of_accounts_call_each_other_whoever_dies::dial;
 
 /// A seller with a carrier, its customer, and a branch of that with a phone.
-struct Market {
-    switch: TestSwitch,
-    cluster: TestCluster,
+pub(crate) struct Market {
+    pub(crate) switch: TestSwitch,
+    pub(crate) cluster: TestCluster,
     /// The paths of the accounts.
-    seller: String,
-    customer: String,
-    branch: String,
-    phone: Phone,
+    pub(crate) seller: String,
+    pub(crate) customer: String,
+    pub(crate) branch: String,
+    pub(crate) phone: Phone,
 }
 
 impl Market {
-    fn open() -> Self {
+    pub(crate) fn open() -> Self {
         let switch = TestSwitch::start_with(TestSwitch::with_phones("fs1"), 44);
         let cluster = TestCluster::start(1, &[&switch]);
         switch.ask_nodes_of(&cluster);
@@ -50,22 +50,22 @@ impl Market {
         Self { switch, cluster, seller, customer, branch, phone }
     }
 
-    fn node(&self) -> &NodeProcess {
+    pub(crate) fn node(&self) -> &NodeProcess {
         &self.cluster.nodes[0]
     }
 
-    fn run(&self, words: &[&str]) -> Value {
+    pub(crate) fn run(&self, words: &[&str]) -> Value {
         let said = NodeProcess::run(self.node().data_directory(), &[words, &["--json"]].concat());
         serde_json::from_str(&said).unwrap()
     }
 
-    fn import(&self, deck: &str, rows: &str, flags: &[&str]) -> Value {
+    pub(crate) fn import(&self, deck: &str, rows: &str, flags: &[&str]) -> Value {
         let file = self.cluster.directory().join("list.csv");
         fs::write(&file, format!("Destination,Prefix,Rate EUR,Increment\n{rows}")).unwrap();
         self.run(&[&["rates", "import", file.to_str().unwrap(), "--deck", deck], flags].concat())
     }
 
-    fn admin_of(&self, account: &str) -> Client {
+    pub(crate) fn admin_of(&self, account: &str) -> Client {
         let operator = &self.node().client;
         let key = done(operator, "PUT", &format!("{account}/api_keys"), &json!({ "name": "key" }));
         let login = json!({ "api_key": key["api_key"] });
@@ -74,13 +74,13 @@ impl Market {
     }
 
     /// Calls a number, whose owner hangs up after a moment.
-    fn call(&self, number: &str) {
+    pub(crate) fn call(&self, number: &str) {
         self.switch.set_habits(number, &[(50, Act::Answers), (300, Act::HangsUp)]);
         dial(&self.switch, &self.phone, number);
     }
 
     /// The records of so many legs that have ended.
-    fn records(&self, count: usize) -> Vec<Value> {
+    pub(crate) fn records(&self, count: usize) -> Vec<Value> {
         eventually("the records are there", || {
             let records = self.node().data("/v2/records")?.as_array().unwrap().clone();
             if records.len() == count { Ok(records) } else { Err(format!("{records:?}")) }
