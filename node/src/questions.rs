@@ -15,16 +15,17 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 600 } else 
 /// How many answers this node waits for at a time. Each list of records asks every other node.
 const QUESTIONS_MAX: usize = 1_024;
 
-/// How long a node that did not answer is left alone. It may run an older version of fipple, and
-/// everything that asks it would wait.
+/// How long a node is left alone that has twice failed to answer. It may run an older version of
+/// fipple, and everything that asks it would wait. Once is not enough: a node that was away for a
+/// moment has to get copies as soon as it is back.
 const SILENCE: Duration = Duration::from_secs(60);
 
 /// Questions that have no answer yet, by the node that was asked and their numbers.
 pub(crate) struct Questions<Answer> {
     last: u64,
     waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Answer>>,
-    /// When a node last did not answer in time.
-    silent: BTreeMap<NodeId, Instant>,
+    /// When a node last did not answer in time, and whether it had failed before it was asked.
+    silent: BTreeMap<NodeId, (Instant, bool)>,
 }
 
 impl<Answer> Default for Questions<Answer> {
@@ -42,9 +43,9 @@ impl<Answer> Questions<Answer> {
         }
     }
 
-    /// Whether a node has just failed to answer.
+    /// Whether a node keeps failing to answer.
     pub(crate) fn is_silent(&self, node: NodeId) -> bool {
-        self.silent.get(&node).is_some_and(|since| since.elapsed() < SILENCE)
+        self.silent.get(&node).is_some_and(|(since, again)| *again && since.elapsed() < SILENCE)
     }
 }
 
@@ -86,11 +87,29 @@ pub(crate) async fn ask<Answer>(
     if !send(number) {
         return None;
     }
+    let has_failed = lock(questions).silent.contains_key(&to);
     let answer = timeout(ANSWER_TIMEOUT, answer).await;
     if answer.is_err() {
-        lock(questions).silent.insert(to, Instant::now());
+        lock(questions).silent.insert(to, (Instant::now(), has_failed));
     } else {
         lock(questions).silent.remove(&to);
     }
     answer.ok()?.ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::future::join;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn questions_that_are_lost_together_do_not_silence_a_node() {
+        let (questions, node) = (Mutex::<Questions<()>>::default(), NodeId::from_bytes([1; 16]));
+        let lost = || ask(&questions, node, |_| true);
+        join(lost(), lost()).await;
+        assert!(!lock(&questions).is_silent(node));
+        lost().await;
+        assert!(lock(&questions).is_silent(node));
+    }
 }

@@ -235,8 +235,9 @@ end
 function Pot:serve(now, exists)
   self.need = 0
   for _, hold in ipairs(self.holds) do
-    local left = hold.answered + hold.seconds - GUARD - now
-    if hold.seconds == 0 or hold.answered > 0 and left <= LEAD and exists(hold.leg) then
+    -- A leg that holds only a few seconds could not get more in time once it is answered.
+    local left = hold.seconds - GUARD - (hold.answered > 0 and now - hold.answered or 0)
+    if hold.seconds == 0 or left <= LEAD and exists(hold.leg) then
       local lack = self:extend(hold)
       if lack and (self.need == 0 or lack < self.need) then
         self.need = lack

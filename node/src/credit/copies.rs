@@ -91,12 +91,11 @@ impl Credit {
         let all = checkpoint.map(|it| (it.pot(), it.at_ms)).into_iter().chain(copies);
         let (pot, at_ms) = all.max_by_key(|(pot, _)| pot.version).unwrap_or_default();
         let members = self.stewards.members();
-        let missing = members.all.values().filter(|member| {
-            member.role == Role::Full
-                && (member.state == MemberState::Down || page.unanswered.contains(&member.id))
-        });
-        // Two nodes have each copy.
-        Ok(Copy { pot, at_ms, is_doubtful: missing.count() > 1 })
+        let full = || members.all.values().filter(|member| member.role == Role::Full);
+        // Two nodes have each copy, unless the other one did not answer then either.
+        let is_doubtful = full().filter(|member| member.state == MemberState::Down).count() > 1
+            || full().any(|member| page.unanswered.contains(&member.id));
+        Ok(Copy { pot, at_ms, is_doubtful })
     }
 
     /// Writes a pot into its checkpoint, if that is missing or old.

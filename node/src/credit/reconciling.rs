@@ -124,8 +124,8 @@ impl Round<'_> {
             tracing::warn!(
                 switch,
                 account = self.account,
-                "the switch has lost a pot, which stays closed while more than one full member is \
-                 down: start or remove them"
+                "the switch has lost a pot, which stays closed while a full member hangs or more \
+                 than one is down: start or remove them"
             );
             return Ok(None);
         }

@@ -43,7 +43,8 @@ struct Leg {
     seconds: u64,
     /// The most that its pot has ever reserved for it.
     paid_seconds: u64,
-    /// When it was last seen alive.
+    /// When it was first and last seen alive.
+    began: Time,
     seen: Time,
     /// When it came back after a crash, if it did.
     recovered: Option<Time>,
@@ -52,7 +53,16 @@ struct Leg {
 
 impl Leg {
     fn new(switch: usize, price: &'static Price, seen: Time) -> Self {
-        Self { switch, price, seconds: 0, paid_seconds: 0, seen, recovered: None, is_down: false }
+        Self {
+            switch,
+            price,
+            seconds: 0,
+            paid_seconds: 0,
+            began: seen,
+            seen,
+            recovered: None,
+            is_down: false,
+        }
     }
 }
 
@@ -77,6 +87,7 @@ pub(super) struct Audit {
     free: VecDeque<(Time, u64)>,
     /// Calls that ended for lack of money, and were judged.
     judged: Vec<String>,
+    has_dialled: bool,
 }
 
 fn check(holds: bool, rule: &'static str, what: impl FnOnce() -> String) -> Result<(), Broken> {
@@ -93,6 +104,7 @@ impl Audit {
             legs: BTreeMap::new(),
             free: VecDeque::new(),
             judged: Vec::new(),
+            has_dialled: false,
         }
     }
 
@@ -153,6 +165,7 @@ impl Audit {
             for call in switch.ledger().calls() {
                 let Some(price) = Price::of(&call.destination) else { continue };
                 if call.outbound {
+                    self.has_dialled = true;
                     self.follow_leg((number, switch), call, price, now)?;
                 }
                 self.judge_refusal((number, switch), call, price, now)?;
@@ -241,8 +254,8 @@ impl Audit {
 
     /// Checks the rules for the end of a run.
     pub(super) fn at_rest(&self, world: &mut World, bank: &Bank) -> Result<(), Broken> {
-        check(!self.legs.is_empty() || bank.paid == 0 || !self.judged.is_empty(), REFUSED, || {
-            "no call was connected or refused".to_owned()
+        check(self.has_dialled || !self.judged.is_empty(), REFUSED, || {
+            "no call has reached the carrier or was refused".to_owned()
         })?;
         if let Some(path) = bank.unconfirmed() {
             return Err((LOST, format!("no node has confirmed the request to {path}")));
@@ -284,11 +297,12 @@ impl Audit {
         })
     }
 
-    /// Whether a leg died with its switch, or its end may have been lost with it.
+    /// Whether a leg died with its switch, or its answer or its end may have been lost with it.
     fn is_near_fault(&self, leg: &Leg) -> bool {
         let (last, end) = (leg.seen, leg.seen + Duration::from_millis(300));
         let is_lost = |loss: &Loss| {
-            loss.switch == leg.switch && end >= loss.window.start && last <= loss.window.end
+            let has_ended = end >= loss.window.start && last <= loss.window.end;
+            loss.switch == leg.switch && (has_ended || loss.window.contains(&leg.began))
         };
         let has_crashed = |timed: &TimedFault| {
             timed.fault.places() == [Place::Switch(leg.switch)]
@@ -306,7 +320,10 @@ impl Audit {
             // A record can be lost with a switch's disk before a node has collected it.
             let price = record.and_then(|record| record.get("price")).map(millionths);
             check(
-                booked.len() == 1 && price.is_none_or(|price| price == booked[0]),
+                match booked[..] {
+                    [amount] => price.is_none_or(|price| price == amount),
+                    _ => booked.is_empty() && bank.has_gaps,
+                },
                 PRICES,
                 || format!("the record of leg {uuid} has {price:?}, and the ledger {booked:?}"),
             )?;

@@ -46,6 +46,8 @@ pub(super) struct Bank {
     orders: Vec<Order>,
     /// All payments that were sent, in millionths. Some may not have arrived yet.
     pub(super) paid: u64,
+    /// Whether REST has said that a list may lack what some node has.
+    pub(super) has_gaps: bool,
 }
 
 const LEDGER: &str = "/v2/accounts/shop/ledgers/per-minute-voip?page_size=1000";
@@ -88,6 +90,7 @@ impl Bank {
             last_payment: Time(scenario.disturbed_s * 1_000_000),
             orders,
             paid: 0,
+            has_gaps: false,
         }
     }
 
@@ -146,6 +149,7 @@ impl Bank {
         match &answer.outcome {
             Ok((200 | 201 | 402, body)) => {
                 let mut envelope: Value = serde_json::from_slice(body).unwrap_or_default();
+                self.has_gaps |= envelope["unanswered"].as_array().is_some_and(|it| !it.is_empty());
                 if order.answer.as_ref().is_none_or(|earlier| earlier["amount"].is_null()) {
                     order.answer = Some(envelope["data"].take());
                 }

@@ -27,6 +27,9 @@ const TICK: Duration = Duration::from_millis(100);
 const SET_UP: Time = Time(3_000_000);
 const START: Time = Time(8_000_000);
 
+/// One call comes before all faults, so that no run passes without any.
+const FIRST_CALL: Time = Time(10_000_000);
+
 /// The customer of one run.
 pub(crate) struct Customer {
     draw: Stream,
@@ -59,7 +62,10 @@ impl Customer {
         }
         self.next_tick = now + TICK;
         self.bank.act(world);
-        if (START..self.last_call).contains(&now) && happens(&mut self.draw, self.calls_per_100_s) {
+        let is_due = (FIRST_CALL..FIRST_CALL + TICK).contains(&now)
+            || (START..self.last_call).contains(&now)
+                && happens(&mut self.draw, self.calls_per_100_s);
+        if is_due {
             shop::call(world, &mut self.draw, self.last_call);
         }
         shop::end_calls(world, self.last_call);
