@@ -174,7 +174,8 @@ async fn record(request: AccountRequest) -> Result<Response, Failure> {
         return Err(invalid("switch", "only a payment can name a switch"));
     }
     if !is_debit && !is_prepaid(&request).await? {
-        let message = "The account is not prepaid: set `prepaid` in its limits first.";
+        let message = "The account is not prepaid: set `prepaid` in its limits, or run \
+                       `fipple credit enable`.";
         return Err(conflict("not_prepaid", message.to_owned()));
     }
     let payment = Payment { amount, is_debit, source, description, switch, at_ms: 0, details };

@@ -138,7 +138,14 @@ pub(super) async fn run(client: &Client, wanted: Wanted, json: bool) -> Result<(
 }
 
 fn amount(credit: &Value, name: &str) -> String {
-    format!("{} {}", text(&credit[name]), text(&credit["currency"])).trim_end().to_owned()
+    let currency = credit["currency"].as_str().unwrap_or_default();
+    format!("{} {currency}", text(&credit[name])).trim_end().to_owned()
+}
+
+/// When the figures of a pot were true. One that was never opened has no copy.
+fn as_of(pot: &Value, now_ms: u64) -> String {
+    let at_ms = pot["as_of_ms"].as_u64().filter(|at_ms| *at_ms > 0);
+    at_ms.map_or("-".to_owned(), |at_ms| moment(at_ms, now_ms))
 }
 
 fn show(credit: &Value, now_ms: u64) -> Result<(), Error> {
@@ -152,10 +159,8 @@ fn show(credit: &Value, now_ms: u64) -> Result<(), Error> {
     let mut table = Table::new(["switch", "state", "free", "reserved", "as of"]);
     for pot in list(&credit["pots"]) {
         let [switch, state, free, reserved] =
-            ["switch", "state", "free", "reserved"].map(|name| text(&pot[name]).to_owned());
-        let as_of = pot["as_of_ms"].as_u64().filter(|at_ms| *at_ms > 0);
-        let as_of = as_of.map_or("-".to_owned(), |at_ms| moment(at_ms, now_ms));
-        table.row([switch, state.replace('_', " "), free, reserved, as_of]);
+            ["switch", "state", "free", "reserved"].map(|name| text(&pot[name]));
+        table.row([switch, state.replace('_', " "), free, reserved, as_of(pot, now_ms)]);
     }
     if list(&credit["pots"]).next().is_none() { Ok(()) } else { print(&table.render()) }
 }
@@ -193,7 +198,7 @@ async fn list_all(client: &Client, json: bool) -> Result<(), Error> {
     let mut table = Table::new(["account", "prepaid", "balance", "reserved"]);
     for (account, credit) in &accounts {
         let prepaid = if credit["prepaid"] == true { "yes" } else { "no" }.to_owned();
-        let name = text(&account["name"]).to_owned();
+        let name = text(&account["name"]);
         table.row([name, prepaid, amount(credit, "balance"), amount(credit, "reserved")]);
     }
     print(&table.render())
@@ -214,9 +219,9 @@ fn ledger(entries: &Value, json: bool) -> Result<(), Error> {
         let at_s = entry["created"].as_u64().unwrap_or(0).saturating_sub(GREGORIAN_1970_S);
         let is_call = entry["usage"]["unit"] == "sec";
         let seconds = if is_call { entry["usage"]["quantity"].to_string() } else { "-".to_owned() };
-        let description = Some(text(&entry["description"])).filter(|own| !own.is_empty());
-        let description = description.unwrap_or(text(&entry["source"]["id"])).to_owned();
-        let service = text(&entry["source"]["service"]).to_owned();
+        let description = Some(&entry["description"]).filter(|own| **own != "");
+        let description = text(description.unwrap_or(&entry["source"]["id"]));
+        let service = text(&entry["source"]["service"]);
         table.row([time_text(at_s * 1_000), signed(entry), service, seconds, description]);
     }
     print(&table.render())
@@ -250,10 +255,8 @@ async fn write_off(client: &Client, switch: &str, yes: bool, json: bool) -> Resu
     let mut table = Table::new(["account", "free", "reserved", "last copy"]);
     accounts.retain(|(account, credit)| {
         let Some(pot) = list(&credit["pots"]).find(is_lost) else { return false };
-        let [name, free, reserved] =
-            [&account["name"], &pot["free"], &pot["reserved"]].map(|it| text(it).to_owned());
-        let copied = moment(pot["as_of_ms"].as_u64().unwrap_or(0), client.now_ms());
-        table.row([name, free, reserved, copied]);
+        let [name, free, reserved] = [&account["name"], &pot["free"], &pot["reserved"]].map(text);
+        table.row([name, free, reserved, as_of(pot, client.now_ms())]);
         true
     });
     if accounts.is_empty() {
