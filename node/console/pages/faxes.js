@@ -1,6 +1,6 @@
 // Faxes: what has arrived and was sent, and a form for a new one.
 import { ask } from "../api.js";
-import { Field, Form } from "../parts/form.js";
+import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { History } from "../parts/history.js";
 import { Confirm } from "../parts/layers.js";
 import { SenderAndReceiver, dialled } from "../parts/sender.js";
@@ -19,6 +19,15 @@ async function send({ from_number, to_number, file }) {
   await refresh(/faxes/);
 }
 
+/** The login does not count for a link, so the page fetches the file. @param {string} path */
+async function download(path) {
+  const response = await fetch(`${path}/attachment`);
+  if (!response.ok) throw new Error(t`The node has refused this.`);
+  const href = URL.createObjectURL(await response.blob());
+  Object.assign(document.createElement("a"), { href, download: "fax.pdf" }).click();
+  URL.revokeObjectURL(href);
+}
+
 /** @param {Doc} fax */
 function stateOf({ status, error }) {
   const name = { pending: t`Waiting`, processing: t`Being sent`, failed: t`Failed` }[status];
@@ -28,12 +37,12 @@ function stateOf({ status, error }) {
 }
 
 export function Faxes() {
-  const [doomed, setDoomed] = useState();
+  const [[doomed, setDoomed], { run, refusal }] = [useState(), useAction()];
   const rowOf = (/** @type {Doc} */ fax) => {
     const path = below(`faxes/${fax.folder}/${fax.id}`);
     const buttons = html`
       <div class="buttons">
-        <a class="button" href="${path}/attachment" download>${t`Download`}</a>
+        <button onClick=${() => run(() => download(path))}>${t`Download`}</button>
         <button class="danger" onClick=${() => setDoomed(path)}>${t`Delete`}</button>
       </div>`;
     return [fax.from_number, fax.to_number, fax.pages, stateOf(fax), buttons];
@@ -57,6 +66,7 @@ export function Faxes() {
             label=${t`PDF file`} required />
         </${Form}>
       </section>
+      <${Refused} refusal=${refusal} />
       ${folder("inbox", t`Received`)} ${folder("outgoing", t`Still to be sent`)}
       ${folder("outbox", t`Sent or failed`)}
       ${
