@@ -9,7 +9,7 @@ use fipple_emulator::{Switch, Time};
 
 use super::TICK;
 use super::bank::{Bank, millionths};
-use super::losses::{self, Loss, is_calm};
+use super::losses::{self, Loss, STEP, is_calm};
 use super::pots::{FILE, Pot};
 use super::shop::{DATABASE, Price};
 use crate::clock::EPOCH;
@@ -49,6 +49,8 @@ struct Leg {
     /// When it came back after a crash, if it did.
     recovered: Option<Time>,
     is_down: bool,
+    /// Whether its pot has ever known that it was answered.
+    is_noted: bool,
 }
 
 impl Leg {
@@ -62,7 +64,13 @@ impl Leg {
             seen,
             recovered: None,
             is_down: false,
+            is_noted: false,
         }
+    }
+
+    /// Whether its switch has crashed before the script could note the answer.
+    fn is_unnoted(&self) -> bool {
+        self.is_down && !self.is_noted
     }
 }
 
@@ -130,8 +138,7 @@ impl Audit {
                 continue;
             }
             let pot = Pot::read(text.unwrap_or_default());
-            let at_risk =
-                losses().filter(|loss| (loss.window.start..=loss.window.end).contains(&now));
+            let at_risk = losses().filter(|loss| loss.covers(&(now..=now)));
             self.allowance += at_risk.map(|loss| loss.risk(&disk.pot, &pot)).max().unwrap_or(0);
             disk.versions.push_back((now, text.map(str::to_owned)));
             let calls = switch.ledger();
@@ -139,7 +146,7 @@ impl Audit {
                 let call = calls.call(uuid).filter(|call| call.answered.is_some());
                 if let Some(price) = call.and_then(|call| Price::of(&call.destination)) {
                     let leg = self.legs.entry(uuid.clone()).or_insert(Leg::new(number, price, now));
-                    leg.paid_seconds = leg.paid_seconds.max(hold.seconds);
+                    (leg.paid_seconds, leg.is_noted) = (leg.paid_seconds.max(hold.seconds), true);
                 }
             }
             disk.pot = pot;
@@ -180,6 +187,7 @@ impl Audit {
     /// What the carrier charges. Time that a switch was down for too long is the operator's loss.
     fn cost(&self) -> u64 {
         let seconds = |leg: &Leg| match leg.is_down || leg.recovered.is_some() {
+            true if leg.is_unnoted() => 0,
             true => leg.seconds.min(leg.paid_seconds),
             false => leg.seconds,
         };
@@ -201,6 +209,7 @@ impl Audit {
         let until = call.ended.unwrap_or(switch.now());
         leg.seconds = (until.micros_since(answered) / 1_000).div_ceil(1_000);
         if call.ended.is_some() {
+            leg.is_down |= call.cause == "CRASH";
             return Ok(());
         }
         leg.seen = now;
@@ -301,14 +310,14 @@ impl Audit {
     fn is_near_fault(&self, leg: &Leg) -> bool {
         let (last, end) = (leg.seen, leg.seen + Duration::from_millis(300));
         let is_lost = |loss: &Loss| {
-            let has_ended = end >= loss.window.start && last <= loss.window.end;
-            loss.switch == leg.switch && (has_ended || loss.window.contains(&leg.began))
+            let moments = [leg.began..=leg.began, last..=end];
+            loss.switch == leg.switch && moments.iter().any(|time| loss.covers(time))
         };
         let has_crashed = |timed: &TimedFault| {
             timed.fault.places() == [Place::Switch(leg.switch)]
-                && (last..end).contains(&Time(timed.at_ms * 1_000))
+                && (last..end).contains(&(Time(timed.at_ms * 1_000) + STEP))
         };
-        self.losses.iter().any(is_lost) || self.faults.iter().any(has_crashed)
+        leg.is_unnoted() || self.losses.iter().any(is_lost) || self.faults.iter().any(has_crashed)
     }
 
     fn compare_records(&self, bank: &Bank) -> Result<(), Broken> {

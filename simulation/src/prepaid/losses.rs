@@ -1,6 +1,7 @@
 //! How much money a switch may lose with its disk: what no two nodes can have had a copy of.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
+use std::time::Duration;
 
 use fipple_emulator::Time;
 
@@ -14,6 +15,9 @@ const COPIED_MS: u64 = 1_000;
 
 /// How long a cluster takes to settle after a fault, in milliseconds.
 const SETTLED_MS: u64 = 12_000;
+
+/// A step of the simulation, with the default network.
+pub(super) const STEP: Duration = Duration::from_millis(5);
 
 /// A fault that takes changes of a pot with it.
 pub(super) struct Loss {
@@ -66,6 +70,11 @@ pub(super) fn all(scenario: &Scenario) -> Vec<Loss> {
 }
 
 impl Loss {
+    /// Whether a change at this time may be lost. The fault takes effect with the next step.
+    pub(super) fn covers(&self, time: &RangeInclusive<Time>) -> bool {
+        *time.end() >= self.window.start && *time.start() <= self.window.end + STEP
+    }
+
     /// What may be spent twice if this change of the pot is lost. A give and a debit count only
     /// after two nodes have them, so these are safe unless nodes fail too.
     pub(super) fn risk(&self, before: &Pot, after: &Pot) -> u64 {
