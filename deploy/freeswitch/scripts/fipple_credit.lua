@@ -178,7 +178,10 @@ local function change_locked(account, action)
     hash("insert/fipple_open/" .. account .. "/1")
   end
   for _, hold in ipairs(pot.holds) do
-    paid_seconds[hold.leg] = nil
+    -- The timers of a leg that has got more must go, even if a recovery has cleared their note.
+    if paid_seconds[hold.leg] == hold.seconds then
+      paid_seconds[hold.leg] = nil
+    end
     if hold.answered > 0 then
       arm(account, hold)
     end
