@@ -146,8 +146,9 @@ where
             let begun = Instant::now();
             let answered = self.collect_files(asked).await?;
             left = &left[answered.min(left.len())..];
-            // Leaves half of the time to calls.
-            sleep(begun.elapsed()).await;
+            // Leaves half of the time to calls. A long wait for a slow disk has taken none of
+            // theirs.
+            sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
         }
         if !has_more && self.unfinished.is_empty() {
             let settled = self.records.settle_lost(Some(self.switch)).await;
