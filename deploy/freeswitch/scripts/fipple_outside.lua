@@ -111,6 +111,22 @@ function Outside:free_places(first)
   end
 end
 
+-- Also deletes the keys of legs that are over.
+local function list_legs()
+  local lines, now = { "+OK\n" }, math.floor(now_ms() / 1000)
+  local form = "D/" .. DIALLED .. "_([%x-]+)/(%S+) (%S+) (%d+)"
+  for leg, account, number, since in api:execute("hash_dump", "db " .. DIALLED):gmatch(form) do
+    local age, lives = math.abs(now - tonumber(since)), exists(leg)
+    -- A leg is noted just before it exists.
+    if lives or age < (number == "-" and 5 or ABROAD_KEPT_SECONDS) then
+      lines[#lines + 1] = ("%s %s %s %d %s\n"):format(leg, account, number, age, tostring(lives))
+    else
+      hash("delete/" .. DIALLED .. "/" .. leg)
+    end
+  end
+  return table.concat(lines)
+end
+
 -- Returns the accounts that pay for a leg, or nil if one of them has no money.
 function Outside:reserve(uuid, number, payers)
   self.credit = self.credit
@@ -231,6 +247,10 @@ function Outside:add(target, own, is_alone)
   if account ~= "" then
     local seconds_now = math.floor(now_ms() / 1000)
     hash(string.format("insert/%s/%s/%s %s %d", DIALLED, uuid, account, abroad or "-", seconds_now))
+    -- Routers and older nodes never ask for the list, so one leg in 256 cleans it up.
+    if uuid:sub(1, 2) == "00" then
+      list_legs()
+    end
   end
   if failures > 0 then
     variables[#variables + 1] = "api_on_answer_fipple=hash delete/" .. FAILURES .. gateway
@@ -282,21 +302,6 @@ function Outside:finish()
   if self.gateway then
     self:judge()
   end
-end
-
-local function list_legs()
-  local lines, now = { "+OK\n" }, math.floor(now_ms() / 1000)
-  local form = "D/" .. DIALLED .. "_([%x-]+)/(%S+) (%S+) (%d+)"
-  for leg, account, number, since in api:execute("hash_dump", "db " .. DIALLED):gmatch(form) do
-    local age, lives = math.abs(now - tonumber(since)), exists(leg)
-    -- A leg is noted just before it exists.
-    if lives or age < (number == "-" and 5 or ABROAD_KEPT_SECONDS) then
-      lines[#lines + 1] = ("%s %s %s %d %s\n"):format(leg, account, number, age, tostring(lives))
-    else
-      hash("delete/" .. DIALLED .. "/" .. leg)
-    end
-  end
-  return table.concat(lines)
 end
 
 if argv and argv[1] == "version" then
