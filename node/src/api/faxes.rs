@@ -120,7 +120,7 @@ async fn read(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn download(request: AccountRequest) -> Result<Response, Failure> {
     let fax = fax(&request, id_in(&request)).await?;
-    let missing = "No node that is running has the pages yet: try again.";
+    let missing = "No running node has this fax yet: try again.";
     let pdf = request.state.faxes.pdf(request.account(), &fax).await?;
     let pdf = pdf.ok_or_else(|| try_again("fax_unavailable", missing.to_owned()))?;
     let headers = [

@@ -18,7 +18,7 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(Method::GET, path, AccountAdmin, get, "Get the fraud alarm")
             .returns(Data("FraudAlarm")),
         account_route(Method::DELETE, path, AccountAdmin, clear, "Clear the fraud alarm")
-            .describe("An alarm that stops calls can only be cleared from above.")
+            .describe("Only an operator or a parent account can clear an alarm that blocks calls.")
             .returns(Data("FraudAlarm")),
     ]
 }

@@ -51,14 +51,18 @@ pub(super) fn routes() -> Vec<Route> {
             &path("ledgers/available"),
             AccountAdmin,
             available,
-            "List the services that the switches book",
+            "List the billed services",
         )
         .returns(List("LedgerService")),
-        record("ledgers/credit", "Pay in", "Only from above. The same source counts once."),
+        record(
+            "ledgers/credit",
+            "Pay in",
+            "For operators and parent accounts. A repeated source counts once.",
+        ),
         record(
             "ledgers/debit",
             "Take credit back",
-            "Only from above. It takes what is free at most, and says how much that was.",
+            "For operators and parent accounts. Debits at most the unreserved balance.",
         ),
         account_route(Method::GET, &path("credit"), AccountAdmin, credit, "Get the credit's pots")
             .returns(Data("Credit")),

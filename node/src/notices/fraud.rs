@@ -110,7 +110,7 @@ impl Notices {
             let effect = match self.field(&database, FRAUD_ALARM, "stops").await.as_str() {
                 Some("all") => "Outside calls are refused, except emergency and toll-free ones.",
                 Some(_) => "Calls abroad and to premium numbers are refused.",
-                None => "Nothing until the bill comes: the calls go on.",
+                None => "The calls are not blocked, and you will be billed for them.",
             };
             let notice = Notice::new(
                 format!("fraud/{account}"),

@@ -58,7 +58,7 @@ pub(crate) const HOOKS: [(&str, &str, &str); 10] = [
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
     (NOTICE, "Notice", "Something needs a hand, or is in order again"),
-    (INBOUND_SMS, "Inbound SMS", "A text message has come for a number or extension"),
+    (INBOUND_SMS, "Inbound SMS", "A text message has arrived for a number or extension"),
     (SMS_STATE, "SMS State", "A text message was sent or delivered, or has failed"),
     (TAX, "Tax", "Rated calls are ready to be taxed"),
     (ALL, "All", "Everything but taxes"),

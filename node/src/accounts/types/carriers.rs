@@ -79,7 +79,7 @@ static RESOURCE_FIELDS: [Field; 27] = [
     integer("margin_percent", "The minimum markup over its cost, in percent", 0, 1_000),
     object(
         "smpp",
-        "Its SMSC, for text messages. A carrier with only this has no gateways",
+        "Its SMSC, for text messages. An SMS-only carrier needs no gateways",
         &[
             text_of("server", "The host name or IP address", 1, 253).required(),
             integer("port", "The port: 2775, or 3550 with TLS", 1, 65_535),
