@@ -120,10 +120,9 @@ impl Directory {
         match self.find(account, device).await {
             // Another node knows.
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(true),
-            found => {
-                Ok(found?
-                    .is_some_and(|found| found.login().is_some() && found.phone().is_enabled()))
-            }
+            Ok(None) => Ok(!self.knows(account).await?),
+            Ok(Some(found)) => Ok(found.login().is_some() && found.phone().is_enabled()),
+            Err(error) => Err(error),
         }
     }
 

@@ -151,19 +151,16 @@ impl Directory {
         let Some(account) = self.account_without_copy(switch, &copies.accounts) else {
             return Ok(false);
         };
-        let commands = match self.offline_copy(&account).await {
-            Err(Error::NotKept { database, .. }) => {
-                tracing::warn!(
-                    switch,
-                    account,
-                    "this node cannot update the switch's copy of the account's phones: let it \
-                     keep the database {database}, or new phones cannot register or call 911 \
-                     while no node answers"
-                );
-                Vec::new()
-            }
-            commands => commands?,
-        };
+        let commands = self.offline_copy(&account).await?.unwrap_or_else(|| {
+            tracing::warn!(
+                switch,
+                account,
+                "this node cannot update the switch's copy of the account's phones: let it keep \
+                 the account and reach a node that has it, or new phones cannot register or call \
+                 911 while no node answers"
+            );
+            Vec::new()
+        });
         let mut answer = String::new();
         for command in commands {
             answer = api.run(&command).await?;

@@ -12,14 +12,15 @@ const PART_BYTES: usize = 16 * 1024;
 impl Directory {
     /// The API commands that store the phones of an account on a switch. Run them in order, and
     /// stop if one does not answer `+OK`: another node may be doing the same. FreeSWITCH reads the
-    /// file when it starts, and with `reloadxml`.
+    /// file when it starts, and with `reloadxml`. None if this node lacks the account: it would
+    /// replace the switch's copy with an empty one.
     ///
     /// # Errors
-    /// [`Error::NotKept`] if the account is on other nodes; others if the documents cannot be read
-    /// at the moment.
-    pub(crate) async fn offline_copy(&self, account: &str) -> Result<Vec<String>, Error> {
-        // Such a node finds no phones, and would replace the switch's copy with an empty one.
-        self.documents.check_kept(&format!("{ACCOUNT_DATABASE}{account}"))?;
+    /// If the documents cannot be read at the moment.
+    pub(crate) async fn offline_copy(&self, account: &str) -> Result<Option<Vec<String>>, Error> {
+        if !self.knows(account).await? {
+            return Ok(None);
+        }
         let mut entries = Vec::new();
         for device in self.devices_of(account, None).await? {
             let Some(found) = self.find(account, &device).await? else { continue };
@@ -33,7 +34,14 @@ impl Directory {
             // FreeSWITCH ignores everything else in the line with this tag.
             format!("<include>\n{}</include>\n", domain(realm, users))
         });
-        Ok(commands(account, text.as_deref().unwrap_or_default()))
+        Ok(Some(commands(account, text.as_deref().unwrap_or_default())))
+    }
+
+    /// False if the account is on other nodes, or was created while this node was away.
+    pub(super) async fn knows(&self, account: &str) -> Result<bool, Error> {
+        let database = format!("{ACCOUNT_DATABASE}{account}");
+        Ok(self.documents.check_kept(&database).is_ok()
+            && self.documents.has_heard_of(&database, account).await?)
     }
 }
 

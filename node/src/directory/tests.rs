@@ -191,7 +191,7 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
     assert_eq!(commands, ["xml_flush_cache id 102 other.example", &log_out("phone102", "a1")]);
     assert_eq!(next().await.commands.len(), 1);
 
-    let registered = ["phone101*a0", "phone101*a1", "gone*a1", "1000", "x y*a1"];
+    let registered = ["phone101*a0", "phone101*a1", "gone*a1", "1000", "x y*a1", "new*unknown"];
     let logouts = lab.logouts(registered.into_iter()).await.unwrap();
     assert_eq!(logouts, [log_out("phone101", "a0"), log_out("gone", "a1")]);
 }
@@ -200,7 +200,7 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
 async fn the_switchs_own_copy_has_every_phone_that_may_register() {
     let lab = Lab::new("directory-offline", &["acme.example"]).await;
     lab.patch("a0", "phone102", json!({ "enabled": false })).await;
-    let commands = lab.offline_copy("a0").await.unwrap();
+    let commands = lab.offline_copy("a0").await.unwrap().unwrap();
     let [part, end] = &commands[..] else { panic!("{commands:?}") };
     let hex = part.strip_prefix("lua fipple_phones.lua add a0 0 ").unwrap();
     let bytes = hex.as_bytes().chunks(2);
@@ -213,7 +213,16 @@ async fn the_switchs_own_copy_has_every_phone_that_may_register() {
     assert!(!text.contains("102") && !text.contains("$${"), "{text}");
     assert_eq!(value(&text, "a1-hash"), hash("101", "acme.example", "secret-101"));
     assert_eq!(*end, format!("lua fipple_phones.lua end a0 {}", text.len()));
-    assert_eq!(lab.offline_copy("none").await.unwrap(), ["lua fipple_phones.lua end none 0"]);
+}
+
+#[tokio::test]
+async fn only_a_deleted_account_loses_its_copy() {
+    let lab = Lab::new("directory-deleted", &["acme.example"]).await;
+    assert_eq!(lab.offline_copy("unknown").await.unwrap(), None);
+    lab.edit("a0", "a0", Edit::Delete).await;
+    assert_eq!(lab.offline_copy("a0").await.unwrap().unwrap(), ["lua fipple_phones.lua end a0 0"]);
+    let logouts = lab.logouts(["phone101*a0"].into_iter()).await.unwrap();
+    assert_eq!(logouts.len(), 1);
 }
 
 #[tokio::test(start_paused = true)]
@@ -245,7 +254,7 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     );
     assert_eq!(numbers("acme.example").await.as_deref(), Some("100|102|108|112|911"));
     assert_eq!(next().await.commands, flushes, "again, for answers on their way");
-    let copy = lab.offline_copy("a0").await.unwrap().concat();
+    let copy = lab.offline_copy("a0").await.unwrap().unwrap().concat();
     assert!(copy.contains(&crate::hex::to_hex(b"value=\"100|102|108|112|911\"")), "{copy}");
 
     lab.edit("a0", "desk", Edit::Delete).await;

@@ -98,6 +98,15 @@ impl Documents {
         if is_known { Ok(()) } else { Err(self.elsewhere(&cluster, database)) }
     }
 
+    /// Whether a document exists or was deleted. A node that has been away may lack it altogether.
+    pub(crate) async fn has_heard_of(&self, database: &str, document: &str) -> Result<bool, Error> {
+        let [place, name] = [database, document].map(str::to_owned);
+        self.on_store_thread(move |store| {
+            Ok(store.get(&place, &name)?.is_some() || store.is_deleted(&place, &name)?)
+        })
+        .await
+    }
+
     /// Whether this node keeps some documents of a database, and does not know the others.
     pub(crate) fn keeps_part(&self, database: &str) -> bool {
         self.cluster().is_some_and(|cluster| {

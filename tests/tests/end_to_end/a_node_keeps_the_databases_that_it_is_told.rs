@@ -187,10 +187,20 @@ fn a_database_moves_to_another_zone_and_back_without_a_loss() {
 }
 
 #[test]
-fn a_node_without_an_account_leaves_the_switchs_copy_of_its_phones_alone() {
+fn a_node_that_does_not_keep_an_account_leaves_its_phones_alone() {
+    leaves_the_phones_of_an_unknown_account_alone("keep = [\"account.other\"]");
+}
+
+#[test]
+fn a_node_that_has_missed_an_account_leaves_its_phones_alone() {
+    leaves_the_phones_of_an_unknown_account_alone("keep = [\"all\"]");
+}
+
+/// The second node is down while the account is created, and alone when it attaches.
+fn leaves_the_phones_of_an_unknown_account_alone(setting: &str) {
     let switch = TestSwitch::start_with(TestSwitch::with_phones("fs1"), 1);
     let mut cluster = TestCluster::start(2, &[&switch]);
-    restart_with(&mut cluster, 1, "keep = [\"account.other\"]");
+    restart_with(&mut cluster, 1, setting);
     cluster.nodes[1].stop();
     switch.ask_nodes_of(&cluster);
     let Office { phones: [desk, lobby], .. } = Office::found(&cluster.nodes[0], "east", 7_031);
