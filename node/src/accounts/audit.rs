@@ -1,5 +1,7 @@
 //! The audit log: one document for each change, which the account's admins can read.
 
+use std::sync::atomic::Ordering;
+
 use fipple_crdt::{Edit, Write};
 use serde_json::{Map, Value, json};
 
@@ -122,7 +124,9 @@ impl Accounts {
             "node": self.inner.node,
         });
         entry.extend(about.as_object().cloned().unwrap_or_default());
-        let name = format!("{}.{}", name_at(now_ms), to_hex(&number));
+        // Counts down too, for entries of the same millisecond.
+        let place_in_ms = !self.inner.audited.fetch_add(1, Ordering::Relaxed);
+        let name = format!("{}.{place_in_ms:08x}{}", name_at(now_ms), to_hex(&number));
         Ok(Write::new(database_of(place.account), name, Edit::Create(entry)))
     }
 

@@ -48,6 +48,7 @@ mod merging_tests;
 #[cfg(test)]
 mod tests;
 
+use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, Mutex};
 
 use fipple_crdt::Entry;
@@ -101,6 +102,8 @@ struct Inner {
     /// Held while a password is hashed.
     #[cfg(feature = "console")]
     hashing: Arc<tokio::sync::Mutex<()>>,
+    /// How many entries this node has added to audit logs.
+    audited: AtomicU32,
     /// The ID of this node.
     node: String,
 }
@@ -132,6 +135,7 @@ impl Accounts {
             reviewing: tokio::sync::Mutex::default(),
             #[cfg(feature = "console")]
             hashing: Arc::default(),
+            audited: AtomicU32::default(),
             node: node.to_string(),
         };
         Self { inner: Arc::new(inner) }
