@@ -150,8 +150,11 @@ local function send_to(contact, from, body)
   local token = api:execute("create_uuid"):match("%S+")
   local reports = freeswitch.EventConsumer("CUSTOM", "SMS::DELIVERY_REPORT")
   local event = freeswitch.Event("CUSTOM", "SMS::SEND_MESSAGE")
+  -- FreeSWITCH would address the message to the proxy in a Path, and not to the phone behind it.
+  local phone, path = contact:match("^(.-);fs_path=([^;>]*)")
   local headers = {
-    proto = "sip", dest_proto = "sip", from = from, from_full = from, to = contact,
+    sip_h_Route = path and (path:gsub("%%(%x%x)", from_hex):gsub("%c", "")),
+    proto = "sip", dest_proto = "sip", from = from, from_full = from, to = phone or contact,
     type = "text/plain;charset=UTF-8", blocking = "true", fipple_token = token,
   }
   for name, value in pairs(headers) do
