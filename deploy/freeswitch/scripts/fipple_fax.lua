@@ -15,21 +15,10 @@ local VERSION = "fipple_fax 1"
 -- How long a number rings, in seconds.
 local RINGS_SECONDS = 60
 
--- After these causes, another gateway would do no better.
-local FINAL = {
-  FACILITY_NOT_SUBSCRIBED = true, INVALID_NUMBER_FORMAT = true, NO_ANSWER = true,
-  NO_USER_RESPONSE = true, NUMBER_CHANGED = true, OUTGOING_CALL_BARRED = true,
-  UNALLOCATED_NUMBER = true, USER_BUSY = true,
-}
-
 local api = freeswitch.API()
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_faxes"
 local is_windows = package.config:sub(1, 1) == "\\"
 local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
-
-local function from_hex(hex)
-  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
-end
 
 local function note(attempt, state)
   local file = assert(io.open(folder .. "/" .. attempt, "wb"))
@@ -47,17 +36,6 @@ local function state_of(attempt)
     file:close()
   end
   return state and (state:match("^%l+ %d.*") or "failed 0 the switch was restarted") or "unknown"
-end
-
--- fipple_outside.lua reads the account's limits from the caller's channel, and there is none.
-local function caller_of(account, places)
-  local variables = { fipple_account = account, fipple_places = places }
-  local uuid = api:execute("create_uuid"):match("%S+")
-  return {
-    getVariable = function(_, name) return variables[name] end,
-    setVariable = function(_, name, value) variables[name] = value end,
-    get_uuid = function() return uuid end,
-  }
 end
 
 local function transmit(leg, manner, path, from)
@@ -80,28 +58,10 @@ local function dial(account, places, manner, path, from, ...)
   if api:execute("module_exists", "mod_spandsp") ~= "true" then
     return "failed 0 the switch lacks mod_spandsp"
   end
-  local legs = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_outside.lua")
-  local common = ("{fipple_account=%s,ignore_early_media=true,originate_timeout=%d,"
-    .. "absolute_codec_string=^^:PCMA:PCMU}"):format(account, RINGS_SECONDS)
-  local cause
-  for _, hex in ipairs({ ... }) do
-    local outside = legs.of(caller_of(account, places))
-    local own, target = from_hex(hex):match("^%[(.-)%](.*)$")
-    local variables
-    variables, cause = outside:add(target, own, false)
-    if variables then
-      local leg = freeswitch.Session(common .. "[" .. variables .. "]" .. target)
-      if leg:ready() then
-        return transmit(leg, manner, from_hex(path), from_hex(from))
-      end
-      cause = leg:hangupCause()
-      outside:finish()
-    end
-    if FINAL[cause] then
-      break
-    end
-  end
-  return "failed 0 " .. cause
+  local Dial = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_dial.lua")
+  local leg, cause = Dial.outside("originate_timeout=" .. RINGS_SECONDS, account, places, { ... })
+  return leg and transmit(leg, manner, Dial.from_hex(path), Dial.from_hex(from))
+    or "failed 0 " .. cause
 end
 
 local function send(attempt)

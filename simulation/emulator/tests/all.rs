@@ -30,6 +30,7 @@ mod scripts;
 mod served;
 mod serving;
 mod sessions;
+mod signal;
 mod steps;
 mod takeover;
 mod waiting;

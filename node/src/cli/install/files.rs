@@ -15,7 +15,7 @@ pub(super) enum Present {
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(super) const SCRIPTS: [(&str, Packed); 22] = [
+pub(super) const SCRIPTS: [(&str, Packed); 25] = [
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
@@ -37,7 +37,10 @@ pub(super) const SCRIPTS: [(&str, Packed); 22] = [
     ("fipple_sounds.lua", packed!("fipple_sounds.lua")),
     ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
     ("fipple_messages.lua", packed!("fipple_messages.lua")),
+    ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_fax.lua", packed!("fipple_fax.lua")),
+    ("fipple_signal.lua", packed!("fipple_signal.lua")),
+    ("fipple_probe.lua", packed!("fipple_probe.lua")),
 ];
 
 /// The name of the file with the extension that hands calls to fipple, relative to the dialplan
@@ -56,6 +59,9 @@ pub(super) const SITE: &str = "dialplan/fipple/site.xml";
 
 /// The name of the file that says which nodes the switch asks.
 pub(super) const NODES: &str = "autoload_configs/xml_curl.conf.xml";
+
+/// The name of the file with the SIP proxies in front of the switch.
+pub(super) const PROXIES: &str = "sip_profiles/fipple/proxies.xml";
 
 /// What phones need. The files are relative to the configuration directory.
 pub(super) const PHONES: [(&str, Present, Packed); 10] = [

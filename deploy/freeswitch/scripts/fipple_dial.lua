@@ -1,0 +1,64 @@
+-- Dials without a caller. fipple_fax.lua and fipple_probe.lua load this file.
+
+-- After these causes, another gateway would do no better.
+local FINAL = {
+  FACILITY_NOT_SUBSCRIBED = true, INVALID_NUMBER_FORMAT = true, NO_ANSWER = true,
+  NO_USER_RESPONSE = true, NUMBER_CHANGED = true, OUTGOING_CALL_BARRED = true,
+  UNALLOCATED_NUMBER = true, USER_BUSY = true,
+}
+
+local api = freeswitch.API()
+
+local Dial = {}
+
+function Dial.from_hex(hex)
+  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
+end
+
+-- Returns the answered leg, or nil and the cause. `variables` are those of the leg.
+function Dial.directly(variables, target)
+  local common = "ignore_early_media=true,absolute_codec_string=^^:PCMA:PCMU"
+  local leg = freeswitch.Session(("{%s,%s}%s"):format(common, variables, target))
+  if leg:ready() then
+    return leg
+  end
+  return nil, leg:hangupCause()
+end
+
+-- fipple_outside.lua reads the account's limits from the caller's channel, and there is none.
+local function caller_of(account, places)
+  local variables = { fipple_account = account, fipple_places = places }
+  local uuid = api:execute("create_uuid"):match("%S+")
+  return {
+    getVariable = function(_, name) return variables[name] end,
+    setVariable = function(_, name, value) variables[name] = value end,
+    get_uuid = function() return uuid end,
+  }
+end
+
+-- The same through carriers, within the account's limits and credit. The dial strings are in hex,
+-- and are tried in turn. A third result says whether the switch has dialled at all.
+function Dial.outside(variables, account, places, dial_strings)
+  local legs = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_outside.lua")
+  local leg, cause, has_dialled
+  for _, hex in ipairs(dial_strings) do
+    local outside = legs.of(caller_of(account, places))
+    local own, target = Dial.from_hex(hex):match("^%[(.-)%](.*)$")
+    own, cause = outside:add(target, own, false)
+    if own then
+      local all = variables .. ",fipple_account=" .. account
+      leg, cause = Dial.directly(all, "[" .. own .. "]" .. target)
+      if leg then
+        return leg, nil, true
+      end
+      has_dialled = has_dialled or cause ~= "INVALID_GATEWAY"
+      outside:finish()
+    end
+    if FINAL[cause] then
+      break
+    end
+  end
+  return nil, cause, has_dialled
+end
+
+return Dial

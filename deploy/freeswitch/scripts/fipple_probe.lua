@@ -1,0 +1,127 @@
+-- Makes the call of a probe. The switch dials, plays the signal and measures by itself, so the
+-- death of a node changes no result, and no sound has to cross the network.
+--
+--   API: lua fipple_probe.lua call <attempt> <account or -> <places or -> <leg>...
+--          Begins an attempt, unless it has begun. The dial strings are in hex, and are tried in
+--          turn. Answers `+OK running`, or +OK, the attempt's age in milliseconds, and its result
+--          as JSON: see `Measured` in node/src/probes/result.rs.
+--   API: lua fipple_probe.lua version
+
+local VERSION = "fipple_probe 1"
+
+-- How long the far end may ring, in seconds.
+local RINGS_SECONDS = 30
+
+-- How long the far end has after its answer to begin the echo, in milliseconds.
+local SETTLES_MS = 1000
+
+-- How long the switch remembers an attempt. A node takes over within seconds.
+local KEPT_SECONDS = 600
+
+local api = freeswitch.API()
+
+local function script(name)
+  return dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
+end
+
+local function hash(command, key, value)
+  return api:execute("hash", command .. "/fipple_probes/" .. key .. (value and "/" .. value or ""))
+end
+
+local function now_ms()
+  return tonumber(api:execute("strmicroepoch"):match("^(%d+)%d%d%d"))
+end
+
+local function to_json(result)
+  local fields = {}
+  for name, value in pairs(result) do
+    local text = type(value) == "string" and '"' .. value:gsub("[^%w_.: -]", " ") .. '"'
+    fields[#fields + 1] = ('"%s":%s'):format(name, text or ("%d"):format(value))
+  end
+  return "{" .. table.concat(fields, ",") .. "}"
+end
+
+-- Plays the signal, and returns the recording of both directions.
+local function record(leg, attempt, stream)
+  local path = api:execute("global_getvar", "temp_dir") .. "/fipple_probe_" .. attempt .. ".wav"
+  leg:setVariable("RECORD_STEREO", "true")
+  leg:setVariable("RECORD_MIN_SEC", "0")
+  -- Otherwise the switch holds 25 packets back, and each delay is 500 ms too long.
+  leg:setVariable("RECORD_PRE_BUFFER_FRAMES", "1")
+  leg:setVariable("playback_terminators", "none")
+  leg:execute("record_session", path)
+  leg:execute("playback", "silence_stream://" .. SETTLES_MS)
+  leg:execute("playback", stream)
+  local is_whole = leg:ready()
+  leg:execute("stop_record_session", path)
+  local file = is_whole and io.open(path, "rb")
+  local wav = file and file:read("*a")
+  if file then
+    file:close()
+  end
+  os.remove(path)
+  return wav or "", is_whole
+end
+
+local function measure(leg, attempt)
+  local Signal, codec = script("fipple_signal.lua"), leg:getVariable("read_codec")
+  local wav, is_whole = record(leg, attempt, Signal.stream())
+  leg:hangup("NORMAL_CLEARING")
+  local result = not is_whole and { cause = "NORMAL_CLEARING" } or Signal.measure(wav)
+    or { obstacle = "the switch cannot record in its temp_dir" }
+  result.codec = codec
+  return result
+end
+
+local function call(attempt, account, places, ...)
+  local Dial, began_ms = script("fipple_dial.lua"), now_ms()
+  local rang = "lua fipple_probe.lua rang " .. attempt
+  local variables = ("originate_timeout=%d,api_on_ring_probe=%s,api_on_pre_answer_probe=%s")
+    :format(RINGS_SECONDS, rang, rang)
+  local leg, cause, has_dialled
+  if account == "-" then
+    -- Calls between switches cost nothing, and would only fill the lists of calls.
+    leg, cause = Dial.directly(variables .. ",process_cdr=false", Dial.from_hex(...))
+  else
+    leg, cause, has_dialled = Dial.outside(variables, account, places, { ... })
+    if not has_dialled then
+      return { obstacle = cause }
+    end
+  end
+  local answer_ms, rang_ms = leg and now_ms(), tonumber(hash("select", attempt .. ".rang"))
+  local result = leg and measure(leg, attempt) or { cause = cause }
+  result.ring_ms = rang_ms and math.max(0, rang_ms - began_ms)
+  result.answer_ms = answer_ms and math.max(0, answer_ms - began_ms)
+  return result
+end
+
+local function run(attempt)
+  local began_ms = now_ms()
+  local has_run, result = pcall(call, table.unpack(argv, 2))
+  result = has_run and result or { obstacle = tostring(result) }
+  hash("insert", attempt, ("%d %s"):format(began_ms, to_json(result)))
+  hash("delete", attempt .. ".rang")
+end
+
+local function state_of(attempt)
+  if hash("insert_ifempty", attempt, "running"):sub(1, 3) == "+OK" then
+    local forget = "+%d fipple-probes hash delete/fipple_probes/%s"
+    api:execute("sched_api", forget:format(KEPT_SECONDS, attempt))
+    api:execute("luarun", "fipple_probe.lua run " .. table.concat(argv, " ", 2))
+  end
+  local began_ms, result = hash("select", attempt):match("^(%d+) (.*)$")
+  return result and ("%d %s"):format(math.max(0, now_ms() - began_ms), result) or "running"
+end
+
+local command, attempt = argv[1], (argv[2] or ""):match("^[%w_-]+$")
+if command == "version" then
+  stream:write("+OK " .. VERSION .. "\n")
+elseif command == "run" and attempt then
+  run(attempt)
+elseif command == "rang" and attempt then
+  hash("insert_ifempty", attempt .. ".rang", ("%d"):format(now_ms()))
+elseif command == "call" and attempt and argv[5] then
+  stream:write("+OK " .. state_of(attempt) .. "\n")
+else
+  stream:write("-USAGE: fipple_probe.lua call <attempt> <account> <places> <leg>...\n")
+end
