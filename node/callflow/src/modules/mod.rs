@@ -12,6 +12,7 @@ mod conference;
 mod device;
 mod directory;
 mod do_not_disturb;
+mod echo;
 mod group_pickup;
 mod hangup;
 mod hotdesk;
@@ -120,6 +121,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &device::Device,
     &directory::Directory,
     &do_not_disturb::DoNotDisturb,
+    &echo::Echo,
     &group_pickup::GroupPickup,
     &group_pickup::GroupPickupFeature,
     &hangup::Hangup,
