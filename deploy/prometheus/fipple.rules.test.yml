@@ -139,3 +139,20 @@ tests:
               description: >-
                 A full member should have renewed it by now. `fipple status` on that node shows the
                 reason. Once the certificate has expired, other nodes may refuse this one.
+
+  - name: a path that is down raises one alert, whichever node reports it
+    interval: 1m
+    input_series:
+      - series: 'fipple_probe_up{instance="a", probe="probe-switches", path="x~y"}'
+        values: '1 0 stale'
+      - series: 'fipple_probe_up{instance="b", probe="probe-switches", path="x~y"}'
+        values: '_ _ 0 0'
+    alert_rule_test:
+      - { eval_time: 1m, alertname: FipplePathDown }
+      - eval_time: 2m
+        alertname: FipplePathDown
+        exp_alerts:
+          - exp_labels: { severity: critical, probe: probe-switches, path: x~y }
+            exp_annotations:
+              summary: "The test calls of probe-switches fail"
+              description: "`fipple probes` shows the path and the reason."

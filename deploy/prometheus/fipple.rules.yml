@@ -187,3 +187,12 @@ groups:
           description: >-
             A full member should have renewed it by now. `fipple status` on that node shows the
             reason. Once the certificate has expired, other nodes may refuse this one.
+
+      # The node that reports it can change.
+      - alert: FipplePathDown
+        expr: min by (account, probe, path) (fipple_probe_up) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The test calls of {{ $labels.probe }} fail"
+          description: "`fipple probes` shows the path and the reason."

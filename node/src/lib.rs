@@ -20,6 +20,7 @@ mod delivery;
 #[cfg(feature = "demo")]
 pub mod demo;
 mod directory;
+mod dispatcher;
 pub mod documents;
 pub mod limits;
 #[cfg(feature = "planted")]
@@ -45,6 +46,8 @@ mod outbox;
 #[cfg(any(feature = "s3", feature = "webhooks"))]
 mod outside;
 mod packed;
+#[cfg(feature = "stewards")]
+mod probes;
 mod provisioning;
 mod questions;
 mod rates;

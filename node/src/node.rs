@@ -42,6 +42,8 @@ use crate::net::Host;
 use crate::notices::Notices;
 #[cfg(feature = "webhooks")]
 use crate::outbox::Outbox;
+#[cfg(feature = "stewards")]
+use crate::probes::Probes;
 use crate::provisioning::Provisioning;
 use crate::rates::Rates;
 use crate::records::{Records, words};
@@ -136,7 +138,7 @@ impl Node {
         calls.add_service(Arc::new(locations.clone()));
         calls.add_service(Arc::new(LiveCalls::new(announcer.clone(), host.clock.clone())));
         calls.add_service(Arc::new(events.clone()));
-        let directory = Directory::new(documents.clone(), addresses);
+        let directory = Directory::new(documents.clone(), addresses.clone());
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Lamps::new(documents.clone(), directory.clone())));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
@@ -241,6 +243,13 @@ impl Node {
         );
         #[cfg(feature = "stewards")]
         chores.start("text messages", sms.clone(), Sms::run);
+        #[cfg(feature = "stewards")]
+        let probes = Probes::new(log.clone(), stewards.clone(), router.clone(), addresses);
+        #[cfg(feature = "stewards")]
+        {
+            registry.register_collector(Box::new(probes.latest.clone()));
+            chores.start("probes", probes.clone(), Probes::run);
+        }
         #[cfg(feature = "fax")]
         let faxes = Faxes::new(outbox.clone(), stewards.clone(), sounds.clone(), router);
         #[cfg(feature = "fax")]
@@ -259,6 +268,8 @@ impl Node {
             stewards,
             #[cfg(feature = "stewards")]
             sms: inbox,
+            #[cfg(feature = "stewards")]
+            probes,
             #[cfg(feature = "console")]
             https,
         };
@@ -290,6 +301,7 @@ impl Node {
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
             phones,
+            phone_addresses: config.phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]

@@ -14,6 +14,7 @@ use super::path::Names;
 use super::state::ApiState;
 use crate::calls::Calls;
 use crate::cluster::{Member, MemberState, Members, SwitchLink, SwitchTrouble};
+use crate::dispatcher::drained_switches;
 use crate::switch::Fence;
 
 /// A member in the list.
@@ -167,12 +168,18 @@ struct SwitchEntry<'a> {
     restarted_at_ms: Option<u64>,
     /// All nodes that can reach it.
     reachable_from: Vec<String>,
+    /// Whether proxies send it no new phones and calls.
+    is_drained: bool,
 }
 
 /// `GET /v2/cluster/switches`
 pub(super) async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let members = state.cluster.members().borrow().clone();
-    Success::ok(&switch_entries(&members))
+    // The list matters most when something is broken, such as the disk.
+    let drained = drained_switches(&state.documents).await.unwrap_or_default();
+    let mut entries = switch_entries(&members);
+    entries.iter_mut().for_each(|entry| entry.is_drained = drained.contains(entry.name));
+    Success::ok(&entries)
 }
 
 /// Lists every switch once, from what the members report. Members that are down do not count.
@@ -190,6 +197,7 @@ fn switch_entries(members: &Members) -> Vec<SwitchEntry<'_>> {
                 fence: None,
                 restarted_at_ms: None,
                 reachable_from: Vec::new(),
+                is_drained: false,
             });
             if member.state == MemberState::Down {
                 continue;

@@ -80,15 +80,23 @@ pub(super) async fn support(State(state): State<Arc<ApiState>>) -> Result<Succes
     Success::ok(&json!({ "configuration": configuration, "registry": registry, "log": log }))
 }
 
-/// `GET /metrics`, in the OpenMetrics text format.
-pub(super) async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> Response {
+/// Checks the key for `/metrics` and `/dispatcher`, if one is configured.
+pub(super) fn check_metrics_key(state: &ApiState, headers: &HeaderMap) -> Result<(), Failure> {
     let sent = headers
         .get(header::AUTHORIZATION)
         .and_then(|value| value.as_bytes().strip_prefix(b"Bearer "));
     if state.metrics_key.is_some_and(|key| sent.is_none_or(|sent| KeyDigest::of(sent) != key)) {
         let message = "Not authenticated. Send the key that is configured as metrics_key: \
                        Authorization: Bearer KEY.";
-        return Failure::new(StatusCode::UNAUTHORIZED, "unauthorized", message).into_response();
+        return Err(Failure::new(StatusCode::UNAUTHORIZED, "unauthorized", message));
+    }
+    Ok(())
+}
+
+/// `GET /metrics`, in the OpenMetrics text format.
+pub(super) async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> Response {
+    if let Err(failure) = check_metrics_key(&state, &headers) {
+        return failure.into_response();
     }
     let mut text = String::new();
     // Writing to a String cannot fail.

@@ -26,6 +26,7 @@ mod console;
 mod cookie;
 mod cors;
 mod crossbar;
+mod dispatcher;
 pub(crate) mod documents;
 mod envelope;
 mod events;
@@ -51,6 +52,8 @@ mod path;
 mod phone_states;
 mod phones;
 pub(crate) mod places;
+#[cfg(feature = "stewards")]
+mod probes;
 mod provision;
 mod proxies;
 mod published;
@@ -79,6 +82,7 @@ mod tests;
 mod tls;
 mod transfer;
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
@@ -135,6 +139,8 @@ pub(crate) struct ApiParts {
     pub(crate) metrics_key: Option<KeyDigest>,
     /// What the switches ask about.
     pub(crate) phones: Phones,
+    /// Where proxies send phones, by switch.
+    pub(crate) phone_addresses: BTreeMap<String, SocketAddr>,
     /// The price lists.
     #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(crate) rates: crate::rates::Rates,
@@ -185,6 +191,7 @@ impl Api {
             proxies,
             metrics_key,
             phones,
+            phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]
@@ -224,6 +231,7 @@ impl Api {
             proxies,
             metrics_key,
             phones,
+            phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]

@@ -44,8 +44,12 @@ const CDRS: &[&str] = &[
 /// All routes.
 pub(super) fn all() -> Vec<Route> {
     let kinds = TYPES.iter().filter(|kind| kind.collection != "accounts").flat_map(of_kind);
-    let all =
-        about_the_api().into_iter().chain(of_cluster()).chain(of_calls()).chain(of_databases());
+    let all = about_the_api()
+        .into_iter()
+        .chain(of_cluster())
+        .chain(of_calls())
+        .chain(of_databases())
+        .chain(super::dispatcher::routes());
     let of_accounts: Vec<_> = of_accounts().into_iter().chain(crossbar::routes()).collect();
     let own: BTreeSet<_> =
         of_accounts.iter().map(|route| (route.method.to_string(), route.path.clone())).collect();
@@ -61,6 +65,7 @@ pub(super) fn all() -> Vec<Route> {
     let all = all
         .chain(super::ledgers::routes())
         .chain(super::fraud::routes())
+        .chain(super::probes::routes())
         .chain(super::sms::routes());
     #[cfg(feature = "fax")]
     let all = all.chain(super::faxes::routes());

@@ -134,6 +134,8 @@ async fn the_router_has_every_route_and_protects_it() {
         ("GET", "/health", 200),
         ("GET", "/ready", 200),
         ("GET", "/metrics", 200),
+        // It names no format.
+        ("GET", "/dispatcher", 400),
         ("GET", "/v2/schemas", 200),
         // There is no such account.
         ("GET", "/provision/{account}/{key}/{file}", 404),

@@ -168,7 +168,7 @@ pub(super) enum Command {
     Ca(Ca),
     /// List the switches, and the node attached to each
     Switches,
-    /// Prepare a FreeSWITCH for fipple, or check what it still needs
+    /// Prepare a FreeSWITCH for fipple, check what it still needs, or drain it
     #[command(subcommand)]
     Switch(Switch),
     /// List the channels on all switches, or show what happened to a call
@@ -240,6 +240,10 @@ pub(super) enum Command {
     #[cfg(feature = "stewards")]
     #[command(subcommand)]
     Fraud(super::credit::Fraud),
+    /// Test calls: the up-time, delay and loss of each path
+    #[cfg(feature = "stewards")]
+    #[command(after_help = super::probes::EXAMPLES)]
+    Probes(super::probes::Wanted),
     /// Draw a PDF as a fax. A node runs this for each one
     #[cfg(feature = "fax")]
     #[command(name = crate::faxes::COMMAND, hide = true)]
@@ -447,6 +451,9 @@ pub(super) enum Switch {
     /// Check what a FreeSWITCH still needs, and print the lines that fix it
     #[command(after_help = CHECK_EXAMPLES)]
     Check(Check),
+    /// Have SIP proxies send no new phones and calls to a switch, and pause its probes
+    #[command(after_help = super::drain::HELP)]
+    Drain(super::drain::Drain),
 }
 
 const CHECK_EXAMPLES: &str = "\
@@ -494,8 +501,12 @@ pub(super) struct Install {
     /// The gateway of the switch that takes emergency calls
     #[arg(long, value_name = "NAME")]
     pub(super) emergency_gateway: Option<String>,
+    /// The address of a SIP proxy in front of the switch. Repeat it for a second proxy. `none`
+    /// removes them [default: as before]
+    #[arg(long, value_name = "IP")]
+    pub(super) proxy: Vec<String>,
     /// Remove what was installed, and restore what was there before
-    #[arg(long, conflicts_with_all = ["node", "emergency_gateway"])]
+    #[arg(long, conflicts_with_all = ["node", "emergency_gateway", "proxy"])]
     pub(super) remove: bool,
 }
 

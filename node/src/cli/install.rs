@@ -5,6 +5,7 @@ mod files;
 mod phones;
 mod stock;
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use super::arguments::Install;
@@ -25,7 +26,8 @@ const INCLUDE: &str = "<X-PRE-PROCESS cmd=\"include\" data=\"default/*.xml\"/>";
 const NAME: &str = "fs1";
 
 pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), Error> {
-    let Install { name, conf, scripts, dialplan, node, emergency_gateway, remove } = arguments;
+    let Install { name, conf, scripts, dialplan, node, emergency_gateway, proxy, remove } =
+        arguments;
     // With these directories alone, only the files for them are written.
     if conf.is_none() && !remove && (scripts.is_some() || dialplan.is_some()) {
         return print(&copy(scripts.as_deref(), dialplan.as_deref())?.join("\n"));
@@ -43,6 +45,7 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
     if let Some(gateway) = emergency_gateway.as_ref().filter(|gateway| !is_name(gateway)) {
         return Err(Error::Usage(format!("{gateway:?} cannot be the name of a gateway")));
     }
+    let proxies = proxies(&proxy)?;
     let host = Host::without_data().map_err(Error::io("prepare the switch"))?;
     let config = switch(data_dir, name.as_deref())?;
     let folders = match (conf, scripts) {
@@ -58,7 +61,12 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
         true => phones::remove(&folders)?,
         false => {
             let gateway = emergency_gateway.as_deref();
-            let choices = Choices { name: &config.name, nodes: &node, emergency_gateway: gateway };
+            let choices = Choices {
+                name: &config.name,
+                nodes: &node,
+                emergency_gateway: gateway,
+                proxies: proxies.as_deref(),
+            };
             phones::install(&folders, &choices, &*host.random)?
         }
     };
@@ -67,6 +75,15 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
         lines.push(format!("Then see what is missing:  fipple switch check {}", config.address));
     }
     print(&lines.join("\n"))
+}
+
+/// None if the operator has not named any.
+fn proxies(given: &[String]) -> Result<Option<Vec<IpAddr>>, Error> {
+    let read = |text: &String| {
+        text.parse().map_err(|_| Error::Usage(format!("{text:?} is not an IP address")))
+    };
+    let addresses = given.iter().filter(|text| *text != "none").map(read);
+    (!given.is_empty()).then(|| addresses.collect()).transpose()
 }
 
 /// The switch with this name, or else the first one in the node's configuration, or else one on

@@ -90,7 +90,7 @@ pub(super) async fn switches(client: &Client, json: bool) -> Result<(), Error> {
             list(&switch["reachable_from"]).map(|id| node_name(&names, id)).collect();
         table.row([
             text(&switch["name"]),
-            text(&switch["state"]),
+            text(&switch["state"]) + if switch["is_drained"] == true { ", drained" } else { "" },
             text(&switch["fence"]),
             text(&switch["address"]),
             text(&switch["zone"]),

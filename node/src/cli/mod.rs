@@ -14,6 +14,7 @@ mod console;
 mod credit;
 mod daemon;
 pub(crate) mod documents;
+mod drain;
 mod edit;
 mod events;
 #[cfg(feature = "console")]
@@ -31,6 +32,8 @@ mod notices;
 mod people;
 mod permissions;
 mod phones;
+#[cfg(feature = "stewards")]
+mod probes;
 mod provision;
 #[cfg(feature = "rabbitmq")]
 mod rabbitmq;
@@ -139,6 +142,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Ca(Ca::Rotate) => belonging::rotate_authority(&client()?, json).await,
         Command::Switches => listings::switches(&client()?, json).await,
         Command::Switch(Switch::Install(wanted)) => install::install(&data_dir, wanted).await,
+        Command::Switch(Switch::Drain(wanted)) => drain::run(&client()?, wanted, json).await,
         Command::Switch(Switch::Check(switch)) => {
             check::run(&data_dir, client().ok(), switch, json).await
         }
@@ -190,6 +194,8 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Credit(wanted) => credit::run(&client()?, wanted, json).await,
         #[cfg(feature = "stewards")]
         Command::Fraud(command) => credit::fraud(&client()?, command, json).await,
+        #[cfg(feature = "stewards")]
+        Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
         #[cfg(feature = "fax")]
         Command::DrawFax => crate::faxes::serve(),
         Command::Records(wanted) => match *wanted {

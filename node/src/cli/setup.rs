@@ -44,8 +44,11 @@ pub(super) async fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
 
 async fn create(host: &Host, cluster_name: &str, name: Option<&str>) -> Result<NodeId, Error> {
     let identity = found(host, cluster_name, name.unwrap_or_default())?;
+    let documents = Documents::open(host, &identity)?;
     // A new cluster has no members of releases without automerge.
-    Documents::open(host, &identity)?.upgrade_format().await?;
+    documents.upgrade_format().await?;
+    #[cfg(feature = "stewards")]
+    crate::probes::probe_all_switches(&documents).await?;
     ensure_admin_key(host)?;
     write_first_config(host, name, None, &[])?;
     Ok(identity.id())

@@ -11,6 +11,9 @@ use crate::documents::Kept;
 use crate::switch::fallback::NAME_MAX_BYTES;
 use crate::switch::{Fallback, SwitchConfig};
 
+/// The port of the SIP profile `internal`, as FreeSWITCH ships.
+const PHONE_PORT: u16 = 5060;
+
 impl Settings {
     /// Fills in the defaults, and checks the values.
     ///
@@ -32,7 +35,11 @@ impl Settings {
                 seconds: self.fallback_seconds.unwrap_or(shipped.seconds),
             },
         };
-        let sip_addresses = sip_addresses(self.switch.iter().flatten())?;
+        let given = self.switch.as_deref().unwrap_or_default();
+        let sip_addresses = addresses(given, "switch.sip", |switch| &switch.sip)?;
+        let mut phone_addresses = sip_addresses.clone();
+        phone_addresses.values_mut().for_each(|address| address.set_port(PHONE_PORT));
+        phone_addresses.extend(addresses(given, "switch.sip_internal", |it| &it.sip_internal)?);
         let switches = complete_switches(self.switch.unwrap_or_default(), &for_all)?;
         let seeds = elements(self.seeds);
         seeds.iter().try_for_each(|seed| check_address("seeds", seed))?;
@@ -63,6 +70,7 @@ impl Settings {
             keep: keep.map_err(|problem| wrong("keep", problem))?,
             switches,
             sip_addresses,
+            phone_addresses,
             flows: self.flow.map(|flows| flows.0).unwrap_or_default(),
             log_format: self.log.format.unwrap_or_default(),
             log_level: filled(self.log.level).unwrap_or(default.log_level),
@@ -129,13 +137,17 @@ fn complete_switches(
     Ok(switches)
 }
 
-fn sip_addresses<'a>(
-    switches: impl Iterator<Item = &'a SwitchSettings>,
+/// The SIP addresses in one setting, by the names of their switches.
+fn addresses(
+    switches: &[SwitchSettings],
+    key: &str,
+    setting: fn(&SwitchSettings) -> &Option<String>,
 ) -> Result<BTreeMap<String, SocketAddr>, Error> {
-    let with_address = switches.filter_map(|switch| Some((&switch.name, switch.sip.as_ref()?)));
+    let with_address =
+        switches.iter().filter_map(|switch| Some((&switch.name, setting(switch).as_ref()?)));
     let parse = |(name, text): (&String, &String)| {
         let rule = "write an IP address and a port, such as 192.0.2.10:5080";
-        Ok((name.clone(), text.parse().map_err(|_| wrong("switch.sip", rule))?))
+        Ok((name.clone(), text.parse().map_err(|_| wrong(key, rule))?))
     };
     with_address.map(parse).collect()
 }

@@ -68,6 +68,8 @@ pub struct Config {
     pub switches: Vec<SwitchConfig>,
     /// Where the other switches send calls for the phones of a switch, by its name.
     pub sip_addresses: BTreeMap<String, SocketAddr>,
+    /// Where SIP proxies send phones, by the name of the switch.
+    pub phone_addresses: BTreeMap<String, SocketAddr>,
     /// Call flows in addition to the built-in ones.
     pub flows: Vec<Flow>,
     /// The format of the log.
@@ -96,6 +98,7 @@ impl Default for Config {
             keep: Kept::All,
             switches: Vec::new(),
             sip_addresses: BTreeMap::new(),
+            phone_addresses: BTreeMap::new(),
             flows: Vec::new(),
             log_format: LogFormat::Text,
             log_level: "info".into(),

@@ -170,8 +170,9 @@ pub struct Settings {
     #[serde(deserialize_with = "file::list")]
     pub api_proxies: Option<Vec<String>>,
 
-    /// A key for `/metrics`, which Prometheus then has to send as `Authorization: Bearer KEY`.
-    /// Every user of the machine can see flags, so prefer the variable or the file [default: none]
+    /// A key for `/metrics` and `/dispatcher`, which clients then send as `Authorization: Bearer
+    /// KEY`. Every user of the machine can see flags, so prefer the variable or the file [default:
+    /// none]
     #[arg(
         long,
         value_name = "KEY",
@@ -284,6 +285,9 @@ pub struct SwitchSettings {
     /// The `IP:PORT` of its SIP profile `external`, where the other switches send calls for its
     /// phones: see docs/phones.md [default: they cannot call them]
     pub sip: Option<String>,
+    /// The `IP:PORT` of its SIP profile `internal`, where a SIP proxy sends phones: see
+    /// docs/proxy.md [default: the IP address of `sip`, and port 5060]
+    pub sip_internal: Option<String>,
     /// The extension for calls that no node controls [default: `fallback_extension` of the node]
     pub fallback_extension: Option<String>,
     /// The dialplan of that extension [default: `fallback_dialplan` of the node]

@@ -47,6 +47,9 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 ///   these values, so each has an action of its own: `multiset` could find further assignments.
 /// - The headers are cleared. Otherwise, they would reach the phone, and carriers after a transfer.
 /// - A phone that forwards the call with a 302 sends the caller on, as one that transfers him does.
+///
+/// The second extension is the far end of probes between switches. Its number is none that a
+/// carrier could send, because a switch may have the address of one.
 const EXTENSION: &str = r#"<include>
 <extension name="fipple_switches">
 <condition field="${acl(${sip_network_ip} NETWORKS)}" expression="^true$"/>
@@ -78,6 +81,15 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="bridge" data="{${fipple_leg}}${fipple_contacts}"/>
 </condition>
 </extension>
+<extension name="fipple_echo">
+<condition field="${acl(${sip_network_ip} NETWORKS)}" expression="^true$"/>
+<condition field="destination_number" expression="^fipple~echo$">
+<action application="set" data="process_cdr=false"/>
+<action application="sched_hangup" data="+30"/>
+<action application="answer"/>
+<action application="echo"/>
+</condition>
+</extension>
 </include>
 "#;
 
@@ -90,6 +102,16 @@ impl Addresses {
         Self(all)
     }
 
+    /// The names of the switches, in alphabetical order.
+    #[cfg(feature = "stewards")]
+    pub(crate) fn switches(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
+    pub(crate) fn of(&self, switch: &str) -> Option<SocketAddr> {
+        self.0.get(switch).copied()
+    }
+
     /// Where to send calls for a device, if it is not at this switch.
     pub(super) fn elsewhere(
         &self,
@@ -97,7 +119,7 @@ impl Addresses {
         device: &Map<String, Value>,
     ) -> Option<SocketAddr> {
         let there = device.get(FIELD)?.as_str().filter(|there| *there != switch)?;
-        self.0.get(there).copied()
+        self.of(there)
     }
 
     /// What a switch needs to take calls from the others.

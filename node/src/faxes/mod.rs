@@ -18,6 +18,7 @@ use crate::Error;
 use crate::documents::{NOTIFY_INDEX, TYPE_INDEX};
 use crate::outbox::{Fields, Outbox};
 use crate::routing::Router;
+use crate::routing::outside::{Outgoing, reason_for};
 use crate::shares::Shares;
 use crate::sounds::{Refused, SoundId, Sounds};
 use crate::stewards::Stewards;
@@ -91,9 +92,9 @@ impl Faxes {
         pdf: Vec<u8>,
     ) -> Result<String, Rejected> {
         let (database, documents) = (format!("account.{account}"), &self.outbox.documents);
-        let legs = self.router.legs_to(account, &from_number, &to_number).await?;
+        let legs = self.router.legs_to(&call_of(account, &from_number, &to_number)).await?;
         if legs.dial_strings.is_empty() {
-            return Err(Rejected::Invalid("to_number", sending::reason_for(&legs.cause)));
+            return Err(Rejected::Invalid("to_number", reason_for(&legs.cause)));
         }
         if documents.find(&database, NOTIFY_INDEX, SEND, None, WAITING_MAX).await?.len()
             >= WAITING_MAX
@@ -136,6 +137,10 @@ impl Faxes {
         let Some(pages) = pages_of(account, fax) else { return Ok(None) };
         Ok(self.sounds.read(&pages).await?.and_then(|tiff| fipple_fax::to_pdf(&tiff)))
     }
+}
+
+fn call_of<'a>(account: &'a str, from: &'a str, to: &'a str) -> Outgoing<'a> {
+    Outgoing { account, device: FAX, from, to, through: "" }
 }
 
 fn pages_of(account: &str, fax: &Fields) -> Option<SoundId> {

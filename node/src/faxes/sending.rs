@@ -11,11 +11,12 @@ use futures_util::future::join_all;
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout};
 
-use super::{Faxes, ID_PREFIX, SEND, pages_of};
+use super::{Faxes, ID_PREFIX, SEND, call_of, pages_of};
 use crate::Error;
 use crate::documents::NOTIFY_INDEX;
 use crate::hex::to_hex;
 use crate::outbox::{Fields, Place, text};
+use crate::routing::outside::reason_for;
 
 /// The name of the work for which one node is chosen.
 const SENDING: &str = "faxes";
@@ -41,21 +42,6 @@ const FINAL: [&str; 5] = [
     "OUTGOING_CALL_BARRED",
     "UNALLOCATED_NUMBER",
 ];
-
-/// What people read for the cause of a call, or for a result of mod_spandsp.
-pub(super) fn reason_for(cause: &str) -> String {
-    let known = match cause {
-        NO_CREDIT => "the account has no credit left",
-        "NO_ANSWER" | "NO_USER_RESPONSE" => "nobody answers",
-        "NORMAL_CLEARING" => "the other side has hung up",
-        "NO_ROUTE_DESTINATION" => "no carrier takes calls to this number",
-        "OUTGOING_CALL_BARRED" => "the account may not call this number, or all its lines are busy",
-        "UNALLOCATED_NUMBER" | "INVALID_NUMBER_FORMAT" => "the number does not exist",
-        "USER_BUSY" => "the line is busy",
-        other => other,
-    };
-    known.to_owned()
-}
 
 fn number(fax: &Fields, name: &str) -> u64 {
     fax.get(name).and_then(Value::as_u64).unwrap_or_default()
@@ -175,7 +161,7 @@ impl Faxes {
     /// Puts the pages on the switch, and has it dial. Returns the cause if that is of no use.
     async fn begin(&self, account: &str, key: &str, fax: &Fields) -> Result<Option<String>, Error> {
         let (switch, from) = (text(fax, "switch"), text(fax, "from_number"));
-        let legs = self.router.legs_to(account, from, text(fax, "to_number")).await?;
+        let legs = self.router.legs_to(&call_of(account, from, text(fax, "to_number"))).await?;
         if legs.dial_strings.is_empty() {
             return Ok(Some(legs.cause));
         }
@@ -184,7 +170,7 @@ impl Faxes {
         // Some carriers and machines fail with T.38 or at full speed, so the second attempt does
         // without both.
         let manner = if number(fax, "attempts").is_multiple_of(2) { "plain" } else { "t38" };
-        let places = if legs.places.is_empty() { "-" } else { &legs.places };
+        let places = &legs.places;
         let texts = [&*path, from].into_iter().chain(legs.dial_strings.iter().map(String::as_str));
         let texts: Vec<_> = texts.map(|text| to_hex(text.as_bytes())).collect();
         let command = format!(

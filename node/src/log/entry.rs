@@ -29,11 +29,14 @@ pub(crate) enum Kind {
     Booking,
     /// A text message.
     Sms,
+    /// The result of a probe's call.
+    Probe,
 }
 
 impl Kind {
-    /// Kinds that cost or are money. Only full members write them, because an edge can be stolen.
-    const GUARDED: [Self; 3] = [Self::Pot, Self::Booking, Self::Sms];
+    /// Kinds that cost money, are money or raise alarms. Only full members write them, because an
+    /// edge can be stolen.
+    const GUARDED: [Self; 4] = [Self::Pot, Self::Booking, Self::Sms, Self::Probe];
 
     /// Whether this is the name of such a kind.
     pub(super) fn is_guarded(name: &str) -> bool {
@@ -54,6 +57,7 @@ impl Kind {
             Self::Pot => "pot",
             Self::Booking => "booking",
             Self::Sms => "sms",
+            Self::Probe => "probe",
         }
     }
 }
@@ -123,7 +127,9 @@ mod tests {
     #[test]
     fn kinds_are_called_by_their_names() {
         use Kind::*;
-        for kind in [Change, Story, Attempt, Notice, Click, Event, Mail, Tax, Pot, Booking, Sms] {
+        let all =
+            [Change, Story, Attempt, Notice, Click, Event, Mail, Tax, Pot, Booking, Sms, Probe];
+        for kind in all {
             assert_eq!(serde_json::to_value(kind).unwrap(), kind.name());
         }
     }

@@ -2,8 +2,8 @@
 //!
 //! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
 //! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
-//! `sound`, and `fraud`. `board` decides when a finding becomes a notice. The log keeps it, so
-//! every node can list it, and `telling` sends the event, the webhook and the email.
+//! `sound`, `probes` and `fraud`. `board` decides when a finding becomes a notice. The log keeps
+//! it, so every node can list it, and `telling` sends the event, the webhook and the email.
 
 mod board;
 mod deliveries;
@@ -14,6 +14,8 @@ mod https;
 mod machine;
 mod members;
 mod notice;
+#[cfg(feature = "stewards")]
+mod probes;
 mod sound;
 mod telling;
 pub(crate) mod warnings;
@@ -62,6 +64,8 @@ pub(crate) struct Notices {
     pub(crate) stewards: crate::stewards::Stewards,
     #[cfg(feature = "stewards")]
     pub(crate) sms: crate::sms::Inbox,
+    #[cfg(feature = "stewards")]
+    pub(crate) probes: crate::probes::Probes,
     #[cfg(feature = "console")]
     pub(crate) https: crate::https::Https,
 }
@@ -182,6 +186,8 @@ impl Notices {
         let mut findings = self.about_accounts().await?;
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_sound().await?);
+        #[cfg(feature = "stewards")]
+        findings.extend(self.about_probes().await?);
         Ok(findings)
     }
 

@@ -8,8 +8,8 @@ mod blacklists;
 mod expiry;
 mod lookups;
 mod origin;
-#[cfg(feature = "fax")]
-mod outside;
+#[cfg(feature = "stewards")]
+pub(crate) mod outside;
 mod programs;
 mod voices;
 

@@ -1,30 +1,60 @@
-//! The legs for a call that the switch makes by itself, such as a fax. The module `resources`
+//! The legs for a call that the switch makes by itself, a fax or a probe. The module `resources`
 //! decides them, so the same carriers, restrictions, prices and credit apply as for a phone.
 
+use fipple_callflow::NO_CREDIT;
 use fipple_callflow::engine::{
     Compiler, Cursor, Facts, Fields, Outcome, Route, Then, Wanted, next,
 };
+use fipple_rates::Tariff;
 use serde_json::{Value, json};
 
 use super::{ACCOUNT_DATABASE, Router};
 use crate::Error;
 
-/// The device that seems to call, and that the record names as the payer.
-const DEVICE: &str = "fax";
-
 /// How many gateways are tried at most, and how many decisions that may take.
 const LEGS_MAX: usize = 8;
 const DECISIONS_MAX: usize = 40;
+
+/// A call without a caller.
+pub(crate) struct Outgoing<'a> {
+    pub(crate) account: &'a str,
+    /// What calls, such as `fax`. The record names it in place of a device.
+    pub(crate) device: &'a str,
+    /// The caller ID; empty for that of the account.
+    pub(crate) from: &'a str,
+    pub(crate) to: &'a str,
+    /// The only carrier that may take it; empty for all.
+    pub(crate) through: &'a str,
+}
 
 /// The ways to a number, in the order in which to try them.
 #[derive(Debug, Default)]
 pub(crate) struct Legs {
     /// Such as `[variables]sofia/gateway/NAME/NUMBER`.
     pub(crate) dial_strings: Vec<String>,
-    /// How many outside calls the account may have; empty for any number.
+    /// How many outside calls the account may have; `-` for any number.
     pub(crate) places: String,
     /// Why there are none.
     pub(crate) cause: String,
+}
+
+/// What people read for the cause with which such a call has failed.
+pub(crate) fn reason_for(cause: &str) -> String {
+    let known = match cause {
+        NO_CREDIT => "the account has no credit left",
+        "GATEWAY_DOWN" => "the carrier is down",
+        "INVALID_GATEWAY" => "the switch does not have the carrier",
+        "NO_ANSWER" | "NO_USER_RESPONSE" => "nobody answers",
+        "NORMAL_CLEARING" => "the other side has hung up",
+        "NORMAL_TEMPORARY_FAILURE" => "the other side is out of service",
+        "NO_ROUTE_DESTINATION" => "no carrier takes calls to this number",
+        "OUTGOING_CALL_BARRED" => "the account may not call this number, or all its lines are busy",
+        "RECOVERY_ON_TIMER_EXPIRE" => "the other side does not respond",
+        "UNALLOCATED_NUMBER" | "INVALID_NUMBER_FORMAT" => "the number does not exist",
+        "USER_BUSY" => "the line is busy",
+        other => other,
+    };
+    known.to_owned()
 }
 
 fn object(value: &Value) -> Fields {
@@ -34,14 +64,15 @@ fn object(value: &Value) -> Fields {
 impl Router {
     /// # Errors
     /// If the documents cannot be read at the moment.
-    pub(crate) async fn legs_to(&self, account: &str, from: &str, to: &str) -> Result<Legs, Error> {
-        let account = self.account(account).await?;
+    pub(crate) async fn legs_to(&self, call: &Outgoing<'_>) -> Result<Legs, Error> {
+        let Outgoing { device, from, to, through, .. } = *call;
+        let account = self.account(call.account).await?;
         let flow = json!({ "flow": { "module": "resources", "data": { "to_did": to } } });
-        let program = Compiler::new(account.clone(), "fax", &object(&flow)).finish();
-        let device = object(&json!({ "caller_id": { "external": { "number": from } } }));
-        let mut facts = Facts { device: Some(DEVICE.to_owned()), ..Facts::default() };
-        facts.live.insert(Wanted::Document(DEVICE.to_owned()), vec![(DEVICE.to_owned(), device)]);
-        let mut cursor = Cursor::start("fax", Route { number: to.to_owned(), ..Route::default() });
+        let program = Compiler::new(account.clone(), device, &object(&flow)).finish();
+        let settings = object(&json!({ "caller_id": { "external": { "number": from } } }));
+        let mut facts = Facts { device: Some(device.to_owned()), ..Facts::default() };
+        facts.live.insert(Wanted::Document(device.to_owned()), vec![(device.to_owned(), settings)]);
+        let mut cursor = Cursor::start(device, Route { number: to.to_owned(), ..Route::default() });
         let (mut legs, failed) =
             (Legs::default(), Outcome::read("c=NORMAL_TEMPORARY_FAILURE,p=503"));
         for _ in 0..DECISIONS_MAX {
@@ -49,7 +80,11 @@ impl Router {
                 Then::Look(wanted) => {
                     for one in wanted {
                         let found = match &one {
-                            Wanted::Carriers => self.carriers(&account).await?,
+                            Wanted::Carriers => {
+                                let mut all = self.carriers(&account).await?;
+                                all.retain(|(id, _)| through.is_empty() || id == through);
+                                all
+                            }
                             Wanted::Tariffs(number) => self.tariffs(&account, number, None).await?,
                             Wanted::Document(id) => {
                                 let database = format!("{ACCOUNT_DATABASE}{}", account.id);
@@ -71,12 +106,26 @@ impl Router {
                     let caller = variable("effective_caller_id_number");
                     let caller = format!(",origination_caller_id_number={caller}]sofia/");
                     legs.dial_strings.push(step.argument.replacen("]sofia/", &caller, 1));
-                    (legs.places, cursor) = (variable("fipple_places").to_owned(), then);
+                    let places = Some(variable("fipple_places")).filter(|most| !most.is_empty());
+                    (legs.places, cursor) = (places.unwrap_or("-").to_owned(), then);
                 }
                 Then::Run(step, _) => return Ok(Legs { cause: step.argument, ..legs }),
                 Then::Route(_) | Then::GiveUp => break,
             }
         }
         Ok(legs)
+    }
+
+    /// What the account pays for such a call: the tariff of its own carrier, or else its price.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub(crate) async fn tariff_of(&self, call: &Outgoing<'_>) -> Result<Option<Tariff>, Error> {
+        let tariffs = self.tariffs(&self.account(call.account).await?, call.to, None).await?;
+        let of = |payee: &str| {
+            let (_, found) = tariffs.iter().find(|(id, _)| id == payee)?;
+            found.get("tariff")?.as_str()?.parse().ok()
+        };
+        Ok(of(call.through).or_else(|| of("")))
     }
 }

@@ -8,11 +8,13 @@ use std::path::Path;
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::Value;
 
+use crate::probes_measure_each_path::{add_probe, measuring_switch};
+
 /// Metrics by their names, each with its labels.
 type Metrics = BTreeMap<String, BTreeSet<String>>;
 
 /// What a node tells that has seen everything that is counted by labels of its own: a peer, steps
-/// of a flow, and a call that got another owner.
+/// of a flow, a probe, and a call that got another owner.
 fn all_metrics(switch: &TestSwitch, cluster: &mut TestCluster) -> Metrics {
     let switches =
         cluster.nodes[0].data("/v2/cluster/switches").expect("a node lists its switches");
@@ -21,6 +23,7 @@ fn all_metrics(switch: &TestSwitch, cluster: &mut TestCluster) -> Metrics {
     let other = 1 - attached;
     let other_id = cluster.ids()[other].clone();
     switch.inbound_call("welcome");
+    add_probe(&cluster.nodes[attached]);
     eventually("a call is owned by the node that is not attached", || {
         let uuid = switch.inbound_call("park");
         eventually("the call has an owner", || {
@@ -32,12 +35,12 @@ fn all_metrics(switch: &TestSwitch, cluster: &mut TestCluster) -> Metrics {
     });
     let mut metrics = told(&text_of(&cluster.nodes[attached]).expect("a node tells its metrics"));
     cluster.nodes[other].kill();
-    let after = eventually("the takeover is counted", || {
+    let after = eventually("the takeover is counted, and the probe has called", || {
         let metrics = told(&text_of(&cluster.nodes[attached])?);
-        metrics
-            .contains_key("fipple_call_takeovers_total")
-            .then_some(metrics)
-            .ok_or_else(|| "not yet".into())
+        (metrics.contains_key("fipple_call_takeovers_total")
+            && metrics.contains_key("fipple_probe_up"))
+        .then_some(metrics)
+        .ok_or_else(|| "not yet".into())
     });
     metrics.extend(after);
     metrics
@@ -160,7 +163,7 @@ fn questions() -> Vec<(String, String)> {
 
 #[test]
 fn boards_and_alerts_name_metrics_that_exist() {
-    let switch = TestSwitch::start(11);
+    let switch = measuring_switch(11);
     let mut cluster = TestCluster::start(2, &[&switch]);
     let metrics = all_metrics(&switch, &mut cluster);
     let questions = questions();

@@ -49,6 +49,7 @@ mod people_in_a_conference_are_listed_and_muted;
 mod phones_and_carriers_have_habits;
 mod phones_of_accounts_call_each_other_whoever_dies;
 mod prepaid_accounts_spend_only_what_was_paid_in;
+mod probes_measure_each_path;
 mod programs_are_told_about_calls;
 mod programs_hear_of_changes_and_browsers_may_ask;
 mod programs_hear_what_happens_to_calls;

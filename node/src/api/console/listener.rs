@@ -90,8 +90,8 @@ async fn listen(state: &ApiState) -> Result<Listening, Error> {
 
 /// This port is usually open to the internet.
 async fn hide_metrics(request: Request, next: Next) -> Response {
-    if request.uri().path() == "/metrics" {
-        return (StatusCode::FORBIDDEN, "set metrics_key to get metrics here\n").into_response();
+    if ["/metrics", "/dispatcher"].contains(&request.uri().path()) {
+        return (StatusCode::FORBIDDEN, "set metrics_key to get this here\n").into_response();
     }
     next.run(request).await
 }

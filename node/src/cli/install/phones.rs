@@ -1,9 +1,10 @@
 //! Prepares a FreeSWITCH for the phones of accounts, and undoes it.
 
+use std::net::IpAddr;
 use std::path::Path;
 
 use super::disk::{Disk, read};
-use super::files::{DIALPLAN, FLOWS, NODES, PHONES, Present, SCRIPTS, SITE};
+use super::files::{DIALPLAN, FLOWS, NODES, PHONES, PROXIES, Present, SCRIPTS, SITE};
 use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, lock_sample_users, undo};
 use crate::Error;
 use crate::hex::to_hex;
@@ -12,6 +13,9 @@ use crate::switch::Folders;
 
 /// The node on the switch's machine, as it is in the template.
 const LOCAL_NODE: &str = "http://127.0.0.1:8000";
+
+const FIREWALL: &str = "Close port 5060 to everybody but the proxies. With a proxy, FreeSWITCH \
+                        does not apply access lists to phones that come directly.";
 
 /// What the operator has chosen.
 pub(super) struct Choices<'a> {
@@ -22,6 +26,8 @@ pub(super) struct Choices<'a> {
     pub(super) nodes: &'a [String],
     /// The gateway for emergency calls.
     pub(super) emergency_gateway: Option<&'a str>,
+    /// The SIP proxies in front of the switch; none if they stay as they are.
+    pub(super) proxies: Option<&'a [IpAddr]>,
 }
 
 /// Writes everything that phones need.
@@ -63,6 +69,10 @@ pub(super) fn install(
     if let Some(gateway) = choices.emergency_gateway {
         disk.change(&conf.join(SITE), |text| Some(with_gateway(text, gateway)))?;
     }
+    if let Some(proxies) = choices.proxies {
+        disk.put(&conf.join(PROXIES), Present::Replace, &trusting(proxies), None)?;
+        disk.report.extend((!proxies.is_empty()).then(|| FIREWALL.to_owned()));
+    }
     for (name, change) in CHANGES {
         disk.change(&conf.join(name), |text| Some(change(text)))?;
     }
@@ -95,6 +105,7 @@ pub(super) fn remove(folders: &Folders) -> Result<Vec<String>, Error> {
     for (name, present, file) in PHONES {
         disk.remove(&conf.join(name), present, &file.text())?;
     }
+    disk.remove(&conf.join(PROXIES), Present::Replace, "")?;
     for (name, _) in CHANGES {
         disk.undo(&conf.join(name), undo)?;
     }
@@ -137,6 +148,16 @@ fn nodes(template: &str, choices: &Choices<'_>, password: &str) -> String {
             .replace("fs1:a-long-secret", &credentials)
     });
     format!("{}{}{}", &template[..start], bindings.collect::<String>(), &template[end..])
+}
+
+/// The settings with which the switch believes what proxies say about the address of a phone.
+fn trusting(proxies: &[IpAddr]) -> String {
+    let lines = proxies.iter().map(|address| {
+        let length = if address.is_ipv4() { 32 } else { 128 };
+        format!("  <param name=\"apply-proxy-acl\" value=\"{address}/{length}\"/>\n")
+    });
+    let head = "<!-- Written by `fipple switch install` for its option `proxy`. -->";
+    format!("{head}\n<include>\n{}</include>\n", lines.collect::<String>())
 }
 
 /// The settings of the site with another gateway for emergency calls.

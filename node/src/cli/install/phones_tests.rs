@@ -53,11 +53,13 @@ fn everything_is_installed_twice_and_removed() {
     }
     let before = texts(&folders.conf);
     let nodes = ["http://127.0.0.1:8000".to_owned(), "https://other:8000/".to_owned()];
-    let choices = Choices { name: "fs2", nodes: &nodes, emergency_gateway: Some("telco") };
+    let proxies = Some(&["192.0.2.9".parse().unwrap()][..]);
+    let choices = Choices { name: "fs2", nodes: &nodes, emergency_gateway: Some("telco"), proxies };
     let report = install(&folders, &choices, &*random.random).unwrap();
     assert!(report.iter().any(|line| line.contains("1000 to 1019")), "{report:#?}");
 
     let text = |name: &str| read(&folders.conf.join(name)).unwrap().unwrap();
+    assert!(text(PROXIES).contains(r#"<param name="apply-proxy-acl" value="192.0.2.9/32"/>"#));
     let curl = text(NODES);
     assert_eq!(curl.matches("value=\"fs2:a&amp;b\"").count(), 2, "{curl}");
     assert!(curl.contains("\"https://other:8000/fetch\""), "{curl}");

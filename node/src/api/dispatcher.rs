@@ -1,0 +1,85 @@
+//! What SIP proxies are told about the switches: `/dispatcher`, and draining.
+
+use std::sync::Arc;
+
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, Method, StatusCode};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::health::check_metrics_key;
+use super::idempotency::NoKey;
+use super::outcome::{Failure, Success};
+use super::path::Names;
+use super::refusal::conflict;
+use super::route::Content::{Data, Other};
+use super::route::{Route, route};
+use super::state::ApiState;
+use crate::dispatcher::{self, Format, drained_switches, is_alive};
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = "/v2/cluster/switches/{name}/drain";
+    vec![
+        route(Method::GET, "/dispatcher", list, "List the switches for Kamailio or OpenSIPS")
+            .describe("Needs a key only if `metrics_key` is configured.")
+            .parameters(&["ProxyFormat"])
+            .open()
+            .returns(Other)
+            .errors(&[400, 401, 409]),
+        route(Method::PUT, path, drain, "Have proxies send no new phones and calls to a switch")
+            .describe("Its calls go on, and its probes pause.")
+            .returns(Data("Drain"))
+            .errors(&[404]),
+        route(Method::DELETE, path, resume, "End the draining of a switch").returns(Data("Drain")),
+    ]
+}
+
+#[derive(Deserialize)]
+struct Wanted {
+    format: Format,
+}
+
+async fn list(
+    State(state): State<Arc<ApiState>>,
+    headers: HeaderMap,
+    wanted: Result<Query<Wanted>, QueryRejection>,
+) -> Result<String, Failure> {
+    check_metrics_key(&state, &headers)?;
+    let Ok(Query(Wanted { format })) = wanted else {
+        let message = "Add ?format=kamailio or ?format=opensips.";
+        return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_query", message));
+    };
+    if state.phone_addresses.is_empty() {
+        let message = "This node knows no SIP address of a switch: set `sip` in each [[switch]].";
+        return Err(conflict("no_switches", message.to_owned()));
+    }
+    let drained = drained_switches(&state.documents).await?;
+    let members = state.cluster.members().borrow().clone();
+    let is_in_service = |switch: &str| is_alive(&members, switch) && !drained.contains(switch);
+    Ok(dispatcher::list(format, &state.phone_addresses, is_in_service))
+}
+
+async fn drain(
+    State(state): State<Arc<ApiState>>,
+    Names(name): Names<String>,
+    _: NoKey,
+) -> Result<Success, Failure> {
+    let members = state.cluster.members().borrow().clone();
+    if !members.all.values().flat_map(|member| &member.switches).any(|fact| fact.name == name) {
+        let message = format!("There is no switch {name:?}.");
+        return Err(Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message));
+    }
+    dispatcher::drain(&state.documents, &name, true).await?;
+    Success::ok(&json!({ "name": name, "is_drained": true }))
+}
+
+/// Also works for a switch that has left the configuration.
+async fn resume(
+    State(state): State<Arc<ApiState>>,
+    Names(name): Names<String>,
+    _: NoKey,
+) -> Result<Success, Failure> {
+    dispatcher::drain(&state.documents, &name, false).await?;
+    Success::ok(&json!({ "name": name, "is_drained": false }))
+}
