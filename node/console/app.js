@@ -25,6 +25,7 @@ import { Operators } from "./pages/operators.js";
 import { People } from "./pages/people.js";
 import { Phones } from "./pages/phones.js";
 import { Prices } from "./pages/prices.js";
+import { Probes } from "./pages/probes.js";
 import { Queues, Wallboard } from "./pages/queues.js";
 import { Texts } from "./pages/texts.js";
 import { Updates } from "./pages/updates.js";
@@ -61,6 +62,7 @@ function pages() {
     { path: "/queues", icon: "queue", name: t`Queues`, Content: Queues },
     { path: "/conferences", icon: "room", name: t`Conferences`, Content: Conferences },
     { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },
+    { path: "/probes", icon: "pulse", name: t`Up-time`, Content: Probes },
     { path: "/prices", icon: "price", name: t`Prices`, Content: Prices },
     { path: "/charges", icon: "sum", name: t`Charges`, Content: Charges },
     { path: "/credit", icon: "coin", name: t`Credit`, Content: Credit },

@@ -27,6 +27,7 @@ const buttons = () => ({
   email: { text: t`Open Email`, href: "/email" },
   webhook: { text: t`Open Webhooks`, href: "/webhooks" },
   fraud: { text: t`Open Fraud`, href: "/fraud" },
+  probe: { text: t`Open Up-time`, href: "/probes" },
   smsc: { text: t`Open Carriers`, href: "/carriers" },
   https: { text: t`Open HTTPS`, href: "/https" },
   https_port: { text: t`Open HTTPS`, href: "/https" },

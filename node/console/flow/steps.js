@@ -137,6 +137,16 @@ export const kinds = () => ({
     detail: ({ data }) => data.emails?.join(", "),
     says: () => t`a fax is received`,
   },
+  echo: {
+    modules: ["echo"],
+    icon: "pulse",
+    tone: "talk",
+    isLast: true,
+    name: t`Echo`,
+    about: t`For probes, and for testing a phone`,
+    title: () => t`Send the sound back`,
+    says: () => t`the caller hears an echo`,
+  },
   play: {
     modules: ["play"],
     fits: ({ data }) => !data.id?.includes("://"),

@@ -16,7 +16,7 @@ const INTERVAL_S = 3;
  */
 export function History({ path, label, headings, rowOf, empty, figuresFrom }) {
   const [start, setStart] = useState("");
-  const query = start && `?start_key=${encodeURIComponent(start)}`;
+  const query = start && `${path.includes("?") ? "&" : "?"}start_key=${encodeURIComponent(start)}`;
   const { data, answer, refusal } = useAnswer(path + query, INTERVAL_S);
   if (!data) return html`<${Waiting} refusal=${refusal} />`;
   const row = (/** @type {Doc} */ entry) => {
