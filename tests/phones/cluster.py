@@ -56,13 +56,25 @@ class Switch:
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
     def crash(self):
-        """Kills it without a warning, and starts it again as it was started."""
+        """Kills it without a warning, and starts it again."""
+        with self.dead():
+            time.sleep(1)
+
+    @contextlib.contextmanager
+    def dead(self):
+        """Kills it without a warning, and afterwards starts it again as it was started."""
         process = self.process
         del self.process
         words = Path(f"/proc/{process}/cmdline").read_text().split("\0")[:-1]
         program = Path(f"/proc/{process}/exe").readlink()
         os.kill(process, signal.SIGKILL)
-        time.sleep(1)
+        try:
+            yield
+        finally:
+            self.revive(program, words)
+
+    def revive(self, program, words):
+        """Starts it, and waits until it takes calls."""
         quiet = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.DEVNULL)
         subprocess.Popen(words, executable=program, start_new_session=True, **quiet)
 
@@ -98,10 +110,11 @@ class Switch:
         return found
 
     def settings(self):
-        """What fipple.toml says about it."""
+        """What fipple.toml says about it. Older releases know no `sip_internal`."""
+        internal = "" if self.sip.endswith(":5060") else f'sip_internal = "{self.sip}"\n'
         return (
             f'[[switch]]\nname = "{self.name}"\naddress = "{self.address}"\n'
-            f'password = "{self.password}"\nsip = "{self.external}"\n'
+            f'password = "{self.password}"\nsip = "{self.external}"\n{internal}'
         )
 
 

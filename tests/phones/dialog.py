@@ -15,6 +15,8 @@ class Dialog:
         self.peer, self.id, self.tag = peer, call_id or secrets.token_hex(8), secrets.token_hex(4)
         # The addresses of both ends, and where requests go.
         self.local = self.remote = self.target = ""
+        # The proxies that later requests pass.
+        self.route = []
         # Headers of the first request, and those requests themselves.
         self.headers, self.request = (), None
         self.number, self.count, self.invite = "", 0, None
@@ -103,7 +105,8 @@ class Dialog:
             f"To: {self.remote}",
             f"Call-ID: {self.id}",
             f"CSeq: {count} {method}",
-            f"Contact: <sip:{self.peer.user}@{self.peer.address}>",
+            f"Contact: <sip:{self.peer.user}@{self.peer.contact}>",
+            *(f"Route: {proxy}" for proxy in self.route if method != "CANCEL"),
             "Max-Forwards: 70",
             *headers,
             *([f"Content-Type: {kind}"] if body else []),

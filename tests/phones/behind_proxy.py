@@ -1,0 +1,149 @@
+"""Phones behind a real proxy, in front of two real switches."""
+
+import time
+from types import SimpleNamespace
+
+from account import Account
+from company import talk
+from desk_phone import DeskPhone
+from proxy import HOST, Proxy
+from waiting import wait_for
+
+
+class Office:
+    """An account whose phones know only the proxy."""
+
+    def __init__(self, cluster, kind):
+        self.cluster, self.account = cluster, Account(cluster, 1)
+        self.proxy = Proxy(kind, cluster.folder, cluster.rest.values())
+        self.phones = [self.phone(name) for name in ["101", "102"]]
+
+    def phone(self, name, **place):
+        """A phone that is not registered yet."""
+        return self.proxy.phone(name, self.account.realm, self.account.passwords[name], **place)
+
+    def register(self):
+        """Registers the phones again, and returns the switch that has taken them."""
+        for phone in self.phones:
+            phone.ask_to_register()
+        statuses = [phone.registration.answers for phone in self.phones]
+        wait_for(
+            "the phones register", lambda: all(it.get("REGISTER") == 200 for it in statuses), 30
+        )
+        time.sleep(1)
+        database, devices = f"account.{self.account.id}", self.account.devices
+        stored = [
+            self.cluster.run("docs", "get", database, devices[one.user]) for one in self.phones
+        ]
+        [name] = {device["data"].get("pvt_switch") for device in stored}
+        return next(switch for switch in self.cluster.switches if switch.name == name)
+
+    def call(self):
+        """One phone calls the other, and both hear each other."""
+        caller, called = self.phones
+        both = caller.call(called.user), called.gets_call(15)
+        talk(*both)
+        return both
+
+
+def hang_up(one, other):
+    """One party hangs up, and the other one notices."""
+    one.hang_up()
+    wait_for("the call ends", lambda: other.has_ended, 5)
+
+
+def calls(office):
+    """Phones behind a NAT register and call, and either one can hang up or give up."""
+    office.register()
+    hang_up(*office.call())
+    hang_up(*office.call()[::-1])
+    caller, called = office.phones
+    called.script = called.script[:1]
+    both = caller.call(called.user), called.gets_call()
+    wait_for("it rings", lambda: len(both[0].progress) > 2)
+    hang_up(*both)
+    called.forget()
+
+
+def lamps(office):
+    """A lamp shows a call."""
+    login = {"username": "104", "realm": office.account.realm}
+    login["password"] = office.account.passwords["104"]
+    watcher = DeskPhone(login, SimpleNamespace(sip=office.proxy.sip))
+    lamp = watcher.watch("102")
+    both = office.call()
+    wait_for("the lamp is on", lambda: watcher.shows(lamp, "confirmed"), 8)
+    hang_up(*both)
+    wait_for("the lamp is off", lambda: watcher.shows(lamp, "terminated"), 8)
+
+
+def access_lists(office):
+    """An access list applies to the phone's address, which the phone cannot forge."""
+    allowed, path = "127.0.65.7", f"devices/{office.account.devices['103']}"
+    lists = {"order": "allow,deny", "cidrs": [f"{allowed}/32"]}
+    office.account.ask("PATCH", path, {"access_lists": lists})
+    time.sleep(2)
+    office.phone("103", host=allowed).register()
+    stranger = office.phone("103")
+    stranger.ask_to_register()
+    assert stranger.registration.answer_to("REGISTER") == 403
+    stranger.registration.answers.clear()
+    stranger.registration.headers = [f"X-AUTH-IP: {allowed}"]
+    stranger.registration.send("REGISTER", stranger.registration.headers)
+    assert stranger.registration.answer_to("REGISTER") == 403, "a forged address"
+    call = stranger.call("101")
+    assert wait_for("the switch answers", lambda: call.status) == 403
+
+
+def texts(office):
+    """A text message arrives, and nobody writes under another name."""
+    writer, reader = office.phones
+    assert writer.write("102", "forged", sender="104") == 403
+    assert writer.write("102", "hello") == 202
+    wait_for("the message arrives", lambda: reader.texts, 30)
+    assert reader.texts == [("101", "hello")], reader.texts
+
+
+def draining(office):
+    """Phones leave a drained switch, whose calls go on, and come back."""
+    home, both = office.register(), office.call()
+    left = office.cluster.run("switch", "drain", home.name)
+    assert left["channels"] >= 2 and left["registrations"] >= 2, left
+    wait_for("the phones move", lambda: office.register() != home, 30)
+    talk(*both)
+    hang_up(*both)
+    hang_up(*office.call())
+    office.cluster.run("switch", "drain", home.name, "--undo")
+    wait_for("the phones come back", lambda: office.register() == home, 30)
+
+
+def dead_switch(office):
+    """When their switch dies, phones register and call at the other one."""
+    home = office.register()
+    with home.dead():
+        died = time.monotonic()
+        assert office.register() != home
+        moved = time.monotonic() - died - 1
+        hang_up(*office.call())
+    wait_for("the phones come back", lambda: office.register() == home, 60)
+    return f"they were registered there after {moved:.0f} s"
+
+
+def no_node(office):
+    """While all nodes are down, the proxy can start, and phones register."""
+    office.cluster.kill(*list(office.cluster.nodes))
+    try:
+        office.proxy.restart()
+        office.phones[0].register()
+    finally:
+        office.cluster.settle()
+
+
+def behind_proxy(cluster, kind, check):
+    """Tries all cases, and returns how many failed."""
+    for switch in cluster.switches:
+        settings = switch.ask("xml_locate configuration configuration name sofia.conf")
+        assert HOST in settings, f"run `fipple switch install --proxy {HOST}` for {switch.name}"
+    office = Office(cluster, kind)
+    cases = [calls, lamps, access_lists, texts, draining, dead_switch, no_node]
+    return sum(not check(case.__doc__.removesuffix("."), case, office) for case in cases)

@@ -1,0 +1,191 @@
+"""Probes through carriers whose faults are known, and between two switches."""
+
+import secrets
+import threading
+import time
+from collections import deque
+from select import select
+
+from account import MOBILE, Account
+from media import STUDIO
+from peer import Peer, answers, refuses
+from waiting import wait_for
+
+HOST = "127.0.63.1"
+
+
+def relay(source, target, delay_s=0.0, loses_every=0):
+    """Passes the sound that one call gets on to another call, or back."""
+    for call in (source, target):
+        STUDIO.remove(call.sound)
+
+    def work():
+        waiting, count = deque(), 0
+        while not source.has_ended:
+            rest = waiting[0][0] - time.monotonic() if waiting else 0.1
+            if select([source.sound.socket], [], [], max(0, rest))[0]:
+                packet, count = source.sound.socket.recv(2048), count + 1
+                if not loses_every or count % loses_every:
+                    waiting.append((time.monotonic() + delay_s, packet))
+            while waiting and waiting[0][0] <= time.monotonic():
+                packet = waiting.popleft()[1]
+                if target.sound.there:
+                    # FreeSWITCH drops packets that have its own SSRC.
+                    target.sound.socket.sendto(
+                        packet[:8] + b"echo" + packet[12:], target.sound.there
+                    )
+        target.hang_up()
+
+    threading.Thread(target=work, daemon=True).start()
+
+
+class Carrier(Peer):
+    """A carrier that does something with each call."""
+
+    def __init__(self, switch):
+        host, port = switch.external.rsplit(":", 1)
+        super().__init__("mobile", "telco", HOST, (host, int(port)))
+        self.treat = lambda call: relay(call, call)
+
+    def receives(self, request):
+        super().receives(request)
+        self.treat(self.received[-1])
+
+
+class Lab:
+    """An account with two carriers, and a probe through the first."""
+
+    def __init__(self, cluster):
+        self.cluster, self.account = cluster, Account(cluster, 1)
+        self.carrier, self.backup = Carrier(cluster.switch), Carrier(cluster.switch)
+        self.account.add_carrier("telco", self.carrier.address, "--address", HOST, "--order", "99")
+        self.account.add_carrier("backup", self.backup.address, "--address", HOST, "--order", "1")
+        ask, own = cluster.switch.ask, self.account.id
+        wait_for("the gateways are there", lambda: ask("sofia status").count(own) >= 2)
+        way = ["--account", self.account.id, "--through", "telco", "--from", "fs1"]
+        self.path = f"probes/{cluster.run('probes', 'add', MOBILE, *way)['id']}"
+        self.result_after(0)
+
+    def state(self):
+        """The probe's only path."""
+        return self.account.ask("GET", self.path)["paths"][0]
+
+    def result_after(self, at_ms):
+        """Waits for a later result."""
+
+        def later():
+            last = self.state()["last"]
+            return last and last["at_ms"] > at_ms and last
+
+        return wait_for("the probe has a result", later, 60)
+
+    def call(self, treat, meanwhile=lambda: None, **fields):
+        """Has the probe call at once, and returns the result."""
+        self.carrier.treat, self.carrier.received = treat, []
+        before = self.state()["last"]["at_ms"]
+        self.account.ask("PATCH", self.path, {"name": secrets.token_hex(4), **fields})
+        meanwhile()
+        return self.result_after(before)
+
+    def echo(self, delay_s=0.0, loses_every=0):
+        """The result if the carrier sends the sound back."""
+        return self.call(lambda call: relay(call, call, delay_s, loses_every))
+
+    def has_notice(self, about):
+        """Whether a probe's notice stands."""
+        return any(one["key"].startswith(f"probe/{about}") for one in self.cluster.run("notices"))
+
+
+def delays(lab):
+    """A far end that adds 0, 50, 100, 200 and 1,200 ms is measured within 20 ms."""
+    found = {added: lab.echo(added / 1000) for added in [1200, 0, 50, 100, 200]}
+    for added, result in found.items():
+        assert abs((result["delay_ms"] or 0) - added) <= 20, result
+        assert result["verdict"] == ("good" if added < 500 else "failed"), result
+        assert abs(result["level_db"]) <= 1 and 100 <= result["ring_ms"] < result["answer_ms"], (
+            result
+        )
+    assert not lab.backup.received, "a probe has left its carrier"
+    return ", ".join(f"{added}: {result['delay_ms']}" for added, result in found.items())
+
+
+def loss(lab):
+    """A path that loses every tenth packet fails."""
+    result = lab.echo(loses_every=10)
+    assert 7 <= result["lost_percent"] <= 13 and result["verdict"] == "failed", result
+    assert lab.echo()["verdict"] == "good" and lab.state()["state"] == "up"
+    return result["reason"]
+
+
+def own_number(lab):
+    """An own number goes out through one carrier, and comes back through the other to `echo`."""
+    number = lab.account.number("fax")
+    lab.account.add_flow(["fax"], "echo", {}, {})
+
+    def loop(call):
+        back = lab.backup.call(number, f"sip:{number}@{lab.cluster.switch.external}")
+        relay(call, back, 0.04)
+        relay(back, call, 0.04)
+
+    result = lab.call(loop, to=number)
+    assert result["verdict"] == "good" and 80 <= result["delay_ms"] <= 200, result
+    return f"{result['delay_ms']} ms, of which the carriers add 80"
+
+
+def killed(lab):
+    """Nodes that die during a call cause no failure, and no second call."""
+    for victims in [lambda: [lab.cluster.attached()], lambda: list(lab.cluster.nodes)]:
+
+        def kill(victims=victims):
+            wait_for("the call is up", lambda: any(call.is_up() for call in lab.carrier.received))
+            lab.cluster.kill(*victims())
+            time.sleep(9)
+            lab.cluster.settle()
+
+        result = lab.call(lambda call: relay(call, call), kill)
+        assert (result["verdict"], len(lab.carrier.received)) == ("good", 1), result
+    assert not lab.has_notice("")
+
+
+def bad_carriers(lab):
+    """A carrier that refuses calls, plays music or sends no sound is found, and makes a notice."""
+    lab.carrier.script = refuses(503)
+    assert lab.call(lambda _: None)["cause"] == "NORMAL_TEMPORARY_FAILURE"
+    assert lab.state()["state"] == "up", "one failure is no outage"
+    lab.carrier.script = answers()
+    for treat in [lambda _: None, lambda call: STUDIO.remove(call.sound)]:
+        result = lab.call(treat)
+        assert "sound does not come back" in result["reason"] and result["answer_ms"], result
+    wait_for("a notice appears", lambda: lab.has_notice(lab.account.id), 120)
+    metrics = "".join(lab.cluster.ask(node, "GET", "/metrics").decode() for node in "abc")
+    assert metrics.count(f'fipple_probe_up{{account="{lab.account.id}"') == 1, "one node reports"
+    assert [lab.echo() and lab.state()["state"] for _ in range(2)] == ["down", "up"]
+    wait_for("the notice is cleared", lambda: not lab.has_notice(lab.account.id), 120)
+
+
+def between_switches(lab):
+    """A new cluster probes its pair of switches, and finds that one has died."""
+
+    def path():
+        probes = lab.cluster.run("probes")["probes"]
+        return next(one for one in probes if one["id"] == "probe-switches")["paths"][0]
+
+    wait_for("the pair is up", lambda: path()["state"] == "up", 90)
+    calls = lab.cluster.run("probes", "results", "probe-switches")
+    assert not [call for call in calls if call["verdict"] == "failed"], calls
+    assert "fipple~echo" not in lab.cluster.text("records", "--limit", "1000")
+    with lab.cluster.switches[1].dead():
+        wait_for("the pair is down", lambda: path()["state"] == "down", 160)
+    return f"{[call['delay_ms'] for call in calls]} ms; then: {path()['last']['reason']}"
+
+
+def probes(cluster, check):
+    """Tries all cases, and returns how many failed."""
+    lab = Lab(cluster)
+    cases = [delays, loss, own_number, killed, bad_carriers]
+    cases += [between_switches] if cluster.switches[1:] else []
+    try:
+        return sum(not check(case.__doc__.removesuffix("."), case, lab) for case in cases)
+    finally:
+        cluster.settle()
+        lab.account.remove_carriers()
