@@ -19,7 +19,6 @@ pub(crate) mod lately;
 mod maintenance;
 mod metrics;
 mod outgoing;
-#[cfg(feature = "stewards")]
 mod putting;
 pub(crate) mod replication;
 mod reporters;
