@@ -4,8 +4,10 @@ import time
 from types import SimpleNamespace
 
 from account import Account
-from company import talk
+from company import hears, talk
 from desk_phone import DeskPhone
+from media import SOUNDS
+from phone import Phone
 from proxy import HOST, Proxy
 from waiting import wait_for
 
@@ -63,6 +65,33 @@ def calls(office):
     wait_for("it rings", lambda: len(both[0].progress) > 2)
     hang_up(*both)
     called.forget()
+
+
+def pings(office):
+    """The switch's OPTIONS reach a phone behind a NAT, which would otherwise be logged out."""
+    wait_for("a ping comes", lambda: all("OPTIONS" in one.requests for one in office.phones), 90)
+    time.sleep(1)
+    hang_up(*office.call())
+
+
+def over_tcp(office):
+    """baresip registers over TCP, is called, and hangs up."""
+    login = {"username": "107", "realm": office.account.realm}
+    login["password"] = office.account.passwords["107"]
+    proxy = SimpleNamespace(sip=f"{office.proxy.sip};transport=tcp")
+    phone = Phone(office.cluster.folder / "tcp", login, proxy, SOUNDS["107"][0])
+    try:
+        call = office.phones[0].call("107")
+        hears(call, "107")
+        phone.command("hangup")
+        wait_for("the call ends", lambda: call.has_ended, 5)
+        phone.command("dial", "102")
+        call = office.phones[1].gets_call()
+        hears(call, "107")
+        call.hang_up()
+        wait_for("baresip's call ends", lambda: not phone.is_talking(), 5)
+    finally:
+        phone.stop()
 
 
 def lamps(office):
@@ -145,5 +174,5 @@ def behind_proxy(cluster, kind, check):
         settings = switch.ask("xml_locate configuration configuration name sofia.conf")
         assert HOST in settings, f"run `fipple switch install --proxy {HOST}` for {switch.name}"
     office = Office(cluster, kind)
-    cases = [calls, lamps, access_lists, texts, draining, dead_switch, no_node]
+    cases = [calls, pings, over_tcp, lamps, access_lists, texts, draining, dead_switch, no_node]
     return sum(not check(case.__doc__.removesuffix("."), case, office) for case in cases)

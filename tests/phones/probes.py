@@ -173,7 +173,7 @@ def between_switches(lab):
     wait_for("the pair is up", lambda: path()["state"] == "up", 90)
     calls = lab.cluster.run("probes", "results", "probe-switches")
     assert not [call for call in calls if call["verdict"] == "failed"], calls
-    assert "fipple~echo" not in lab.cluster.text("records", "--limit", "1000")
+    assert "fipple~echo" not in lab.cluster.text("records")
     with lab.cluster.switches[1].dead():
         wait_for("the pair is down", lambda: path()["state"] == "down", 160)
     return f"{[call['delay_ms'] for call in calls]} ms; then: {path()['last']['reason']}"
