@@ -103,9 +103,15 @@ fn transfers(text: &str) -> String {
 }
 
 fn sofia(text: &str) -> String {
-    let name = "max-reg-threads";
-    let line = format!("{} value=\"{REGISTRATION_THREADS}\"/>", parameter(name));
-    insert_missing(&undo(text), "</global_settings>", [(parameter(name), line)])
+    let settings = [
+        ("max-reg-threads", REGISTRATION_THREADS.to_string()),
+        // Otherwise the answer to a REGISTER has no Contact, and so no time: FreeSWITCH looks for
+        // it under the phone's username, and has it under its registered name.
+        ("reg-deny-binding-fetch-and-no-lookup", "true".to_owned()),
+    ];
+    let line =
+        |(name, value)| (parameter(name), format!("{} value=\"{value}\"/>", parameter(name)));
+    insert_missing(&undo(text), "</global_settings>", settings.map(line))
 }
 
 /// Ends prepaid calls on time after a crash, even if no node is running.
