@@ -68,8 +68,8 @@ def calls(office):
 
 
 def pings(office):
-    """The switch's OPTIONS reach a phone behind a NAT, which would otherwise be logged out."""
-    wait_for("a ping comes", lambda: all("OPTIONS" in one.requests for one in office.phones), 90)
+    """The proxy pings a phone, which keeps its NAT open."""
+    wait_for("a ping comes", lambda: all("OPTIONS" in one.requests for one in office.phones), 40)
     time.sleep(1)
     hang_up(*office.call())
 
@@ -168,11 +168,20 @@ def no_node(office):
         office.cluster.settle()
 
 
+def trust(cluster, proxy):
+    """Names the proxy on each switch, or `none`."""
+    for switch in cluster.switches:
+        conf, scripts = (switch.ask(f"global_getvar {name}_dir") for name in ["conf", "script"])
+        cluster.run("switch", "install", "--conf", conf, "--scripts", scripts, "--proxy", proxy)
+        switch.ask("sofia profile internal rescan")
+
+
 def behind_proxy(cluster, kind, check):
     """Tries all cases, and returns how many failed."""
-    for switch in cluster.switches:
-        settings = switch.ask("xml_locate configuration configuration name sofia.conf")
-        assert HOST in settings, f"run `fipple switch install --proxy {HOST}` for {switch.name}"
-    office = Office(cluster, kind)
     cases = [calls, pings, over_tcp, lamps, access_lists, texts, draining, dead_switch, no_node]
-    return sum(not check(case.__doc__.removesuffix("."), case, office) for case in cases)
+    trust(cluster, HOST)
+    try:
+        office = Office(cluster, kind)
+        return sum(not check(case.__doc__.removesuffix("."), case, office) for case in cases)
+    finally:
+        trust(cluster, "none")

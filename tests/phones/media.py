@@ -203,8 +203,6 @@ class Studio(threading.Thread):
     def add(self, sound):
         """Begins to send and receive."""
         self.all = [*self.all, sound]
-        if not self.is_alive():
-            self.start()
 
     def remove(self, sound):
         """Ends it."""
@@ -232,3 +230,4 @@ class Studio(threading.Thread):
 
 
 STUDIO = Studio()
+STUDIO.start()

@@ -102,9 +102,9 @@ def delays(lab):
     for added, result in found.items():
         assert abs((result["delay_ms"] or 0) - added) <= 20, result
         assert result["verdict"] == ("good" if added < 500 else "failed"), result
-        assert abs(result["level_db"]) <= 1 and 100 <= result["ring_ms"] < result["answer_ms"], (
-            result
-        )
+        assert abs(result["level_db"]) <= 1, result
+        # It rings after 100 ms, and the switch's clock has steps of 20.
+        assert 80 <= result["ring_ms"] < result["answer_ms"], result
     assert not lab.backup.received, "a probe has left its carrier"
     return ", ".join(f"{added}: {result['delay_ms']}" for added, result in found.items())
 

@@ -14,7 +14,6 @@ from waiting import wait_for
 
 DEPLOYED = Path(__file__).parents[2] / "deploy/proxy"
 
-# The switches have to know it: `fipple switch install --proxy 127.0.64.1`.
 HOST = "127.0.64.1"
 
 
