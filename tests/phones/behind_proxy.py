@@ -7,6 +7,7 @@ from account import Account
 from company import hears, talk
 from desk_phone import DeskPhone
 from media import SOUNDS
+from peer import Peer
 from phone import Phone
 from proxy import HOST, Proxy
 from waiting import wait_for
@@ -133,6 +134,23 @@ def texts(office):
     assert reader.texts == [("101", "hello")], reader.texts
 
 
+def telephone_system(office):
+    """A telephone system gets the number that was called, also from the other switch."""
+    account, home = office.account, office.register()
+    account.ask("PATCH", f"devices/{account.devices['109']}", {"sip": {"invite_format": "e164"}})
+    account.add_flow(["8109"], "device", {"id": account.devices["109"]}, {})
+    system = office.phone("109").register()
+    host, port = next(one for one in office.cluster.switches if one != home).sip.split(":")
+    login = {"realm": account.realm, "password": account.passwords["106"]}
+    far = Peer("106", "106", "127.0.65.1", (host, int(port)), **login).register()
+    time.sleep(1)
+    for caller in [office.phones[0], far]:
+        both = caller.call("8109"), system.gets_call()
+        assert both[1].number == "8109", both[1].request.start
+        talk(*both)
+        hang_up(*both)
+
+
 def draining(office):
     """Phones leave a drained switch, whose calls go on, and come back."""
     home, both = office.register(), office.call()
@@ -178,7 +196,18 @@ def trust(cluster, proxy):
 
 def behind_proxy(cluster, kind, check):
     """Tries all cases, and returns how many failed."""
-    cases = [calls, pings, over_tcp, lamps, access_lists, texts, draining, dead_switch, no_node]
+    cases = [
+        calls,
+        pings,
+        over_tcp,
+        lamps,
+        access_lists,
+        texts,
+        telephone_system,
+        draining,
+        dead_switch,
+        no_node,
+    ]
     trust(cluster, HOST)
     try:
         office = Office(cluster, kind)

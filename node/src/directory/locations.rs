@@ -45,6 +45,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 ///   chosen, or else the phone's own.
 /// - Whoever the phone transfers to an emergency number has the phone's site. People choose some of
 ///   these values, so each has an action of its own: `multiset` could find further assignments.
+/// - A telephone system gets the number that was called.
 /// - The headers are cleared. Otherwise, they would reach the phone, and carriers after a transfer.
 /// - A phone that forwards the call with a 302 sends the caller on, as one that transfers him does.
 ///
@@ -61,6 +62,11 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set" data="force_transfer_context=fipple_switches" inline="true"/>
 <action application="set" data="hangup_after_bridge=true" inline="true"/>
 <action application="set" data="fipple_contacts=${sofia_contact(*/$1*$2)}" inline="true"/>
+</condition>
+<condition field="${sip_h_X-fipple-number}" expression="^(\+?[0-9*#]{1,36})$" break="never">
+<action application="set" data="sip_h_X-fipple-number=" inline="true"/>
+<action application="set" inline="true"
+  data="fipple_contacts=${regex(${fipple_contacts}|^(.*):[^:@]+(@.*)$|%1:$1%2)}"/>
 </condition>
 <condition field="${sip_h_X-fipple-phone}" expression="^([\w.+-]+@[\w.-]+)$" break="never">
 <action application="set" data="sip_h_X-fipple-phone=" inline="true"/>

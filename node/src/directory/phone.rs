@@ -157,6 +157,8 @@ impl Phone<'_> {
             Some(address) => {
                 let realm = text(self.account.1, &["realm"]).filter(|realm| is_name(realm));
                 variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));
+                let number = self.called_number();
+                variables.extend(number.map(|number| format!("sip_h_X-fipple-number={number}")));
                 format!("sofia/external/{name}@{address}")
             }
             None => {
@@ -170,16 +172,21 @@ impl Phone<'_> {
         Some(variables + &contact)
     }
 
-    /// The contact of a device, with the number that was called if the device needs it: a telephone
-    /// system has many. The switch fills the number in when it calls.
-    fn addressed(&self, contact: String) -> String {
-        let digits = match text(self.device.1, &["sip", "invite_format"]) {
-            Some("e164") => r"^(\+?[0-9*#]{1,36})$",
-            Some("1npan") => r"^\+?([0-9*#]{1,36})$",
-            Some("npan") => r"^(?:\+?1(?=[0-9]{10}$))?\+?([0-9*#]{1,36})$",
-            _ => return contact,
+    /// What the switch turns into the number that was called, if the device needs it: a telephone
+    /// system has many.
+    fn called_number(&self) -> Option<String> {
+        let digits = match text(self.device.1, &["sip", "invite_format"])? {
+            "e164" => r"^(\+?[0-9*#]{1,36})$",
+            "1npan" => r"^\+?([0-9*#]{1,36})$",
+            "npan" => r"^(?:\+?1(?=[0-9]{10}$))?\+?([0-9*#]{1,36})$",
+            _ => return None,
         };
-        let number = format!("${{regex(${{destination_number}}|{digits}|%1|n)}}");
+        Some(format!("${{regex(${{destination_number}}|{digits}|%1|n)}}"))
+    }
+
+    /// The contact of a device, with that number in place of its user.
+    fn addressed(&self, contact: String) -> String {
+        let Some(number) = self.called_number() else { return contact };
         // The colon keeps the digits apart from `%1`.
         format!("${{regex({contact}|^(.*):[^:@]+(@.*)$|%1:{number}%2)}}")
     }
@@ -289,6 +296,8 @@ mod tests {
         let phone = Phone { device: ("d", &system), ..phone };
         let expected = r"${regex(${sofia_contact(*/d*a)}|^(.*):[^:@]+(@.*)$|%1:${regex(${destination_number}|^(\+?[0-9*#]{1,36})$|%1|n)}%2)}";
         assert_eq!(phone.dial_string(None, "").as_deref(), Some(expected));
+        let far = phone.dial_string("192.0.2.2:5080".parse().ok(), "").unwrap();
+        assert!(far.contains(",sip_h_X-fipple-number=${regex(${destination_number}|"), "{far}");
         assert_eq!(device_of_registration("d*a"), Some(("a", "d")));
         assert_eq!(registered_name("a", "d").as_deref(), Some("d*a"));
         assert_eq!(registered_name("a b", "d"), None);
