@@ -27,11 +27,12 @@ pub(super) fn routes() -> Vec<Route> {
             .open()
             .returns(Other)
             .errors(&[400, 401, 409]),
-        route(Method::PUT, path, drain, "Have proxies send no new phones and calls to a switch")
+        route(Method::PUT, path, drain, "Drain a switch: proxies stop sending it phones and calls")
             .describe("Its calls go on, and its probes pause.")
             .returns(Data("Drain"))
             .errors(&[404]),
-        route(Method::DELETE, path, resume, "End the draining of a switch").returns(Data("Drain")),
+        route(Method::DELETE, path, resume, "Put a drained switch back in service")
+            .returns(Data("Drain")),
     ]
 }
 

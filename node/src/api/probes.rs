@@ -28,7 +28,7 @@ pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/probes";
     let cost = format!("{path}/cost");
     let cost =
-        account_route(Method::GET, &cost, AccountAdmin, get_cost, "Get what a probe would cost")
+        account_route(Method::GET, &cost, AccountAdmin, get_cost, "Estimate the cost of a probe")
             .parameters(&["ProbeTo", "ProbeThrough", "ProbeEvery"])
             .returns(Data("ProbeCost"));
     [routes_at(path, AccountAdmin), routes_at("/v2/probes", Operator), vec![cost]]
@@ -54,15 +54,9 @@ fn routes_at(path: &str, access: Access) -> Vec<Route> {
             .takes("Probe")
             .creates("Probe"),
         account_route(Method::GET, &one, access, read, "Get a probe").returns(Data("Probe")),
-        account_route(
-            Method::PATCH,
-            &one,
-            access,
-            change,
-            "Change a probe, and have it call at once",
-        )
-        .takes("Probe")
-        .returns(Data("Probe")),
+        account_route(Method::PATCH, &one, access, change, "Change a probe and run it at once")
+            .takes("Probe")
+            .returns(Data("Probe")),
         account_route(Method::DELETE, &one, access, delete, "Delete a probe")
             .returns(Data("Probe")),
         account_route(

@@ -35,7 +35,7 @@ impl Latest {
 type Metric = (&'static str, &'static str, fn(&Known) -> Option<f64>);
 
 const METRICS: [Metric; 4] = [
-    ("fipple_probe_up", "0 from two failed calls in a row until two good ones", |known| {
+    ("fipple_probe_up", "1 while the path is up, 0 while it is down", |known| {
         let state = known.last.state();
         (state != "unknown").then(|| f64::from(state == "up"))
     }),
