@@ -3,11 +3,13 @@
 Every party plays a tone of its own, so a test can ask who hears whom, and when.
 """
 
+import io
 import math
 import select
 import socket
 import threading
 import time
+import wave as wav
 from bisect import bisect
 from operator import mul
 
@@ -114,19 +116,24 @@ class Sound:
         self.socket.bind((host, 0))
         self.socket.setblocking(False)
         self.port = self.socket.getsockname()[1]
-        self.there = None
+        self.there, self.is_muted = None, False
         self.sent = 0
         # Every how many packets one is lost on the way to the switch, if any.
         self.loses_every = None
         self.pieces, self.names = {}, {}
+        # What makes each frame from its number, instead of the tone.
+        self.says = None
+        # Each frame that has come, with its time, after a test has made this a list.
+        self.frames = None
         STUDIO.add(self)
 
     def send(self):
         """Sends the next packet."""
-        if not self.there:
+        if not self.there or self.is_muted:
             return
         place = self.sent * PACKET % RATE
-        self.post(0, self.sent * PACKET, STUDIO.tone(self.plays)[place : place + PACKET])
+        tone = STUDIO.tone(self.plays)[place : place + PACKET]
+        self.post(0, self.sent * PACKET, self.says(self.sent) if self.says else tone)
 
     def post(self, kind, moment, data):
         """Sends data over RTP."""
@@ -156,6 +163,8 @@ class Sound:
             except (BlockingIOError, ConnectionRefusedError):
                 return
             if data[1] & 0x7F == 0:
+                if self.frames is not None:
+                    self.frames.append((time.monotonic(), data[12:]))
                 self.pieces.setdefault(int((now - self.began) / PIECE_S), bytearray()).extend(
                     data[12:]
                 )
@@ -213,6 +222,17 @@ class Studio(threading.Thread):
         if name not in self.tones:
             self.tones[name] = tone(name)
         return self.tones[name]
+
+    def file(self, name, seconds):
+        """A WAV file with a sound."""
+        second = b"".join(
+            SAMPLES[byte].to_bytes(2, "little", signed=True) for byte in self.tone(name)
+        )
+        with io.BytesIO() as file:
+            with wav.open(file, "wb") as writer:
+                writer.setparams((1, 2, RATE, 0, "NONE", ""))
+                writer.writeframes(second * seconds)
+            return file.getvalue()
 
     def run(self):
         """Works until the program ends."""

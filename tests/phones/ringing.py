@@ -4,6 +4,7 @@ import time
 
 from account import MOBILE, RINGS_S
 from company import accept, hears, talk
+from media import STUDIO
 from peer import RINGS, Answer, answers
 from waiting import wait_for
 
@@ -45,6 +46,22 @@ def announcement(company):
     wait_for("the call ends", lambda: caller.has_ended)
     hears(caller, "announcement", 2, within=0)
     assert not company.backup.received, "the second carrier got the call too"
+
+
+def short_ringback(company):
+    """A group goes on ringing when the caller's music has come to its end."""
+    account = company.account
+    music = account.add("media")["id"]
+    path = f"/v2/accounts/{account.id}/media/{music}/raw"
+    company.cluster.ask("a", "POST", path, STUDIO.file("music", 1), "audio/wav")
+    member = {"endpoint_type": "device", "id": account.devices["102"], "timeout": 10}
+    account.add_flow(["209"], "ring_group", {"endpoints": [member], "ringback": music})
+    company.phone("102").script = answers(after=4)
+    # Any node may own the call.
+    time.sleep(1)
+    caller = company.phone("101").call("209")
+    talk(caller, company.phone("102").gets_call())
+    hears(caller, "music", 2.5, within=0)
 
 
 def two_phones_with_one_login(company):
@@ -124,6 +141,7 @@ RINGING = {
     "ringing-then-sound": ringing_then_sound,
     "sound-without-answer": sound_without_answer,
     "announcement": announcement,
+    "short-ringback": short_ringback,
     "two-phones-with-one-login": two_phones_with_one_login,
     "phone-after-power-cut": after_power_cut,
     "group-with-phone-that-is-off": beside_phone_that_is_off,

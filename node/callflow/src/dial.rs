@@ -31,6 +31,10 @@ const REJECTS: &str = "USER_BUSY,CALL_REJECTED";
 /// end is free, and keeps the operator's own variable as it is.
 const ANSWERED: &str = "execute_on_pre_bridge_fipple";
 
+/// Offers G.711 beside the codec of a caller who has been answered. FreeSWITCH would offer that one
+/// alone, and a browser's or a modern phone's reaches few carriers.
+const OTHER_CODECS: &str = "media_mix_inbound_outbound_codecs=true,codec_string='PCMU,PCMA'";
+
 /// Whom to call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
@@ -121,11 +125,17 @@ impl Bridge {
         let has_phones = !self.legs.iter().all(Leg::is_outside);
         let flag = |is_on: bool| if is_on { "true" } else { "" };
         let tone = ringing_tone(&turn.program.account.country);
+        // At the end of a plain file, FreeSWITCH would stop calling.
+        let ringback = self.ringback.as_ref().map(|sound| match sound.starts_with('/') {
+            true => format!("file_string://{sound}"),
+            false => sound.clone(),
+        });
         let context = Some(turn.facts.context.as_str()).filter(|name| is_plain(name, "-_."));
         let context = context.unwrap_or_default();
         // The legs need it too: it takes effect on the phone that transfers the call.
         let everyone = [
             (!context.is_empty()).then(|| format!("force_transfer_context={context}")),
+            turn.facts.is_answered.then(|| OTHER_CODECS.to_owned()),
             self.answers_itself.then(|| "sip_auto_answer=true".to_owned()),
         ];
         let everyone = everyone.into_iter().flatten().collect::<Vec<_>>().join(",");
@@ -140,9 +150,9 @@ impl Bridge {
             // With a list of causes, FreeSWITCH no longer ends the call after `call_timeout`, but
             // when each leg has had its own time.
             .with("fail_on_single_reject", if self.fails_on_reject { REJECTS } else { "" })
-            .with("ringback", self.ringback.as_deref().unwrap_or_default())
+            .with("ringback", ringback.as_deref().unwrap_or_default())
             // An unanswered caller hears the ringing tone of his own phone.
-            .with("transfer_ringback", self.ringback.as_deref().unwrap_or(tone))
+            .with("transfer_ringback", ringback.as_deref().unwrap_or(tone))
             .with(ANSWERED, recording.unwrap_or_default())
             .with("force_transfer_context", context)
             .with("effective_caller_id_name", self.caller.name.as_str())
