@@ -62,6 +62,7 @@ mod sounds;
 #[cfg(feature = "stewards")]
 mod stewards;
 mod stories;
+pub mod streams;
 mod support;
 mod terminal;
 #[cfg(test)]

@@ -41,7 +41,7 @@ use crate::mailboxes::Mailer;
 use crate::net::Host;
 use crate::notices::Notices;
 #[cfg(feature = "webhooks")]
-use crate::outbox::Outbox;
+use crate::outbox::{Outbox, Preparation};
 #[cfg(feature = "stewards")]
 use crate::probes::Probes;
 use crate::provisioning::Provisioning;
@@ -53,6 +53,9 @@ use crate::sms::{Inbox, Sms};
 use crate::sounds::Sounds;
 #[cfg(feature = "stewards")]
 use crate::stewards::{Bells, Stewards};
+use crate::streams::SoundNodes;
+#[cfg(feature = "streams")]
+use crate::streams::{Endpoint, Port, Transcriber};
 use crate::support::{RecentLog, Support};
 #[cfg(feature = "webhooks")]
 use crate::webhooks::WebClient;
@@ -146,10 +149,17 @@ impl Node {
         let bells = Bells::default();
         #[cfg(feature = "stewards")]
         calls.add_service(Arc::new(bells.clone()));
+        let sound_nodes = SoundNodes::default();
+        calls.add_service(Arc::new(sound_nodes.clone()));
         let provisioning = Provisioning::new(host.clone(), documents.clone());
         let logins = logins.iter().map(|(name, key)| (&**name, &**key));
         let phones = Phones::new(directory, provisioning, logins);
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
+        #[cfg(feature = "streams")]
+        let port = match config.streams {
+            Some(address) => Some(Port::bind(&host, address).await?),
+            None => None,
+        };
         // A full disk must keep no node from taking calls.
         if let Err(error) =
             PublishedApi::of(listening.address(), config.api_tls.as_ref()).write(&host)
@@ -170,6 +180,10 @@ impl Node {
             api_address: Some(listening.address().to_string()),
             is_sender: cfg!(feature = "webhooks"),
             is_steward: cfg!(feature = "stewards"),
+            #[cfg(feature = "streams")]
+            stream_address: port.as_ref().map(|port| port.address),
+            #[cfg(not(feature = "streams"))]
+            stream_address: None,
         };
         #[cfg(feature = "stewards")]
         let inbox = Inbox::default();
@@ -187,6 +201,7 @@ impl Node {
             cluster.state_operator(&admin_key)?;
         }
         locations.run(&cluster);
+        sound_nodes.run(&cluster);
         calls.run(cluster.clone());
         documents.run(cluster.clone());
         log.run(cluster.clone(), Arc::new(documents.clone()));
@@ -234,6 +249,12 @@ impl Node {
             cluster: cluster.clone(),
             log: log.clone(),
         };
+        #[cfg(feature = "streams")]
+        if let Some(port) = port {
+            let endpoint = Endpoint::new(port, outbox.clone(), &mut registry);
+            let work = cluster.watchdog().vital("streams", endpoint.run(leaving_receiver.clone()));
+            host.store_thread.carry_sound(Box::pin(work));
+        }
         #[cfg(feature = "stewards")]
         let sms = Sms::new(
             (outbox.clone(), stewards.clone()),
@@ -284,7 +305,11 @@ impl Node {
             chores.start("deliveries", (outbox.clone(), couriers), |(outbox, couriers)| {
                 Deliveries::new(outbox, couriers).run()
             });
-            chores.start("outbox", outbox, Outbox::run);
+            let preparations: Vec<Arc<dyn Preparation>> = vec![
+                #[cfg(feature = "streams")]
+                Arc::new(Transcriber::new(outbox.clone(), sounds.clone())),
+            ];
+            chores.start("outbox", (outbox, preparations), |(outbox, first)| outbox.run(first));
         }
         #[cfg(feature = "planted")]
         let program = crate::planted::Program::new(events.clone());

@@ -5,8 +5,10 @@
 //! dies, another one does it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_crdt::{Edit, Write};
 use ring::digest::{SHA256, digest};
@@ -39,6 +41,13 @@ const REQUESTS: [(&str, &str, Kind); 4] = [
     // Releases without a log write a document for each event.
     ("webhook", "webhook-event-", Kind::Event),
 ];
+
+/// Work that comes before a document is sent.
+#[async_trait]
+pub(crate) trait Preparation: Send + Sync {
+    /// Whether nothing is left to do. Otherwise it begins the work, and changes the document later.
+    async fn is_ready(&self, place: &Place, fields: &Fields) -> Result<bool, Error>;
+}
 
 /// The documents, the log, and who puts what into it.
 #[derive(Clone)]
@@ -113,7 +122,7 @@ impl Outbox {
     }
 
     /// Puts into the queue what documents ask for, until it is canceled.
-    pub(crate) async fn run(self) {
+    pub(crate) async fn run(self, preparations: Vec<Arc<dyn Preparation>>) {
         let (mut changed, mut count) = (self.documents.changed(), None);
         // When to look at each document.
         let mut waiting: BTreeMap<Place, Instant> = BTreeMap::new();
@@ -138,7 +147,7 @@ impl Outbox {
             let due = waiting.iter().filter(|(_, due)| **due <= now);
             let due: Vec<_> = due.map(|(place, _)| place.clone()).collect();
             for place in due {
-                let is_done = self.hand_over(&place).await.unwrap_or_else(|error| {
+                let is_done = self.hand_over(&place, &preparations).await.unwrap_or_else(|error| {
                     let (database, document) = &place;
                     tracing::warn!(database, document, %error, "something cannot be sent yet");
                     false
@@ -171,7 +180,11 @@ impl Outbox {
 
     /// Puts what a document asks for into the queue. Returns false if it is not ready, or another
     /// node's turn.
-    async fn hand_over(&self, place: &Place) -> Result<bool, Error> {
+    async fn hand_over(
+        &self,
+        place: &Place,
+        preparations: &[Arc<dyn Preparation>],
+    ) -> Result<bool, Error> {
         let (database, document) = place;
         let Some(fields) = self.fields(database, document).await? else { return Ok(true) };
         let notify = text(&fields, NOTIFY_INDEX);
@@ -180,6 +193,11 @@ impl Outbox {
         let Some((_, _, kind)) = request else { return Ok(true) };
         if fields.contains_key("uncollected") || !self.is_mine(place, &fields) {
             return Ok(false);
+        }
+        for preparation in preparations {
+            if !preparation.is_ready(place, &fields).await? {
+                return Ok(false);
+            }
         }
         let account = database.strip_prefix("account.").unwrap_or_default();
         let content = match kind {

@@ -21,6 +21,7 @@ mod recording;
 mod routing;
 mod sound;
 mod spoken;
+mod stream;
 mod text;
 mod time;
 mod trail;
@@ -42,5 +43,6 @@ pub use modules::{
 };
 pub use recording::queue_recording;
 pub use routing::{Routing, Selected, pattern};
+pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};
 pub use time::{GREGORIAN_1970_S, is_date, is_timezone, local_time, rule_applies, system_timezone};
 pub use users::{lamp, presence_id, user_of};

@@ -202,6 +202,9 @@ fn outcome(result: &str) -> Outcome {
     let words: Vec<_> = result.split(' ').collect();
     match words.as_slice() {
         ["pressed", digits] => Outcome { digits: (*digits).to_owned(), ..Outcome::default() },
+        ["hands", "over", "to", choice] => {
+            Outcome { digits: (*choice).to_owned(), ..outcome("answered") }
+        }
         [device, "forwards", "to", number] => Outcome {
             disposition: "REDIRECTION_TO_NEW_DESTINATION".to_owned(),
             forwarded: Some(((*device).to_owned(), (*number).to_owned())),

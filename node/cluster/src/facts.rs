@@ -103,6 +103,9 @@ pub(super) struct Facts {
     /// Whether it can be the steward of a switch; none in a release without prepaid credit.
     #[n(20)]
     pub(super) is_steward: Option<bool>,
+    /// Where it carries the sound of streams, if it does.
+    #[n(21)]
+    pub(super) stream_address: Option<String>,
 }
 
 /// Facts as they travel.
@@ -154,7 +157,7 @@ impl Facts {
             && of_switches.all(is_plain)
             && self.relays.len() <= RELAYS
             && is_address(&self.address)
-            && self.site_address.as_ref().is_none_or(is_address)
+            && self.site_address.iter().chain(&self.stream_address).all(is_address)
     }
 }
 
@@ -313,6 +316,7 @@ mod tests {
             is_sender: Some(true),
             gives_tickets: Some(true),
             is_steward: Some(true),
+            stream_address: None,
         }
     }
 

@@ -156,6 +156,7 @@ mod tests {
             is_sender: Some(true),
             gives_tickets: Some(true),
             is_steward: Some(true),
+            stream_address: None,
         };
         let signed = own.sign(&identity).unwrap().0;
         assert!(facts(&signed));

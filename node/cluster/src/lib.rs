@@ -134,6 +134,8 @@ pub struct ClusterConfig {
     pub is_sender: bool,
     /// Whether it can look after prepaid credit, text messages and faxes.
     pub is_steward: bool,
+    /// Where it carries the sound of streams, if it does.
+    pub stream_address: Option<SocketAddr>,
 }
 
 impl Default for ClusterConfig {
@@ -148,6 +150,7 @@ impl Default for ClusterConfig {
             api_address: None,
             is_sender: false,
             is_steward: false,
+            stream_address: None,
         }
     }
 }
@@ -567,6 +570,7 @@ fn own_facts(
         is_sender: Some(config.is_sender),
         gives_tickets: Some(true),
         is_steward: Some(config.is_steward),
+        stream_address: config.stream_address.map(|address| address.to_string()),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Who is in the cluster, as this node sees it.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -94,6 +95,8 @@ pub struct Member {
     /// Whether it can look after prepaid credit, text messages and faxes. Programs for routers
     /// cannot. None in a release without prepaid credit, and until it has been heard of.
     pub is_steward: Option<bool>,
+    /// Where it carries the sound of streams, if it does.
+    pub stream_address: Option<SocketAddr>,
     /// How busy it is.
     pub load: Load,
     /// The switches it is configured for.
@@ -122,6 +125,7 @@ impl Member {
             is_sender: false,
             gives_tickets: false,
             is_steward: None,
+            stream_address: None,
             load: Load::default(),
             switches: Vec::new(),
         }

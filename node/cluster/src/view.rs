@@ -76,6 +76,7 @@ fn member(id: NodeId, facts: &Facts, registry: &Registry, alive: bool) -> Option
         is_sender: facts.is_sender.unwrap_or_default(),
         gives_tickets: facts.gives_tickets.unwrap_or_default(),
         is_steward: facts.is_steward,
+        stream_address: facts.stream_address.as_ref().and_then(|address| address.parse().ok()),
         load: facts.load,
         switches: facts.switches.clone(),
     })
@@ -123,6 +124,7 @@ mod tests {
             is_sender: false,
             gives_tickets: false,
             is_steward: None,
+            stream_address: None,
             load: Load::default(),
             switches,
         };

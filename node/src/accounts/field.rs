@@ -73,6 +73,8 @@ pub enum Form {
     Email,
     /// An HTTP or HTTPS URL.
     Url,
+    /// A ws or wss URL, or nothing.
+    WebSocket,
     /// An IP network, such as 192.0.2.0/24, or a single address.
     Network,
     /// The name of a time zone.
@@ -219,6 +221,7 @@ impl Form {
                     && !host.is_empty()
                     && !text.contains(|c: char| c.is_whitespace() || c.is_control())
             }),
+            Self::WebSocket => text.is_empty() || fipple_callflow::is_stream_url(text),
             Self::Url => {
                 let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
                 rest.is_some_and(|rest| {
@@ -239,7 +242,12 @@ impl Form {
             Self::Region => text.is_empty() || REGIONS.iter().any(|(code, _)| *code == text),
             Self::Date => is_date(text),
             Self::Mac => text.is_empty() || mac(text).is_some(),
-            Self::Free | Self::Realm | Self::Username | Self::Url | Self::Network => true,
+            Self::Free
+            | Self::Realm
+            | Self::Username
+            | Self::Url
+            | Self::WebSocket
+            | Self::Network => true,
         }
     }
 
@@ -256,6 +264,7 @@ impl Form {
             Self::Date => "a day such as 2026-12-24",
             Self::Mac => "a MAC address such as 80:5e:c0:12:34:56",
             Self::Url => "a URL that starts with http:// or https://",
+            Self::WebSocket => "a URL that starts with ws:// or wss://, without a password",
             Self::Network => "an IP network such as 192.0.2.0/24",
         }
     }
@@ -267,6 +276,7 @@ impl Form {
             Self::Username => Some("^[A-Za-z0-9+@._-]*$"),
             Self::Email => Some(r"^[^@\s]+@\S+$"),
             Self::Url => Some(r"^https?://\S+$"),
+            Self::WebSocket => Some(r"^(wss?://\S+)?$"),
             _ => None,
         }
     }

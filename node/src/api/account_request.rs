@@ -149,7 +149,7 @@ impl AccountRequest {
     /// Finds out who sends the request. From then on it counts for the caller's account.
     pub(super) async fn authenticate(&mut self) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
-        self.caller = Some(match (self.basic(), self.credential()) {
+        self.caller = Some(match (basic_login(&self.headers), self.credential()) {
             (Some((account, credentials)), _) => {
                 accounts.authenticate_basic(&account, &credentials, &self.address).await?
             }
@@ -179,14 +179,6 @@ impl AccountRequest {
             *number = accounts.number_meant(account, number).await?;
         }
         Ok(())
-    }
-
-    /// The account's ID and the credentials, for clients that send them with each request.
-    fn basic(&self) -> Option<(String, String)> {
-        let encoded = self.headers.get(AUTHORIZATION)?.to_str().ok()?.strip_prefix("Basic ")?;
-        let decoded = String::from_utf8(STANDARD.decode(encoded.trim()).ok()?).ok()?;
-        let (account, credentials) = decoded.split_once(':')?;
-        Some((account.to_owned(), credentials.to_owned()))
     }
 
     /// The session token or admin key that the client sent.
@@ -342,6 +334,14 @@ impl AccountRequest {
         }
         Ok(success.into_response())
     }
+}
+
+/// The account's ID and the credentials, for clients that send them with each request.
+pub(super) fn basic_login(headers: &HeaderMap) -> Option<(String, String)> {
+    let encoded = headers.get(AUTHORIZATION)?.to_str().ok()?.strip_prefix("Basic ")?;
+    let decoded = String::from_utf8(STANDARD.decode(encoded.trim()).ok()?).ok()?;
+    let (account, credentials) = decoded.split_once(':')?;
+    Some((account.to_owned(), credentials.to_owned()))
 }
 
 /// The error for a request that cannot be parsed.

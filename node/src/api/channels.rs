@@ -5,15 +5,19 @@ use std::sync::Arc;
 use axum::extract::{Extension, State};
 use axum::http::StatusCode;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
-use serde::Serialize;
+use serde::{Deserialize, Deserializer, Serialize};
+#[cfg(feature = "streams")]
+use serde_json::{Map, Value};
 
-use super::body::Data;
+use super::body::{Data, RequestData};
 use super::idempotency::Key;
 use super::outcome::{Failure, Gaps, Success};
 use super::path::Names;
 use super::places::waits_for_people;
 use super::slot::Slot;
 use super::state::ApiState;
+#[cfg(feature = "streams")]
+use super::streams::{self, Afterwards};
 use crate::calls::Calls;
 use crate::shares::Who;
 
@@ -33,6 +37,37 @@ pub(super) async fn get(
     Success::ok(&state.ask_calls(|calls| async move { calls.find(&uuid).await }).await?)
 }
 
+/// What `POST /v2/channels/{uuid}` takes.
+pub(super) enum Command {
+    Plain(ChannelCommand),
+    /// The action and all fields. This node makes a plain command of it.
+    #[cfg(feature = "streams")]
+    Stream(String, Map<String, Value>),
+}
+
+impl RequestData for Command {
+    const EXAMPLE: &'static str = ChannelCommand::EXAMPLE;
+}
+
+impl<'de> Deserialize<'de> for Command {
+    #[cfg(not(feature = "streams"))]
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        ChannelCommand::deserialize(deserializer).map(Self::Plain)
+    }
+
+    #[cfg(feature = "streams")]
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let command = Value::deserialize(deserializer)?;
+        let action = command["action"].as_str().filter(|action| streams::is_action(action));
+        match action.zip(command.as_object()) {
+            Some((action, fields)) => Ok(Self::Stream(action.to_owned(), fields.clone())),
+            None => {
+                serde_json::from_value(command).map(Self::Plain).map_err(serde::de::Error::custom)
+            }
+        }
+    }
+}
+
 /// The result of a command.
 #[derive(Serialize)]
 struct CommandResult<'a> {
@@ -49,15 +84,26 @@ pub(super) async fn command(
     Names(uuid): Names<String>,
     Extension(slot): Extension<Slot>,
     Key(key): Key,
-    Data(command): Data<ChannelCommand>,
+    Data(command): Data<Command>,
 ) -> Result<Success, Failure> {
-    if waits_for_people(&command) {
-        slot.hold(state.places.waiting.take(Who::Operator)?);
-    }
     let channel = uuid.clone();
-    let run =
-        |calls: Calls| async move { calls.command_once(&channel, command, key.as_ref()).await };
-    let done = state.ask_calls(run).await?;
+    let done = match command {
+        Command::Plain(command) => {
+            if waits_for_people(&command) {
+                slot.hold(state.places.waiting.take(Who::Operator)?);
+            }
+            let run = |calls: Calls| async move {
+                calls.command_once(&channel, command, key.as_ref()).await
+            };
+            state.ask_calls(run).await?
+        }
+        #[cfg(feature = "streams")]
+        Command::Stream(action, settings) => {
+            let channel =
+                state.ask_calls(|calls| async move { calls.find(&channel).await }).await?;
+            streams::start(&state, channel, (&action, &settings), key, Afterwards::Waits).await?
+        }
+    };
     Success::ok(&CommandResult { uuid: &uuid, result: done.result, repeated: done.repeated })
 }
 

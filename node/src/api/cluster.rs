@@ -280,6 +280,7 @@ mod tests {
             is_sender: false,
             gives_tickets: true,
             is_steward: Some(true),
+            stream_address: None,
             load: crate::cluster::Load::default(),
             switches: links.iter().map(fact).collect(),
         }

@@ -21,6 +21,12 @@ const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, if-
 /// The response headers that a page may read.
 const RESPONSE_HEADERS: &str = "etag, retry-after, x-request-id";
 
+/// Whether a call button needs this path. Any page can have one.
+fn is_for_call_buttons(path: &str) -> bool {
+    let is_visit = path.split('/').nth(4) == Some("call_buttons") && path.ends_with("/visit");
+    cfg!(feature = "console") && (is_visit || path.starts_with("/console/sip/"))
+}
+
 /// Tells browsers which origins may read responses. This protects nothing: requests are
 /// authenticated with keys and tokens, and the cookie of the console counts for no other origin.
 pub(super) async fn allow(
@@ -32,7 +38,14 @@ pub(super) async fn allow(
         state.cors.iter().any(|allowed| allowed == "*" || allowed.as_bytes() == origin.as_bytes())
     };
     let Some(origin) = request.headers().get(ORIGIN).filter(is_allowed).cloned() else {
-        return next.run(request).await;
+        let is_public = is_for_call_buttons(request.uri().path());
+        let mut response = next.run(request).await;
+        if is_public {
+            response
+                .headers_mut()
+                .insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+        }
+        return response;
     };
     let is_preflight = request.method() == Method::OPTIONS
         && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);

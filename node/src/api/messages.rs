@@ -68,7 +68,7 @@ fn shown(id: &str, fields: &Fields, mailbox: &str) -> Value {
     let realm = mailbox.split_once('@').map_or("", |(_, realm)| realm);
     let caller = fields.get("caller_number").and_then(Value::as_str).unwrap_or_default();
     let field = |name: &str| fields.get(name).cloned().unwrap_or_default();
-    json!({
+    let mut shown = json!({
         "media_id": id,
         "folder": field("folder"),
         "timestamp": field("timestamp"),
@@ -78,7 +78,11 @@ fn shown(id: &str, fields: &Fields, mailbox: &str) -> Value {
         "from": format!("{caller}@{realm}"),
         "to": mailbox,
         "length": fields.get("sound").map_or(0, length_ms),
-    })
+    });
+    if let Some(transcription) = fields.get("transcription") {
+        shown["transcription"] = transcription.clone();
+    }
+    shown
 }
 
 async fn messages_in(

@@ -11,6 +11,8 @@ mod account_request;
 mod accounts;
 mod admin_key;
 mod admission;
+#[cfg(feature = "webhooks")]
+mod allowed_addresses;
 mod authentication;
 mod backup;
 pub(crate) mod belonging;
@@ -76,6 +78,8 @@ mod sounds;
 mod stalled;
 mod star_codes;
 mod state;
+#[cfg(feature = "streams")]
+mod streams;
 mod switches;
 #[cfg(test)]
 mod tests;
@@ -100,6 +104,8 @@ pub(crate) use server::Listening;
 use server::Server;
 use state::ApiState;
 pub use tls::TlsMaterial;
+#[cfg(feature = "streams")]
+pub(crate) use tls::{ShownCertificate, acceptor};
 
 use crate::Error;
 use crate::calls::Calls;

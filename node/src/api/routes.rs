@@ -67,6 +67,10 @@ pub(super) fn all() -> Vec<Route> {
         .chain(super::fraud::routes())
         .chain(super::probes::routes())
         .chain(super::sms::routes());
+    #[cfg(feature = "streams")]
+    let all = all.chain(super::streams::routes());
+    #[cfg(feature = "webhooks")]
+    let all = all.chain(super::allowed_addresses::routes());
     #[cfg(feature = "fax")]
     let all = all.chain(super::faxes::routes());
     all.chain(of_accounts).chain(kinds).collect()

@@ -158,6 +158,7 @@ async fn the_router_has_every_route_and_protects_it() {
         ("GET", "/v2/whitelabel/{domain}/welcome", 404),
         ("GET", "/v2/accounts/{account_id}/clicktocall/{id}/connect", 404),
         ("POST", "/v2/accounts/{account_id}/clicktocall/{id}/connect", 404),
+        ("POST", "/v2/accounts/{account_id}/call_buttons/{id}/visit", 404),
     ]
     .into();
     for (method, path) in in_table() {

@@ -28,10 +28,10 @@ impl std::fmt::Debug for TlsMaterial {
 
 /// The certificate of the REST API. It can be replaced while the server runs.
 #[derive(Debug)]
-pub(super) struct ShownCertificate(RwLock<Arc<CertifiedKey>>);
+pub(crate) struct ShownCertificate(RwLock<Arc<CertifiedKey>>);
 
 impl ShownCertificate {
-    pub(super) fn new(material: &TlsMaterial) -> Result<Self, Error> {
+    pub(crate) fn new(material: &TlsMaterial) -> Result<Self, Error> {
         Ok(Self(RwLock::new(Arc::new(certified_key(material)?))))
     }
 
@@ -39,7 +39,7 @@ impl ShownCertificate {
     ///
     /// # Errors
     /// If it is invalid. The old certificate stays in use.
-    pub(super) fn replace(&self, material: &TlsMaterial) -> Result<(), Error> {
+    pub(crate) fn replace(&self, material: &TlsMaterial) -> Result<(), Error> {
         let key = Arc::new(certified_key(material)?);
         *self.0.write().unwrap_or_else(PoisonError::into_inner) = key;
         Ok(())
@@ -53,7 +53,7 @@ impl ResolvesServerCert for ShownCertificate {
 }
 
 /// Accepts TLS connections with this certificate. Without `protocols`, the client may ask for any.
-pub(super) fn acceptor(
+pub(crate) fn acceptor(
     certificate: Arc<dyn ResolvesServerCert>,
     protocols: Vec<Vec<u8>>,
 ) -> Result<TlsAcceptor, Error> {

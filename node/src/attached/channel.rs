@@ -290,6 +290,20 @@ impl Channel {
         }
     }
 
+    /// Takes over the caller ID that the dialplan has set, before fipple controls the call.
+    pub(crate) fn follow_caller(&mut self, event: &Event<'_>) {
+        let ChannelInfo { direction, caller_id_name, caller_id_number, .. } = &mut self.info;
+        for (header, own) in [
+            (names::CALLER_CALLER_ID_NAME, caller_id_name),
+            (names::CALLER_CALLER_ID_NUMBER, caller_id_number),
+        ] {
+            let is_open = self.claim.is_none() && direction == "inbound";
+            if let Some(value) = event.get(header).filter(|value| is_open && !value.is(own)) {
+                *own = bounded(value.text());
+            }
+        }
+    }
+
     /// Takes over what every event of a channel says.
     pub(crate) fn hear(&mut self, event: &Event<'_>) {
         if let Some(at_us) = event.get(names::EVENT_DATE_TIMESTAMP).and_then(|value| value.parse())

@@ -237,6 +237,7 @@ impl Table {
         // Other events show a number of its own while a bridge ends.
         if name == b"CHANNEL_EXECUTE" || name == b"CHANNEL_PARK" {
             channel.follow_number(&event);
+            channel.follow_caller(&event);
         }
         if name == b"CHANNEL_EXECUTE"
             && !channel.unstarted.is_empty()

@@ -224,6 +224,10 @@ pub(super) enum Command {
     /// Print live events of calls and phones
     #[command(after_help = super::events::EXAMPLES)]
     Events(super::events::Wanted),
+    /// Run a relay beside a program that talks to callers, which hides the death of nodes from it
+    #[cfg(feature = "streams")]
+    #[command(after_help = super::agent::HELP)]
+    Agent(super::agent::Agent),
     /// Hand events to a RabbitMQ server, and take commands from it
     #[cfg(feature = "rabbitmq")]
     #[command(after_help = super::rabbitmq::EXAMPLES)]
@@ -505,6 +509,9 @@ pub(super) struct Install {
     /// removes them [default: as before]
     #[arg(long, value_name = "IP")]
     pub(super) proxy: Vec<String>,
+    #[cfg(feature = "console")]
+    #[command(flatten)]
+    pub(super) web: super::install::web::Web,
     /// Remove what was installed, and restore what was there before
     #[arg(long, conflicts_with_all = ["node", "emergency_gateway", "proxy"])]
     pub(super) remove: bool,
@@ -527,6 +534,27 @@ pub(super) enum Calls {
 
 #[derive(Subcommand)]
 pub(super) enum Action {
+    #[command(flatten)]
+    Plain(PlainAction),
+    /// Let the caller talk to a program. The call waits for commands when that has closed
+    #[cfg(feature = "streams")]
+    Stream {
+        /// The program's WebSocket
+        url: String,
+    },
+    /// Let a program hear the call
+    #[cfg(feature = "streams")]
+    Listen {
+        /// The program's WebSocket
+        url: String,
+        /// What the party on this channel says (inbound), hears (outbound), or both
+        #[arg(long, default_value = "both", value_parser = ["inbound", "outbound", "both"])]
+        track: String,
+    },
+}
+
+#[derive(Subcommand)]
+pub(super) enum PlainAction {
     /// Answer the channel
     Answer,
     /// Hang up

@@ -4,7 +4,7 @@ use fipple_protocol::peer::{ChannelCommand, DigitsWanted, IdempotencyKey, Origin
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::arguments::{Action, Originate};
+use super::arguments::{Action, Originate, PlainAction};
 use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};
@@ -19,7 +19,13 @@ pub(super) async fn command(
     json: bool,
 ) -> Result<(), Error> {
     let path = format!("/v2/channels/{}", segment(uuid));
-    let command = as_json(&ChannelCommand::from(action))?;
+    let command = match action {
+        Action::Plain(action) => as_json(&ChannelCommand::from(action))?,
+        #[cfg(feature = "streams")]
+        Action::Stream { url } => json!({ "action": "stream", "url": url }),
+        #[cfg(feature = "streams")]
+        Action::Listen { url, track } => json!({ "action": "listen", "url": url, "track": track }),
+    };
     let commanded = client.post_once(&path, command, key.as_ref()).await?;
     let has_result = commanded["result"].as_str().is_some_and(|result| !result.is_empty());
     if !json && commanded["repeated"] == true && !has_result {
@@ -108,31 +114,31 @@ fn show(data: &Value, field: &str, json: bool) -> Result<(), Error> {
     if json { print_json(data) } else { print(data[field].as_str().unwrap_or_default()) }
 }
 
-impl From<Action> for ChannelCommand {
-    fn from(action: Action) -> Self {
+impl From<PlainAction> for ChannelCommand {
+    fn from(action: PlainAction) -> Self {
         match action {
-            Action::Answer => Self::Answer,
-            Action::Hangup { cause } => Self::Hangup { cause },
-            Action::Park => Self::Park,
-            Action::Play { file } => Self::Play { file },
-            Action::Transfer { extension, dialplan, context } => {
+            PlainAction::Answer => Self::Answer,
+            PlainAction::Hangup { cause } => Self::Hangup { cause },
+            PlainAction::Park => Self::Park,
+            PlainAction::Play { file } => Self::Play { file },
+            PlainAction::Transfer { extension, dialplan, context } => {
                 Self::Transfer { extension, dialplan, context }
             }
-            Action::Bridge { to } => Self::Bridge { to },
-            Action::Intercept { of } => Self::Intercept { of },
-            Action::Set { name, value } => Self::Set { name, value },
-            Action::Execute { application, argument } => {
+            PlainAction::Bridge { to } => Self::Bridge { to },
+            PlainAction::Intercept { of } => Self::Intercept { of },
+            PlainAction::Set { name, value } => Self::Set { name, value },
+            PlainAction::Execute { application, argument } => {
                 Self::Execute { application, argument: argument.join(" ") }
             }
-            Action::Break => Self::Break,
-            Action::Hold => Self::Hold,
-            Action::Unhold => Self::Unhold,
-            Action::Mute => Self::Mute,
-            Action::Unmute => Self::Unmute,
-            Action::Dtmf { digits } => Self::Dtmf { digits },
-            Action::Record { file, limit_seconds } => Self::Record { file, limit_seconds },
-            Action::StopRecording { file } => Self::StopRecording { file },
-            Action::CollectDigits {
+            PlainAction::Break => Self::Break,
+            PlainAction::Hold => Self::Hold,
+            PlainAction::Unhold => Self::Unhold,
+            PlainAction::Mute => Self::Mute,
+            PlainAction::Unmute => Self::Unmute,
+            PlainAction::Dtmf { digits } => Self::Dtmf { digits },
+            PlainAction::Record { file, limit_seconds } => Self::Record { file, limit_seconds },
+            PlainAction::StopRecording { file } => Self::StopRecording { file },
+            PlainAction::CollectDigits {
                 prompt,
                 min,
                 max,

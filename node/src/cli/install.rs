@@ -4,6 +4,8 @@ mod disk;
 mod files;
 mod phones;
 mod stock;
+#[cfg(feature = "console")]
+pub(super) mod web;
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -26,7 +28,9 @@ const INCLUDE: &str = "<X-PRE-PROCESS cmd=\"include\" data=\"default/*.xml\"/>";
 const NAME: &str = "fs1";
 
 pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), Error> {
-    let Install { name, conf, scripts, dialplan, node, emergency_gateway, proxy, remove } =
+    #[cfg(feature = "console")]
+    let web = arguments.web.clone().check()?;
+    let Install { name, conf, scripts, dialplan, node, emergency_gateway, proxy, remove, .. } =
         arguments;
     // With these directories alone, only the files for them are written.
     if conf.is_none() && !remove && (scripts.is_some() || dialplan.is_some()) {
@@ -70,6 +74,12 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
             phones::install(&folders, &choices, &*host.random)?
         }
     };
+    #[cfg(feature = "console")]
+    lines.extend(if remove {
+        web::remove(&folders.conf)
+    } else {
+        web::install(&folders.conf, &web)
+    }?);
     lines.push("Restart FreeSWITCH while no call is up:  systemctl restart freeswitch".into());
     if !remove {
         lines.push(format!("Then see what is missing:  fipple switch check {}", config.address));
@@ -80,7 +90,7 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
 /// None if the operator has not named any.
 fn proxies(given: &[String]) -> Result<Option<Vec<IpAddr>>, Error> {
     let read = |text: &String| {
-        text.parse().map_err(|_| Error::Usage(format!("{text:?} is not an IP address")))
+        text.parse().map_err(|_| Error::Usage(format!("--proxy: {text:?} is not an IP address")))
     };
     let addresses = given.iter().filter(|text| *text != "none").map(read);
     (!given.is_empty()).then(|| addresses.collect()).transpose()

@@ -2,6 +2,10 @@
 
 mod account_file;
 mod accounts;
+#[cfg(feature = "streams")]
+mod agent;
+#[cfg(feature = "webhooks")]
+mod allow;
 mod arguments;
 pub(crate) mod backup;
 mod belonging;
@@ -186,6 +190,8 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Phones { account } => phones::phones(&client()?, account, json).await,
         Command::Flow(wanted) => flow::run(&data_dir, wanted, json).await,
         Command::Events(wanted) => events::listen(&client()?, wanted).await,
+        #[cfg(feature = "streams")]
+        Command::Agent(wanted) => agent::run(wanted).await,
         #[cfg(feature = "rabbitmq")]
         Command::Rabbitmq(wanted) => rabbitmq::run(&client()?, &data_dir, wanted).await,
         #[cfg(feature = "rates")]

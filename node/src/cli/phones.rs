@@ -52,6 +52,10 @@ pub(super) enum Account {
         #[arg(value_parser = calls)]
         calls: Calls,
     },
+    /// Let the account's streams and webhooks reach an address that is not public
+    #[cfg(feature = "webhooks")]
+    #[command(after_help = super::allow::HELP)]
+    Allow(super::allow::Allow),
     /// Let desk phones fetch their configuration
     #[command(after_help = super::provision::EXAMPLES)]
     Provision(super::provision::Site),
@@ -122,6 +126,8 @@ pub(super) async fn account(
         Account::Features { account } => return super::features::add(client, &account, json).await,
         #[cfg(feature = "console")]
         Account::Example(wanted) => return super::example::add(client, wanted, json).await,
+        #[cfg(feature = "webhooks")]
+        Account::Allow(wanted) => return super::allow::run(client, wanted, json).await,
         Account::Provision(site) => return super::provision::site(client, host, site, json).await,
     };
     let timezone = timezone.unwrap_or_else(system_timezone);

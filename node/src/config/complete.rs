@@ -68,6 +68,7 @@ impl Settings {
             weight: self.weight.unwrap_or(default.weight),
             record_days: self.record_days.unwrap_or(default.record_days),
             keep: keep.map_err(|problem| wrong("keep", problem))?,
+            streams: self.streams.map(check_streams).transpose()?,
             switches,
             sip_addresses,
             phone_addresses,
@@ -76,6 +77,18 @@ impl Settings {
             log_level: filled(self.log.level).unwrap_or(default.log_level),
         })
     }
+}
+
+fn check_streams(address: SocketAddr) -> Result<SocketAddr, Error> {
+    if !cfg!(feature = "streams") {
+        return Err(wrong("streams", "this build carries no sound: leave that to other nodes"));
+    } else if !address.is_ipv4() || address.ip().is_unspecified() {
+        return Err(wrong(
+            "streams",
+            "name the IPv4 address at which the switches reach this node",
+        ));
+    }
+    Ok(address)
 }
 
 /// Takes an empty text for none, where it would do harm in silence: an empty level logs nothing.
@@ -90,7 +103,7 @@ fn elements(list: Option<Vec<String>>) -> Vec<String> {
 }
 
 impl TlsSettings {
-    fn read(&self) -> Result<Option<TlsMaterial>, Error> {
+    pub(crate) fn read(&self) -> Result<Option<TlsMaterial>, Error> {
         match (&self.certificate, &self.key) {
             (None, None) => Ok(None),
             (Some(certificate), Some(key)) => Ok(Some(TlsMaterial {

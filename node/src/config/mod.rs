@@ -64,6 +64,8 @@ pub struct Config {
     pub record_days: u16,
     /// The databases of documents that the node keeps.
     pub keep: Kept,
+    /// Where it carries the sound of calls to programs, if it does.
+    pub streams: Option<SocketAddr>,
     /// The switches that the node may attach to.
     pub switches: Vec<SwitchConfig>,
     /// Where the other switches send calls for the phones of a switch, by its name.
@@ -96,6 +98,7 @@ impl Default for Config {
             weight: 100,
             record_days: crate::records::RECORDS_KEPT_DAYS,
             keep: Kept::All,
+            streams: None,
             switches: Vec::new(),
             sip_addresses: BTreeMap::new(),
             phone_addresses: BTreeMap::new(),

@@ -89,6 +89,7 @@ const SECTIONS: [(&str, &str, &str); 6] = [
 zone = "chicago"
 weight = 200
 record_days = 365
+streams = "192.0.2.1:7402"
 keep = ["zone"]
 "#,
     ),

@@ -79,6 +79,18 @@ pub struct Settings {
     #[serde(deserialize_with = "file::weight")]
     pub record_days: Option<u16>,
 
+    /// An IPv4 address of this machine and a UDP port, at which the node carries the sound of calls
+    /// to programs. The switches have to reach it without a NAT [default: none]
+    #[arg(
+        long,
+        value_name = "ADDRESS:PORT",
+        env = "FIPPLE_STREAMS",
+        help_heading = NODE,
+        value_parser = values::address
+    )]
+    #[serde(deserialize_with = "file::address")]
+    pub streams: Option<SocketAddr>,
+
     /// The address and UDP port for connections from other nodes. `[::]` stands for every address
     /// of the machine, IPv4 and IPv6 [default: [::]:7400]
     #[arg(
@@ -402,6 +414,7 @@ impl Settings {
             weight: self.weight.or(other.weight),
             record_days: self.record_days.or(other.record_days),
             keep: self.keep.or(other.keep),
+            streams: self.streams.or(other.streams),
             listen: self.listen.or(other.listen),
             advertise: self.advertise.or(other.advertise),
             seeds: self.seeds.or(other.seeds),

@@ -30,6 +30,7 @@ pub(crate) fn shown(config: &Config) -> Value {
         "api_cors": config.api_cors,
         "api_proxies": config.api_proxies,
         "metrics_key": config.metrics_key.is_some(),
+        "streams": config.streams,
         "seeds": config.seeds,
         "zone": config.zone,
         "weight": config.weight,

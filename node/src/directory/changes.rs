@@ -158,6 +158,10 @@ impl Directory {
                     realms.iter().map(move |realm| (name.clone(), realm.clone()))
                 };
                 logins.extend(names.iter().flat_map(with_realms));
+                #[cfg(feature = "console")]
+                for name in super::browsers::logins_of(&device, self.now_s()) {
+                    logins.extend(with_realms(&name));
+                }
                 // Without a login there was never a registration.
                 if !names.is_empty() && !self.may_register(account, &device).await? {
                     logouts.extend(log_out(account, &device));

@@ -11,7 +11,7 @@ use crate::emergency;
 
 /// The index of the numbers of call flows, and how many documents with one of them are looked at: a
 /// blacklist can have the same number.
-const NUMBER_INDEX: &str = "number";
+pub(super) const NUMBER_INDEX: &str = "number";
 const LOOKED_AT: usize = 10;
 
 impl Directory {

@@ -8,6 +8,8 @@
 mod absences;
 mod answer;
 mod book;
+#[cfg(feature = "console")]
+mod browsers;
 mod changes;
 mod copies;
 mod emergency;
@@ -39,6 +41,8 @@ pub(crate) use absences::{
     Absences, UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
 pub(crate) use answer::NOT_FOUND;
+#[cfg(feature = "console")]
+pub(crate) use browsers::{BrowserLogin, is_web_name};
 pub(crate) use changes::{log_out, read_configuration};
 pub(crate) use locations::{Addresses, Locations};
 pub(crate) use phone::device_of_registration;
@@ -131,8 +135,7 @@ impl Directory {
     /// Answers a form that mod_xml_curl of a switch has sent. None if this node cannot answer it:
     /// send [`NOT_FOUND`] then, and the switch asks the next node.
     pub(crate) async fn fetch(&self, switch: &str, form: &[u8]) -> Option<String> {
-        let Request { realm, user } = Request::read(form)?;
-        match self.answer(switch, &realm, user.as_deref()).await {
+        match self.answer(switch, &Request::read(form)?).await {
             Ok(answer) => answer,
             Err(error) => {
                 tracing::warn!(switch, %error, "cannot tell a switch about a phone");
@@ -141,20 +144,24 @@ impl Directory {
         }
     }
 
-    async fn answer(
-        &self,
-        switch: &str,
-        realm: &str,
-        user: Option<&str>,
-    ) -> Result<Option<String>, Error> {
+    async fn answer(&self, switch: &str, request: &Request<'_>) -> Result<Option<String>, Error> {
+        let (realm, user) = (&*request.realm, request.user.as_deref());
         let Some(account) = self.account_of(realm).await? else { return Ok(None) };
         let empty = || Some(document(&domain(realm, std::iter::empty())));
         // An empty realm keeps the switch from asking the next node for a user that does not exist.
         let Some(user) = user.filter(|user| is_name(user)) else { return Ok(empty()) };
         let devices = self.book.lock().await.devices(&self.documents, &account, user).await?;
         let Some(found) = self.choose(&account, devices, user).await? else {
-            // A node that keeps only some documents does not know who exists.
-            let is_partial = self.documents.keeps_part(&format!("{ACCOUNT_DATABASE}{account}"));
+            #[cfg(feature = "console")]
+            if let found @ Some(_) =
+                self.browser_answer(&account, (user, realm), request.profile.as_deref()).await?
+            {
+                return Ok(found);
+            }
+            // A node that keeps only some documents does not know who exists, and a router knows
+            // no browsers.
+            let is_partial = self.documents.keeps_part(&format!("{ACCOUNT_DATABASE}{account}"))
+                || !cfg!(feature = "console") && user.contains('.');
             return Ok(empty().filter(|_| !is_partial));
         };
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
@@ -190,6 +197,11 @@ impl Directory {
         let mut variables = phone.variables();
         variables.extend((!numbers.is_empty()).then_some((EMERGENCY_NUMBERS, numbers)));
         Ok(Some(Entry { parameters, variables }))
+    }
+
+    #[cfg(feature = "console")]
+    fn now_s(&self) -> u64 {
+        self.documents.now_ms().unwrap_or_default() / 1_000
     }
 
     /// The owner of a device; none if it has none, or cannot register.

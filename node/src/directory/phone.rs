@@ -63,8 +63,13 @@ fn text<'a>(fields: &'a Map<String, Value>, path: &[&str]) -> Option<&'a str> {
 
 /// A text that people have written, as a value for a channel variable. FreeSWITCH refuses values
 /// that contain a variable, and control characters could end a header.
-fn shown(text: &str) -> String {
+pub(super) fn shown(text: &str) -> String {
     text.chars().filter(|c| !c.is_control() && *c != '$').take(TEXT_MAX_CHARACTERS).collect()
+}
+
+/// What the switch gets in place of a password.
+pub(super) fn a1_hash((user, realm): (&str, &str), password: &str) -> String {
+    format!("{:x}", md5::compute(format!("{user}:{realm}:{password}")))
 }
 
 impl Phone<'_> {
@@ -200,12 +205,11 @@ impl Phone<'_> {
         password: &str,
         elsewhere: Option<SocketAddr>,
     ) -> Option<Vec<(&'static str, String)>> {
-        let (user, realm) = login;
         let name = registered_name(self.account.0, self.device.0)?;
         let ticket = ticket(&name, password);
         let seconds = self.device.1.get("sip").and_then(|sip| sip.get("expire_seconds")?.as_u64());
         let mut parameters = vec![
-            ("a1-hash", format!("{:x}", md5::compute(format!("{user}:{realm}:{password}")))),
+            ("a1-hash", a1_hash(login, password)),
             // Without this, an entry that has lost its hash would let anyone in.
             ("allow-empty-password", "false".to_owned()),
             (DIAL_STRING, self.dial_string(elsewhere, &ticket)?),

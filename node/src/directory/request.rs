@@ -13,6 +13,8 @@ pub(super) struct Request<'a> {
     pub(super) realm: Cow<'a, str>,
     /// The username, as the phone spells it; none if the question is about the realm.
     pub(super) user: Option<Cow<'a, str>>,
+    /// The SIP profile in which somebody logs in.
+    pub(super) profile: Option<Cow<'a, str>>,
 }
 
 impl<'a> Request<'a> {
@@ -32,7 +34,7 @@ impl<'a> Request<'a> {
         let realm = field("key_value").filter(|realm| is_directory && !realm.is_empty())?;
         // Users can also be searched by other attributes, which fipple's phones do not have.
         let user = last("user").filter(|_| last("key").is_none_or(|key| key == "id"));
-        Some(Self { realm, user })
+        Some(Self { realm, user, profile: field("sip_profile") })
     }
 }
 

@@ -8,9 +8,9 @@ use async_trait::async_trait;
 use fipple_protocol::esl::Event;
 use fipple_protocol::peer::Refusal;
 use serde::Deserialize;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 
-use super::changes::Stale;
+use super::changes::{FLUSH_ALL, Stale};
 use super::copies::Copies;
 use super::{Directory, device_of_registration};
 use crate::Error;
@@ -18,6 +18,9 @@ use crate::switch::service::{SwitchApi, SwitchService};
 
 /// The pause after the documents or the switch could not be read.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// How often a switch that serves browsers forgets all logins. Theirs end, and it would not notice.
+const FORGETS_AFTER: Duration = Duration::from_secs(3_600);
 
 /// What `show registrations` lists. A large switch has 50,000 rows.
 #[derive(Default, Deserialize)]
@@ -34,6 +37,11 @@ struct Registration {
 /// The accounts that have phones on each switch.
 pub(super) type Seen = BTreeMap<String, BTreeSet<String>>;
 
+/// Whether a switch has answered with the value of a variable.
+fn is_set(answer: &str) -> bool {
+    answer.starts_with(|first: char| first.is_ascii_alphanumeric())
+}
+
 #[async_trait]
 impl SwitchService for Directory {
     fn subclasses(&self) -> &'static [&'static str] {
@@ -49,6 +57,7 @@ impl SwitchService for Directory {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let (mut follower, mut copies) = (self.follow(), Copies::new());
         let mut newly_seen = self.newly_seen.subscribe();
+        let mut forgets_at = Instant::now() + FORGETS_AFTER;
         loop {
             let told = async {
                 tokio::select! {
@@ -62,6 +71,14 @@ impl SwitchService for Directory {
                     }
                     () = copies.due() => {
                         self.copy_next(switch, &api, &mut copies).await
+                    }
+                    () = sleep_until(forgets_at) => {
+                        forgets_at = Instant::now() + FORGETS_AFTER;
+                        let web_name = api.run("global_getvar fipple_web_name").await;
+                        if web_name.is_ok_and(|name| is_set(&name)) {
+                            api.run(FLUSH_ALL).await?;
+                        }
+                        Ok(())
                     }
                 }
             };

@@ -47,11 +47,11 @@ impl Lab {
         self.directory.documents.write(write).await.unwrap();
     }
 
-    async fn create(&self, account: &str, document: &str, fields: Value) {
+    pub(super) async fn create(&self, account: &str, document: &str, fields: Value) {
         self.edit(account, document, Edit::Create(fields.as_object().unwrap().clone())).await;
     }
 
-    async fn patch(&self, account: &str, document: &str, fields: Value) {
+    pub(super) async fn patch(&self, account: &str, document: &str, fields: Value) {
         self.edit(account, document, Edit::Patch(fields.as_object().unwrap().clone())).await;
     }
 
@@ -72,12 +72,12 @@ impl Lab {
     }
 }
 
-fn value(answer: &str, name: &str) -> Option<String> {
+pub(super) fn value(answer: &str, name: &str) -> Option<String> {
     let (_, rest) = answer.split_once(&format!("name=\"{name}\" value=\""))?;
     rest.split('"').next().map(str::to_owned)
 }
 
-fn hash(user: &str, realm: &str, password: &str) -> Option<String> {
+pub(super) fn hash(user: &str, realm: &str, password: &str) -> Option<String> {
     Some(format!("{:x}", md5::compute(format!("{user}:{realm}:{password}"))))
 }
 

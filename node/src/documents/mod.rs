@@ -57,6 +57,7 @@ pub use outgoing::{Action, Change};
 #[cfg(test)]
 pub(crate) use replication::examples;
 use replication::{Incoming, Message};
+pub(crate) use schema::BROWSER_DEVICE;
 #[cfg(feature = "console")]
 pub(crate) use schema::OPERATORS_DATABASE;
 #[cfg(test)]

@@ -64,3 +64,6 @@ pub(crate) const SCHEMA: Schema = Schema {
         Index { name: "login", path: &["pvt_prints"], unique: None },
     ],
 };
+
+/// What the ID of a user's phone in the browser begins with. The user's ID follows.
+pub(crate) const BROWSER_DEVICE: &str = "browser-";

@@ -18,6 +18,9 @@ const SUBJECT: &str = "New message from {caller}";
 const TEXT: &str = "{caller} has left a message of {seconds} seconds in mailbox {mailbox} on \
                     {time}.\n\nThe recording is attached.\n";
 
+/// What follows that text if the message has a transcript.
+const TRANSCRIPT: &str = "\n{transcript}\n";
+
 /// The emails about a new message, one for each receiver. None if nobody wants them.
 pub(super) async fn letters(
     outbox: &Outbox,
@@ -92,7 +95,8 @@ impl Words<'_> {
         };
         let length = sound.as_deref().and_then(seconds).unwrap_or(0);
         let subject = self.fill(own("subject").unwrap_or(SUBJECT), length);
-        let words = self.fill(own("text").unwrap_or(TEXT), length);
+        let usual = [TEXT, if self.transcript().is_empty() { "" } else { TRANSCRIPT }].concat();
+        let words = self.fill(own("text").unwrap_or(&usual), length);
         let email = Message::builder().from(sender.clone()).to(receiver);
         let email = email.subject(subject.replace(['\r', '\n'], " "));
         let mut parts = MultiPart::mixed().singlepart(SinglePart::plain(words));
@@ -102,6 +106,10 @@ impl Words<'_> {
             parts = parts.singlepart(Attachment::new("message.wav".to_owned()).body(sound, kind));
         }
         email.multipart(parts).map_err(|error| Problem::Final(error.to_string()))
+    }
+
+    fn transcript(&self) -> &str {
+        self.message.get("transcription").and_then(|it| it["text"].as_str()).unwrap_or_default()
     }
 
     /// Replaces the words in braces.
@@ -124,6 +132,7 @@ impl Words<'_> {
             "mailbox" => Some(text(self.mailbox, "mailbox").to_owned()),
             "seconds" => Some(length_s.to_string()),
             "time" => Some(local_time(timestamp, zone)),
+            "transcript" => Some(self.transcript().to_owned()),
             _ => None,
         })
     }

@@ -48,7 +48,12 @@ struct Gateways {
 }
 
 /// The title of the notice for each subject of warnings, and what people notice.
-const NOTICES: [(&str, &str, &str); 7] = [
+const NOTICES: [(&str, &str, &str); 8] = [
+    (
+        "open_loopback",
+        "All accounts can reach the nodes' machines",
+        "Nothing, until one misuses it.",
+    ),
     ("emergency_calls", "Emergency calls may fail", "Whoever dials one may reach nobody."),
     ("carriers", "Carriers are down", "Calls to and from the outside fail, or use another route."),
     (
@@ -105,6 +110,13 @@ impl Notices {
             ),
         }));
         warnings.extend(about_accounts(&review));
+        #[cfg(feature = "webhooks")]
+        if crate::webhooks::is_loopback_open(&self.documents).await? {
+            let message = "the webhooks of every account can reach each port of the nodes' own \
+                           machines. Allow single addresses with `fipple account allow`, and take \
+                           loopback out of the document `webhooks` in the database `cluster`";
+            warnings.push(Warning { subject: "open_loopback", message: message.to_owned() });
+        }
         Ok(warnings)
     }
 

@@ -11,8 +11,27 @@ use crate::calls::AccountCall;
 use crate::documents::{MAILBOX_INDEX, TYPE_INDEX};
 use crate::rates::{Found, RATEDECK_ID, takes_calls};
 use crate::sounds::SoundId;
+use crate::streams::{SCRIPT_FEATURE, seal};
 
 impl Router {
+    /// The ticket for a stream; none if the switch could not use it.
+    async fn ticket(
+        &self,
+        account: &Account,
+        wish: &str,
+        call: &AccountCall<'_>,
+    ) -> Result<Option<String>, Error> {
+        let AccountCall { channel, switch, .. } = call;
+        if !switch.has_feature(SCRIPT_FEATURE).await? {
+            tracing::warn!(switch = channel.switch, "streams need `fipple switch install` there");
+            return Ok(None);
+        }
+        let (wish, step) =
+            (serde_json::from_str(wish).unwrap_or_default(), channel.done.to_string());
+        let occasion = (step.as_str(), self.host.clock.unix_ms());
+        seal(&self.documents, (&account.id, &channel.uuid), wish, occasion).await.map(Some)
+    }
+
     /// Answers one question of the engine about a call.
     pub(super) async fn look(
         &self,
@@ -69,6 +88,10 @@ impl Router {
             Wanted::Variable(name) => {
                 let value = call.switch.variable(name).await?;
                 value.map(|value| (value, Fields::new())).into_iter().collect()
+            }
+            Wanted::Ticket(wish) => {
+                let ticket = self.ticket(account, wish, call).await?;
+                ticket.map(|ticket| (ticket, Fields::new())).into_iter().collect()
             }
             Wanted::Callflow(number) => match self.select(account, number, false).await? {
                 Some(selected) => {

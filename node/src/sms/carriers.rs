@@ -13,7 +13,7 @@ use super::{Sms, database_of, lock, pdu, text_at};
 use crate::Error;
 use crate::outbox::Fields;
 use crate::outside::{Problem, encrypt};
-use crate::webhooks::connect;
+use crate::webhooks::{Reach, connect};
 
 /// How long connecting may take.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(15);
@@ -107,7 +107,8 @@ impl Sms {
         let server = text("server");
         let host = if server.contains(':') { format!("[{server}]") } else { server.to_owned() };
         let connecting = async {
-            let stream = connect(&self.outbox, &format!("{host}:{port}")).await?;
+            let stream =
+                connect(&self.outbox, Reach::Server(account), &format!("{host}:{port}")).await?;
             Ok::<_, Problem>(if is_encrypted { encrypt(stream, server).await? } else { stream })
         };
         let stream =

@@ -50,6 +50,8 @@ pub(crate) use self::others::examples;
 pub(crate) use self::uploading::Refused;
 #[cfg(feature = "email")]
 pub(crate) use self::wav::seconds;
+#[cfg(feature = "streams")]
+pub(crate) use self::wav::telephone_sound;
 
 /// The longest recording, in bytes: half an hour of a call. The node holds it in memory while it
 /// fetches it.

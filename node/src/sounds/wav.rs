@@ -67,6 +67,19 @@ pub(crate) fn seconds(file: &[u8]) -> Option<usize> {
     samples(file).map(|(rate, samples)| samples.len() / 2 / (rate as usize).max(1))
 }
 
+/// A recording as mu-law with 8,000 samples a second. The switch records at the rate of the
+/// caller's codec, which is a multiple of that.
+#[cfg(feature = "streams")]
+pub(crate) fn telephone_sound(file: &[u8]) -> Option<Vec<u8>> {
+    let (rate, samples) = samples(file).filter(|(rate, _)| *rate > 0 && rate % 8_000 == 0)?;
+    let count = (rate / 8_000) as usize;
+    let mean = |bytes: &[u8]| {
+        let samples = bytes.as_chunks().0.iter().map(|it| i64::from(i16::from_le_bytes(*it)));
+        (samples.sum::<i64>() / count as i64) as i16
+    };
+    Some(samples.chunks_exact(2 * count).map(mean).map(mulaw).collect())
+}
+
 /// Whether a file has one channel of 16-bit samples.
 #[cfg(not(feature = "media"))]
 pub(super) fn is_plain(file: &[u8]) -> bool {
@@ -111,6 +124,15 @@ mod tests {
 
     fn wav(samples: &[i16]) -> Vec<u8> {
         pcm(8_000, samples.iter().copied())
+    }
+
+    #[test]
+    #[cfg(feature = "streams")]
+    fn a_wideband_recording_keeps_its_length_for_a_program() {
+        let wide = pcm(16_000, [900, 1_100, 0, 0].into_iter());
+        assert_eq!(telephone_sound(&wide), telephone_sound(&wav(&[1_000, 0])));
+        assert_eq!(telephone_sound(&wide), Some(vec![0xce, 0xff]));
+        assert_eq!(telephone_sound(&pcm(44_100, [0].into_iter())), None);
     }
 
     #[test]

@@ -22,6 +22,12 @@ fn moment(at_ms: u64, kind: &'static str, text: String, about: Value) -> Moment 
     Moment { at_ms, kind, text, about }
 }
 
+/// Whether a leg goes to a node that carries a stream: see `fipple_stream.lua`.
+fn is_stream(leg: &Record) -> bool {
+    let is_phone_or_carrier = !leg.device.is_empty() || !leg.carrier.is_empty();
+    leg.direction == "outbound" && leg.destination_number == "agent" && !is_phone_or_carrier
+}
+
 /// A leg, and what people call whoever is at its other end.
 struct Party<'a> {
     leg: &'a Record,
@@ -30,6 +36,9 @@ struct Party<'a> {
 
 impl<'a> Party<'a> {
     fn of(leg: &'a Record, names: &Names) -> Self {
+        if is_stream(leg) {
+            return Self { leg, name: "The program".to_owned() };
+        }
         let (name, number) = match leg.direction.as_str() {
             "outbound" => (&leg.callee_id_name, &leg.callee_id_number),
             _ => (&leg.caller_id_name, &leg.caller_id_number),
@@ -67,7 +76,9 @@ impl<'a> Party<'a> {
     fn called(&self, steps: &[Moment]) -> Vec<Moment> {
         let (Record { created_at_ms, hangup_cause, .. }, name) = (self.leg, &self.name);
         let mut moments = Vec::new();
-        if self.leg.direction == "outbound" {
+        if is_stream(self.leg) {
+            return vec![self.end("stream", wording::stream_ends(hangup_cause).to_owned())];
+        } else if self.leg.direction == "outbound" {
             moments.push(self.moment(*created_at_ms, "rings", format!("The switch rings {name}")));
         }
         match self.leg.answered_at_ms {

@@ -34,6 +34,8 @@ pub(super) fn module(module: &str, name: Option<&String>) -> Option<String> {
         "directory" => ("the directory {}", "a directory"),
         "play" => ("the announcement {}", "an announcement"),
         "park" => ("the parking place {}", "a parking place"),
+        "stream" => ("a program", "a program"),
+        "listen" => return Some("A program begins to listen".to_owned()),
         "acdc_member" => ("the queue {}", "a queue"),
         "resources" | "offnet" => ("the carrier {}", "a carrier"),
         other => return Some(format!("The callflow runs {other}")),
@@ -52,6 +54,15 @@ pub(super) fn not_taken(cause: &str, party: &str) -> String {
         "REDIRECTION_TO_NEW_DESTINATION" => format!("{party} forwards the call"),
         "UNALLOCATED_NUMBER" | "NO_ROUTE_DESTINATION" => format!("{party} does not exist"),
         other => format!("{party} cannot be reached ({other})"),
+    }
+}
+
+/// A leg to the node that carries a stream ends.
+pub(super) fn stream_ends(cause: &str) -> &'static str {
+    match cause {
+        "NORMAL_CLEARING" => "The stream to the program ends",
+        "NETWORK_OUT_OF_ORDER" => "A node cannot reach the program",
+        _ => "A node cannot carry the sound, so the switch looks for another one",
     }
 }
 

@@ -1,6 +1,6 @@
 //! What a command for a channel means to the switch.
 
-use fipple_callflow::is_cause;
+use fipple_callflow::{STREAM_SCRIPT, is_cause};
 use fipple_protocol::call::{Action, CollectDigits, RECORD_MAX_SECONDS};
 use fipple_protocol::peer::{ChannelCommand, DigitsWanted, Refusal};
 
@@ -127,6 +127,10 @@ pub(crate) fn translate(
             execute("intercept", of, facts)
         }
         ChannelCommand::Set { name: variable, value } => api(set(uuid, variable, value)?),
+        ChannelCommand::Execute { application, argument } if is_stream(command) => {
+            let (application, argument) = (application.clone(), argument.clone());
+            Ok(SwitchCommand::Execute { application, argument, alone: false })
+        }
         ChannelCommand::Execute { application, argument } => execute(application, argument, facts),
         // With `all` it would also forget what waits, the steps of a flow and their marks among it.
         ChannelCommand::Break => api(format!("uuid_break {uuid}")),
@@ -233,14 +237,23 @@ pub(crate) fn moves_call(command: &ChannelCommand) -> bool {
             | ChannelCommand::Transfer { .. }
             | ChannelCommand::Bridge { .. }
             | ChannelCommand::Intercept { .. }
-    )
+    ) || is_stream(command)
+}
+
+/// Whether a command lets the caller talk to a program. To the switch, that is a `bridge`.
+fn is_stream(command: &ChannelCommand) -> bool {
+    let ChannelCommand::Execute { application, argument } = command else { return false };
+    let rest = argument.strip_prefix(STREAM_SCRIPT).filter(|_| application == "lua");
+    rest.is_some_and(|rest| rest.starts_with(" talk ") || rest.starts_with(" last "))
 }
 
 /// Whether a command dials somebody, and so may fail after the channel has begun to run it.
 pub(crate) fn dials(command: &ChannelCommand) -> bool {
     match command {
         ChannelCommand::Bridge { to } => to.contains('/'),
-        ChannelCommand::Execute { application, .. } => application == "bridge",
+        ChannelCommand::Execute { application, .. } => {
+            application == "bridge" || is_stream(command)
+        }
         _ => false,
     }
 }

@@ -1,37 +1,129 @@
-//! Which addresses webhooks and SMPP may reach.
+//! Which addresses webhooks, streams and SMPP may reach.
 //!
 //! A tenant chooses the server, and the node connects to it. So by default it goes to the internet
 //! only: not to the node's own machine, its neighbours, or the metadata service of a cloud.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::str::FromStr;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::Error;
 use crate::carriers::Network;
-use crate::documents::CLUSTER_DATABASE;
+use crate::documents::{CLUSTER_DATABASE, Documents};
 use crate::net::BoxStream;
 use crate::outbox::Outbox;
 use crate::outside::Problem;
 
-/// The document in the database `cluster` whose `allow` has addresses and networks that may be
-/// reached although they are not public.
-const SETTINGS: &str = "webhooks";
+/// The document in the database `cluster` whose `allow` has addresses and networks that all
+/// accounts may reach, at any port.
+const FOR_ALL: &str = "webhooks";
+
+/// With an account's ID after it, the document there whose `allow` has addresses with ports. It is
+/// not in the account, because resellers can write that.
+const FOR_ONE: &str = "allowed.";
+
+/// How many addresses of a name are tried: one of each family, and a spare one.
+const ADDRESSES_MAX: usize = 3;
+
+/// For whom the node connects.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Reach<'a> {
+    /// A webhook or an SMSC of this account. Both lists count.
+    Server(&'a str),
+    /// A stream of this account. Only its own list counts.
+    #[cfg(feature = "streams")]
+    Stream(&'a str),
+    /// The operator, who may reach everything.
+    #[cfg(feature = "streams")]
+    Operator,
+}
+
+async fn list<T: FromStr>(documents: &Documents, document: &str) -> Result<Vec<T>, Error> {
+    let fields = match documents.get(CLUSTER_DATABASE, document).await {
+        Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => None,
+        found => found?.map(|entry| entry.fields()),
+    };
+    let all = fields.as_ref().and_then(|fields| fields.get("allow")?.as_array());
+    Ok(all.into_iter().flatten().filter_map(Value::as_str).flat_map(str::parse).collect())
+}
+
+/// The private addresses that one account may reach.
+///
+/// # Errors
+/// If the documents cannot be read.
+pub(crate) async fn allowed(
+    documents: &Documents,
+    account: &str,
+) -> Result<Vec<SocketAddr>, Error> {
+    list(documents, &format!("{FOR_ONE}{account}")).await
+}
+
+/// Replaces them.
+///
+/// # Errors
+/// If the document cannot be written.
+pub(crate) async fn allow(
+    documents: &Documents,
+    account: &str,
+    addresses: &BTreeSet<SocketAddr>,
+) -> Result<(), Error> {
+    let fields = json!({ "allow": addresses });
+    documents.put(CLUSTER_DATABASE, &format!("{FOR_ONE}{account}"), fields).await
+}
+
+/// Whether all accounts may reach the node's own machine.
+///
+/// # Errors
+/// If the documents cannot be read.
+pub(crate) async fn is_loopback_open(documents: &Documents) -> Result<bool, Error> {
+    let written: Vec<String> = list(documents, FOR_ALL).await?;
+    Ok(written.iter().any(|text| has_loopback(text)))
+}
+
+fn has_loopback(network: &str) -> bool {
+    let first = network.split('/').next().and_then(|first| first.parse::<IpAddr>().ok());
+    let own = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
+    network.parse::<Network>().is_ok_and(|network| {
+        first.is_some_and(|first| first.to_canonical().is_loopback())
+            || own.into_iter().any(|address| network.contains(address))
+    })
+}
 
 /// Connects to `HOST:PORT`, at an address that was checked, whatever the name means a moment later.
-pub(crate) async fn connect(outbox: &Outbox, server: &str) -> Result<BoxStream, Problem> {
-    let addresses = outbox.host.network.resolve(server).await?;
-    let settings = outbox.fields(CLUSTER_DATABASE, SETTINGS).await?.unwrap_or_default();
-    let allowed = settings.get("allow").and_then(Value::as_array).into_iter().flatten();
-    let allowed: Vec<Network> = allowed.filter_map(|one| one.as_str()?.parse().ok()).collect();
-    let may_reach = |ip| is_public(ip) || allowed.iter().any(|one| one.contains(ip));
-    let address = addresses.into_iter().find(|address| may_reach(address.ip()));
-    let address = address.ok_or_else(|| {
-        Problem::Later(format!(
-            "{server} is not a public address: an operator can allow it in the document \
-             `{SETTINGS}` of the database `{CLUSTER_DATABASE}`"
-        ))
-    })?;
-    Ok(outbox.host.network.connect_tcp(address).await?)
+pub(crate) async fn connect(
+    outbox: &Outbox,
+    reach: Reach<'_>,
+    server: &str,
+) -> Result<BoxStream, Problem> {
+    let Outbox { host, documents, .. } = outbox;
+    let mut addresses = host.network.resolve(server).await?;
+    let limits: Option<(_, Vec<Network>)> = match reach {
+        Reach::Server(account) => Some((account, list(documents, FOR_ALL).await?)),
+        #[cfg(feature = "streams")]
+        Reach::Stream(account) => Some((account, Vec::new())),
+        #[cfg(feature = "streams")]
+        Reach::Operator => None,
+    };
+    if let Some((account, networks)) = limits {
+        let own = allowed(documents, account).await?;
+        addresses.retain(|address| {
+            let ip = address.ip();
+            is_public(ip) || own.contains(address) || networks.iter().any(|it| it.contains(ip))
+        });
+    }
+    let mut connected = Err(Problem::Later(format!(
+        "{server} is not a public address: an operator can allow it with `fipple account allow`"
+    )));
+    // A server may listen on one address of its name only.
+    for address in addresses.into_iter().take(ADDRESSES_MAX) {
+        connected = host.network.connect_tcp(address).await.map_err(Problem::from);
+        if connected.is_ok() {
+            break;
+        }
+    }
+    connected
 }
 
 /// Whether an address belongs to the public internet.
@@ -85,6 +177,16 @@ fn embedded(address: Ipv6Addr) -> Option<Ipv4Addr> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn loopback_is_found_however_it_is_written() {
+        for network in ["127.0.0.1", "127.0.9.0/24", "0.0.0.0/1", "::1", "::/1"] {
+            assert!(has_loopback(network), "{network}");
+        }
+        for network in ["10.0.0.0/8", "fd00::/8", "localhost", "127.0.0.1/99"] {
+            assert!(!has_loopback(network), "{network}");
+        }
+    }
 
     #[test]
     fn only_the_internet_is_public() {

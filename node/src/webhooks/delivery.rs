@@ -13,7 +13,7 @@ use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use tokio::time::{Instant, timeout};
 
-use super::address::connect;
+use super::address::{Reach, connect};
 use super::request::{Secrets, Target, request, target};
 use super::{TAX, tax_answer};
 use crate::accounts::webhook_login::URL_PASSWORD;
@@ -34,6 +34,9 @@ const READ_MAX_BYTES: usize = 64 * 1024;
 
 type Connection = SendRequest<Full<Bytes>>;
 
+/// An account and its server. Another account may not be allowed to use the same connection.
+type Server = (String, Target);
+
 /// What a server answers.
 struct Answer {
     status: StatusCode,
@@ -47,7 +50,7 @@ struct Answer {
 pub(crate) struct WebClient {
     outbox: Outbox,
     /// Idle connections, and since when.
-    idle: Mutex<BTreeMap<Target, Vec<(Instant, Connection)>>>,
+    idle: Mutex<BTreeMap<Server, Vec<(Instant, Connection)>>>,
 }
 
 impl WebClient {
@@ -72,7 +75,9 @@ impl WebClient {
         let (target, uri) = target(text(webhook, "uri"))?;
         let request = request(webhook, &secrets, &uri, id, event)?;
         let max_bytes = if is_tax { tax_answer::ANSWER_MAX_BYTES } else { READ_MAX_BYTES };
-        let answer = timeout(SEND_TIMEOUT, self.exchange(target, request, max_bytes)).await;
+        let answer =
+            timeout(SEND_TIMEOUT, self.exchange((account.to_owned(), target), request, max_bytes))
+                .await;
         let Answer { status, pause, body } = answer.map_err(|_| Problem::TimedOut)??;
         // A redirect could lead anywhere.
         if status.is_success() {
@@ -92,13 +97,13 @@ impl WebClient {
     /// Sends a request over a connection that was kept, or over a new one.
     async fn exchange(
         &self,
-        target: Target,
+        server: Server,
         mut request: Request<Full<Bytes>>,
         max_bytes: usize,
     ) -> Result<Answer, Problem> {
-        if let Some(mut connection) = self.take(&target) {
+        if let Some(mut connection) = self.take(&server) {
             match connection.try_send_request(request).await {
-                Ok(answer) => return Ok(self.read(target, connection, answer, max_bytes).await),
+                Ok(answer) => return Ok(self.read(server, connection, answer, max_bytes).await),
                 // The server has closed it meanwhile, and got nothing.
                 Err(mut failed) => match failed.take_message() {
                     Some(unsent) => request = unsent,
@@ -106,15 +111,15 @@ impl WebClient {
                 },
             }
         }
-        let mut connection = self.connect(&target).await?;
+        let mut connection = self.connect(&server).await?;
         let answer = connection.send_request(request).await.map_err(io::Error::other)?;
-        Ok(self.read(target, connection, answer, max_bytes).await)
+        Ok(self.read(server, connection, answer, max_bytes).await)
     }
 
     /// Reads the rest of a response. Only then the connection can be used again.
     async fn read(
         &self,
-        target: Target,
+        server: Server,
         connection: Connection,
         answer: Response<Incoming>,
         max_bytes: usize,
@@ -126,14 +131,14 @@ impl WebClient {
         let pause = pause.and_then(|pause| pause.to_str().ok()?.parse().ok());
         let body = Limited::new(answer.into_body(), max_bytes).collect().await;
         if body.is_ok() {
-            self.keep(target, connection);
+            self.keep(server, connection);
         }
         let body = body.map(|body| body.to_bytes()).unwrap_or_default();
         Answer { status, pause: pause.map(Duration::from_secs), body }
     }
 
-    async fn connect(&self, target: &Target) -> Result<Connection, Problem> {
-        let mut stream = connect(&self.outbox, &target.address).await?;
+    async fn connect(&self, (account, target): &Server) -> Result<Connection, Problem> {
+        let mut stream = connect(&self.outbox, Reach::Server(account), &target.address).await?;
         if let Some(name) = &target.tls_name {
             stream = encrypt(stream, name).await?;
         }
@@ -144,13 +149,13 @@ impl WebClient {
         Ok(sender)
     }
 
-    fn idle(&self) -> MutexGuard<'_, BTreeMap<Target, Vec<(Instant, Connection)>>> {
+    fn idle(&self) -> MutexGuard<'_, BTreeMap<Server, Vec<(Instant, Connection)>>> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn take(&self, target: &Target) -> Option<Connection> {
+    fn take(&self, server: &Server) -> Option<Connection> {
         let mut idle = self.idle();
-        let kept = idle.get_mut(target)?;
+        let kept = idle.get_mut(server)?;
         while let Some((since, connection)) = kept.pop() {
             if since.elapsed() < KEPT_FOR && connection.is_ready() {
                 return Some(connection);
@@ -159,7 +164,7 @@ impl WebClient {
         None
     }
 
-    fn keep(&self, target: Target, connection: Connection) {
+    fn keep(&self, server: Server, connection: Connection) {
         let mut idle = self.idle();
         idle.retain(|_, kept| {
             kept.retain(|(since, connection)| {
@@ -168,7 +173,7 @@ impl WebClient {
             !kept.is_empty()
         });
         if idle.values().map(Vec::len).sum::<usize>() < KEPT_MAX {
-            idle.entry(target).or_default().push((Instant::now(), connection));
+            idle.entry(server).or_default().push((Instant::now(), connection));
         }
     }
 }

@@ -25,8 +25,10 @@ use crate::documents::{Documents, TYPE_INDEX};
 use crate::log::{Entry, Kind, Log, Term};
 use crate::records::{Record, ended};
 
-#[cfg(feature = "stewards")]
-pub(crate) use address::connect;
+#[cfg(any(feature = "stewards", feature = "streams"))]
+pub(crate) use address::{Reach, connect};
+#[cfg(feature = "webhooks")]
+pub(crate) use address::{allow, allowed, is_loopback_open};
 #[cfg(feature = "webhooks")]
 pub(crate) use delivery::WebClient;
 pub(crate) use live_calls::LiveCalls;

@@ -39,6 +39,9 @@ pub enum Wanted {
     Tariffs(String),
     /// The channel variable with this name. Give its value as the ID.
     Variable(String),
+    /// The ticket for a stream of this call, of which this JSON object says the rest. Give it as
+    /// the ID, unless the switch lacks the script.
+    Ticket(String),
 }
 
 /// The caller, the time, and the current state of documents that people change during calls.

@@ -32,6 +32,7 @@ mod response;
 mod ring_group;
 mod set_variables;
 mod sleep;
+mod stream;
 mod temporal_route;
 mod transfer;
 mod user;
@@ -127,6 +128,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &hangup::Hangup,
     &hotdesk::Hotdesk,
     &intercom::Intercom,
+    &stream::Listen,
     &caller_list::CallerNameLookup,
     &menu::Menu,
     &noop::Noop,
@@ -145,6 +147,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &set_variables::SetVariable,
     &set_variables::SetVariables,
     &sleep::Sleep,
+    &stream::Stream,
     &temporal_route::TemporalRoute,
     &transfer::Transfer,
     &user::User,

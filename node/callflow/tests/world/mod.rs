@@ -108,6 +108,7 @@ impl World {
                 let value = self.channel.get(name).filter(|value| !value.is_empty());
                 value.map(|value| (value.clone(), Fields::new())).into_iter().collect()
             }
+            Wanted::Ticket(wish) => vec![(wish.clone(), Fields::new())],
             Wanted::Callflow(number) => {
                 let routing = Routing::new(&self.account().timezone, self.of_type("callflow"));
                 let selected = routing.select(number, false).into_iter();
@@ -205,7 +206,8 @@ impl World {
                     facts.variables.insert(name.to_owned(), value.clone());
                 }
             }
-            let ends = application.name == "hangup" || last.was_answered();
+            let goes_on = application.argument.starts_with(fipple_callflow::STREAM_SCRIPT);
+            let ends = application.name == "hangup" || last.was_answered() && !goes_on;
             events.push(Event::Ran(application));
             cursor = position;
             if ends {

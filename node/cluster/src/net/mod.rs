@@ -57,6 +57,14 @@ pub trait Network: Send + Sync {
     /// A UDP socket for QUIC.
     fn bind_udp(&self, address: SocketAddr) -> io::Result<Arc<dyn quinn::AsyncUdpSocket>>;
 
+    /// A UDP socket for RTP, which has far more packets.
+    fn bind_udp_for_sound(
+        &self,
+        address: SocketAddr,
+    ) -> io::Result<Arc<dyn quinn::AsyncUdpSocket>> {
+        self.bind_udp(address)
+    }
+
     /// A listening TCP socket.
     async fn listen_tcp(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>>;
 
@@ -150,6 +158,12 @@ pub trait StoreThread: Send + Sync {
     /// Begins to serve requests that may keep a processor busy, such as those of REST. The system's
     /// threads do this on one of their own; others on the thread of the calls.
     fn serve(&self, work: ServiceWork) {
+        crate::spawn(work);
+    }
+
+    /// Begins to carry sound, which must wait neither for calls nor for REST. The system's threads
+    /// do this on one of their own, too.
+    fn carry_sound(&self, work: ServiceWork) {
         crate::spawn(work);
     }
 }

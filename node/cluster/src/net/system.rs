@@ -68,6 +68,9 @@ impl Host {
 /// ms to notice. With more, strangers could fill more than 64 KB each at once.
 const UDP_RECEIVE_BUFFER_BYTES: usize = 256 * 1024;
 
+/// The same for RTP: 200 ms of 500 streams. Linux gives at most `net.core.rmem_max`.
+const SOUND_RECEIVE_BUFFER_BYTES: usize = 2 << 20;
+
 /// The system's sockets, through tokio.
 struct SystemNetwork;
 
@@ -89,6 +92,16 @@ impl Network for SystemNetwork {
             }
             bound => bound,
         }?;
+        Ok(PlainUdpSocket::new(tokio::net::UdpSocket::from_std(socket)?))
+    }
+
+    fn bind_udp_for_sound(
+        &self,
+        address: SocketAddr,
+    ) -> io::Result<Arc<dyn quinn::AsyncUdpSocket>> {
+        let socket = bind_udp(address)?;
+        // As in `bind_udp`.
+        let _ = socket2::SockRef::from(&socket).set_recv_buffer_size(SOUND_RECEIVE_BUFFER_BYTES);
         Ok(PlainUdpSocket::new(tokio::net::UdpSocket::from_std(socket)?))
     }
 
@@ -207,6 +220,7 @@ struct SystemThreads {
     computing: JobThread,
     hashing: JobThread,
     service: SecondRuntime,
+    sound: SecondRuntime,
 }
 
 impl SystemThreads {
@@ -218,7 +232,8 @@ impl SystemThreads {
             log: JobThread::start("fipple-log", Some(Priority::Store))?,
             computing: JobThread::start("fipple-compute", Some(Priority::Computing))?,
             hashing: JobThread::start("fipple-hash", Some(Priority::Service))?,
-            service: SecondRuntime::default(),
+            service: SecondRuntime::new("fipple-service", Some(Priority::Service)),
+            sound: SecondRuntime::new("fipple-sound", None),
         })
     }
 }
@@ -246,6 +261,10 @@ impl StoreThread for SystemThreads {
 
     fn serve(&self, work: ServiceWork) {
         self.service.spawn(work);
+    }
+
+    fn carry_sound(&self, work: ServiceWork) {
+        self.sound.spawn(work);
     }
 }
 
@@ -278,8 +297,11 @@ impl JobThread {
 
 /// A thread with a runtime of its own. It starts with the first work, and ends when its host is
 /// dropped.
-#[derive(Default)]
-struct SecondRuntime(OnceLock<RunningRuntime>);
+struct SecondRuntime {
+    name: &'static str,
+    priority: Option<Priority>,
+    running: OnceLock<RunningRuntime>,
+}
 
 struct RunningRuntime {
     handle: Handle,
@@ -288,12 +310,17 @@ struct RunningRuntime {
 }
 
 impl RunningRuntime {
-    #[expect(clippy::disallowed_methods, reason = "this is the seam: the thread for REST")]
-    fn start() -> io::Result<Self> {
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "this is the seam: the threads for REST and sound"
+    )]
+    fn start(name: &str, priority: Option<Priority>) -> io::Result<Self> {
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let (handle, (stop, stopped)) = (runtime.handle().clone(), oneshot::channel::<()>());
-        std::thread::Builder::new().name("fipple-service".into()).spawn(move || {
-            give_way(Priority::Service);
+        std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+            if let Some(priority) = priority {
+                give_way(priority);
+            }
             // The sender sends nothing.
             let _ = runtime.block_on(stopped);
         })?;
@@ -302,20 +329,22 @@ impl RunningRuntime {
 }
 
 impl SecondRuntime {
+    fn new(name: &'static str, priority: Option<Priority>) -> Self {
+        Self { name, priority, running: OnceLock::new() }
+    }
+
     fn spawn(&self, work: ServiceWork) {
-        if self.0.get().is_none() {
-            match RunningRuntime::start() {
+        if self.running.get().is_none() {
+            match RunningRuntime::start(self.name, self.priority) {
                 // Another thread may have been faster.
-                Ok(running) => drop(self.0.set(running)),
+                Ok(running) => drop(self.running.set(running)),
                 Err(error) => {
-                    tracing::error!(
-                        %error,
-                        "cannot start a thread for REST, so requests may delay calls"
-                    );
+                    let thread = self.name;
+                    tracing::error!(thread, %error, "cannot start a thread: calls may wait");
                 }
             }
         }
-        match self.0.get() {
+        match self.running.get() {
             Some(running) => drop(running.handle.spawn(work)),
             None => drop(crate::spawn(work)),
         }

@@ -107,6 +107,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         is_sender: None,
         gives_tickets: None,
         is_steward: None,
+        stream_address: None,
     };
     vec![
         ("admission", admission),

@@ -77,6 +77,8 @@ impl Office {
         };
         let own = owned(&self.callflows, id).max_by_key(|(_, callflow)| rings(callflow, id));
         let mut phones: Vec<_> = owned(&self.devices, id).collect();
+        // Nobody sets that one up.
+        phones.retain(|(id, _)| !id.starts_with(crate::documents::BROWSER_DEVICE));
         phones.sort_by_key(|(_, phone)| at(phone, &["sip", "username"]).as_str());
         Ok(Person {
             id,

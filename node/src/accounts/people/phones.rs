@@ -1,13 +1,15 @@
 //! The phones of people, and what has to be entered on them.
 
+use fipple_crdt::{Edit, Write};
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Map, json};
 
 use super::draft::Draft;
 use super::office::{Office, full_name};
 use super::saving::{invalid, label};
 use super::{at, kind};
 use crate::accounts::{Accounts, Place, Reach, Rejection, Requester, database_of, text_in};
+use crate::documents::{BROWSER_DEVICE, TYPE_INDEX};
 use crate::{Error, generated};
 
 /// What a phone logs in with.
@@ -69,6 +71,42 @@ impl Accounts {
         let present = present.ok_or_else(|| Rejection::Unknown(format!("phone {phone:?}")))?;
         let change = json!({ "sip": { "password": draft.phone_password()? } });
         draft.write("devices", Some(*present), change).await
+    }
+
+    /// Gives a user a device for the phone in his browser, unless he has it. Returns its ID.
+    ///
+    /// # Errors
+    /// [`Rejection::Unknown`], or if the document cannot be written.
+    pub(crate) async fn browser_device(&self, account: &str, user: &str) -> Result<String, Error> {
+        let office = Office::read(self, account).await?;
+        let (person, id) = (office.person(user)?, format!("{BROWSER_DEVICE}{user}"));
+        let (documents, database) = (self.documents(), database_of(account));
+        // Other phones show what was entered on them.
+        let own = |what| at(person.user, &["caller_id", "internal", what]).as_str();
+        let mut shown =
+            json!({ "name": own("name").map_or(label(&full_name(person.user)), label) });
+        if let Some(number) = own("number").or(person.extension()) {
+            shown["number"] = number.into();
+        }
+        let caller_id = json!({ "internal": shown });
+        let present = documents.get(&database, &id).await?.map(|entry| entry.fields());
+        if let Some(present) = present {
+            if *at(&present, &["caller_id", "internal"]) != shown {
+                let change = Map::from_iter([("caller_id".to_owned(), caller_id)]);
+                documents.write(Write::new(database, &id, Edit::Patch(change))).await?;
+            }
+            return Ok(id);
+        }
+        let random = &*self.inner.host.random;
+        let password = generated::password(random, generated::PHONE_PASSWORD_LENGTH)?;
+        let username = format!("browser-{}", &self.new_id()?[..12]);
+        let device = json!({
+            TYPE_INDEX: "device", "name": "Browser", "device_type": "softphone", "enabled": true,
+            "owner_id": user, "sip": { "username": username, "password": password },
+            "caller_id": caller_id,
+        });
+        documents.put(&database, &id, device).await?;
+        Ok(id)
     }
 
     /// What a phone logs in with. The caller decides who may learn it.

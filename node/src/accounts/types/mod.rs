@@ -93,7 +93,7 @@ const fn kind(
 }
 
 /// All kinds.
-pub static TYPES: [Type; 30] = [
+pub static TYPES: [Type; 31] = [
     tenants::ACCOUNTS,
     people::USERS,
     people::DEVICES,
@@ -109,6 +109,7 @@ pub static TYPES: [Type; 30] = [
     callflows::BLACKLISTS,
     callflows::LISTS,
     programs::CLICKTOCALL,
+    programs::CALL_BUTTONS,
     tenants::BRANDING,
     numbers::TRUNKS,
     tenants::ALERTS,

@@ -210,7 +210,7 @@ pub(super) const GROUPS: Type = kind(
 );
 
 static ADDRESS: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
-static MAILBOX_FIELDS: [Field; 13] = [
+static MAILBOX_FIELDS: [Field; 14] = [
     name("The name"),
     text_of("mailbox", "The mailbox number, unique in the account", 1, 30).required(),
     text_of("pin", "The PIN (write-only)", 4, 15),
@@ -221,6 +221,7 @@ static MAILBOX_FIELDS: [Field; 13] = [
     flag("skip_instructions", "Whether to skip the instructions"),
     flag("delete_after_notify", "Whether to delete messages after sending them by email"),
     list("notify_email_addresses", "More email addresses to send messages to", &ADDRESS),
+    formed("transcription_url", "The program that transcribes messages", 0, 500, Form::WebSocket),
     text("email_problem", "Who did not get the last message by email, and why. The node sets it"),
     object(
         "media",

@@ -52,6 +52,20 @@ pub(super) const CLICKTOCALL: Type = kind(
     &["name", "extension"],
 );
 
+static CALL_BUTTON_FIELDS: [Field; 4] = [
+    name("The name, which phones show as the caller"),
+    list("numbers", "The numbers of the callflows that visitors can call", &ANY_TEXT).required(),
+    integer("max_calls", "The most calls at the same time", 1, 1_000).or(Preset::Integer(5)),
+    ENABLED,
+];
+pub(super) const CALL_BUTTONS: Type = kind(
+    ("call_button", "call_buttons"),
+    ("a call button", "call buttons"),
+    "A button with which visitors of a web page call from their browser",
+    &CALL_BUTTON_FIELDS,
+    &["name", "numbers", "enabled"],
+);
+
 static TASK_FIELDS: [Field; 10] = [
     text("category", "The kind of documents"),
     text("action", "What happens to them: create or delete"),

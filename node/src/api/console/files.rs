@@ -7,9 +7,10 @@ use axum::http::header::{
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-/// Nothing inline, nothing from elsewhere, and no other page can frame the console.
+/// Nothing inline, nothing from elsewhere, and no other page can frame the console. Its phone has a
+/// WebSocket to a switch.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
-    img-src 'self' data:; connect-src 'self'; media-src 'self' blob:; base-uri 'none'; \
+    img-src 'self' data:; connect-src 'self' wss:; media-src 'self' blob:; base-uri 'none'; \
     form-action 'none'; frame-ancestors 'none'";
 
 const INDEX: &str = "/console/index.html";

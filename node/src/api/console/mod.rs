@@ -1,6 +1,7 @@
 //! The web console: its `files`, the port for HTTPS (`listener`), and the routes that it needs
 //! beside the others. Programs can use them too. The pages themselves are in `node/console`.
 
+mod browsers;
 mod calls;
 mod carriers;
 mod certificate;
@@ -34,6 +35,7 @@ pub(super) fn routes() -> Vec<Route> {
         certificate::routes(),
         people::routes(),
         phone_setup::routes(),
+        browsers::routes(),
         calls::routes(),
         phones::routes(),
         hours::routes(),

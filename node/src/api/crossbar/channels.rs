@@ -15,8 +15,11 @@ use crate::api::route::Access::{AccountAdmin, AccountUser};
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
 use crate::api::state::ApiState;
+#[cfg(feature = "streams")]
+use crate::api::streams::{self, Afterwards};
 use crate::api::switches::ask_attached;
 use crate::calls::Calls;
+use crate::documents::BROWSER_DEVICE;
 
 /// The dialplan context for the calls of phones.
 pub(super) const PHONE_CONTEXT: &str = "fipple_phones";
@@ -40,9 +43,9 @@ pub(super) fn routes() -> Vec<Route> {
             &below("channels/{uuid}"),
             AccountAdmin,
             control,
-            "Hang up or transfer a channel",
+            "Hang up or transfer a channel, or connect it to a program",
         )
-        .describe("`action` is hangup, transfer with a `target`, or break.")
+        .describe("`transfer` needs a `target`. `stream` and `listen` need a `url`.")
         .takes("ChannelAction")
         .returns(Data("Empty"))
         .errors(&[503])
@@ -195,6 +198,12 @@ pub(in crate::api) async fn control_channel(
         module if module.is_empty() => text(inner, "action"),
         module => module,
     };
+    #[cfg(feature = "streams")]
+    if streams::is_action(&action) {
+        let channel = channel(state, account, uuid).await?;
+        let started = streams::start(state, channel, (&action, settings), None, Afterwards::Ends);
+        return started.await.map(drop);
+    }
     let command = match action.as_str() {
         "hangup" => ChannelCommand::Hangup { cause: None },
         "break" => ChannelCommand::Break,
@@ -204,7 +213,7 @@ pub(in crate::api) async fn control_channel(
             context: Some(PHONE_CONTEXT.to_owned()),
         },
         _ => {
-            let message = "must be hangup, transfer or break";
+            let message = "must be hangup, transfer, break, stream or listen";
             return Err(Rejection::Invalid(Problems::one("action", "enum", message)).into());
         }
     };
@@ -221,14 +230,16 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
     let [collection, id, number] =
         [2, 3, 5].map(|place| request.path.get(place).cloned().unwrap_or_default());
     let devices = devices(&request).await?;
-    let mut own = devices.iter().filter(|(device, fields)| match collection.as_str() {
+    let own = devices.iter().filter(|(device, fields)| match collection.as_str() {
         "users" => fields.get("owner_id").is_some_and(|owner| *owner == id),
         _ => **device == id,
     });
     let login = |device: &Map<String, Value>| {
         device.get("sip").and_then(|sip| sip.get("username")?.as_str()).map(str::to_owned)
     };
-    let found = own.find_map(|(device, fields)| Some((device.clone(), login(fields)?)));
+    let own = own.filter_map(|(device, fields)| Some((device.clone(), login(fields)?)));
+    // A browser is closed most of the time.
+    let found = own.min_by_key(|(device, _)| device.starts_with(BROWSER_DEVICE));
     let unknown = || Rejection::Unknown(format!("phone of {collection} {id:?}"));
     let (device, user) = found.ok_or_else(unknown)?;
     let account = request.state.accounts.account(request.account()).await?;

@@ -111,7 +111,7 @@ impl World {
     pub(super) fn step_by_step(fence: Fence, nodes: u8) -> Arc<Self> {
         let mut config = Config { mod_lua: fence == Fence::Strict, ..Config::default() };
         let script = config.lua_scripts.get_mut("fipple_step.lua").unwrap();
-        *script = script.replace("legs run\"", "legs\"");
+        *script = script.replace("digits legs run", "digits legs");
         Self::with_switch(config, fence, nodes)
     }
 

@@ -76,6 +76,18 @@ impl Disk {
         self.report.push(format!("{what:<8} {}", path.display()));
     }
 
+    /// Writes a file that only its owner can read: whoever owns the old one, or else its folder.
+    #[cfg(feature = "console")]
+    pub(super) fn put_key(&mut self, path: &Path, text: &str) -> Result<(), Error> {
+        if !path.exists() {
+            write(path, "", path.parent())?;
+        }
+        #[cfg(unix)]
+        fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o600))
+            .map_err(Error::io(format!("protect {}", path.display())))?;
+        self.put(path, Present::Replace, text, None)
+    }
+
     /// Writes a file, unless the one that is there stays.
     pub(super) fn put(
         &mut self,

@@ -1,0 +1,91 @@
+//! Logins for phones in browsers: a user's own, and those of visitors who press a call button.
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use serde_json::json;
+
+use crate::accounts::{Reach, Rejection};
+use crate::api::account_request::AccountRequest;
+use crate::api::crossbar::kind;
+use crate::api::outcome::{Failure, Success};
+use crate::api::route::Access::{AccountUser, Open};
+use crate::api::route::Content::Data;
+use crate::api::route::{Route, account_route};
+use crate::api::switches::ask_all;
+use crate::directory::{BrowserLogin, is_web_name};
+use crate::dispatcher::drained_switches;
+
+/// Where a switch takes the WebSockets of phones, and of visitors: see `deploy/freeswitch`.
+const PHONE_PORT: u16 = 7443;
+const VISITOR_PORT: u16 = 7444;
+
+pub(super) fn routes() -> Vec<Route> {
+    let phone = "/v2/accounts/{account_id}/users/{id}/browser_phone";
+    let visit = "/v2/accounts/{account_id}/call_buttons/{id}/visit";
+    vec![
+        account_route(
+            Method::POST,
+            phone,
+            AccountUser,
+            log_in,
+            "Get a login for a browser's phone",
+        )
+        .describe("The first time, the user gets a device for it.")
+        .returns(Data("BrowserLogin"))
+        .errors(&[409]),
+        account_route(Method::POST, visit, Open, begin_visit, "Get a login for a call button")
+            .describe("Any web page can ask. It is valid for ten minutes, and one call at a time.")
+            .returns(Data("BrowserLogin"))
+            .errors(&[404, 409]),
+    ]
+}
+
+async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, place) = (&request.state, request.place(kind("users")?));
+    if matches!(request.reach()?, Reach::Own(user) if user != place.id) {
+        return Err(Rejection::Forbidden.into());
+    }
+    let websockets = websockets(&request, PHONE_PORT).await?;
+    let device = state.accounts.browser_device(place.account, place.id).await?;
+    let login = state.phones.directory.browser_login(place.account, &device).await?;
+    let message = "This phone is switched off. An admin can enable the device again.";
+    respond(&login.ok_or(Failure::new(StatusCode::CONFLICT, "disabled", message))?, &websockets)
+}
+
+async fn begin_visit(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, place) = (&request.state, request.place(kind("call_buttons")?));
+    let unknown = || Rejection::Unknown("such call button with the number of a callflow".into());
+    state.accounts.stored(&Reach::All, place).await.map_err(|_| unknown())?;
+    let random = state.accounts.new_id()?;
+    let login = state.phones.directory.visit_login(place.account, place.id, &random[..16]).await?;
+    respond(&login.ok_or_else(unknown)?, &websockets(&request, VISITOR_PORT).await?)
+}
+
+fn respond(login: &BrowserLogin, websockets: &[String]) -> Result<Response, Failure> {
+    let mut login = json!(login);
+    login["websockets"] = websockets.into();
+    Ok(Success::ok(&login)?.into_response())
+}
+
+/// Where a browser can connect. All browsers of an account try the switches in the same order, so
+/// that lamps work.
+async fn websockets(request: &AccountRequest, port: u16) -> Result<Vec<String>, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let drained = drained_switches(&state.documents).await?;
+    let answers = ask_all(state, "global_getvar fipple_web_name").await.into_iter();
+    let named = answers.filter_map(|(switch, name)| Some((switch, name?.ok()?.trim().to_owned())));
+    let stewards = &state.notices.stewards;
+    let mut able: Vec<_> = named
+        .filter(|(_, name)| is_web_name(name) && !name.starts_with('-'))
+        .filter(|(switch, _)| stewards.may_serve(switch, account))
+        .collect();
+    able.sort_by_key(|(switch, _)| {
+        (drained.contains(switch), md5::compute(format!("{account} {switch}")).0)
+    });
+    if able.is_empty() {
+        let message = "No switch takes calls from browsers. The operator prepares one with `fipple \
+                       switch install --web-name`.";
+        return Err(Failure::new(StatusCode::CONFLICT, "no_web_switch", message));
+    }
+    Ok(able.iter().map(|(_, name)| format!("wss://{name}:{port}")).collect())
+}
