@@ -1,6 +1,7 @@
 // Decides what the window shows: the login, the first run, or a page in the frame.
 import { useChanges } from "./changes.js";
 import { follow } from "./events.js";
+import { CallButtons } from "./pages/call-buttons.js";
 import { Calls } from "./pages/calls.js";
 import { Carriers } from "./pages/carriers.js";
 import { Charges } from "./pages/charges.js";
@@ -61,6 +62,7 @@ function pages() {
     { path: "/groups", icon: "group", name: t`Groups`, Content: Groups },
     { path: "/queues", icon: "queue", name: t`Queues`, Content: Queues },
     { path: "/conferences", icon: "room", name: t`Conferences`, Content: Conferences },
+    { path: "/call-buttons", icon: "outside", name: t`Call buttons`, Content: CallButtons },
     { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },
     { path: "/probes", icon: "pulse", name: t`Up-time`, Content: Probes },
     { path: "/prices", icon: "price", name: t`Prices`, Content: Prices },

@@ -1,5 +1,6 @@
 // The lists that several pages show.
 import { below, isAdmin, isOperator } from "./session.js";
+import { isSoftphone } from "./softphone.js";
 import { useAnswer, useData } from "./store.js";
 import { fromGregorian } from "./times.js";
 
@@ -22,7 +23,11 @@ export function usePeople() {
 export function usePhoneStates(everySeconds = 15) {
   /** @type {PhoneState[] | undefined} */
   const states = useData(below("devices/status"), everySeconds);
-  return states && new Map(states.map((state) => [state.device_id, state]));
+  // A closed browser is no fault.
+  const counted = states?.filter(
+    ({ device_id, registered }) => registered || !isSoftphone(device_id),
+  );
+  return counted && new Map(counted.map((state) => [state.device_id, state]));
 }
 
 /** @returns {{ calls?: Call[], hasGaps: boolean }} */
@@ -63,6 +68,7 @@ export function useMessages() {
         where: boxes.find(({ id }) => id === box)?.name ?? "",
         at_ms: fromGregorian(message.timestamp),
         is_new: message.folder === "new",
+        transcript: message.transcription?.text,
         path: below(`vmboxes/${box}/messages/${message.media_id}/raw`),
       })),
   );

@@ -134,7 +134,36 @@ interface Sound {
   is_new: boolean;
   number?: string;
   mailbox?: string;
+  transcript?: string;
   path: string;
+}
+
+/** What a browser logs in with at a switch. */
+interface BrowserLogin {
+  websockets: string[];
+  realm: string;
+  username: string;
+  password: string;
+  /** What a visitor can call. */
+  numbers?: string[];
+}
+
+/** What the SIP requests of one call or registration have in common. */
+interface Dialog {
+  id: string;
+  uri: string;
+  from: string;
+  to: string;
+  count: number;
+}
+
+interface SipRequest {
+  method: string;
+  headers?: string[];
+  sdp?: string;
+  /** Those of the request that an ACK or a CANCEL belongs to. */
+  count?: number;
+  branch?: string;
 }
 
 /** Something that needs a hand, as Home shows it. */

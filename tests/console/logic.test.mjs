@@ -1,7 +1,9 @@
 // What the pages compute: changes to a callflow, and hours and calendars as people write them.
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { difference, insert, move, remove } from "../../node/console/flow/edit.js";
+import { md5 } from "../../node/console/sip/md5.js";
 import { browserTest } from "./browser.mjs";
 
 const step = (module, children = {}) => ({ module, children });
@@ -21,6 +23,13 @@ test("a menu takes its keys along, and cannot move behind one of them", () => {
   const flow = step("a", { _: step("menu", { 1: step("b") }) });
   assert.deepEqual(move(flow, ["_"], []), step("menu", { 1: step("b"), _: step("a") }));
   assert.deepEqual(move(flow, ["_"], ["_", "1"]), flow);
+});
+
+test("the phone's MD5 is that of Node.js, at every length", () => {
+  for (let length = 0; length < 200; length++) {
+    const text = `ü${"a:7".repeat(length)}`.slice(0, length);
+    assert.equal(md5(text), createHash("md5").update(text).digest("hex"));
+  }
 });
 
 test("a difference names only what has changed", () => {

@@ -7,6 +7,7 @@ output has its `result` or its `error`.
 import json
 import os
 import sys
+import time
 
 from cluster import Switch
 from company import hears, talk
@@ -82,6 +83,18 @@ class Remote:
         """Waits until a party has heard a sound."""
         hears(self.calls[call], sound, seconds, within=30)
 
+    def hears_now(self, call, sound, seconds):
+        """The same, from this moment on."""
+        hears(self.calls[call], sound, seconds, within=30, since=time.monotonic())
+
+    def caller_of(self, call):
+        """Who seems to call."""
+        return self.calls[call].request.header("From")
+
+    def has_channel(self, text):
+        """Whether the switch's list of channels has this text."""
+        return text in self.switch.ask("show channels")
+
     def talk(self, one, other):
         """Waits until two parties hear each other."""
         talk(self.calls[one], self.calls[other], within=20)
@@ -93,8 +106,7 @@ class Remote:
 
     def hold(self, call):
         """Puts the other party on hold."""
-        one = self.calls[call]
-        one.send("INVITE", body=f"{one.sdp()}a=sendonly\r\n")
+        self.calls[call].hold(True)
 
     def status(self, call):
         """Waits for the final answer to a call, and returns its status."""

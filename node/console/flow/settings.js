@@ -12,9 +12,12 @@ import { Dialog } from "../parts/layers.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { put } from "./edit.js";
-import { KEYS, greetingOf, kindOf, membersOf, ringTime, rulesIn } from "./steps.js";
+import { KEYS, greetingOf, handOversOf, kindOf, membersOf, ringTime, rulesIn } from "./steps.js";
 
 /** @typedef {{ step: Step, things: Things, change: (step: Step) => void }} Setting */
+
+/** What a new branch begins with. */
+const NOBODY = { module: "ring_group", data: { endpoints: [] }, children: {} };
 
 /** @param {Step} step @param {object} data */
 const withData = (step, data) => ({ ...step, data: { ...step.data, ...data } });
@@ -24,7 +27,7 @@ export function Settings(setting) {
   const { step, things, change } = setting;
   const { id, refers, text } = kindOf(step);
   const set = (/** @type {object} */ data) => change(withData(step, data));
-  const Own = { ring: Ring, menu: Menu, hours: Hours }[id];
+  const Own = { ring: Ring, menu: Menu, hours: Hours, stream: Program, listen: Program }[id];
   if (Own) return html`<${Own} ...${setting} />`;
   if (refers) {
     return html`<${Choice} collection=${refers} things=${things} value=${step.data.id}
@@ -162,9 +165,8 @@ function Ring({ step, things, change }) {
 /** @param {Setting} setting */
 function Menu({ step, things, change }) {
   const set = (/** @type {object} */ menu) => change({ ...step, menu: { ...step.menu, ...menu } });
-  const nobody = { module: "ring_group", data: { endpoints: [] }, children: {} };
   const toggle = (/** @type {string} */ key) =>
-    change(put(step, [key], step.children[key] ? undefined : nobody));
+    change(put(step, [key], step.children[key] ? undefined : NOBODY));
   return html`
     <${Choice} collection="media" things=${things} value=${greetingOf(step, things)}
       choose=${(greeting) => set({ greeting })} />
@@ -177,6 +179,34 @@ function Menu({ step, things, change }) {
     </fieldset>
     <${Check} label=${t`Callers can also dial an extension`} toggle=${(hunt) => set({ hunt })}
       isOn=${step.menu?.hunt ?? things.get(step.data.id)?.hunt} />`;
+}
+
+/** @param {Setting} setting */
+function Program({ step, change }) {
+  const add = (/** @type {SubmitEvent & { target: HTMLFormElement }} */ event) => {
+    event.preventDefault();
+    const branch = event.target.branch.value;
+    change(put(step, [branch], step.children[branch] ?? NOBODY));
+    event.target.reset();
+  };
+  const row = (/** @type {string} */ branch) => html`
+    <${Check} key=${branch} label=${branch} isOn
+      toggle=${() => change(put(step, [branch], undefined))} />`;
+  return html`
+    <label class="field">${t`Address of the program`}
+      <input type="url" placeholder="wss://" value=${step.data.url ?? ""}
+        onInput=${(event) => change(withData(step, { url: event.target.value.trim() }))} /></label>
+    ${
+      step.module === "stream" &&
+      html`
+      ${handOversOf(step).map(row)}
+      <form class="fields" onSubmit=${add}>
+        <label class="field">${t`Where it can hand callers over to`}
+          <input name="branch" required pattern=${"[A-Za-z][\\w\\-]{0,31}"} placeholder="sales" />
+        </label>
+        <div class="buttons"><button>${t`Add`}</button></div>
+      </form>`
+    }`;
 }
 
 /** @param {Setting} setting */

@@ -70,6 +70,21 @@ function armsOfMenu({ children = {} }) {
   ];
 }
 
+/** Where a program can hand the caller over to. @param {Step} step */
+export const handOversOf = ({ children = {} }) =>
+  Object.keys(children).filter((branch) => !["_", "failed"].includes(branch));
+
+/** @param {Step} step @returns {Arm[]} */
+const armsOfStream = (step) => [
+  ...handOversOf(step).map((branch) => ({ branch, label: t`Hands over to “${branch}”` })),
+  { branch: "failed", label: t`It cannot be reached`, empty: t`As when it has finished` },
+  { branch: "_", label: t`It has finished` },
+];
+
+/** @param {Step} step */
+const wrongUrl = ({ data }) =>
+  !/^wss?:\/\/\S+$/.test(data.url ?? "") && t`Enter an address that begins with wss://.`;
+
 /** @returns {Record<string, Kind>} */
 export const kinds = () => ({
   ring: {
@@ -205,6 +220,31 @@ export const kinds = () => ({
     title: () => t`Record the call`,
     detail: ({ data }) => (data.announce ? t`and tell the caller` : ""),
     says: () => t`the recording begins`,
+  },
+  stream: {
+    modules: ["stream"],
+    data: { url: "" },
+    icon: "hook",
+    tone: "talk",
+    name: t`Let a program answer`,
+    about: t`Such as an AI agent`,
+    title: () => t`Let a program answer`,
+    detail: ({ data }) => data.url,
+    arms: armsOfStream,
+    wrong: wrongUrl,
+    does: () => t`talks to a program`,
+  },
+  listen: {
+    modules: ["listen"],
+    data: { url: "" },
+    icon: "hook",
+    tone: "talk",
+    name: t`Let a program listen`,
+    about: t`Such as for a transcript`,
+    title: () => t`Let a program listen`,
+    detail: ({ data }) => data.url,
+    wrong: wrongUrl,
+    says: () => t`a program begins to listen`,
   },
   callflow: {
     modules: ["callflow"],

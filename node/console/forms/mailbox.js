@@ -18,6 +18,7 @@ export function MailboxForm({ document: box, saved, beside }) {
       mailbox: values.mailbox,
       pin: values.pin || undefined,
       notify_email_addresses: entriesIn(values.notify_email_addresses),
+      transcription_url: values.transcription_url || null,
       media: { unavailable: values.greeting || null },
     };
     saved(await save("vmboxes", box?.id, fields));
@@ -37,5 +38,8 @@ export function MailboxForm({ document: box, saved, beside }) {
         initial=${box?.notify_email_addresses?.join(", ")} hint=${t`With commas between them.`} />
       <${MediaField} name="greeting" label=${t`Greeting`} none=${t`The standard greeting`}
         initial=${box?.media?.unavailable} />
+      <${Field} name="transcription_url" type="url" label=${t`Program that writes messages down`}
+        initial=${box?.transcription_url} placeholder="wss://"
+        hint=${t`Leave it empty for none.`} />
     </${Form}>`;
 }

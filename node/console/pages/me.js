@@ -8,7 +8,9 @@ import { useBoard } from "../parts/board.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { CallBack, MessageList } from "../parts/messages.js";
+import { SoftphoneSwitch } from "../parts/softphone.js";
 import { session } from "../session.js";
+import { isSoftphone } from "../softphone.js";
 import { useAnswer } from "../store.js";
 import { clock, day } from "../times.js";
 import { html } from "../ui.js";
@@ -23,7 +25,7 @@ const own = (documents) => documents?.filter(({ owner_id }) => owner_id === sess
 export function Me() {
   const { data: user, refusal } = useAnswer(pathOf("users", session.owner_id), 15);
   const [boxes, phones = []] = [own(useDocuments("vmboxes")), own(useDocuments("devices"))];
-  const states = usePhoneStates();
+  const [states, deskPhones] = [usePhoneStates(), phones.filter(({ id }) => !isSoftphone(id))];
   if (!user || !boxes) return html`<${Waiting} refusal=${refusal} />`;
   const phone = (/** @type {Doc} */ { id, sip }) => html`
     <p key=${id} class="connection tone-${states?.get(id)?.registered ? "good" : "warn"}">
@@ -32,7 +34,8 @@ export function Me() {
   return html`
     <div class="page narrow">
       <header class="head">
-        <div><h1>${user.first_name} ${user.last_name}</h1>${states && phones.map(phone)}</div>
+        <div><h1>${user.first_name} ${user.last_name}</h1>${states && deskPhones.map(phone)}</div>
+        <${SoftphoneSwitch} />
         ${user.queues?.map((id) => html`<${BoardLink} key=${id} id=${id} />`)}
       </header>
       <h2>${t`Missed calls`}</h2><${Missed} />

@@ -3,6 +3,7 @@ import { connectionOf } from "../findings.js";
 import { nameOf, useLiveCalls, usePeople, usePhoneStates } from "../lists.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
+import { softphoneOf } from "../softphone.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { PeopleImport } from "./people-import.js";
@@ -18,6 +19,7 @@ function presenceOf(person, states, calls) {
   if (isTalking) return ["good", t`On the phone`];
   if (person.do_not_disturb) return ["warn", t`Do not disturb`];
   if (person.is_forwarded) return ["good", t`Calls are forwarded`];
+  if (states?.has(softphoneOf(person.id))) return ["good", t`Connected`];
   if (!person.phones.length) return ["", t`No phone`];
   if (!states) return ["", ""];
   const own = person.phones.map(({ id }) => states.get(id));

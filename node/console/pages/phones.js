@@ -7,6 +7,7 @@ import { Collection } from "../parts/collection.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { account, below, openAccount, session } from "../session.js";
+import { isSoftphone } from "../softphone.js";
 import { useData } from "../store.js";
 import { clock, day } from "../times.js";
 import { html, useState } from "../ui.js";
@@ -21,7 +22,10 @@ export function Phones({ id }) {
   const [phones, states] = [useDocuments("devices"), usePhoneStates(5)];
   const rowOf = (/** @type {Doc} */ phone) => ({
     about: [phone.sip?.username, macText(phone.mac_address)].filter(Boolean).join(" · "),
-    state: states && connectionOf(states.get(phone.id)),
+    state:
+      states &&
+      (states.has(phone.id) || !isSoftphone(phone.id)) &&
+      connectionOf(states.get(phone.id)),
     tone: states?.get(phone.id)?.registered ? "good" : "warn",
   });
   return html`

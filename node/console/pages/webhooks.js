@@ -1,6 +1,7 @@
 // Programs that hear of calls and changes.
 import { ask } from "../api.js";
 import { pathOf, save, useDocuments } from "../documents.js";
+import { AllowedAddresses } from "../parts/allowed-addresses.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Field, Form, useAction } from "../parts/form.js";
 import { useData } from "../store.js";
@@ -37,7 +38,8 @@ export const Webhooks = ({ id }) => html`
   <${Collection} path="/webhooks" id=${id} title=${t`Webhooks`}
     documents=${useDocuments("webhooks")}
     about=${t`Tell your other programs about calls.`} rowOf=${rowOf} Details=${Details}
-    adding=${{ new: t`Add a webhook` }} empty=${t`No webhooks.`} />`;
+    adding=${{ new: t`Add a webhook` }} empty=${t`No webhooks.`}
+    below=${html`<${AllowedAddresses} />`} />`;
 
 /** @param {FormProperties} properties */
 function Details({ document: webhook, saved }) {

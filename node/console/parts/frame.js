@@ -17,6 +17,7 @@ import { LANGUAGES, language, list, t } from "../words.js";
 import { Refused, useAction } from "./form.js";
 import { Icon } from "./icon.js";
 import { Search } from "./search.js";
+import { Softphone } from "./softphone.js";
 
 /**
  * @typedef {object} Page
@@ -56,6 +57,7 @@ export function Frame({ pages }) {
         <${Silence} />
         <${page.Content} key=${account.id + page.path} id=${id && decodeURIComponent(id)} />
       </main>
+      ${session.owner_id && html`<${Softphone} />`}
       <nav class="tabs" aria-label=${t`Main pages`}>
         ${pages.slice(0, 3).map((one) => html`<${Link} ...${one} isAt=${one === page} />`)}
         <button onClick=${() => setOpen(!isOpen)} aria-expanded=${isOpen}>

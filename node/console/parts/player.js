@@ -23,6 +23,7 @@ export function Player({ who, where, at_ms, is_new, path, title = `${who} → ${
         <strong>${title}</strong>${is_new && html`<span class="count">${t`new`}</span>`}
         <small>${day(at_ms)}, ${clock(at_ms)}</small>
       </div>
+      ${rest.transcript && html`<p class="transcript">${rest.transcript}</p>`}
       <audio controls preload="none" src=${path} aria-label=${title} ref=${audio}
         onEnded=${rest.onEnded} />
       <div class="buttons">
