@@ -26,6 +26,7 @@ mod prepaid;
 mod run;
 mod scenario;
 mod speed;
+mod streams;
 mod trace;
 mod workload;
 
@@ -45,7 +46,7 @@ pub use log::log_to_stderr;
 pub use network::{LinkQuality, UdpTraffic};
 pub use run::{Report, run};
 pub use scenario::{
-    ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, TimedFault, Workload,
+    ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, Streams, TimedFault, Workload,
 };
 pub use speed::{Speed, measure_speed};
 pub use trace::Trace;

@@ -81,6 +81,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::ForgottenHolds
         | PlantedBug::BookedOtherLength
         | PlantedBug::SweepNeedsNode
+        | PlantedBug::SingleCarrier
         | PlantedBug::ForgottenPosition => {}
     }
 }
@@ -156,7 +157,7 @@ pub(crate) fn plant_in_scripts(
         PlantedBug::IgnoredRefusal | PlantedBug::AppointsAfterLoss => {
             ("fipple_fence.lua", r#"if gate ~= "-" then"#, "if false then".to_owned())
         }
-        _ => match in_credit(bug) {
+        _ => match in_script(bug) {
             Some((script, deployed, planted)) => (script, deployed, planted.to_owned()),
             None => return Ok(()),
         },
@@ -171,8 +172,8 @@ pub(crate) fn plant_in_scripts(
     Ok(())
 }
 
-/// The script, what it says, and what a bug in prepaid credit makes of that.
-fn in_credit(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static str)> {
+/// The script, what it says, and what a bug in prepaid credit or in streams makes of that.
+fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static str)> {
     let (pot, credit) = ("fipple_pot.lua", "fipple_credit.lua");
     Some(match bug {
         PlantedBug::AddedTotals => {
@@ -204,6 +205,7 @@ fn in_credit(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
         PlantedBug::SweepNeedsNode => {
             (credit, "if not os.rename(folder, folder) then", "if true then")
         }
+        PlantedBug::SingleCarrier => ("fipple_stream.lua", "LOSSES_MAX = 20", "LOSSES_MAX = 1"),
         _ => return None,
     })
 }
@@ -217,7 +219,7 @@ pub(crate) fn make_older(scripts: &mut BTreeMap<String, String>) -> Result<(), E
     for (script, present, older) in [
         ("fipple_fence.lua", r#"verb == "takeover""#, r#"verb == "none""#),
         ("fipple_fence.lua", r#"verb == "progress""#, r#"verb == "none""#),
-        ("fipple_step.lua", r#"legs run""#, r#"legs""#),
+        ("fipple_step.lua", r#"legs run stream""#, r#"legs""#),
     ] {
         let text = scripts.get_mut(script).filter(|text| text.contains(present));
         let missing = || Error::Scenario { problem: format!("{script} has no {present}") };

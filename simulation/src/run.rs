@@ -28,6 +28,7 @@ use crate::panics;
 use crate::planted;
 use crate::prepaid::{self, Customer};
 use crate::scenario::{Fault, Scenario};
+use crate::streams::{self, Callers, STREAM_PORT};
 use crate::trace::Trace;
 use crate::workload::{Outcomes, Workload};
 
@@ -99,6 +100,7 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         Neighbours::new(scenario.neighbours, seed, full_members.clone(), last_fault);
     let mut history = LongHistory::new(scenario.neighbours.edits_of_one_document, &full_members);
     let mut customer = Customer::of(scenario, seed, &full_members);
+    let mut callers = Callers::of(scenario, seed, &mut world);
     let mut next_sample = Time(0);
     while world.now() < end && checks.violation().is_none() {
         played.play(&mut world, &mut checks)?;
@@ -111,6 +113,9 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         neighbours.act(&mut world);
         history.act(&mut world);
         if let Some(Err((rule, what))) = customer.as_mut().map(|it| it.act(&mut world)) {
+            checks.violated(rule, world.now(), what);
+        }
+        if let Some(Err((rule, what))) = callers.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(rule, world.now(), what);
         }
         while let Some(answer) = world.next_answer() {
@@ -129,6 +134,11 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
     }
     if let Some(customer) = customer.as_mut().filter(|_| checks.violation().is_none())
         && let Err((rule, what)) = customer.at_rest(&mut world)
+    {
+        checks.violated(rule, world.now(), what);
+    }
+    if let Some(callers) = callers.filter(|_| checks.violation().is_none())
+        && let Err((rule, what)) = callers.at_rest()
     {
         checks.violated(rule, world.now(), what);
     }
@@ -202,7 +212,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             lua_pause_ms: 0..=scenario.script_pause_ms,
             xml_dialplan: xml_dialplan.clone(),
             scripts: scripts.clone(),
-            habits: [office::habits(), prepaid::habits()].concat(),
+            habits: [office::habits(), prepaid::habits(), streams::habits()].concat(),
             destinations: destinations.clone(),
             default_playback: PROMPT,
             ..Config::with_phones(bindings(number, &full_members))
@@ -235,6 +245,8 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             if scenario.far.contains(&number) {
                 config.zone = "far".to_owned();
             }
+            let has_streams = scenario.streams.calls_per_100_s > 0;
+            config.streams = has_streams.then(|| ([10, 0, 0, number as u8], STREAM_PORT).into());
             world.add_node(config)?;
         }
     }

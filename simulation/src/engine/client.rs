@@ -100,6 +100,14 @@ impl ClientHost {
         self.running.run(until);
     }
 
+    pub(super) fn spawn<Work>(&mut self, start: impl FnOnce(Arc<dyn Network>) -> Work)
+    where
+        Work: Future<Output = ()> + Send + 'static,
+    {
+        let work = start(self.network.clone());
+        self.running.enter(|runtime| runtime.spawn(work));
+    }
+
     /// Sends a request to the REST of a node; what becomes of it comes in [`Self::next_answer`].
     pub(super) fn send(
         &mut self,

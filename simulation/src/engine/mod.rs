@@ -14,22 +14,25 @@ mod tests;
 mod web_server;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
 
 use fipple::Node;
 use fipple::cluster::Role;
 use fipple::config::Config as NodeConfig;
+use fipple::net::Network;
 use fipple::planted::Planted;
 use fipple_determinism::{Clocks, Stream, decide, release};
 use fipple_emulator::journal::Entry;
 use fipple_emulator::{Config as SwitchConfig, Reply, Switch, Time};
+use quinn::AsyncUdpSocket;
 
 use self::client::ClientHost;
 use self::node_host::NodeHost;
 use self::switch_host::SwitchHost;
 use crate::clock;
 use crate::error::Error;
-use crate::network::{Fabric, HostId, LinkQuality, Rewrite, UdpTraffic};
+use crate::network::{Fabric, HostId, HostNetwork, LinkQuality, Rewrite, UdpTraffic};
 use crate::trace::Trace;
 
 pub use client::{Purpose, RestAnswer, RestRequest};
@@ -466,6 +469,21 @@ impl World {
         if let Some(host) = self.nodes.get(node) {
             self.client.flood(SocketAddr::new(host.address, API_PORT), connections);
         }
+    }
+
+    /// Starts a program on the clients' machine.
+    pub(crate) fn run_on_clients<Work>(&mut self, start: impl FnOnce(Arc<dyn Network>) -> Work)
+    where
+        Work: Future<Output = ()> + Send + 'static,
+    {
+        self.client.spawn(start);
+    }
+
+    /// A UDP socket on a switch's machine, at a free port.
+    pub(crate) fn bind_udp_at_switch(&self, switch: usize) -> Option<Arc<dyn AsyncUdpSocket>> {
+        let site = self.switches.get(switch)?;
+        let network = HostNetwork { fabric: self.fabric.clone(), host: site.id };
+        network.bind_udp(SocketAddr::new(site.address, 0)).ok()
     }
 
     /// What became of a request, oldest first.

@@ -3,6 +3,7 @@
 mod credit;
 mod fault;
 mod shapes;
+mod streams;
 mod swarm;
 
 use std::ops::RangeInclusive;
@@ -18,6 +19,7 @@ use crate::network::links::LATENCY_MAX_MS;
 
 pub use credit::Prepaid;
 pub use fault::{Fault, TimedFault};
+pub use streams::Streams;
 use swarm::swarm;
 
 /// Faults of one scenario: more than a person can follow.
@@ -80,6 +82,8 @@ pub struct Scenario {
     pub neighbours: Neighbours,
     /// What a customer with prepaid credit does.
     pub prepaid: Prepaid,
+    /// Calls that a program answers.
+    pub streams: Streams,
     /// Nodes whose clocks are off from the start.
     pub clocks: Vec<ClockSetting>,
     /// What breaks, and when.
@@ -266,6 +270,8 @@ pub enum PlantedBug {
     SweepNeedsNode,
     /// Full members accept a payment that an edge has written
     EdgePayment,
+    /// A stream ends with the node that carries it
+    SingleCarrier,
 }
 
 impl Default for Scenario {
@@ -288,6 +294,7 @@ impl Default for Scenario {
             workload: Workload::default(),
             neighbours: Neighbours::default(),
             prepaid: Prepaid::default(),
+            streams: Streams::default(),
             clocks: Vec::new(),
             faults: Vec::new(),
         }
@@ -359,6 +366,7 @@ impl Scenario {
 
     fn check_numbers(&self) -> Result<(), String> {
         within("nodes", self.nodes as u64, 1..=NODES_MAX as u64)?;
+        within("streams.calls_per_100_s", self.streams.calls_per_100_s, 0..=PER_100_S_MAX)?;
         self.prepaid.rates().try_for_each(|(name, rate)| within(name, rate, 0..=PER_100_S_MAX))?;
         // The first node creates the cluster and lets the others join.
         self.edges

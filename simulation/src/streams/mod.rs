@@ -1,0 +1,178 @@
+//! Callers who talk to a `program` behind the relay. The emulated switch has no sound, so `leg`
+//! speaks SIP and RTP for it with the real endpoints of the nodes.
+
+mod leg;
+mod program;
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use fipple::documents::CLUSTER_DATABASE;
+use fipple_determinism::Stream;
+use fipple_emulator::far_end::{Act, Step};
+use fipple_emulator::registrar::Phone;
+use fipple_emulator::{InboundCall, Time};
+use serde_json::json;
+
+use crate::engine::{CLIENT_ADDRESS, World};
+use crate::prepaid::create;
+use crate::scenario::Scenario;
+use leg::Leg;
+use program::{FRAMES, RELAY_PORT, Starts};
+
+/// Where nodes carry sound.
+pub(crate) const STREAM_PORT: u16 = 7402;
+
+/// The rule: a caller hears the program's whole speech once, and the program sees one call.
+const RULE: &str = "streams survive their nodes";
+
+const DATABASE: &str = "account.library";
+const REALM: &str = "library.example";
+const PHONE: &str = "801";
+const NUMBER: &str = "800";
+
+/// How often the legs send and receive.
+const TICK: Duration = Duration::from_millis(5);
+
+/// When the account is created, and the first call, which comes before all faults.
+const SET_UP: Time = Time(3_000_000);
+const FIRST_CALL: Time = Time(8_000_000);
+
+/// The most frames that a caller misses or hears again when the node changes. A node that is cut off
+/// sends into the void until the switch gives up, but the relay does not hear of that either.
+const SLIP_FRAMES: u32 = 6;
+
+/// The longest silence: the switch notices the death, and waits a second or two for each dead node.
+const SILENCE_MAX: Duration = Duration::from_secs(6);
+
+/// What a node does when the switch calls it is up to its endpoint.
+pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
+    vec![("agent".to_owned(), vec![Step::new(Duration::ZERO, Act::Tries)])]
+}
+
+/// The last frame that a caller has heard, and when.
+type Heard = (u32, Time);
+
+/// The callers of one run.
+pub(crate) struct Callers {
+    draw: Stream,
+    calls_per_100_s: u64,
+    last_call: Time,
+    next_tick: Time,
+    is_set_up: bool,
+    /// By switch and UUID.
+    legs: BTreeMap<(usize, String), Leg>,
+    heard: BTreeMap<(usize, String), Heard>,
+    finished: u64,
+    starts: Starts,
+}
+
+impl Callers {
+    /// None if the scenario has none.
+    pub(crate) fn of(scenario: &Scenario, seed: u64, world: &mut World) -> Option<Self> {
+        let calls_per_100_s = Some(scenario.streams.calls_per_100_s).filter(|rate| *rate > 0)?;
+        let starts = Starts::default();
+        world.run_on_clients(|network| program::serve(network, starts.clone()));
+        Some(Self {
+            draw: Stream::new(seed, "streams"),
+            calls_per_100_s,
+            last_call: Time(scenario.disturbed_s * 1_000_000),
+            next_tick: SET_UP,
+            is_set_up: false,
+            legs: BTreeMap::new(),
+            heard: BTreeMap::new(),
+            finished: 0,
+            starts,
+        })
+    }
+
+    /// Does what is due, and checks the rule.
+    pub(crate) fn act(&mut self, world: &mut World) -> Result<(), (&'static str, String)> {
+        let now = world.now();
+        if now < self.next_tick {
+            return Ok(());
+        }
+        self.next_tick = now + TICK;
+        self.is_set_up = self.is_set_up || set_up(world);
+        let chance_ppm = self.calls_per_100_s * TICK.as_millis() as u64 * 10;
+        if (FIRST_CALL..FIRST_CALL + TICK).contains(&now)
+            || (FIRST_CALL..self.last_call).contains(&now) && self.draw.happens(chance_ppm as u32)
+        {
+            let switch = self.draw.in_range(0..=world.switch_count() as u64 - 1) as usize;
+            let phone = Phone::new(PHONE, REALM).with_password("simulated");
+            // A caller whom the fallback keeps gives up.
+            let script = vec![Step::new(Duration::from_secs(40), Act::HangsUp)];
+            let call = InboundCall { script, ..InboundCall::new(PHONE, NUMBER) };
+            world.act(switch, |switch, now| switch.call_from(now, &phone, call));
+        }
+        self.carry(world).and_then(|()| self.check(world)).map_err(|what| (RULE, what))
+    }
+
+    fn carry(&mut self, world: &mut World) -> Result<(), String> {
+        for number in 0..world.switch_count() {
+            let Some(switch) = world.switch(number) else { continue };
+            for uuid in switch.living_channels() {
+                let key = (number, uuid.to_string());
+                if !self.legs.contains_key(&key) {
+                    self.legs.extend(Leg::dial(world, number, uuid).map(|leg| (key, leg)));
+                }
+            }
+        }
+        for ((switch, _), leg) in &mut self.legs {
+            for frame in leg.tick(world) {
+                let heard = (frame, world.now());
+                let before = self.heard.insert((*switch, leg.call.clone()), heard);
+                let expected = before.map_or(0, |(last, _)| last + 1);
+                if frame.abs_diff(expected) > SLIP_FRAMES {
+                    return Err(format!("{} hears frame {frame} in place of {expected}", leg.call));
+                }
+            }
+        }
+        self.legs.retain(|_, leg| !leg.is_over);
+        Ok(())
+    }
+
+    fn check(&mut self, world: &World) -> Result<(), String> {
+        if let Some(call) = self.starts.repeated() {
+            return Err(format!("the program sees {call} begin a second time"));
+        }
+        let mut ended = Vec::new();
+        for (key @ (switch, call), (frame, at)) in &self.heard {
+            let record = world.switch(*switch).and_then(|switch| switch.ledger().call(call));
+            let is_complete = frame + SLIP_FRAMES >= FRAMES - 1;
+            if is_complete && record.is_none_or(|record| record.ended.is_some()) {
+                ended.push(key.clone());
+            } else if !is_complete && world.now() > *at + SILENCE_MAX {
+                return Err(format!("{call} hears nothing after frame {frame} of {FRAMES}"));
+            }
+        }
+        self.finished += ended.len() as u64;
+        self.heard.retain(|key, _| !ended.contains(key));
+        Ok(())
+    }
+
+    /// Checks the rule for the end of a run.
+    pub(crate) fn at_rest(&self) -> Result<(), (&'static str, String)> {
+        match self.heard.keys().next() {
+            Some((_, call)) => Err((RULE, format!("{call} has never ended"))),
+            None if self.finished == 0 => Err((RULE, "no caller has heard the program".to_owned())),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Returns whether the documents are there.
+fn set_up(world: &mut World) -> bool {
+    let relay = SocketAddr::from((CLIENT_ADDRESS, RELAY_PORT));
+    let flow = json!({ "module": "stream", "data": { "url": format!("ws://{relay}/") } });
+    let sip = json!({ "username": PHONE, "password": "simulated" });
+    [
+        (DATABASE, "library", json!({ "pvt_type": "account", "name": "Library", "realm": REALM })),
+        (DATABASE, "phone", json!({ "pvt_type": "device", "name": PHONE, "sip": sip })),
+        (DATABASE, "agent", json!({ "pvt_type": "callflow", "numbers": [NUMBER], "flow": flow })),
+        (CLUSTER_DATABASE, "allowed.library", json!({ "allow": [relay] })),
+    ]
+    .iter()
+    .all(|(database, id, fields)| create(world, 0, (database, id), fields))
+}
