@@ -130,6 +130,8 @@ class Cluster:
         # The address at which each node serves phones and REST.
         self.rest = {name: f"127.0.0.1:{free_port()}" for name in NODES}
         self.quic = {name: free_port() for name in NODES}
+        # The address at which each node carries sound, if a test needs that.
+        self.streams = {}
 
     def run(self, *arguments, node=None):
         """Runs a command of fipple, and returns its JSON."""
@@ -175,12 +177,21 @@ class Cluster:
             self.start_node(name, "--seed", f"127.0.0.1:{self.quic['a']}", "--token", token)
         self.settle()
 
+    def carry_sound(self):
+        """Lets the nodes that start from now on carry streams."""
+        self.streams = {name: f"127.0.0.1:{free_port()}" for name in NODES}
+
+    def carrier_of(self, channels):
+        """The node that has a leg in a switch's list of channels."""
+        return next(name for name, address in self.streams.items() if f"@{address}," in channels)
+
     def start_node(self, name, *arguments):
         """Starts a node."""
         self.programs[name] = self.fipple
         command = [self.fipple, "node", "--data-dir", self.folder / name, "--name", name]
         command += ["--api", self.rest[name]]
         command += ["--listen", f"127.0.0.1:{self.quic[name]}"]
+        command += ["--streams", self.streams[name]] if self.streams else []
         command += arguments
         (self.folder / name).mkdir(exist_ok=True)
         settings = "".join(switch.settings() for switch in self.switches) + eight_steps.SETTINGS

@@ -58,6 +58,11 @@ class Dialog:
         """Answers the call at this moment."""
         self.peer.answer(self, answer)
 
+    def hold(self, holds):
+        """Puts the call on hold and sends no more sound, or takes it back."""
+        self.sound.is_muted = holds
+        self.send("INVITE", body=self.sdp() + ("a=sendonly\r\n" if holds else "a=sendrecv\r\n"))
+
     def transfer(self, number):
         """Sends the other party to a number (blind transfer)."""
         self.refer(f"sip:{number}@{self.peer.domain}")

@@ -8,6 +8,7 @@
 )]
 #![expect(clippy::expect_used, reason = "a test that cannot go on says why and stops")]
 
+mod audio_leg;
 mod cluster;
 mod connection;
 mod event_socket;
@@ -24,6 +25,7 @@ mod switch;
 mod trap;
 mod wait;
 
+pub use audio_leg::AudioLeg;
 pub use cluster::{TestCluster, own_address};
 pub use connection::Connection;
 pub use event_socket::EventSocket;

@@ -57,7 +57,7 @@ fn switch(seed: u64, has_runs: bool) -> TestSwitch {
     let mut config = Config { scripts, ..Config::default() };
     if !has_runs {
         let script = config.lua_scripts.get_mut("fipple_step.lua").expect("it is deployed");
-        *script = script.replace("legs run\"", "legs\"");
+        *script = script.replace("digits legs run", "digits legs");
     }
     TestSwitch::start_with(config, seed)
 }

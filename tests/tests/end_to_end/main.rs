@@ -54,6 +54,7 @@ mod programs_are_told_about_calls;
 mod programs_hear_of_changes_and_browsers_may_ask;
 mod programs_hear_what_happens_to_calls;
 mod programs_learn_what_they_have_missed;
+mod programs_talk_to_callers;
 mod rest_tells_each_failure_apart;
 mod sites_that_were_cut_off_keep_what_both_have_written;
 mod the_examples_of_the_manual_answer_calls;
