@@ -25,7 +25,7 @@ fn moment(at_ms: u64, kind: &'static str, text: String, about: Value) -> Moment 
 /// Whether a leg goes to a node that carries a stream: see `fipple_stream.lua`.
 fn is_stream(leg: &Record) -> bool {
     let is_phone_or_carrier = !leg.device.is_empty() || !leg.carrier.is_empty();
-    leg.direction == "outbound" && leg.destination_number == "agent" && !is_phone_or_carrier
+    leg.direction == "outbound" && leg.request.starts_with("agent@") && !is_phone_or_carrier
 }
 
 /// A leg, and what people call whoever is at its other end.
