@@ -253,7 +253,11 @@ impl Workload {
         let outcomes = match answer.purpose {
             Purpose::Command(_) => &mut self.commands,
             Purpose::List => &mut self.listings,
-            Purpose::SetUp(_) | Purpose::Originate(_) | Purpose::Fetch | Purpose::Credit(_) => {
+            Purpose::SetUp(_)
+            | Purpose::Originate(_)
+            | Purpose::Fetch
+            | Purpose::Credit(_)
+            | Purpose::Streams => {
                 return;
             }
         };

@@ -74,8 +74,9 @@ local function choose(failed, lost)
   return best
 end
 
+-- FreeSWITCH counts whole seconds of its clock, so a timeout of 2 is between one and two.
 local function dial_string(user, node, attempt, variables)
-  return ("{media_timeout=%d,originate_timeout=1,absolute_codec_string=PCMU,rtp_secure_media=false,"
+  return ("{media_timeout=%d,originate_timeout=2,absolute_codec_string=PCMU,rtp_secure_media=false,"
     .. "sip_h_X-fipple-ticket=%s,sip_h_X-fipple-attempt=%d%s}sofia/external/sip:%s@%s")
     :format(SILENCE_MS, ticket, attempt, variables, user, node)
 end
@@ -162,9 +163,11 @@ local function talk(music)
   return failure
 end
 
--- A leg to a node that belongs to no call, and runs an application. Nil if the node does not answer.
+-- A leg to a node that belongs to no call, and runs an application. Nil if the node does not
+-- answer.
 local function leg_to(user, node, attempt, variables, application)
-  local leg = freeswitch.Session(dial_string(user, node, attempt, ",process_cdr=false" .. variables))
+  variables = ",process_cdr=false" .. variables
+  local leg = freeswitch.Session(dial_string(user, node, attempt, variables))
   if leg:ready() then
     leg:transfer(application, "inline")
     return leg

@@ -48,6 +48,8 @@ pub struct RestRequest {
 pub enum Purpose {
     /// A command for the call with this uuid.
     Command(String),
+    /// A document that the callers of a program need.
+    Streams,
     /// A list of all channels.
     List,
     /// A document of the office, by its place in the list of all.

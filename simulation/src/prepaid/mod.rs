@@ -18,7 +18,7 @@ use crate::scenario::Scenario;
 use audit::{Audit, Broken};
 use bank::Bank;
 
-pub(crate) use shop::{create, habits};
+pub(crate) use shop::habits;
 
 /// How often he acts, and how often the rules are checked.
 const TICK: Duration = Duration::from_millis(100);

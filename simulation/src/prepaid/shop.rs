@@ -63,7 +63,7 @@ pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
 }
 
 /// Creates a document at a node. Returns whether it is there.
-pub(crate) fn create(world: &mut World, node: usize, place: (&str, &str), fields: &Value) -> bool {
+pub(super) fn create(world: &mut World, node: usize, place: (&str, &str), fields: &Value) -> bool {
     let edit = Edit::Create(fields.as_object().cloned().unwrap_or_default());
     let write = async |node: &Node| {
         let _ = node.documents().write(Write::new(place.0, place.1, edit)).await;

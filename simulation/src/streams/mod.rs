@@ -8,15 +8,15 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use fipple::Node;
 use fipple::documents::CLUSTER_DATABASE;
 use fipple_determinism::Stream;
 use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::registrar::Phone;
 use fipple_emulator::{InboundCall, Time};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::engine::{CLIENT_ADDRESS, World};
-use crate::prepaid::create;
+use crate::engine::{CLIENT_ADDRESS, Purpose, RestRequest, World};
 use crate::scenario::Scenario;
 use leg::Leg;
 use program::{FRAMES, RELAY_PORT, Starts};
@@ -32,6 +32,10 @@ const REALM: &str = "library.example";
 const PHONE: &str = "801";
 const NUMBER: &str = "800";
 
+/// How many documents the calls need, and how long a node has for each.
+const DOCUMENTS: usize = 4;
+const WRITE_PAUSE: Duration = Duration::from_millis(400);
+
 /// How often the legs send and receive.
 const TICK: Duration = Duration::from_millis(5);
 
@@ -39,8 +43,8 @@ const TICK: Duration = Duration::from_millis(5);
 const SET_UP: Time = Time(3_000_000);
 const FIRST_CALL: Time = Time(8_000_000);
 
-/// The most frames that a caller misses or hears again when the node changes. A node that is cut off
-/// sends into the void until the switch gives up, but the relay does not hear of that either.
+/// The most frames that a caller misses or hears again when the node changes. A node that is cut
+/// off sends into the void until the switch gives up, but the relay does not hear of that either.
 const SLIP_FRAMES: u32 = 6;
 
 /// The longest silence: the switch notices the death, and waits a second or two for each dead node.
@@ -60,7 +64,9 @@ pub(crate) struct Callers {
     calls_per_100_s: u64,
     last_call: Time,
     next_tick: Time,
-    is_set_up: bool,
+    /// How many of the documents are there.
+    written: usize,
+    next_write: Time,
     /// By switch and UUID.
     legs: BTreeMap<(usize, String), Leg>,
     heard: BTreeMap<(usize, String), Heard>,
@@ -79,7 +85,8 @@ impl Callers {
             calls_per_100_s,
             last_call: Time(scenario.disturbed_s * 1_000_000),
             next_tick: SET_UP,
-            is_set_up: false,
+            written: 0,
+            next_write: SET_UP,
             legs: BTreeMap::new(),
             heard: BTreeMap::new(),
             finished: 0,
@@ -94,7 +101,7 @@ impl Callers {
             return Ok(());
         }
         self.next_tick = now + TICK;
-        self.is_set_up = self.is_set_up || set_up(world);
+        self.set_up(world);
         let chance_ppm = self.calls_per_100_s * TICK.as_millis() as u64 * 10;
         if (FIRST_CALL..FIRST_CALL + TICK).contains(&now)
             || (FIRST_CALL..self.last_call).contains(&now) && self.draw.happens(chance_ppm as u32)
@@ -107,6 +114,22 @@ impl Callers {
             world.act(switch, |switch, now| switch.call_from(now, &phone, call));
         }
         self.carry(world).and_then(|()| self.check(world)).map_err(|what| (RULE, what))
+    }
+
+    /// Writes one document after the other, each until it is there.
+    fn set_up(&mut self, world: &mut World) {
+        let is_due = world.now() >= self.next_write && self.written < DOCUMENTS;
+        let next = is_due.then(documents).and_then(|all| all.into_iter().nth(self.written));
+        let Some((database, id, fields)) = next else { return };
+        let is_there = async |node: &Node| node.documents().get(database, id).await.ok().flatten();
+        if world.ask(0, is_there).flatten().is_some() {
+            self.written += 1;
+            return;
+        }
+        let path = format!("/v2/databases/{database}/documents/{id}");
+        let body = Some(json!({ "data": fields }).to_string());
+        world.send_rest(0, RestRequest { method: "PUT", path, body, purpose: Purpose::Streams });
+        self.next_write = world.now() + WRITE_PAUSE;
     }
 
     fn carry(&mut self, world: &mut World) -> Result<(), String> {
@@ -162,8 +185,8 @@ impl Callers {
     }
 }
 
-/// Returns whether the documents are there.
-fn set_up(world: &mut World) -> bool {
+/// The database, the ID and the fields of each.
+fn documents() -> [(&'static str, &'static str, Value); DOCUMENTS] {
     let relay = SocketAddr::from((CLIENT_ADDRESS, RELAY_PORT));
     let flow = json!({ "module": "stream", "data": { "url": format!("ws://{relay}/") } });
     let sip = json!({ "username": PHONE, "password": "simulated" });
@@ -173,6 +196,4 @@ fn set_up(world: &mut World) -> bool {
         (DATABASE, "agent", json!({ "pvt_type": "callflow", "numbers": [NUMBER], "flow": flow })),
         (CLUSTER_DATABASE, "allowed.library", json!({ "allow": [relay] })),
     ]
-    .iter()
-    .all(|(database, id, fields)| create(world, 0, (database, id), fields))
 }
