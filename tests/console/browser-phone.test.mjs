@@ -32,7 +32,7 @@ function tapSpeaker() {
   });
 }
 
-/** The status with which the switch answers a visitor who does not use the button. Runs in a page. */
+/** The switch's status for a visitor who does not use the button. Runs in a page. */
 async function stranger({ origin, login, number, method, body }) {
   const { Connection } = await import(`${origin}/console/sip/connection.js`);
   const { Call } = await import(`${origin}/console/sip/call.js`);

@@ -1,4 +1,4 @@
-"""What a caller misses when the node dies that carries his stream, and what it adds to the delay."""
+"""What a caller misses when the node of his stream dies, and what a stream adds to the delay."""
 
 import base64
 import signal
@@ -26,7 +26,7 @@ def heard(call):
 
 
 def trial(scene, number, strike):
-    """Returns the silence, and how many frames were lost and heard twice. None if it did not strike."""
+    """Returns the silence, and the frames lost and heard twice. None if it did not strike."""
     call, stream = scene.call("301")
     call.sound.frames = []
     stream.play(b"".join(map(numbered, range(FRAMES))))

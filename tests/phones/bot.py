@@ -1,4 +1,4 @@
-"""A bot made of pipecat's own parts, as its examples for Twilio build one. It knows nothing of fipple.
+"""A bot made of pipecat's own parts, as for Twilio. It knows nothing of fipple.
 
     bot.py PORT REST-URL API-KEY
 

@@ -53,8 +53,8 @@ struct Arrival {
     signature: Option<HeaderValue>,
 }
 
-/// Passes each stream that comes to `listener` on to the program at a `ws://` or `wss://` URL, until
-/// it is canceled.
+/// Passes each stream that comes to `listener` on to the program at a `ws://` or `wss://` URL,
+/// until it is canceled.
 pub async fn serve(
     network: Arc<dyn Network>,
     mut listener: Box<dyn Listener>,
@@ -179,6 +179,13 @@ impl Relay {
     }
 }
 
+/// The `stop` that a node would have sent.
+fn stop_after(start: &Value) -> Value {
+    let about = &start["start"];
+    let stop = json!({ "accountSid": about["accountSid"], "callSid": about["callSid"] });
+    json!({ "event": "stop", "streamSid": start["streamSid"], "stop": stop })
+}
+
 fn attempt_of(start: &Value) -> u32 {
     let attempt = start["start"]["customParameters"][ATTEMPT].as_str();
     attempt.and_then(|attempt| attempt.parse().ok()).unwrap_or_default()
@@ -257,10 +264,7 @@ impl Carried {
                 () = sleep_until(self.gives_up.unwrap_or_else(Instant::now)),
                     if self.gives_up.is_some() =>
                 {
-                    let about = &start["start"];
-                    let stop = json!({ "accountSid": about["accountSid"], "callSid": about["callSid"] });
-                    let stop = json!({ "event": "stop", "streamSid": start["streamSid"], "stop": stop });
-                    let stop = self.replay.for_program(stop);
+                    let stop = self.replay.for_program(stop_after(start));
                     return self.tell(stop).await;
                 }
                 said = async { node.as_mut()?.exchange(replay).await }, if has_node => match said {
