@@ -77,6 +77,7 @@ pub struct Leg {
     sender: Sender,
     last_key: Option<u32>,
     has_sound: bool,
+    has_ack: bool,
     answered_ms: u64,
     heard_ms: u64,
     asked_ms: u64,
@@ -109,6 +110,7 @@ impl Leg {
             sender: Sender::new(random),
             last_key: None,
             has_sound: false,
+            has_ack: false,
             answered_ms: now_ms,
             heard_ms: now_ms,
             asked_ms: now_ms,
@@ -120,6 +122,12 @@ impl Leg {
     /// Whether neither side has ended it.
     pub fn is_up(&self) -> bool {
         self.ended_ms.is_none()
+    }
+
+    /// Whether the switch has got the answer. A node that was frozen answers calls that nobody
+    /// waits for any more.
+    pub fn is_confirmed(&self) -> bool {
+        self.has_ack || self.has_sound
     }
 
     /// Whether the switch would read the cause of a BYE.
@@ -145,7 +153,10 @@ impl Leg {
                 self.heard_ms = now_ms;
                 (None, None)
             }
-            (None, "ACK") => (None, None),
+            (None, "ACK") => {
+                self.has_ack = true;
+                (None, None)
+            }
             (None, "BYE") => (answer("200 OK"), Some(self.meaning_of(message, now_ms))),
             (None, "INVITE") if self.is_up() => (Some(self.answer(message)), None),
             (None, "CANCEL" | "INFO" | "OPTIONS" | "UPDATE") if self.is_up() => {

@@ -45,6 +45,16 @@ fn each_invite_gets_the_same_answer_and_sound_goes_to_its_sender() {
 }
 
 #[test]
+fn only_an_ack_or_sound_shows_that_the_switch_has_the_answer() {
+    let (mut first, mut second) = (leg(), leg());
+    first.receive(&read(INVITE), 500);
+    assert!(!first.is_confirmed());
+    first.receive(&read(&INVITE.replace("INVITE", "ACK")), 510);
+    hear(&mut second, 0, 0, &[1]);
+    assert!(first.is_confirmed() && second.is_confirmed());
+}
+
+#[test]
 fn a_key_counts_once_however_many_packets_it_has() {
     let mut leg = leg();
     let presses = [(0, &[11][..]), (0, &[11]), (800, &[11]), (1_600, &[99]), (2_400, &[])];

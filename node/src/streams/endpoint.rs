@@ -293,7 +293,8 @@ impl Line {
             (Some(Hangup::Over), _) => Some((Cause::Closed, String::new())),
             _ => None,
         };
-        port.send(&self.leg.packet(&state.playout.next_frame()), self.leg.sound_address);
+        let frame = if self.leg.is_confirmed() { state.playout.next_frame() } else { SILENCE };
+        port.send(&self.leg.packet(&frame), self.leg.sound_address);
         if state.playout.has_reached_mark() {
             stream.has_news.notify_one();
         }
