@@ -7,26 +7,26 @@ from concurrent.futures import ThreadPoolExecutor
 
 import numpy as np
 from transformers import pipeline
-from websockets.asyncio.server import serve
+from websockets.asyncio.server import ServerConnection, serve
 
 model, worker = pipeline(model="openai/whisper-base"), ThreadPoolExecutor(1)
 BITS = ~np.arange(256)  # SAMPLES has what each byte of mu-law stands for.
 SAMPLES = ((((BITS & 15) * 8 + 132) << (BITS >> 4 & 7)) - 132) * np.where(BITS & 128, -1, 1) / 32768
 
 
-def write_down(track, sound):
+def write_down(track: str, sound: np.ndarray) -> str:
     wide = np.interp(np.arange(0, len(sound), 0.5), np.arange(len(sound)), sound)  # 16 kHz
     text = model(wide)["text"].strip()
     print(f"{track}: {text}", flush=True)
     return text
 
 
-async def listen(socket):
+async def listen(socket: ServerConnection) -> None:
     await socket.recv()  # "connected"
     is_voicemail = "message_id" in json.loads(await socket.recv())["start"]["customParameters"]
     said, texts = {}, []
 
-    def end_sentence(track):
+    def end_sentence(track: str) -> None:
         if np.abs(sound := said.pop(track)).max() > 0.02:
             texts.append(asyncio.wrap_future(worker.submit(write_down, track, sound)))
 
@@ -43,7 +43,7 @@ async def listen(socket):
         await socket.send(json.dumps({"event": "transcript", "transcript": {"text": text}}))
 
 
-async def main():
+async def main() -> None:
     await (await serve(listen, "127.0.0.1", 8765)).serve_forever()
 
 

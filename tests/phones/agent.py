@@ -7,12 +7,13 @@ import subprocess
 import threading
 import time
 
+from websockets.exceptions import ConnectionClosed
+from websockets.sync.server import serve
+
 from cluster import ENVIRONMENT
 from media import PACKET, SAMPLES, STUDIO, name_of
 from phone import free_port
 from waiting import wait_for
-from websockets.exceptions import ConnectionClosed
-from websockets.sync.server import serve
 
 SILENT_FRAME = b"\xff" * PACKET
 
