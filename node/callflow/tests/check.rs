@@ -51,7 +51,7 @@ fn each_fault_is_reported_with_its_step_and_its_cure() {
              group_pickup, group_pickup_feature, hangup, hotdesk, intercom, listen, lookupcidname, \
              menu, noop, offnet, page_group, park, play, prepend_cid, receive_fax, record_call, \
              record_greeting, resources, response, ring_group, set_cid, set_variable, \
-             set_variables, sleep, stream, temporal_route, transfer, user,voicemail",
+             set_variables, sleep, stream, temporal_route, transfer, user, voicemail",
         ),
         (
             step("sleep", json!({ "seconds": 5 }), json!({ "_": end() })),
