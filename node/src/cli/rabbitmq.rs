@@ -15,7 +15,7 @@ use futures_util::StreamExt;
 use futures_util::stream::{FuturesOrdered, FuturesUnordered};
 use lapin::message::Delivery;
 use lapin::options::{
-    BasicAckOptions, BasicConsumeOptions, BasicNackOptions, BasicPublishOptions, BasicQosOptions,
+    BasicAckOptions, BasicConsumeOptions, BasicPublishOptions, BasicQosOptions,
     ConfirmSelectOptions, ExchangeDeclareOptions, QueueDeclareOptions,
 };
 use lapin::types::FieldTable;
@@ -275,8 +275,8 @@ async fn exchange(client: &Client, wanted: &Wanted, waiting: &Waiting) -> Result
                 let sent = events.basic_publish(exchange, key, options, text, properties);
                 unconfirmed.push_back(sent.await?);
             }
-            Some(message) = commands.next() => {
-                let message = message?;
+            message = commands.next() => {
+                let message = message.ok_or("the queue for commands is gone")??;
                 let call = call_of(&message);
                 match later.get_mut(&call).filter(|_| !call.is_empty()) {
                     Some(later) => later.push_back(message),
@@ -299,10 +299,17 @@ async fn exchange(client: &Client, wanted: &Wanted, waiting: &Waiting) -> Result
 
 /// The channel for events, and the commands.
 async fn prepare(connection: &Connection, wanted: &Wanted) -> Result<(Channel, Consumer), Problem> {
-    let events = connection.create_channel().await?;
-    let exchange = ExchangeDeclareOptions { durable: true, ..ExchangeDeclareOptions::default() };
-    let name = wanted.exchange.as_str().into();
-    events.exchange_declare(name, ExchangeKind::Topic, exchange, FieldTable::default()).await?;
+    let declared = async |passive: bool| {
+        let (channel, name) = (connection.create_channel().await?, wanted.exchange.as_str().into());
+        let options = ExchangeDeclareOptions { durable: true, passive, ..Default::default() };
+        channel.exchange_declare(name, ExchangeKind::Topic, options, FieldTable::default()).await?;
+        lapin::Result::Ok(channel)
+    };
+    // An exchange that exists stays as it is: Kazoo's is not durable. A refusal closes the channel.
+    let events = match declared(true).await {
+        Ok(events) => events,
+        Err(_) => declared(false).await?,
+    };
     events.confirm_select(ConfirmSelectOptions::default()).await?;
     let commands = connection.create_channel().await?;
     let queue = || wanted.commands.as_str().into();
@@ -335,11 +342,11 @@ async fn carry_out(
     call: String,
     message: Delivery,
 ) -> Result<String, Problem> {
-    let outcome = command(client, &message).await;
-    if let Err(Error::NotRunning { .. } | Error::Answer { status: 429 | 503, .. }) = outcome {
+    let mut outcome = command(client, &message).await;
+    // Back in the queue, it would come after the call's next command. The server limits the wait.
+    while let Err(Error::NotRunning { .. } | Error::Answer { status: 429 | 503, .. }) = outcome {
         sleep(RETRY_PAUSE).await;
-        message.nack(BasicNackOptions { requeue: true, ..BasicNackOptions::default() }).await?;
-        return Ok(call);
+        outcome = command(client, &message).await;
     }
     if let Some(reply_to) = message.properties.reply_to() {
         let response = match &outcome {
