@@ -22,7 +22,7 @@ export function usePeople() {
 /** By the ID of the device. @returns {Map<string, PhoneState> | undefined} */
 export function usePhoneStates(everySeconds = 15) {
   /** @type {PhoneState[] | undefined} */
-  const states = useData(below("devices/status"), everySeconds);
+  const states = useData(below("devices/status?with_unregistered=true"), everySeconds);
   // A closed browser is no fault.
   const counted = states?.filter(
     ({ device_id, registered }) => registered || !isSoftphone(device_id),

@@ -52,6 +52,8 @@ def parked_caller(company):
     desk.transfer("800")
     wait_for("101 has parked the customer", lambda: desk.has_ended)
     time.sleep(1)
+    slot = company.account.ask("GET", "parked_calls")["slots"]["8"]
+    assert slot["cid_number"] == "+491701111111", slot
     customer.sound.press("#")
     talk(customer, company.phone("101").gets_call(within=PARKED_S + 5))
 

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::types::type_of_collection;
-use super::{Accounts, Reach, Rejection, Requester};
+use super::{Accounts, Edit, Place, Reach, Rejection, Requester};
 use crate::Error;
 
 /// A star code.
@@ -88,12 +88,16 @@ impl Accounts {
         let present = self.all_of(&Reach::All, account, kind).await?;
         let mut shown = Vec::new();
         for feature in &FEATURES {
-            let is_present = present.values().any(|callflow| feature.selected_by(callflow));
-            if !is_present {
-                self.create(requester, &Reach::All, account, kind, None, feature.callflow())
-                    .await?;
+            let own = present.iter().find(|(_, callflow)| feature.selected_by(callflow));
+            let mut fields = feature.callflow();
+            if own.is_none() {
+                self.create(requester, &Reach::All, account, kind, None, fields).await?;
+            } else if let Some((id, _)) = own.filter(|(_, own)| feature.has_earlier_name(own)) {
+                fields.retain(|name, _| name == "featurecode");
+                let place = Place { account, kind, id };
+                self.change(requester, &Reach::All, place, Edit::Patch, fields, None).await?;
             }
-            let state = if is_present { "existed" } else { "added" };
+            let state = if own.is_some() { "existed" } else { "added" };
             shown.push(json!({ "code": feature.code, "about": feature.about, "state": state }));
         }
         Ok(shown)
@@ -115,15 +119,30 @@ impl Feature {
         all.into_iter().flatten().any(|one| one == self.selects)
     }
 
+    /// The name by which SmartPBX looks for the code. It adds those that it does not find.
+    fn name(&self) -> String {
+        match (self.code, self.setting) {
+            ("*3PLACE", _) => "park_and_retrieve".to_owned(),
+            ("*98MAILBOX", _) => "voicemail[single_mailbox_login]".to_owned(),
+            (_, ("", _)) => self.module.to_owned(),
+            (_, (setting, value)) => format!("{}[{setting}={value}]", self.module),
+        }
+    }
+
+    /// Whether an earlier release has named this callflow.
+    fn has_earlier_name(&self, callflow: &Map<String, Value>) -> bool {
+        let earlier = format!("{}[{}]", self.module, self.setting.1);
+        callflow.get("featurecode").is_some_and(|code| code["name"] == earlier)
+    }
+
     fn callflow(&self) -> Map<String, Value> {
         let (setting, value) = self.setting;
         let data = if setting.is_empty() { json!({}) } else { json!({ setting: value }) };
         let digits: String = self.code.chars().filter(|c| !c.is_ascii_uppercase()).collect();
-        let name = format!("{}[{value}]", self.module);
         let callflow = json!({
             "name": self.about,
             self.list_name(): [self.selects],
-            "featurecode": { "name": name, "number": digits },
+            "featurecode": { "name": self.name(), "number": digits[1..] },
             "flow": { "module": self.module, "data": data, "children": {} },
         });
         callflow.as_object().cloned().unwrap_or_default()

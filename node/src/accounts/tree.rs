@@ -154,6 +154,8 @@ impl Accounts {
         let limits = limits_of_new(data.remove(LIMITS))?;
         self.check_ratedeck_of_new(&requester.caller, parent, &limits).await?;
         let id = self.new_id()?;
+        // Monster UI sends an empty one.
+        data.retain(|name, value| name != "realm" || value != "");
         // The top-level domain `internal` is reserved for private use.
         data.entry("realm").or_insert_with(|| format!("{}.sip.internal", &id[..8]).into());
         let shown = self

@@ -265,8 +265,19 @@ impl AccountRequest {
         self.upload.lock().unwrap_or_else(PoisonError::into_inner).is_some()
     }
 
-    /// The file that the client sends. Accounts take turns, also if the operator uploads for them.
+    /// The file that the client sends, as it is or in base64.
     pub(super) async fn upload(&self, max_bytes: usize) -> Result<Vec<u8>, Failure> {
+        let file = self.upload_as_sent(max_bytes).await?;
+        if self.headers.get(CONTENT_TYPE).is_none_or(|kind| kind != "application/x-base64") {
+            return Ok(file);
+        }
+        // Programs for Kazoo send `data:audio/wav;base64,...`, or only the last part.
+        let text = file.rsplit(|byte| *byte == b',').next().unwrap_or_default();
+        STANDARD.decode(text.trim_ascii()).map_err(|_| malformed("the body must be in base64"))
+    }
+
+    /// The body of an upload. Accounts take turns, also if the operator uploads for them.
+    pub(super) async fn upload_as_sent(&self, max_bytes: usize) -> Result<Vec<u8>, Failure> {
         let request = self.upload.lock().unwrap_or_else(PoisonError::into_inner).take();
         let request = request.ok_or_else(|| malformed("the body must be a file"))?;
         let who = match self.who() {

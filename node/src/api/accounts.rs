@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::account_request::AccountRequest;
+use super::crossbar::derived;
 use super::outcome::{Failure, Success};
 use super::registered::registered_devices;
 use super::state::ApiState;
@@ -268,10 +269,12 @@ async fn create_with_id(
     kind: &'static Type,
     id: Option<&str>,
 ) -> Result<Response, Failure> {
-    let fields = if id.is_some() { request.optional_fields()? } else { request.fields()? };
+    let mut fields = if id.is_some() { request.optional_fields()? } else { request.fields()? };
+    derived::remove(kind, &mut fields);
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (reach, account) = (request.reach()?, request.account());
-    let shown = accounts.create(&requester, reach, account, kind, id, fields).await?;
+    let mut shown = accounts.create(&requester, reach, account, kind, id, fields).await?;
+    derived::add(request, kind, &mut shown.data).await?;
     created(shown)
 }
 
@@ -293,6 +296,7 @@ async fn read_at(request: &AccountRequest, place: Place<'_>) -> Result<Response,
             shown.data["last_problem"] = problem.into();
         }
     }
+    derived::add(request, place.kind, &mut shown.data).await?;
     request.document(shown)
 }
 
@@ -318,9 +322,11 @@ async fn change_at(
     edit: Edit,
 ) -> Result<Response, Failure> {
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let (expected, fields) = (request.expected()?, request.fields()?);
+    let (expected, mut fields) = (request.expected()?, request.fields()?);
+    derived::remove(place.kind, &mut fields);
     let changed = accounts.change(&requester, request.reach()?, place, edit, fields, expected);
-    let changed = changed.await?;
+    let mut changed = changed.await?;
+    derived::add(request, place.kind, &mut changed.data).await?;
     request.document(changed)
 }
 

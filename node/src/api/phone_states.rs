@@ -29,7 +29,7 @@ const ACCOUNTS_AT_ONCE: usize = 16;
 #[derive(Serialize)]
 pub(super) struct PhoneState {
     device_id: String,
-    registered: bool,
+    pub(super) registered: bool,
     switch: Option<String>,
     /// Where the phone is, or was last.
     address: Option<String>,

@@ -231,10 +231,11 @@ pub(super) async fn of_user(request: AccountRequest) -> Result<Response, Failure
     page(&request, search, &owners).await
 }
 
-/// `GET /v2/accounts/{account_id}/cdrs/legs/{interaction_id}`
+/// `GET /v2/accounts/{account_id}/cdrs/legs/{interaction_id}`. The ID of any leg does too.
 pub(super) async fn legs(request: AccountRequest) -> Result<Response, Failure> {
-    let mut search = search_of(&request, false)?;
-    search.terms.insert(0, words::call(request.path.get(4).map_or("", String::as_str)));
+    let id = request.path.get(4).map_or("", String::as_str);
+    let (leg, mut search) = (record(&request, id).await?, search_of(&request, false)?);
+    search.terms.insert(0, words::call(leg.as_ref().map_or(id, |leg| &leg.call)));
     page(&request, search, &owners(&request).await?).await
 }
 
@@ -264,13 +265,18 @@ pub(super) fn of_devices(owners: &Owners, user: &str) -> Vec<Term> {
 pub(super) async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.path.get(3).map_or("", String::as_str);
     let unknown = || Rejection::Unknown(format!("call record {id:?}"));
-    let key: Key = id.parse().map_err(|()| unknown())?;
+    let record = record(&request, id).await?.ok_or_else(unknown)?;
+    Ok(Success::ok(&cdr(&record, &owners(&request).await?))?.into_response())
+}
+
+/// The account's record with this ID.
+async fn record(request: &AccountRequest, id: &str) -> Result<Option<Record>, Failure> {
+    let Ok(key) = id.parse::<Key>() else { return Ok(None) };
     // The place right after it in the list.
     let before = Key { id: format!("{}\0", key.id), ..key.clone() };
-    let search = Search { before, limit: 1, since_ms: key.at_ms, ..search_of(&request, false)? };
+    let search = Search { before, limit: 1, since_ms: key.at_ms, ..search_of(request, false)? };
     let page = request.state.records.page(search).await?;
-    let record = page.records.first().filter(|record| record.key() == key).ok_or_else(unknown)?;
-    Ok(Success::ok(&cdr(record, &owners(&request).await?))?.into_response())
+    Ok(page.records.into_iter().next().filter(|record| record.key() == key))
 }
 
 pub(super) fn search_of(request: &AccountRequest, calls_only: bool) -> Result<Search, Failure> {

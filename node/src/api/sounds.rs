@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use axum::http::header::{ACCEPT_RANGES, CONTENT_RANGE, CONTENT_TYPE, RANGE};
+use axum::http::header::{ACCEPT_RANGES, CONTENT_DISPOSITION, CONTENT_RANGE, CONTENT_TYPE, RANGE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value};
@@ -36,7 +36,9 @@ pub(super) async fn download(
         );
         Failure::new(StatusCode::NOT_FOUND, "no_sound", message)
     })?;
-    Ok(part(&request.headers, sound))
+    let name = document.replace(|sign: char| !sign.is_ascii_alphanumeric(), "-");
+    let name = [(CONTENT_DISPOSITION, format!("attachment; filename=\"{name}.wav\""))];
+    Ok((name, part(&request.headers, sound)).into_response())
 }
 
 fn kind(collection: &str) -> Result<&'static Type, Failure> {

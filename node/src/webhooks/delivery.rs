@@ -15,7 +15,7 @@ use tokio::time::{Instant, timeout};
 
 use super::address::{Reach, connect};
 use super::request::{Secrets, Target, request, target};
-use super::{TAX, tax_answer};
+use super::{ANSWERS, TAX, tax_answer};
 use crate::accounts::webhook_login::URL_PASSWORD;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::{Problem, encrypt};
@@ -87,7 +87,7 @@ impl WebClient {
             }
             return Ok(());
         }
-        let problem = format!("the server answers {status}");
+        let problem = format!("{ANSWERS}{status}");
         Err(match pause {
             Some(pause) => Problem::After(problem, pause),
             None => Problem::Later(problem),

@@ -69,6 +69,9 @@ pub(crate) const HOOKS: [(&str, &str, &str); 10] = [
 /// The private field in which older releases have put the last failures of a webhook.
 pub(crate) const FAILURES: &str = "pvt_failures";
 
+/// How the reason for a failure begins if the server has answered. The status follows.
+pub(crate) const ANSWERS: &str = "the server answers ";
+
 /// Of how many accounts a node remembers which hooks they have. Looking for each event would cost
 /// more than everything else that is done with it.
 const KNOWN_MAX: usize = 10_000;

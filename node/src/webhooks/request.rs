@@ -70,7 +70,10 @@ pub(crate) fn request(
 ) -> Result<Request<Full<Bytes>>, Problem> {
     let custom = webhook.get("custom_data").and_then(Value::as_object);
     let mut content = event.clone();
-    content.extend(custom.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())));
+    // In Kazoo, these two choose the events, and are often `all`.
+    let is_choice = |name: &str| ["action", "type"].contains(&name) && event.contains_key(name);
+    let custom = custom.into_iter().flatten().filter(|(name, _)| !is_choice(name));
+    content.extend(custom.map(|(name, value)| (name.clone(), value.clone())));
     let path = uri.path_and_query().map_or("/", |path| path.as_str());
     let manner = match text(webhook, "hook") {
         // A form cannot hold a list of records.
@@ -154,6 +157,21 @@ mod tests {
         for url in ["", "a.example", "ftp://a.example/", "/x"] {
             assert_eq!(read(url), None, "{url}");
         }
+    }
+
+    #[test]
+    fn an_event_keeps_its_own_type_and_action() {
+        let fields = |value: Value| value.as_object().unwrap().clone();
+        let custom = json!({ "type": "all", "action": "all", "shop": "7" });
+        let webhook = fields(json!({ "http_verb": "get", "custom_data": custom }));
+        let (secrets, uri) = (Secrets { key: None, password: None }, Uri::from_static("/"));
+        let query = |event| {
+            let sent = request(&webhook, &secrets, &uri, "1", &fields(event)).unwrap();
+            sent.uri().query().unwrap().to_owned()
+        };
+        let edited = json!({ "type": "user", "action": "doc_edited" });
+        assert_eq!(query(edited), "action=doc_edited&shop=7&type=user");
+        assert_eq!(query(json!({})), "action=all&shop=7&type=all");
     }
 
     #[tokio::test]

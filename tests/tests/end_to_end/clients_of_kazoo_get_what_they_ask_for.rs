@@ -77,8 +77,11 @@ impl Run {
     }
 
     /// Carries out a check, such as `name=Ann`. `id=?USER` notes a value, `~TEXT` looks for a text
-    /// anywhere, and `len=2` counts.
+    /// anywhere, `!TEXT` must not find it, and `len=2` counts.
     fn check(&mut self, check: &str, answer: &Answer) -> bool {
+        if let Some(text) = check.strip_prefix('!') {
+            return !self.check(&format!("~{text}"), answer);
+        }
         if let Some(text) = check.strip_prefix('~') {
             let text = self.filled(text).replace('_', " ");
             return answer.body.to_string().replace('_', " ").contains(&text);

@@ -160,8 +160,14 @@ async fn parked(request: AccountRequest) -> Result<Response, Failure> {
     let command = format!("valet_info park@{}", text(&account, "realm"));
     let answers = ask_attached(&request.state, &command).await?;
     let places = answers.iter().flat_map(|(_, answer)| places_in(answer));
-    let slots: Map<_, _> =
-        places.map(|(place, uuid)| (place.to_owned(), json!({ "Call-ID": uuid }))).collect();
+    let mut slots = Map::new();
+    for (place, uuid) in places.collect::<Vec<_>>() {
+        // The caller may hang up meanwhile.
+        let caller = channel(&request.state, request.account(), uuid).await.unwrap_or_default();
+        let (name, number) = (caller.caller_id_name, caller.caller_id_number);
+        let slot = json!({ "Call-ID": uuid, "cid_name": name, "cid_number": number });
+        slots.insert(place.to_owned(), slot);
+    }
     Ok(Success::ok(&json!({ "slots": slots }))?.into_response())
 }
 

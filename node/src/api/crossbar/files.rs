@@ -114,7 +114,7 @@ fn sent(Attachment { content_type, data }: Attachment) -> Response {
 /// The file in the body, as it is or as Monster UI sends it: `data:image/png;base64,...`.
 async fn uploaded(request: &AccountRequest) -> Result<Attachment, Failure> {
     // Base64 takes a third more.
-    let body = request.upload(FILE_MAX_BYTES * 4 / 3 + 100).await?;
+    let body = request.upload_as_sent(FILE_MAX_BYTES * 4 / 3 + 100).await?;
     let content_type = request.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let content_type = content_type.unwrap_or_default().split(';').next().unwrap_or_default();
     let file = if content_type == "application/x-base64" {

@@ -11,6 +11,7 @@ mod carriers;
 mod channels;
 mod click_to_call;
 mod connectivity;
+pub(super) mod derived;
 mod files;
 mod lists;
 mod media;

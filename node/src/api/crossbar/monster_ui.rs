@@ -73,6 +73,8 @@ fn shown((name, label): &(&str, &str)) -> Value {
         "name": name,
         "i18n": { "en-US": { "label": label, "description": "" } },
         "tags": [],
+        // A reseller can use it in a customer's account.
+        "masqueradable": true,
         "allowed_users": "all",
         "users": [],
     })

@@ -66,6 +66,7 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .returns(List("Contact")),
         guests_at("hotdesks"),
+        guests_at("users/{id}/hotdesks"),
         // Older programs ask here.
         guests_at("users/hotdesks"),
     ]
@@ -207,13 +208,16 @@ async fn contacts(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&contacts)?.with("page_size", contacts.len()).into_response())
 }
 
-/// `GET /v2/accounts/{account_id}/hotdesks`
+/// `GET /v2/accounts/{account_id}/hotdesks`, and the same for one user.
 async fn hotdesks(request: AccountRequest) -> Result<Response, Failure> {
+    let only = if request.path.len() > 4 { Some(user(&request).await?.0) } else { None };
     let devices = devices(&request).await?;
     let guests = devices.iter().flat_map(|(id, device)| {
         let users = device.get("hotdesk").and_then(|hotdesk| hotdesk.get("users")?.as_object());
         let guests = users.into_iter().flat_map(|users| users.keys());
-        guests.map(move |user| json!({ "id": user, "device_id": id }))
+        let guests = guests.filter(|user| only.is_none_or(|only| only == *user));
+        let name = text(device, "name");
+        guests.map(move |user| json!({ "id": user, "device_id": id, "device_name": name }))
     });
     let guests: Vec<_> = guests.collect();
     Ok(Success::ok(&guests)?.with("page_size", guests.len()).into_response())

@@ -53,6 +53,14 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .returns(Data("Classifier")),
         account_route(
+            GET,
+            &below("carriers_info"),
+            AccountUser,
+            choices,
+            "List what can be chosen for a new number",
+        )
+        .returns(Data("Empty")),
+        account_route(
             Method::POST,
             &below("check"),
             AccountAdmin,
@@ -143,6 +151,16 @@ async fn classify(request: AccountRequest) -> Result<Response, Failure> {
     data["name"] = class.name().into();
     data["number"] = written.into();
     data["e164"] = number.into();
+    Ok(Success::ok(&data)?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/phone_numbers/carriers_info`. fipple buys numbers nowhere.
+async fn choices(_: AccountRequest) -> Result<Response, Failure> {
+    let data = json!({
+        "maximal_prefix_length": 0,
+        "usable_carriers": [],
+        "usable_creation_states": ["in_service"],
+    });
     Ok(Success::ok(&data)?.into_response())
 }
 

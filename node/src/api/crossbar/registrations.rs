@@ -74,8 +74,9 @@ pub(super) fn routes() -> Vec<Route> {
             &below("devices/status"),
             AccountUser,
             status,
-            "List where each phone is registered, or why it is not",
+            "List the phones that are registered, and where",
         )
+        .describe("With `with_unregistered=true`, it also says why each other phone is not.")
         .returns(List("DeviceStatus")),
     ]
 }
@@ -167,6 +168,10 @@ async fn sync(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/accounts/{account_id}/devices/status`
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let (state, devices) = (&request.state, devices(&request).await?);
-    let states = Registrations::ask(state).await.states(state, request.account(), &devices).await;
+    let registrations = Registrations::ask(state).await;
+    let mut states = registrations.states(state, request.account(), &devices).await;
+    // Programs for Kazoo only look who is in the list.
+    let wants_all = request.parameter("with_unregistered") == Some("true");
+    states.retain(|phone| phone.registered || wants_all);
     Ok(Success::ok(&states)?.into_response())
 }

@@ -3,7 +3,7 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::{below, kind};
 use crate::accounts::{Below, Edit, Place, Problems, Query, Reach, Rejection};
@@ -15,7 +15,7 @@ use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
 use crate::limits::UNPAGED_ROWS_MAX;
 use crate::log::{Entry, Kind, MAIL, Search, receiver_of};
-use crate::webhooks::{FAILURES, HOOKS, failures_of, sample};
+use crate::webhooks::{ANSWERS, FAILURES, HOOKS, failures_of, sample};
 
 const GET: Method = Method::GET;
 
@@ -163,8 +163,23 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
             failure
         }));
     }
+    for failure in &mut all {
+        let webhook = failure["hook_id"].as_str().and_then(|id| webhooks.get(id));
+        add_request(failure, webhook);
+    }
     all.sort_by_key(|failure| std::cmp::Reverse(failure["timestamp"].as_u64()));
     log_page(&request, &all, page.next, &page.unanswered)
+}
+
+/// Adds what Monster UI shows of a failed request. The webhook may have been deleted.
+fn add_request(failure: &mut Value, webhook: Option<&Map<String, Value>>) {
+    let setting = |name: &str| webhook.and_then(|webhook| webhook.get(name)).cloned();
+    failure["method"] = setting("http_verb").unwrap_or_else(|| "post".into());
+    failure["uri"] = setting("uri").unwrap_or_else(|| "".into());
+    let status = failure["reason"].as_str().and_then(|reason| reason.strip_prefix(ANSWERS));
+    if let Some(code) = status.and_then(|status| status.split(' ').next()) {
+        failure["resp_status_code"] = code.into();
+    }
 }
 
 /// A failure that the log has, as Crossbar shows it. None if it is not about a webhook.
@@ -179,4 +194,19 @@ fn shown(attempt: &Entry) -> Option<Value> {
         "reason": of("reason"),
         "given_up": of("given_up"),
     }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_has_its_method_and_status_even_without_its_webhook() {
+        let mut failure = json!({ "reason": format!("{ANSWERS}502 Bad Gateway") });
+        add_request(&mut failure, json!({ "http_verb": "get" }).as_object());
+        assert!(failure["method"] == "get" && failure["resp_status_code"] == "502", "{failure}");
+        let mut failure = json!({ "reason": "timed out" });
+        add_request(&mut failure, None);
+        assert_eq!(failure, json!({ "reason": "timed out", "method": "post", "uri": "" }));
+    }
 }

@@ -1,0 +1,114 @@
+//! Fields that Kazoo adds to a document when it shows it. Its programs read them, and send them
+//! back when they save. No node stores them.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Map, Value, json};
+
+use super::{kind, text};
+use crate::accounts::Reach;
+use crate::accounts::types::Type;
+use crate::api::account_request::AccountRequest;
+use crate::api::outcome::Failure;
+use crate::documents::TYPE_INDEX;
+
+type Fields = Map<String, Value>;
+
+/// The length of the IDs that fipple and Kazoo make.
+const ID_BYTES: usize = 32;
+
+/// How many documents of a callflow are named. Each is a read, and no chart has more steps.
+const NAMED_MAX: usize = 1_000;
+
+/// Adds them to a document of the request's account, unless it has such a field itself.
+pub(in crate::api) async fn add(
+    request: &AccountRequest,
+    of: &Type,
+    document: &mut Value,
+) -> Result<(), Failure> {
+    let Some(fields) = document.as_object_mut() else { return Ok(()) };
+    let has = |name: &str| fields.get(name).is_some_and(|own| *own != json!([]));
+    match of.name {
+        "callflow" if !has("metadata") && *request.reach()? == Reach::All => {
+            let names = names_in(request, fields.get("flow").unwrap_or(&Value::Null)).await?;
+            fields.insert("metadata".to_owned(), names.into());
+        }
+        "directory" if !has("users") => {
+            let users = users_in(request, text(fields, "id")).await?;
+            fields.insert("users".to_owned(), users.into());
+        }
+        "conference" => add_lists(fields),
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Removes what [`add`] has added from a document that a program sends.
+pub(in crate::api) fn remove(of: &Type, fields: &mut Fields) {
+    fields.retain(|name, value| match (of.name, name.as_str(), &*value) {
+        ("callflow", "metadata", Value::Object(all)) => {
+            !all.values().all(|one| one.get(TYPE_INDEX).is_some())
+        }
+        ("directory", "users", Value::Array(all)) => !all.iter().any(Value::is_object),
+        _ => true,
+    });
+}
+
+/// Everything in a flow that may be an ID. Time rules have theirs as the names of children.
+fn gather<'a>(flow: &'a Value, ids: &mut BTreeSet<&'a str>) {
+    match flow {
+        Value::String(word) if word.len() == ID_BYTES => _ = ids.insert(word),
+        Value::Array(all) => all.iter().for_each(|one| gather(one, ids)),
+        Value::Object(all) => {
+            ids.extend(all.get("id").and_then(Value::as_str));
+            ids.extend(all.keys().map(String::as_str).filter(|name| name.len() == ID_BYTES));
+            all.values().for_each(|one| gather(one, ids));
+        }
+        _ => {}
+    }
+}
+
+/// What a chart shows for each document in a flow.
+async fn names_in(request: &AccountRequest, flow: &Value) -> Result<Fields, Failure> {
+    let (mut ids, mut names) = (BTreeSet::new(), Fields::new());
+    gather(flow, &mut ids);
+    let database = format!("account.{}", request.account());
+    for id in ids.into_iter().take(NAMED_MAX) {
+        // A tone or a URL is no ID.
+        let Ok(Some(entry)) = request.state.documents.get(&database, id).await else { continue };
+        let fields = entry.fields();
+        let name = match text(&fields, TYPE_INDEX) {
+            "user" => format!("{} {}", text(&fields, "first_name"), text(&fields, "last_name")),
+            _ => text(&fields, "name").to_owned(),
+        };
+        let mut about = json!({ "name": name.trim(), TYPE_INDEX: text(&fields, TYPE_INDEX) });
+        if let Some(numbers) = fields.get("numbers") {
+            about["numbers"] = numbers.clone();
+        }
+        names.insert(id.to_owned(), about);
+    }
+    Ok(names)
+}
+
+/// Each user says himself in which directories he is.
+async fn users_in(request: &AccountRequest, directory: &str) -> Result<Vec<Value>, Failure> {
+    let (accounts, account) = (&request.state.accounts, request.account());
+    let users = accounts.all_of(request.reach()?, account, kind("users")?).await?;
+    let listed = users.iter().filter_map(|(id, user)| {
+        let callflow = user.get("directories")?.get(directory)?;
+        Some(json!({ "user_id": id, "callflow_id": callflow }))
+    });
+    Ok(listed.collect())
+}
+
+/// Monster UI leaves out empty lists when it saves, and expects them back.
+fn add_lists(conference: &mut Fields) {
+    conference.entry("conference_numbers").or_insert_with(|| json!([]));
+    for side in ["member", "moderator"] {
+        if let Value::Object(side) = conference.entry(side).or_insert_with(|| json!({})) {
+            for list in ["numbers", "pins"] {
+                side.entry(list).or_insert_with(|| json!([]));
+            }
+        }
+    }
+}
