@@ -167,7 +167,8 @@ impl Conversation {
         loop {
             let (text, hangup) = {
                 let mut state = self.stream.state();
-                let mark = state.playout.reached_mark().map(|name| writer.mark(&name));
+                let mark = if state.marks_wait { None } else { state.playout.reached_mark() };
+                let mark = mark.map(|name| writer.mark(&name));
                 let text = mark.or_else(|| {
                     Some(match state.events.pop_front()? {
                         Event::Sound(track, at_ms, sound) => {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::io::IoSliceMut;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -49,6 +50,11 @@ const WAITING_MAX_BYTES: usize = 256 << 20;
 /// After this time without a packet, the program gets silence. A caller who holds the call sends
 /// nothing, and speech services give up then.
 const FILLS_AFTER_MS: u64 = 200;
+
+/// While the switch has sent no sound for so long, it may have given up on this node, and the
+/// caller may hear nothing. So marks wait. After the end of that time, the switch would have
+/// reached another node: this phone sends no silence, and marks never wait again.
+const DOUBTS_MS: Range<u64> = 60..2_500;
 
 /// After a longer pause of the machine, the ticks that were missed are not made up for.
 const CATCHES_UP: Duration = Duration::from_millis(200);
@@ -102,6 +108,8 @@ struct Line {
     /// The track that it brings, if the program only listens.
     listens_to: Option<Track>,
     heard_ms: u64,
+    /// Whether its sound has ever paused for longer than [`DOUBTS_MS`].
+    pauses: bool,
 }
 
 /// An INVITE whose ticket has been opened.
@@ -230,7 +238,7 @@ impl Endpoint {
         for address in [leg.sound_address, leg.offered_address] {
             self.by_sound_address.insert(address, self.last_number);
         }
-        let line = Line { call_id, leg, stream, listens_to, heard_ms: now_ms };
+        let line = Line { call_id, leg, stream, listens_to, heard_ms: now_ms, pauses: false };
         self.lines.insert(self.last_number, line);
         Ok(())
     }
@@ -283,7 +291,9 @@ impl Line {
         if now_ms >= self.heard_ms + FILLS_AFTER_MS {
             stream.tell(Event::Sound(self.track(), now_ms, SILENCE.to_vec()));
         }
-        let mut state = stream.state();
+        let (mut state, quiet_ms) = (stream.state(), now_ms.saturating_sub(self.heard_ms));
+        self.pauses |= quiet_ms >= DOUBTS_MS.end;
+        state.marks_wait = !self.pauses && DOUBTS_MS.contains(&quiet_ms);
         let is_over = |latest| state.playout.is_silent() || Instant::now() >= latest;
         let end = match (state.hangup, &state.ending) {
             (Some(Hangup::Moved), _) => Some((Cause::Moved, String::new())),

@@ -50,6 +50,8 @@ pub(super) struct Ending {
 #[derive(Debug, Default)]
 pub(super) struct State {
     pub(super) playout: Playout,
+    /// Whether the caller may not have heard what was played lately.
+    pub(super) marks_wait: bool,
     pub(super) events: VecDeque<Event>,
     pub(super) ending: Option<Ending>,
     /// Set when the first leg has ended.
