@@ -31,7 +31,7 @@ const FORM_MAX_BYTES: usize = 1_024;
 pub(super) fn routes() -> Vec<Route> {
     let path = "/2010-04-01/Accounts/{account_sid}/Calls/{call_sid}";
     vec![
-        route(Method::POST, path, end_call, "End a call, as programs for Twilio do")
+        route(Method::POST, path, end_call, "End a call (Twilio-compatible)")
             .describe(
                 "`call_sid` ends with `.json`. Takes the form `Status=completed`, and Basic \
                  authentication with the account's SID and one of its API keys.",

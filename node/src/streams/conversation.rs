@@ -245,7 +245,7 @@ impl Conversation {
             ));
         } else if summary.len() > SUMMARY_MAX_BYTES {
             return Err(format!(
-                "Cannot hand over: a summary has {SUMMARY_MAX_BYTES} bytes at most."
+                "Cannot hand over: the summary is over {SUMMARY_MAX_BYTES} bytes long."
             ));
         } else if summary.is_empty() {
             return Ok(format!("X-fipple-to: {to}\r\n"));

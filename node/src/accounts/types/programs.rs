@@ -61,7 +61,7 @@ static CALL_BUTTON_FIELDS: [Field; 4] = [
 pub(super) const CALL_BUTTONS: Type = kind(
     ("call_button", "call_buttons"),
     ("a call button", "call buttons"),
-    "A button with which visitors of a web page call from their browser",
+    "A button that lets visitors call from a web page",
     &CALL_BUTTON_FIELDS,
     &["name", "numbers", "enabled"],
 );

@@ -34,7 +34,7 @@ pub(super) fn routes() -> Vec<Route> {
         .returns(Data("BrowserLogin"))
         .errors(&[409]),
         account_route(Method::POST, visit, Open, begin_visit, "Get a login for a call button")
-            .describe("Any web page can ask. It is valid for ten minutes, and one call at a time.")
+            .describe("Needs no token. The login lasts ten minutes and allows one call at a time.")
             .returns(Data("BrowserLogin"))
             .errors(&[404, 409]),
     ]

@@ -72,7 +72,7 @@ pub(super) fn install(conf: &Path, web: &Checked) -> Result<Vec<String>, Error> 
             let profile = packed!("visitors.xml").text().replace(EXAMPLE_NAME, name);
             disk.put(&conf.join(DIALPLAN), Present::Replace, &packed!("visits.xml").text(), None)?;
             disk.put(&conf.join(PROFILE), Present::Replace, &profile, None)?;
-            disk.report.push(format!("Browsers call {name} at the TCP ports 7443 and 7444."));
+            disk.report.push(format!("Browsers connect to {name} on TCP ports 7443 and 7444."));
             if web.pem.is_none() && known.is_none() {
                 let advice = "They refuse FreeSWITCH's own certificate: name one with \
                               --web-certificate and --web-key.";
