@@ -249,6 +249,8 @@ impl Node {
             cluster: cluster.clone(),
             log: log.clone(),
         };
+        #[cfg(feature = "webhooks")]
+        router.ask_through(WebClient::new(outbox.clone()));
         #[cfg(feature = "streams")]
         if let Some(port) = port {
             let endpoint = Endpoint::new(port, outbox.clone(), &mut registry);

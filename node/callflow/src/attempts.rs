@@ -6,6 +6,7 @@ use crate::carriers::{is_final, is_refused_by_carrier};
 use crate::dial::Bridge;
 use crate::engine::{Move, Turn};
 use crate::phones::{Member, Ringing, ringing};
+use crate::privacy::Privacy;
 use crate::trail::Trail;
 
 /// Whom to call, and how.
@@ -104,10 +105,10 @@ impl Attempts {
     }
 
     fn bridge(&self, turn: &Turn<'_>, ringing: Ringing) -> Bridge {
-        let hidden = Caller { name: "Anonymous".to_owned(), number: "anonymous".to_owned() };
+        let privacy = if self.hides_caller { Privacy::FULL } else { Privacy::of_call(turn) };
         Bridge {
             legs: ringing.legs,
-            caller: if self.hides_caller { hidden } else { Caller::inside(turn) },
+            caller: privacy.hide(Caller::inside(turn)),
             ringback: self.ringback.clone(),
             hears_network: false,
             fails_on_reject: self.fails_on_reject,

@@ -17,9 +17,11 @@ mod modules;
 mod music;
 pub mod number;
 mod phones;
+mod privacy;
 mod recording;
 mod routing;
 mod sound;
+mod speech;
 mod spoken;
 mod stream;
 mod text;
@@ -39,10 +41,13 @@ pub use cause::is_cause;
 pub use flow::{FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, Flow, InvalidFlow, STEP_MAX_BYTES, Step};
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
-    FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change, queue_name, room_name,
+    FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change, has_conference_number,
+    queue_name, room_name,
 };
+pub use privacy::Privacy;
 pub use recording::queue_recording;
 pub use routing::{Routing, Selected, pattern};
+pub use speech::SPEECH_MAX;
 pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};
 pub use time::{GREGORIAN_1970_S, is_date, is_timezone, local_time, rule_applies, system_timezone};
 pub use users::{lamp, presence_id, user_of};

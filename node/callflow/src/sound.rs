@@ -1,11 +1,12 @@
 //! Sounds that a callflow can play: the account's media, tones, and fipple's own prompts.
 
 use crate::engine::{Fields, Turn, Wanted, object, text};
+use crate::speech::speech;
 use crate::text::{is_plain, is_word};
 
 /// fipple's prompts, by Kazoo's names for them, each with the files of FreeSWITCH's own sounds that
 /// say it. An account can replace a prompt by a media with this `prompt_id`.
-const PROMPTS: [(&str, &str); 74] = [
+const PROMPTS: [(&str, &str); 75] = [
     ("agent-logged_in", "ivr/ivr-you_are_now_logged_in.wav"),
     ("agent-logged_out", "ivr/ivr-you_are_now_logged_out.wav"),
     ("agent-not_call_center_agent", "ivr/ivr-not_have_permission.wav"),
@@ -17,6 +18,7 @@ const PROMPTS: [(&str, &str); 74] = [
     ("cf-not_available", "ivr/ivr-not_have_permission.wav"),
     ("cf-now_forwarded_to", "ivr/ivr-call_forwarding_has_been_set.wav"),
     ("conf-bad_pin", "conference/conf-bad-pin.wav"),
+    ("conf-enter_conf_number", "conference/conf-enter_conf_number.wav"),
     ("conf-enter_conf_pin", "conference/conf-enter_conf_pin.wav"),
     (
         "dir-confirm_menu",
@@ -146,7 +148,13 @@ pub(crate) fn sound(turn: &Turn<'_>, id: &str) -> Option<String> {
     let media = turn.document(id)?;
     // A media that replaces a prompt plays that prompt until somebody records it.
     let stock = || Some(stock_files(text(media, "prompt_id"))).filter(|files| !files.is_empty());
-    recording(turn, media).or_else(|| Some(playlist(&stock()?)))
+    spoken(turn, media).or_else(|| recording(turn, media)).or_else(|| Some(playlist(&stock()?)))
+}
+
+/// The speech of a media whose source is a text. It may still have an earlier recording.
+fn spoken(turn: &Turn<'_>, media: &Fields) -> Option<String> {
+    let tts = object(media, "tts").filter(|_| text(media, "media_source") == "tts")?;
+    speech(turn, text(tts, "text"), text(tts, "voice"))
 }
 
 /// The file with the recording of a document: the original, or a copy that the node puts on the
@@ -186,7 +194,9 @@ pub(crate) fn folder(turn: &Turn<'_>) -> Option<String> {
 /// The files of a prompt.
 pub(crate) fn prompt(turn: &Turn<'_>, name: &str) -> Vec<String> {
     let own = turn.look(Wanted::Prompt(name.to_owned())).first();
-    if let Some(own) = own.and_then(|(_, media)| recording(turn, media)) {
+    if let Some(own) =
+        own.and_then(|(_, media)| spoken(turn, media).or_else(|| recording(turn, media)))
+    {
         return vec![own];
     }
     stock_files(name)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use fipple_callflow::carrier_problems;
-use fipple_callflow::engine::silent_member;
+use fipple_callflow::engine::useless_step;
 use fipple_crdt::{Entry, Revision, Write};
 use serde_json::{Map, Value, json};
 
@@ -22,6 +22,7 @@ use super::{
 };
 use crate::Error;
 use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, redacted};
+use crate::webhooks::webhook_problem;
 
 /// How many documents a list reads at a time. This takes less than a millisecond, so that calls do
 /// not have to wait longer.
@@ -481,9 +482,9 @@ fn check(
     let [before, after] = [before, after].map(|fields| redacted(Value::Object(fields.clone())));
     let Some(shown) = after.as_object() else { return Ok(()) };
     let problems = validate(kind.fields, shown).only_new(Some([&before, &after])).or_none();
-    let silent = || {
-        let had = silent_members(&before["flow"]);
-        let new = silent_members(&after["flow"]).into_iter().find(|why| !had.contains(why))?;
+    let useless = || {
+        let had = useless_steps(&before["flow"]);
+        let new = useless_steps(&after["flow"]).into_iter().find(|why| !had.contains(why))?;
         Some(Problems::one("flow", "invalid", new)).filter(|_| kind.name == CALLFLOW)
     };
     let ignored = || {
@@ -492,17 +493,23 @@ fn check(
         let (field, why) = carrier_problems(shown).into_iter().find(|one| !had.contains(one))?;
         Some(Problems::one(field, "invalid", why))
     };
+    let unheard = || {
+        let (field, why) = webhook_problem(&before, &after).filter(|_| kind.name == "webhook")?;
+        Some(Problems::one(field, "invalid", why))
+    };
     problems
-        .or_else(silent)
+        .or_else(unheard)
+        .or_else(useless)
         .or_else(ignored)
         .map_or(Ok(()), |problems| Err(Rejection::Invalid(problems)))
 }
 
-/// Why members of the groups in a flow can never ring.
-fn silent_members(step: &Value) -> Vec<String> {
-    let own = step["data"].as_object().and_then(silent_member);
+/// Why steps of a flow can never work.
+fn useless_steps(step: &Value) -> Vec<String> {
+    let module = step["module"].as_str().unwrap_or_default();
+    let own = step["data"].as_object().and_then(|data| useless_step(module, data));
     let children = step["children"].as_object().into_iter().flat_map(Map::values);
-    own.into_iter().chain(children.flat_map(silent_members)).collect()
+    own.into_iter().chain(children.flat_map(useless_steps)).collect()
 }
 
 /// The fields whose values only one document can have: the kinds that do not declare them would

@@ -22,7 +22,7 @@ pub struct Query {
     /// The first ID of the page.
     pub start_key: Option<String>,
     /// Whether the list has whole documents instead of summaries.
-    pub(super) is_full: bool,
+    pub(crate) is_full: bool,
     pub(super) filters: Vec<Filter>,
 }
 

@@ -1,11 +1,13 @@
 //! Phone numbers in requests: how people write them, and who may add them.
 
 use fipple_callflow::number::normalized;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::collections::LIST_BATCH_ROWS;
 use super::types::CALLFLOW;
-use super::{Accounts, Caller, DATABASE, Place, Problems, Rejection, database_of, text_in};
+use super::{
+    Accounts, Caller, DATABASE, Place, Problems, Reach, Rejection, Requester, database_of, text_in,
+};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
 use crate::emergency;
@@ -80,6 +82,36 @@ impl Accounts {
     pub(crate) async fn is_free(&self, number: &str) -> Result<bool, Error> {
         let owners = self.documents().claimants("phone_number", "", number).await?;
         Ok(is_number(number) && owners.is_empty())
+    }
+
+    /// Moves a number here from another account that the caller may work in. Does nothing if there
+    /// is none: the caller does not learn who else has the number.
+    pub(crate) async fn fetch_number(
+        &self,
+        requester: &Requester,
+        to: Place<'_>,
+    ) -> Result<(), Error> {
+        let owners = self.documents().claimants("phone_number", "", to.id).await?;
+        let owner = owners.first().and_then(|owner| owner.database.strip_prefix(DATABASE));
+        let Some(account) = owner.filter(|owner| *owner != to.account) else { return Ok(()) };
+        if !matches!(self.reach(&requester.caller, account).await, Ok(Reach::All)) {
+            return Ok(());
+        }
+        if self.has_callflow(account, to.id).await? {
+            let why = "a callflow of its account uses this number: remove it there first";
+            return Err(Rejection::Invalid(Problems::one("id", "forbidden", why)).into());
+        }
+        self.check_quantity(to.account, to.kind).await?;
+        let from = Place { account, ..to };
+        let (fields, private) =
+            (self.stored(&Reach::All, from).await?, json!({ "pvt_number": to.id }));
+        // A number is in one account at a time.
+        self.delete(requester, &Reach::All, from, None).await?;
+        let moved = self.create_at(requester, to, fields.clone(), private.clone()).await;
+        if moved.is_err() {
+            self.create_at(requester, from, fields, private).await?;
+        }
+        moved.map(drop)
     }
 
     /// Whether a call flow of the account has exactly this number. Patterns do not count.

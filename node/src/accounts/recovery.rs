@@ -69,6 +69,23 @@ impl Accounts {
         {
             return Ok(false);
         }
+        self.add_link(account, json!({ "user": user.document, "ui_url": request.ui_url })).await?;
+        Ok(true)
+    }
+
+    /// Sends a new user a link to choose his password.
+    pub(crate) async fn welcome(
+        &self,
+        account: &str,
+        user: &str,
+        ui_url: &str,
+    ) -> Result<(), Error> {
+        self.add_link(account, json!({ "user": user, "ui_url": ui_url, "is_new": true })).await
+    }
+
+    /// Writes the document of a link, with these further fields.
+    async fn add_link(&self, account: &str, about: Value) -> Result<(), Error> {
+        let (database, documents) = (database_of(account), self.documents());
         let now_s = self.now_ms()? / 1_000;
         let links = documents.find_entries(&database, TYPE_INDEX, RECOVERY, None, LINKS_MAX);
         let links: BTreeMap<String, u64> = links
@@ -88,16 +105,13 @@ impl Accounts {
             TYPE_INDEX: RECOVERY,
             NOTIFY_INDEX: RECOVERY,
             "timestamp": now_s + GREGORIAN_S,
-            "user": user.document,
             "expires_s": now_s + VALID_S,
-            "ui_url": request.ui_url,
             // Encrypted, as everything with this name is, and deleted when it was sent.
             "secret": link,
         });
-        let fields = fields.as_object().cloned().unwrap_or_default();
-        let create = Write::new(database, document_of(&secret), Edit::Create(fields));
-        documents.write(create).await?;
-        Ok(true)
+        let fields = [fields, about].into_iter().filter_map(|part| part.as_object().cloned());
+        let create = Edit::Create(fields.flatten().collect());
+        documents.write(Write::new(database, document_of(&secret), create)).await.map(drop)
     }
 
     /// Logs somebody in with the end of a link. The user then has to choose a new password.

@@ -14,8 +14,10 @@ struct Feature {
     /// What selects the callflow: a number, or a regular expression.
     selects: &'static str,
     module: &'static str,
-    /// The module's setting `action` or `type`, if it needs one.
+    /// The module's setting, if it needs one.
     setting: (&'static str, &'static str),
+    /// What SmartPBX calls it, unless that follows from the module and its setting.
+    name: Option<&'static str>,
 }
 
 const fn feature(
@@ -24,30 +26,48 @@ const fn feature(
     module: &'static str,
     setting: (&'static str, &'static str),
 ) -> Feature {
-    Feature { code, about, selects, module, setting }
+    Feature { code, about, selects, module, setting, name: None }
 }
 
-/// The codes that Kazoo uses, and `**` for pickup, as many phones have it on a key.
-const FEATURES: [Feature; 18] = [
+/// The codes that Kazoo uses, but `**` is for pickup, as many phones have it on a key.
+const FEATURES: [Feature; 24] = [
     feature(("*0EXT", r"^\*0(\d+)$"), "speak to an extension", "intercom", ("", "")),
     feature(
         ("**EXT", r"^\*\*(\d+)$"),
         "take the call that rings at an extension",
         "group_pickup_feature",
         ("type", "extension"),
-    ),
+    )
+    .named("directed_ext_pickup"),
     feature(
         ("*3PLACE", r"^\*3(\d*)$"),
         "park a caller, or talk to the one who is parked there",
         "park",
         ("action", "auto"),
-    ),
+    )
+    .named("park_and_retrieve"),
+    feature(("*4", "*4"), "park a caller at a free place", "park", ("action", "park"))
+        .named("valet"),
+    feature(
+        ("*5PLACE", r"^\*5(\d*)$"),
+        "talk to the caller who is parked there",
+        "park",
+        ("action", "retrieve"),
+    )
+    .named("retrieve"),
     feature(("*11", "*11"), "log in at this phone", "hotdesk", ("action", "login")),
     feature(("*12", "*12"), "log out", "hotdesk", ("action", "logout")),
+    feature(("*13", "*13"), "log in or out", "hotdesk", ("action", "toggle")),
     feature(("*20", "*20"), "agents: take calls", "acdc_agent", ("action", "login")),
     feature(("*21", "*21"), "agents: take no more calls", "acdc_agent", ("action", "logout")),
     feature(("*22", "*22"), "agents: take a break", "acdc_agent", ("action", "pause")),
     feature(("*23", "*23"), "agents: end the break", "acdc_agent", ("action", "resume")),
+    feature(
+        ("*67NUMBER", r"^\*67(\d+)$"),
+        "call without showing your number",
+        "privacy",
+        ("mode", "full"),
+    ),
     feature(
         ("*72NUMBER", r"^\*72(\d*)$"),
         "forward your calls",
@@ -61,6 +81,12 @@ const FEATURES: [Feature; 18] = [
         "call_forward",
         ("action", "update"),
     ),
+    feature(
+        ("*75NUMBER", r"^\*75(\d*)$"),
+        "forwarding: on or off",
+        "call_forward",
+        ("action", "toggle"),
+    ),
     feature(("*76", "*76"), "do not disturb: on or off", "do_not_disturb", ("action", "toggle")),
     feature(("*77", "*77"), "record a greeting", "record_greeting", ("", "")),
     feature(("*78", "*78"), "do not disturb: on", "do_not_disturb", ("action", "activate")),
@@ -71,11 +97,19 @@ const FEATURES: [Feature; 18] = [
         "listen to another mailbox",
         "voicemail",
         ("action", "check"),
-    ),
+    )
+    .named("voicemail[single_mailbox_login]"),
+    feature(
+        ("*99MAILBOX", r"^\*99(\d+)$"),
+        "leave a message in a mailbox",
+        "voicemail",
+        ("action", "compose"),
+    )
+    .named(r#"voicemail[action="direct"]"#),
 ];
 
 impl Accounts {
-    /// Adds the codes that the account does not have, and lists all.
+    /// Adds the features that the account does not have, and lists all with the account's codes.
     ///
     /// # Errors
     /// [`Rejection`], or if the documents cannot be written.
@@ -88,23 +122,46 @@ impl Accounts {
         let present = self.all_of(&Reach::All, account, kind).await?;
         let mut shown = Vec::new();
         for feature in &FEATURES {
-            let own = present.iter().find(|(_, callflow)| feature.selected_by(callflow));
+            let named =
+                present.values().find(|callflow| *label(callflow, "name") == feature.name());
+            let holder = present.iter().find(|(_, callflow)| feature.selected_by(callflow));
+            let (mut code, mut state) = (feature.code.to_owned(), "existed");
             let mut fields = feature.callflow();
-            if own.is_none() {
-                self.create(requester, &Reach::All, account, kind, None, fields).await?;
-            } else if let Some((id, _)) = own.filter(|(_, own)| feature.has_earlier_name(own)) {
-                fields.retain(|name, _| name == "featurecode");
-                let place = Place { account, kind, id };
-                self.change(requester, &Reach::All, place, Edit::Patch, fields, None).await?;
+            match (named, holder) {
+                (Some(named), _) => code = feature.code_in(named),
+                (None, None) => {
+                    self.create(requester, &Reach::All, account, kind, None, fields).await?;
+                    state = "added";
+                }
+                // An earlier release has given it another name.
+                (None, Some((id, own))) if first_step(own) == first_step(&fields) => {
+                    fields.retain(|name, _| name == "featurecode");
+                    let place = Place { account, kind, id };
+                    self.change(requester, &Reach::All, place, Edit::Patch, fields, None).await?;
+                }
+                (None, Some(_)) => {}
             }
-            let state = if own.is_some() { "existed" } else { "added" };
-            shown.push(json!({ "code": feature.code, "about": feature.about, "state": state }));
+            shown.push(json!({ "code": code, "about": feature.about, "state": state }));
         }
         Ok(shown)
     }
 }
 
+/// The `name` or the `number` that SmartPBX reads in the callflow of a code.
+fn label<'a>(callflow: &'a Map<String, Value>, part: &str) -> &'a Value {
+    callflow.get("featurecode").map_or(&Value::Null, |label| &label[part])
+}
+
+/// The module and the settings with which a callflow begins.
+fn first_step(callflow: &Map<String, Value>) -> Option<(&Value, &Value)> {
+    callflow.get("flow").map(|flow| (&flow["module"], &flow["data"]))
+}
+
 impl Feature {
+    const fn named(self, name: &'static str) -> Self {
+        Self { name: Some(name), ..self }
+    }
+
     fn is_pattern(&self) -> bool {
         self.selects.starts_with('^')
     }
@@ -113,36 +170,43 @@ impl Feature {
         if self.is_pattern() { "patterns" } else { "numbers" }
     }
 
+    /// What people dial after the star, and the word for what follows it.
+    fn parts(&self) -> (&'static str, &'static str) {
+        let code = &self.code[1..];
+        code.split_at(code.find(char::is_uppercase).unwrap_or(code.len()))
+    }
+
     /// Whether a callflow of the account has the code.
     fn selected_by(&self, callflow: &Map<String, Value>) -> bool {
         let all = callflow.get(self.list_name()).and_then(Value::as_array);
-        all.into_iter().flatten().any(|one| one == self.selects)
+        *label(callflow, "number") == self.parts().0
+            || all.into_iter().flatten().any(|one| one == self.selects)
+    }
+
+    /// What people dial in an account that has this callflow for it.
+    fn code_in(&self, callflow: &Map<String, Value>) -> String {
+        let (usual, rest) = self.parts();
+        let patterns = callflow.get("patterns").filter(|patterns| **patterns != json!([]));
+        let number = label(callflow, "number").as_str().unwrap_or(usual);
+        format!("*{number}{}", if patterns.is_some() { rest } else { "" })
     }
 
     /// The name by which SmartPBX looks for the code. It adds those that it does not find.
     fn name(&self) -> String {
-        match (self.code, self.setting) {
-            ("*3PLACE", _) => "park_and_retrieve".to_owned(),
-            ("*98MAILBOX", _) => "voicemail[single_mailbox_login]".to_owned(),
-            (_, ("", _)) => self.module.to_owned(),
-            (_, (setting, value)) => format!("{}[{setting}={value}]", self.module),
+        match (self.name, self.setting) {
+            (Some(name), _) => name.to_owned(),
+            (None, ("", _)) => self.module.to_owned(),
+            (None, (setting, value)) => format!("{}[{setting}={value}]", self.module),
         }
-    }
-
-    /// Whether an earlier release has named this callflow.
-    fn has_earlier_name(&self, callflow: &Map<String, Value>) -> bool {
-        let earlier = format!("{}[{}]", self.module, self.setting.1);
-        callflow.get("featurecode").is_some_and(|code| code["name"] == earlier)
     }
 
     fn callflow(&self) -> Map<String, Value> {
         let (setting, value) = self.setting;
         let data = if setting.is_empty() { json!({}) } else { json!({ setting: value }) };
-        let digits: String = self.code.chars().filter(|c| !c.is_ascii_uppercase()).collect();
         let callflow = json!({
             "name": self.about,
             self.list_name(): [self.selects],
-            "featurecode": { "name": self.name(), "number": digits[1..] },
+            "featurecode": { "name": self.name(), "number": self.parts().0 },
             "flow": { "module": self.module, "data": data, "children": {} },
         });
         callflow.as_object().cloned().unwrap_or_default()

@@ -45,13 +45,15 @@ impl Problems {
         Value::Object(self.0.clone())
     }
 
-    /// Leaves out the values that have no effect but are not new. Without `change`, none is new.
+    /// Leaves out what a change has not caused, so that an imported document with a wrong field can
+    /// still be edited. Without `change`, it leaves out the values that only have no effect.
     pub(super) fn only_new(mut self, change: Option<[&Value; 2]>) -> Self {
         self.0.retain(|path, rules| {
             let pointer = format!("/{}", path.replace('.', "/"));
-            let is_new =
-                |[before, after]: [&Value; 2]| before.pointer(&pointer) != after.pointer(&pointer);
-            rules.get(UNUSABLE).is_none() || change.is_some_and(is_new)
+            let is_new = |[before, after]: [&Value; 2]| {
+                *before == json!({}) || before.pointer(&pointer) != after.pointer(&pointer)
+            };
+            change.map_or_else(|| rules.get(UNUSABLE).is_none(), is_new)
         });
         self
     }

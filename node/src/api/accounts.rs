@@ -8,7 +8,8 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::account_request::AccountRequest;
-use super::crossbar::derived;
+use super::crossbar::recovery::Welcome;
+use super::crossbar::{derived, secrets, speech};
 use super::outcome::{Failure, Success};
 use super::registered::registered_devices;
 use super::state::ApiState;
@@ -235,6 +236,12 @@ pub(super) async fn list(
             device["registered"] = registered.contains(id).into();
         }
     }
+    // A client may send whole documents back.
+    if kind.name == "vmbox" && !query.is_full {
+        for mailbox in &mut page.entries {
+            derived::count_messages(&request, mailbox).await?;
+        }
+    }
     request.page(&page)
 }
 
@@ -271,9 +278,14 @@ async fn create_with_id(
 ) -> Result<Response, Failure> {
     let mut fields = if id.is_some() { request.optional_fields()? } else { request.fields()? };
     derived::remove(kind, &mut fields);
+    speech::check(&request.state, &fields).await?;
+    let welcome = Welcome::wanted(request, kind, &mut fields).await?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (reach, account) = (request.reach()?, request.account());
     let mut shown = accounts.create(&requester, reach, account, kind, id, fields).await?;
+    if let Some(welcome) = welcome {
+        welcome.send(request, &shown.data).await?;
+    }
     derived::add(request, kind, &mut shown.data).await?;
     created(shown)
 }
@@ -324,6 +336,8 @@ async fn change_at(
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (expected, mut fields) = (request.expected()?, request.fields()?);
     derived::remove(place.kind, &mut fields);
+    speech::check(&request.state, &fields).await?;
+    let fields = secrets::hide_unchanged(request, place, fields).await?;
     let changed = accounts.change(&requester, request.reach()?, place, edit, fields, expected);
     let mut changed = changed.await?;
     derived::add(request, place.kind, &mut changed.data).await?;

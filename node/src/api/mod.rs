@@ -16,6 +16,8 @@ mod allowed_addresses;
 mod authentication;
 mod backup;
 pub(crate) mod belonging;
+#[cfg(feature = "websocket")]
+mod blackhole;
 pub(crate) mod body;
 mod calls;
 mod channels;

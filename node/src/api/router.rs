@@ -60,11 +60,15 @@ const OWN_PATHS: [&str; 11] = [
     "support",
 ];
 
-/// Answers with a file of the console, or with an error.
+/// Answers with a WebSocket, with a file of the console, or with an error.
 async fn without_route(
     State(state): State<Arc<ApiState>>,
     request: Request,
 ) -> Result<Response, Failure> {
+    #[cfg(feature = "websocket")]
+    if socket::is_wanted(&request) {
+        return Ok(socket::open(state, request).await);
+    }
     let path = request.uri().path();
     #[cfg(feature = "console")]
     if let Some(file) = super::console::files::serve(request.method(), path, request.headers()) {

@@ -1,6 +1,7 @@
 //! Events over a WebSocket, in the format of Kazoo's Blackhole.
 //!
-//! A client subscribes to `call.EVENT.CALL` for an account, where `*` stands for any event or call.
+//! A client subscribes to bindings for an account (`blackhole`). At `/v2/events`, events have
+//! fipple's fields. At paths that are no routes, they have Kazoo's.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,6 +17,7 @@ use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, interval_at};
 
+use super::blackhole::{Binding, as_in_kazoo};
 use super::crossbar::control_channel;
 use super::events::group_of;
 use super::outcome::Failure;
@@ -83,8 +85,10 @@ struct Account {
 struct Client {
     state: Arc<ApiState>,
     place: Share,
-    /// Whether it has shown a token. Its place then counts for its account.
-    is_known: bool,
+    /// The last valid token that it has shown. Its place then counts for its account.
+    token: Option<String>,
+    /// Whether it gets events with Kazoo's fields.
+    is_for_kazoo: bool,
     accounts: Vec<Account>,
     tasks: JoinSet<()>,
     heard: mpsc::Sender<(String, Arc<LiveEvent>)>,
@@ -93,7 +97,8 @@ struct Client {
 /// Whether a client wants a WebSocket.
 pub(super) fn is_wanted(request: &Request) -> bool {
     let upgrade = request.headers().get(UPGRADE).and_then(|value| value.to_str().ok());
-    request.uri().path() == PATH
+    let path = request.uri().path();
+    (path == PATH || !path.starts_with("/v2/"))
         && upgrade.is_some_and(|upgrade| upgrade.eq_ignore_ascii_case("websocket"))
 }
 
@@ -110,13 +115,16 @@ pub(super) async fn open(state: Arc<ApiState>, request: Request) -> Response {
         Ok(place) => place,
         Err(refusal) => return Failure::from(refusal).into_response(),
     };
-    upgrade.max_message_size(MESSAGE_MAX_BYTES).on_upgrade(|socket| serve(state, socket, place))
+    let is_for_kazoo = parts.uri.path() != PATH;
+    let upgrade = upgrade.max_message_size(MESSAGE_MAX_BYTES);
+    upgrade.on_upgrade(move |socket| serve(state, socket, place, is_for_kazoo))
 }
 
-async fn serve(state: Arc<ApiState>, mut socket: WebSocket, place: Share) {
+async fn serve(state: Arc<ApiState>, mut socket: WebSocket, place: Share, is_for_kazoo: bool) {
     let (sender, mut heard) = mpsc::channel(WAITING_MAX);
     let (accounts, tasks) = (Vec::new(), JoinSet::new());
-    let mut client = Client { state, place, is_known: false, accounts, tasks, heard: sender };
+    let mut client =
+        Client { state, place, token: None, is_for_kazoo, accounts, tasks, heard: sender };
     let mut patience = interval_at(Instant::now() + TOKEN_TIMEOUT, TOKEN_TIMEOUT);
     let mut leaving = client.state.leaving.clone();
     let mut heartbeat = interval_at(Instant::now() + HEARTBEAT, HEARTBEAT);
@@ -128,11 +136,11 @@ async fn serve(state: Arc<ApiState>, mut socket: WebSocket, place: Share) {
                 Some(Ok(_)) => continue,
             },
             Some((account, event)) = heard.recv() => {
-                client.events(&account, &event, heard.len() > WAITING_MAX / 2)
+                client.events(&account, &event, heard.len() > WAITING_MAX / 2).await
             }
             // The client reads too slowly.
             Some(Ok(())) = client.tasks.join_next(), if !client.tasks.is_empty() => return,
-            _ = patience.tick(), if !client.is_known => match client.place.is_scarce() {
+            _ = patience.tick(), if client.token.is_none() => match client.place.is_scarce() {
                 true => return,
                 false => continue,
             },
@@ -155,10 +163,13 @@ async fn serve(state: Arc<ApiState>, mut socket: WebSocket, place: Share) {
 
 impl Client {
     async fn answer(&mut self, text: &str) -> Value {
-        let said: ClientMessage = match serde_json::from_str(text) {
+        let mut said: ClientMessage = match serde_json::from_str(text) {
             Ok(said) => said,
             Err(error) => return reply(&Value::Null, Err(format!("not valid JSON: {error}"))),
         };
+        if said.auth_token.is_empty() {
+            said.auth_token = self.token.clone().unwrap_or_default();
+        }
         let outcome = match said.action.as_str() {
             "subscribe" => self.subscribe(&said).await,
             "unsubscribe" => Ok(self.unsubscribe(&said)),
@@ -177,9 +188,10 @@ impl Client {
         if wanted.is_empty() || account.is_empty() {
             return Err("`data` needs an `account_id` and a `binding`".to_owned());
         }
-        if let Some(binding) = wanted.iter().find(|binding| parts(binding).is_none()) {
+        if let Some(binding) = wanted.iter().find(|binding| Binding::read(binding).is_none()) {
             return Err(format!(
-                "there is no binding {binding:?}: use call.EVENT.CALL, or call.*.*"
+                "there is no binding {binding:?}: use call.EVENT.CALL or object.ACTION.TYPE, with * \
+                 for any"
             ));
         }
         self.admit(&said.auth_token, account).await?;
@@ -260,9 +272,14 @@ impl Client {
     /// Fails unless the token belongs to an admin of the account, whose share has room.
     async fn admit(&mut self, token: &str, account: &str) -> Result<(), String> {
         let admin = self.admin(token, account).await.map_err(|error| error.to_string())?;
-        let admin = admin.ok_or("the token does not belong to an admin of this account")?;
+        let Some(admin) = admin else {
+            // Monster UI logs in again when it reads these words.
+            let is_valid = self.state.accounts.authenticate(token).await.is_ok();
+            let start = if is_valid { "" } else { "failed to authenticate token: " };
+            return Err(format!("{start}the token does not belong to an admin of this account"));
+        };
         self.place.pass_to(admin).map_err(|refusal| refusal.to_string())?;
-        self.is_known = true;
+        self.token = Some(token.to_owned());
         Ok(())
     }
 
@@ -296,32 +313,25 @@ impl Client {
     }
 
     /// The messages about an event: one for each binding that fits.
-    fn events(&self, account: &str, event: &LiveEvent, is_behind: bool) -> Vec<Value> {
+    async fn events(&self, account: &str, event: &LiveEvent, is_behind: bool) -> Vec<Value> {
         let known = self.accounts.iter().find(|known| known.id == account);
         let Some(known) = known else { return Vec::new() };
-        let name = event.name.to_ascii_uppercase();
-        let text = if is_behind { event.essential() } else { event.full(false) };
-        let data: Value = serde_json::from_str(&text).unwrap_or_default();
+        let own: Value = serde_json::from_str(&event.text).unwrap_or_default();
         if event.name == MISSED {
-            return vec![json!({ "action": MISSED, "data": data })];
+            return vec![json!({ "action": MISSED, "data": own })];
         }
-        let fits = |binding: &&String| {
-            parts(binding).is_some_and(|(wanted, call)| {
-                ["*", &name].contains(&wanted) && ["*", &event.call].contains(&call)
-            })
+        let data = match (self.is_for_kazoo, is_behind) {
+            (true, _) => as_in_kazoo(&self.state.documents, account, &own).await,
+            (false, true) => serde_json::from_str(&event.essential()).ok(),
+            (false, false) => Some(own.clone()),
         };
+        let Some(data) = data else { return Vec::new() };
         let message = |binding: &String| {
-            let (wanted, call) = parts(binding).unwrap_or_default();
-            json!({
-                "action": "event",
-                "name": name,
-                "subscribed_key": binding,
-                "subscription_key": format!("call.{account}.{wanted}.{call}"),
-                "routing_key": format!("call.{account}.{name}.{}", event.call),
-                "data": data,
-            })
+            let mut message = Binding::read(binding)?.message(account, &own, &data)?;
+            message["subscribed_key"] = binding.as_str().into();
+            Some(message)
         };
-        known.bindings.iter().filter(fits).map(message).collect()
+        known.bindings.iter().filter_map(message).collect()
     }
 }
 
@@ -330,11 +340,6 @@ impl Bindings {
         let one = Some(self.binding.clone()).filter(|binding| !binding.is_empty());
         one.into_iter().chain(self.bindings.iter().cloned()).collect()
     }
-}
-
-/// The event and the call of a binding such as `call.CHANNEL_ANSWER.*`.
-fn parts(binding: &str) -> Option<(&str, &str)> {
-    binding.strip_prefix("call.")?.split_once('.')
 }
 
 fn reply(request_id: &Value, outcome: Result<Value, String>) -> Value {

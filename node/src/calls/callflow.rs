@@ -57,12 +57,24 @@ impl SwitchStore<'_> {
     /// Where it keeps when each was last started.
     pub(crate) const STARTS: &'static str = "fipple_started";
 
+    /// Where it keeps the call of each callflow that only one call runs.
+    pub(crate) const CALLS: &'static str = "fipple_run_by";
+
     /// Stores a text under a name. Both may only contain letters, digits, `-` and `_`.
     ///
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn put(&self, name: &str, text: &str) -> Result<(), Refusal> {
         self.api(format!("hash insert/{}/{name}/{text}", Self::CALLFLOWS)).await.map(drop)
+    }
+
+    /// Stores a text that is needed until this call ends.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub(crate) async fn put_for_call(&self, name: &str, text: &str) -> Result<(), Refusal> {
+        self.api(format!("hash insert/{}/{name}/{}", Self::CALLS, self.call)).await?;
+        self.put(name, text).await
     }
 
     /// Stores when a callflow was last started, in seconds since 1970.

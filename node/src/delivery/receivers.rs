@@ -42,7 +42,7 @@ impl Couriers {
         };
         let event = entry.content.get("event").and_then(Value::as_object);
         let event = event.ok_or_else(|| Problem::Final("it has no content".to_owned()))?;
-        self.web.send(account, webhook, &entry.id, event).await
+        self.web.send(account, (&to.id, webhook), &entry.id, event).await
     }
 }
 

@@ -11,12 +11,14 @@ use crate::directory::device_of_registration;
 use crate::switch::PROBE;
 
 /// The names of events at the switch, and what programs know them by, as in Kazoo.
-const NAMES: [(&str, &str); 7] = [
+const NAMES: [(&str, &str); 9] = [
     ("CHANNEL_CREATE", "channel_create"),
     ("CHANNEL_ANSWER", "channel_answer"),
     ("CHANNEL_BRIDGE", "channel_bridge"),
     ("CHANNEL_UNBRIDGE", "channel_unbridge"),
     ("CHANNEL_PARK", "channel_park"),
+    ("CHANNEL_HOLD", "channel_hold"),
+    ("CHANNEL_UNHOLD", "channel_unhold"),
     ("DTMF", "dtmf"),
     // `CHANNEL_DESTROY` comes later, and without the cause.
     ("CHANNEL_HANGUP", "channel_destroy"),
@@ -171,6 +173,11 @@ impl LiveEvent {
         let account = variable("fipple_account").unwrap_or_default();
         let call = variable("fipple_call").filter(|call| !call.is_empty());
         let call = call.unwrap_or_else(|| leg.clone());
+        let device = variable("fipple_device").filter(|device| !device.is_empty());
+        // The leg of a called phone has the name with which that phone would call others.
+        let is_called = header(names::CALL_DIRECTION).is_some_and(|way| way == "outbound");
+        let callee_name =
+            variable("effective_caller_id_name").filter(|_| is_called && device.is_some());
         let content = json!({
             "call_id": call,
             "leg_id": leg,
@@ -179,6 +186,9 @@ impl LiveEvent {
             "from": header(names::CALLER_CALLER_ID_NUMBER),
             "from_name": header(names::CALLER_CALLER_ID_NAME),
             "to": header(names::CALLER_DESTINATION_NUMBER),
+            "callee_id_number": called_number(|name| header(name).unwrap_or_default()),
+            "callee_id_name": callee_name,
+            "device_id": device,
             "digit": header(names::DTMF_DIGIT),
             "cause": header(names::HANGUP_CAUSE),
             "flow": variable("fipple_flow"),
@@ -274,6 +284,15 @@ impl LiveEvent {
         let text = joined([common, content]);
         Self { account, name: name.to_owned(), text, id, ..Self::default() }
     }
+}
+
+/// The number that a leg calls. The switch calls a phone by the name in its registration, which
+/// tells people nothing.
+pub(crate) fn called_number(header: impl Fn(&str) -> String) -> String {
+    let is_phone =
+        header(names::CALL_DIRECTION) == "outbound" && !header("variable_fipple_device").is_empty();
+    let own = is_phone.then(|| header("variable_effective_caller_id_number"));
+    own.filter(|own| !own.is_empty()).unwrap_or_else(|| header(names::CALLER_DESTINATION_NUMBER))
 }
 
 /// One JSON object with the fields of both that have a value.

@@ -34,7 +34,7 @@ use metrics::Metrics;
 use recent::{Page, REMEMBERED_MS, Recent};
 
 pub(crate) use listening::Listening;
-pub(crate) use live_event::{Filter, LiveEvent, MISSED};
+pub(crate) use live_event::{Filter, LiveEvent, MISSED, called_number};
 #[cfg(test)]
 pub(crate) use message::examples;
 pub(crate) use recent::EventId;
@@ -508,8 +508,8 @@ impl SwitchService for Events {
     }
 
     fn events(&self) -> &'static [&'static str] {
-        // Every 20 seconds.
-        &["HEARTBEAT"]
+        // The heartbeat comes every 20 seconds.
+        &["HEARTBEAT", "CHANNEL_HOLD", "CHANNEL_UNHOLD"]
     }
 
     fn witness(&self, switch: &str, event: Event<'_>) {

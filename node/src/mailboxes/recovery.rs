@@ -1,4 +1,4 @@
-//! Sends links for new passwords to people who have forgotten theirs.
+//! Sends links for new passwords to new users, and to people who have forgotten theirs.
 
 use lettre::Message;
 use lettre::message::Mailbox;
@@ -14,6 +14,12 @@ const SUBJECT: &str = "Your new password";
 const TEXT: &str = "Somebody has asked for a new password for {username} in {account}. To choose \
                     one, open this link within an hour:\n\n{link}\n\nIf it was not you, do \
                     nothing. Your password stays as it is.\n";
+
+/// What a new user gets.
+const WELCOME_SUBJECT: &str = "Your login for {account}";
+const WELCOME_TEXT: &str = "Your username in {account} is {username}. To choose a password, open \
+                            this link within an hour:\n\n{link}\n\nAfter that, ask for a new link \
+                            on the login page.\n";
 
 /// The email with a link. None if the user has opened it already, or has no address.
 pub(super) async fn letters(
@@ -33,7 +39,12 @@ pub(super) async fn letters(
     let receiver = text(&user, "email").parse::<Mailbox>().ok();
     let Some((link, receiver)) = link.zip(receiver) else { return Ok(None) };
     let link = address(text(&request, "ui_url"), &link);
-    let message = email(sender, receiver.clone(), (&account, &user), &link)?;
+    let message = email(
+        sender,
+        receiver.clone(),
+        (&account, &user),
+        (&link, request.contains_key("is_new")),
+    )?;
     let letters = vec![Letter { receiver: receiver.email.to_string(), message }];
     // The link itself is only in the email.
     Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })), ..Letters::default() }))
@@ -50,7 +61,7 @@ fn email(
     sender: &Mailbox,
     receiver: Mailbox,
     (account, user): (&Fields, &Fields),
-    link: &str,
+    (link, is_new): (&str, bool),
 ) -> Result<Message, Problem> {
     let own = |name: &str| account.get("recovery_email")?.get(name)?.as_str();
     let value = |word: &str| match word {
@@ -61,7 +72,10 @@ fn email(
     };
     let filled =
         |name, usual| fill(own(name).filter(|words| !words.is_empty()).unwrap_or(usual), value);
-    let (subject, words) = (filled("subject", SUBJECT), filled("text", TEXT));
+    let (subject, words) = match is_new {
+        true => (fill(WELCOME_SUBJECT, value), fill(WELCOME_TEXT, value)),
+        false => (filled("subject", SUBJECT), filled("text", TEXT)),
+    };
     let email = Message::builder().from(sender.clone()).to(receiver);
     let email = email.subject(subject.replace(['\r', '\n'], " ")).body(words);
     email.map_err(|error| Problem::Final(error.to_string()))

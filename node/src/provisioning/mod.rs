@@ -230,8 +230,17 @@ impl Provisioning {
             language: language.to_ascii_lowercase(),
             clock: Clock::of(inherited("timezone"), self.host.clock.unix_ms()),
             keys: keys(account, fields),
+            pickup: self.pickup(database).await?,
             book: self.book(database).await?,
         }))
+    }
+
+    /// SmartPBX has `*87` for pickup, and sends `**` to the mailbox.
+    async fn pickup(&self, database: &str) -> Result<String, Error> {
+        let callflows = self.documents.find_all(database, TYPE_INDEX, "callflow").await?;
+        let mut codes = callflows.iter().filter_map(|entry| entry.fields().remove("featurecode"));
+        let code = codes.find(|code| code["name"] == "directed_ext_pickup").unwrap_or_default();
+        Ok(format!("*{}", code["number"].as_str().unwrap_or("*")))
     }
 
     /// The callflows with a name and an extension: people, groups and rooms.

@@ -21,6 +21,8 @@ pub(super) struct Phone {
     pub(super) switch: String,
     /// Where it asks for its configuration from now on. It ends with a slash.
     pub(super) url: String,
+    /// The account's star code for taking a call that rings elsewhere.
+    pub(super) pickup: String,
     /// A text with its model in it, in capitals.
     pub(super) model: String,
     /// Such as `de`; empty if the phone keeps its own.
@@ -67,12 +69,12 @@ impl Phone {
 
 impl Key {
     /// What the key dials to take a call that rings there.
-    pub(super) fn pickup(&self) -> String {
+    pub(super) fn pickup(&self, code: &str) -> String {
         match self.target.split_once('+') {
             _ if self.function != Function::Lamp => String::new(),
             Some(("park", place)) => format!("*3{place}"),
             Some(_) => String::new(),
-            None => format!("**{}", self.target),
+            None => format!("{code}{}", self.target),
         }
     }
 }
@@ -163,9 +165,9 @@ mod tests {
             "11": { "type": "presence", "value": "conf+room" },
         } } });
         let keys = keys("acme", device.as_object().unwrap());
-        let shown = keys
-            .iter()
-            .map(|key| format!("{} {:?} {} {}", key.place, key.function, key.target, key.pickup()));
+        let shown = keys.iter().map(|key| {
+            format!("{} {:?} {} {}", key.place, key.function, key.target, key.pickup("**"))
+        });
         let expected = [
             "2 Lamp park+1 *31",
             "3 SpeedDial 200 ",

@@ -37,6 +37,14 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let is_called_phone = is_outbound && !text("fipple_device").is_empty();
     let own_name = first_of(&["effective_caller_id_name"]).filter(|_| is_called_phone);
 
+    // A carrier calls the name under which the switch has registered there.
+    let address = |name: &str| match text(name).split_once('@') {
+        Some((user, host)) if user.starts_with("gw+") => {
+            format!("{}@{host}", of(profile, "destination_number"))
+        }
+        _ => text(name),
+    };
+
     let ended_at_ms = time_ms("end_uepoch").unwrap_or(now_ms);
     let mut record = Record {
         ended_at_ms,
@@ -56,8 +64,8 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         destination_number: dialed.unwrap_or_else(|| called.clone()),
         callee_id_number: called,
         from: text("sip_from_uri"),
-        to: text("sip_to_uri"),
-        request: text("sip_req_uri"),
+        to: address("sip_to_uri"),
+        request: address("sip_req_uri"),
         created_at_ms: time_ms("start_uepoch").unwrap_or(ended_at_ms),
         answered_at_ms: time_ms("answer_uepoch"),
         hangup_cause: text("hangup_cause"),

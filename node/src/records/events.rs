@@ -14,6 +14,7 @@ pub(crate) fn ended(record: &Record) -> Value {
         "account_id": record.account,
         "call_id": record.uuid,
         "other_leg_call_id": record.other_leg,
+        "authorizing_id": record.device,
         "call_direction": record.direction,
         "caller_id_name": record.caller_id_name,
         "caller_id_number": record.caller_id_number,

@@ -4,7 +4,7 @@
 //! it records, a step sets a variable on the leg. So the leg's record names the message, even if
 //! no node was running when the caller hung up.
 
-use fipple_callflow::{GREGORIAN_1970_S, MESSAGE, RECORDING};
+use fipple_callflow::{GREGORIAN_1970_S, MESSAGE, Privacy, RECORDING};
 use fipple_crdt::{Edit, Write};
 use serde_json::{Value, json};
 
@@ -61,12 +61,16 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
     };
     let last_ms = variables.get("record_ms").and_then(Value::as_str);
     let last_ms = last_ms.and_then(|length| length.parse::<u64>().ok()).unwrap_or(0);
+    let privacy = variables.get(Privacy::VARIABLE).and_then(Value::as_str).unwrap_or_default();
+    let (caller_id_name, caller_id_number) =
+        Privacy::of(privacy).shown(record.caller_id_name.clone(), record.caller_id_number.clone());
+    let shown = &Record { caller_id_name, caller_id_number, ..record.clone() };
     let messages = named(MESSAGE);
     let last = messages.last().map(|(step, _)| *step);
     let messages = messages.into_iter().filter_map(|(step, path)| {
         let told_ms = if Some(step) == last { last_ms } else { TOLD_MIN_MS };
         let message = Some(path.to_owned());
-        Some(Recorded { write: message_document(record, step, path)?, message, told_ms })
+        Some(Recorded { write: message_document(shown, step, path)?, message, told_ms })
     });
     let calls = named(RECORDING).into_iter().filter_map(|(step, path)| {
         Some(Recorded { write: call(record, step, path)?, message: None, told_ms: 0 })

@@ -1,11 +1,13 @@
-//! Deletes callflows from the memory of switches, a day after the last call has started them.
+//! Deletes callflows from the memory of switches, a day after the last call has started them. Those
+//! from web servers go when their call has ended.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use tokio::time::interval;
+use fipple_protocol::peer::Refusal;
+use tokio::time::{Instant, interval, interval_at};
 
 use crate::calls::SwitchStore;
 use crate::net::Host;
@@ -17,6 +19,10 @@ const KEPT_SECONDS: u64 = 25 * 3_600;
 
 /// How often the attached node looks for old callflows.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(3_600);
+
+/// How often it looks for the callflows of calls that have ended. Each answer of a web server takes
+/// a few kilobytes until then.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(120);
 
 /// How often the time of the last start is written, in seconds. To write it for each call would
 /// cost the switch as much as the callflow itself.
@@ -63,33 +69,57 @@ pub(crate) struct Expiry(pub(crate) Host);
 impl SwitchService for Expiry {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let mut looking = interval(EXPIRY_INTERVAL);
+        let mut sweeping = interval_at(Instant::now() + SWEEP_INTERVAL, SWEEP_INTERVAL);
         loop {
-            looking.tick().await;
-            let now = self.0.clock.unix_ms() / 1_000;
-            let expired = async {
-                let starts = api.run(&format!("hash_dump db {}", SwitchStore::STARTS)).await?;
-                for name in old(&starts, now) {
-                    for realm in [SwitchStore::CALLFLOWS, SwitchStore::STARTS] {
-                        api.run(&format!("hash delete/{realm}/{name}")).await?;
-                    }
-                }
-                Ok::<(), fipple_protocol::peer::Refusal>(())
+            let deleted = tokio::select! {
+                _ = looking.tick() => expire(&api, self.0.clock.unix_ms() / 1_000).await,
+                _ = sweeping.tick() => sweep(&api).await,
             };
-            if let Err(error) = expired.await {
+            if let Err(error) = deleted {
                 tracing::debug!(switch, "cannot delete old callflows: {error}");
             }
         }
     }
 }
 
-/// The names of callflows that were last started long ago, from lines such as
-/// `D/fipple_started_NAME/SECONDS`.
+async fn expire(api: &SwitchApi, now: u64) -> Result<(), Refusal> {
+    let starts = api.run(&format!("hash_dump db {}", SwitchStore::STARTS)).await?;
+    for name in old(&starts, now) {
+        delete(api, name, SwitchStore::STARTS).await?;
+    }
+    Ok(())
+}
+
+async fn sweep(api: &SwitchApi) -> Result<(), Refusal> {
+    let calls = api.run(&format!("hash_dump db {}", SwitchStore::CALLS)).await?;
+    for (name, call) in entries(&calls, SwitchStore::CALLS) {
+        if api.run(&format!("uuid_exists {call}")).await?.trim() == "false" {
+            delete(api, name, SwitchStore::CALLS).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Deletes a callflow, and then its entry in the realm that lists it.
+async fn delete(api: &SwitchApi, name: &str, list: &str) -> Result<(), Refusal> {
+    for realm in [SwitchStore::CALLFLOWS, list] {
+        api.run(&format!("hash delete/{realm}/{name}")).await?;
+    }
+    Ok(())
+}
+
+/// The names and values of a realm, from lines such as `D/REALM_NAME/VALUE`.
+fn entries<'a>(dump: &'a str, realm: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    dump.lines().filter_map(move |line| {
+        let (key, value) = line.strip_prefix("D/")?.split_once('/')?;
+        Some((key.strip_prefix(realm)?.strip_prefix('_')?, value.trim()))
+    })
+}
+
+/// The names of callflows that were last started long ago.
 fn old(starts: &str, now: u64) -> impl Iterator<Item = &str> {
-    starts.lines().filter_map(move |line| {
-        let (key, started) = line.strip_prefix("D/")?.split_once('/')?;
-        let name = key.strip_prefix(SwitchStore::STARTS)?.strip_prefix('_')?;
-        let started: u64 = started.trim().parse().ok()?;
-        (started + KEPT_SECONDS < now).then_some(name)
+    entries(starts, SwitchStore::STARTS).filter_map(move |(name, started)| {
+        (started.parse::<u64>().ok()? + KEPT_SECONDS < now).then_some(name)
     })
 }
 

@@ -1,7 +1,7 @@
 //! Looks up what a step has to know at this moment.
 
 use fipple_callflow::engine::{Account, Fields, Wanted};
-use fipple_callflow::user_of;
+use fipple_callflow::{has_conference_number, user_of};
 use fipple_rates::{Money, Rate, Tariff};
 use serde_json::Value;
 
@@ -69,6 +69,9 @@ impl Router {
                 self.all(&database, "user", is_listed).await?
             }
             Wanted::MailboxesOf(user) => all("vmbox", "owner_id", user).await?,
+            Wanted::Conference(number) => {
+                self.all(&database, "conference", |one| has_conference_number(one, number)).await?
+            }
             Wanted::Mailbox(number) => all("vmbox", "mailbox", number).await?,
             Wanted::MessagesOf(mailbox) => {
                 let found = self.documents.find_all(&database, MAILBOX_INDEX, mailbox);
@@ -92,6 +95,24 @@ impl Router {
             Wanted::Ticket(wish) => {
                 let ticket = self.ticket(account, wish, call).await?;
                 ticket.map(|ticket| (ticket, Fields::new())).into_iter().collect()
+            }
+            Wanted::Speaker => {
+                let switch = &call.switch;
+                let speaker = match switch.global("tts_engine").await? {
+                    engine if engine.is_empty() || engine.starts_with("-ERR") => None,
+                    engine => Some(format!("{engine}|{}", switch.global("tts_voice").await?)),
+                };
+                speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
+            }
+            #[cfg(feature = "webhooks")]
+            Wanted::Pivot(request) => {
+                let first = self.pivot(&account.id, request, call).await;
+                return Ok(first.map(|first| (String::new(), first)).into_iter().collect());
+            }
+            #[cfg(not(feature = "webhooks"))]
+            Wanted::Pivot(_) => {
+                tracing::warn!(account = account.id, "this build cannot ask the server of a pivot");
+                Vec::new()
             }
             Wanted::Callflow(number) => match self.select(account, number, false).await? {
                 Some(selected) => {
@@ -222,11 +243,13 @@ impl Router {
         if let Some(Value::Object(hotdesk)) = fields.get_mut("hotdesk") {
             Box::pin(self.open_pin(database, hotdesk)).await?;
         }
-        if let Some(sealed) = fields.get("pin").filter(|pin| pin.is_object()) {
-            match self.documents.open_secret(database, sealed).await? {
-                Some(pin) => fields.insert("pin".to_owned(), pin),
-                None => fields.remove("pin"),
-            };
+        for name in ["pin", "record_pin"] {
+            if let Some(sealed) = fields.get(name).filter(|pin| pin.is_object()) {
+                match self.documents.open_secret(database, sealed).await? {
+                    Some(pin) => fields.insert(name.to_owned(), pin),
+                    None => fields.remove(name),
+                };
+            }
         }
         Ok(())
     }

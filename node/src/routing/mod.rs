@@ -1,8 +1,8 @@
 //! Finds the callflow for each call of an account, and decides its steps.
 //!
 //! `origin` finds the account that a call belongs to, `programs` the callflow, `lookups` what a
-//! step has to know, and `voices` the language. The decision itself is made by
-//! [`fipple_callflow::engine`].
+//! step has to know, and `voices` the language. `pivot` asks web servers. The decision itself is
+//! made by [`fipple_callflow::engine`].
 
 mod blacklists;
 mod expiry;
@@ -10,6 +10,8 @@ mod lookups;
 mod origin;
 #[cfg(feature = "stewards")]
 pub(crate) mod outside;
+#[cfg(feature = "webhooks")]
+mod pivot;
 mod programs;
 mod voices;
 
@@ -70,6 +72,8 @@ pub(crate) struct Router {
     /// The folder for recordings on each switch. A cluster has a few switches.
     sounds: Mutex<BTreeMap<String, String>>,
     voices: Voices,
+    #[cfg(feature = "webhooks")]
+    pivots: pivot::Pivots,
     started: Instant,
 }
 
@@ -97,6 +101,8 @@ impl Router {
             starts,
             sounds,
             voices,
+            #[cfg(feature = "webhooks")]
+            pivots: pivot::Pivots::default(),
             started: Instant::now(),
         }
     }
@@ -156,6 +162,25 @@ impl Router {
         Ok((program, Cursor::start(&name, Route { number, ..route })))
     }
 
+    /// The steps that a web server has sent for a call, and the first of them.
+    async fn follow(
+        &self,
+        call: &AccountCall<'_>,
+        before: &Program,
+        (first, route): (Fields, Route),
+    ) -> Result<Position, Error> {
+        let callflow = [("flow", first.into()), ("patterns", before.patterns.clone().into())];
+        let callflow = callflow.into_iter().map(|(name, value)| (name.to_owned(), value));
+        let program = self.compile_fields(&before.account, "", &callflow.collect()).await?;
+        let (hash, text) = programs::encode(&program)?;
+        // The switch deletes it after this call, so no other one may share it.
+        let name = programs::name_of(format!("{hash}{}", call.channel.uuid).as_bytes());
+        call.switch.put_for_call(&name, &text).await?;
+        let program = Arc::new(program);
+        self.programs.keep(&name, program.clone());
+        Ok((program, Cursor::start(&name, route)))
+    }
+
     async fn step(&self, call: &AccountCall<'_>) -> Result<DecidedStep, Error> {
         let outcome = call.place.as_ref().map(|place| Outcome::read(&place.outcome));
         let mut outcome = outcome.unwrap_or_default();
@@ -212,6 +237,14 @@ impl Router {
                 Then::Route(route) => {
                     (program, cursor) = self.begin(call, &program.account, route).await?;
                     facts = self.facts(call, &program, &cursor).await?;
+                    outcome = Outcome::default();
+                }
+                Then::Follow(first, route) => {
+                    (program, cursor) = match self.follow(call, &program, (first, route)).await {
+                        // The callflow is too large, however often the server is asked.
+                        Err(Error::Usage(_)) => break,
+                        followed => followed?,
+                    };
                     outcome = Outcome::default();
                 }
                 Then::Look(wanted) => {

@@ -110,7 +110,7 @@ impl Router {
                     (legs.places, cursor) = (places.unwrap_or("-").to_owned(), then);
                 }
                 Then::Run(step, _) => return Ok(Legs { cause: step.argument, ..legs }),
-                Then::Route(_) | Then::GiveUp => break,
+                Then::Route(_) | Then::Follow(..) | Then::GiveUp => break,
             }
         }
         Ok(legs)

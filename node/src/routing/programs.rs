@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use fipple_callflow::engine::{Account, Compiler, Program};
+use fipple_callflow::engine::{Account, Compiler, Fields, Program};
 use fipple_callflow::{Routing, Selected};
 use ring::digest;
 
@@ -31,8 +31,7 @@ const BATCH_ROWS: usize = 100;
 /// The name of a program on the switch, and the text that is stored there.
 pub(super) fn encode(program: &Program) -> Result<(String, String), Error> {
     let text = serde_json::to_vec(program).unwrap_or_default();
-    let hash = digest::digest(&digest::SHA256, &text);
-    let name = to_hex(&hash.as_ref()[..16]);
+    let name = name_of(&text);
     let text = URL_SAFE_NO_PAD.encode(text);
     if text.len() > PROGRAM_MAX_BYTES {
         let detail = format!(
@@ -42,6 +41,11 @@ pub(super) fn encode(program: &Program) -> Result<(String, String), Error> {
         return Err(Error::Usage(detail));
     }
     Ok((name, text))
+}
+
+/// A name that nothing else has.
+pub(super) fn name_of(bytes: &[u8]) -> String {
+    to_hex(&digest::digest(&digest::SHA256, bytes).as_ref()[..16])
 }
 
 /// The programs that this node has used lately.
@@ -124,7 +128,18 @@ impl Router {
         let database = format!("{ACCOUNT_DATABASE}{}", account.id);
         let entry = self.documents.get(&database, id).await?;
         let entry = entry.ok_or_else(|| Rejection::Unknown(format!("callflow {id:?}")))?;
-        let mut compiler = Compiler::new(account.clone(), id, &entry.fields());
+        self.compile_fields(account, id, &entry.fields()).await
+    }
+
+    /// The same for the fields of a callflow.
+    pub(super) async fn compile_fields(
+        &self,
+        account: &Account,
+        id: &str,
+        fields: &Fields,
+    ) -> Result<Program, Error> {
+        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let mut compiler = Compiler::new(account.clone(), id, fields);
         loop {
             let wanted = compiler.wanted();
             if wanted.is_empty() {

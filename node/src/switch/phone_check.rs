@@ -13,7 +13,7 @@ use super::gateways::{
 use super::{SwitchConfig, mend};
 
 /// The modules that phones use, and what happens without them.
-const MODULES: [(&str, Verdict, &str); 11] = [
+const MODULES: [(&str, Verdict, &str); 12] = [
     ("mod_sofia", Verdict::Missing, "the switch speaks no SIP"),
     ("mod_dialplan_xml", Verdict::Missing, "no call gets to fipple"),
     ("mod_dptools", Verdict::Missing, "the switch cannot answer or connect calls"),
@@ -25,6 +25,7 @@ const MODULES: [(&str, Verdict, &str); 11] = [
     ("mod_valet_parking", Verdict::Advice, "callflows cannot use `park`"),
     ("mod_fifo", Verdict::Advice, "callflows cannot use queues"),
     ("mod_say_en", Verdict::Advice, "mailboxes and parking places cannot say numbers"),
+    ("mod_flite", Verdict::Advice, "callflows cannot speak texts, unless `tts_engine` is set"),
 ];
 
 /// What the switch says about its preparations.

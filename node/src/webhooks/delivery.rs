@@ -42,8 +42,8 @@ struct Answer {
     status: StatusCode,
     /// How long it wants to be left alone.
     pause: Option<Duration>,
-    /// Empty if it is too long.
-    body: Bytes,
+    /// None if it is too long, or breaks off.
+    body: Option<Bytes>,
 }
 
 /// Tells the servers of webhooks what has happened.
@@ -62,7 +62,7 @@ impl WebClient {
     pub(crate) async fn send(
         &self,
         account: &str,
-        webhook: &Fields,
+        (webhook_id, webhook): (&str, &Fields),
         id: &str,
         event: &Fields,
     ) -> Result<(), Problem> {
@@ -73,7 +73,13 @@ impl WebClient {
             password: self.outbox.secret(database, password).await?,
         };
         let (target, uri) = target(text(webhook, "uri"))?;
-        let request = request(webhook, &secrets, &uri, id, event)?;
+        let mut request = request(webhook, &secrets, &uri, id, event)?;
+        // Receivers made for Kazoo tell webhooks apart by them.
+        for (name, value) in [("x-account-id", account), ("x-hook-id", webhook_id)] {
+            if let Ok(value) = value.parse() {
+                request.headers_mut().insert(name, value);
+            }
+        }
         let max_bytes = if is_tax { tax_answer::ANSWER_MAX_BYTES } else { READ_MAX_BYTES };
         let answer =
             timeout(SEND_TIMEOUT, self.exchange((account.to_owned(), target), request, max_bytes))
@@ -82,6 +88,7 @@ impl WebClient {
         // A redirect could lead anywhere.
         if status.is_success() {
             if is_tax {
+                let body = body.unwrap_or_default();
                 let taxes = tax_answer::entries(account, event, &body).map_err(Problem::Later)?;
                 self.outbox.log.append(&taxes).await?;
             }
@@ -91,6 +98,27 @@ impl WebClient {
         Err(match pause {
             Some(pause) => Problem::After(problem, pause),
             None => Problem::Later(problem),
+        })
+    }
+
+    /// Sends fields to a server of an account as if it were a webhook, and returns its answer. It
+    /// has no time limit.
+    pub(crate) async fn ask(
+        &self,
+        account: &str,
+        server: &Fields,
+        id: &str,
+        fields: &Fields,
+    ) -> Result<Bytes, Problem> {
+        let (target, uri) = target(text(server, "uri"))?;
+        let request = request(server, &Secrets::default(), &uri, id, fields)?;
+        let server = (account.to_owned(), target);
+        let Answer { status, body, .. } = self.exchange(server, request, READ_MAX_BYTES).await?;
+        if !status.is_success() {
+            return Err(Problem::Later(format!("{ANSWERS}{status}")));
+        }
+        body.ok_or_else(|| {
+            Problem::Final(format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes"))
         })
     }
 
@@ -133,7 +161,7 @@ impl WebClient {
         if body.is_ok() {
             self.keep(server, connection);
         }
-        let body = body.map(|body| body.to_bytes()).unwrap_or_default();
+        let body = body.ok().map(|body| body.to_bytes());
         Answer { status, pause: pause.map(Duration::from_secs), body }
     }
 

@@ -12,6 +12,7 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::{Announcement, Announcer};
+use crate::events::called_number;
 use crate::net::Clock;
 use crate::switch::service::{SwitchApi, SwitchService};
 
@@ -81,10 +82,11 @@ pub(super) fn content(
         "account_id": account,
         "call_id": header(names::UNIQUE_ID),
         "other_leg_call_id": header(names::OTHER_LEG_UNIQUE_ID),
+        "authorizing_id": header("variable_fipple_device"),
         "call_direction": header(names::CALL_DIRECTION),
         "caller_id_name": header(names::CALLER_CALLER_ID_NAME),
         "caller_id_number": header(names::CALLER_CALLER_ID_NUMBER),
-        "callee_id_number": header(names::CALLER_DESTINATION_NUMBER),
+        "callee_id_number": called_number(&header),
         "timestamp": now_ms / 1_000 + GREGORIAN_1970_S,
     })
 }

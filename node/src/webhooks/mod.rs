@@ -8,6 +8,7 @@ mod address;
 #[cfg(feature = "webhooks")]
 mod delivery;
 mod live_calls;
+mod parties;
 #[cfg(feature = "webhooks")]
 pub(crate) mod request;
 #[cfg(feature = "webhooks")]
@@ -32,9 +33,10 @@ pub(crate) use address::{allow, allowed, is_loopback_open};
 #[cfg(feature = "webhooks")]
 pub(crate) use delivery::WebClient;
 pub(crate) use live_calls::LiveCalls;
+pub(crate) use parties::add_parties;
 
 /// The hook for changed documents.
-const OBJECT: &str = "object";
+pub(crate) const OBJECT: &str = "object";
 
 /// The hook for ended legs.
 const ENDED: &str = "channel_destroy";
@@ -137,6 +139,17 @@ fn covers(own: &str, hook: &str) -> bool {
     own == hook || own == ALL && hook != TAX
 }
 
+/// The field that a change gives a value without effect, and why.
+pub(crate) fn webhook_problem(before: &Value, after: &Value) -> Option<(&'static str, String)> {
+    let is_new = |name: &str| before[name] != after[name];
+    if is_new("hook") && !HOOKS.iter().any(|(hook, ..)| after["hook"] == *hook) {
+        return Some(("hook", format!("must be one of {}", HOOKS.map(|hook| hook.0).join(", "))));
+    }
+    let why = "a webhook gets the events of its own account only: create one in each account";
+    let field = "include_subaccounts";
+    (is_new(field) && after[field] == true).then(|| (field, why.to_owned()))
+}
+
 /// Whether a webhook is switched on.
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
 pub(crate) fn is_enabled(webhook: &Map<String, Value>) -> bool {
@@ -167,9 +180,13 @@ impl Announcer {
     pub(crate) async fn announce(&self, all: Vec<Announcement>) -> Result<(), Error> {
         let mut entries = Vec::new();
         let now_ms = self.log.now_ms();
-        for Announcement { account, id, group, switch, event } in all {
+        for Announcement { account, id, group, switch, mut event } in all {
             let hook = event["hook_event"].as_str().unwrap_or_default();
+            let is_about_leg = hook.starts_with("channel_");
             if self.has_hook(&account, hook).await? {
+                if is_about_leg {
+                    add_parties(&self.documents, &account, &mut event).await;
+                }
                 let content = json!({ "group": group, "switch": switch, "event": event });
                 let content = content.as_object().cloned().unwrap_or_default();
                 entries.push(Entry::new(&account, Kind::Event, id, now_ms, content));
@@ -229,8 +246,12 @@ fn changed(account: &str, (kind, document): (&str, &str), action: &str, now_ms: 
 
 /// An example of what a hook sends.
 pub(crate) fn sample(hook: &str, now_ms: u64) -> Option<Value> {
+    let of_leg = |mut event: Value| {
+        ["from", "to", "request", "owner_id"].into_iter().for_each(|name| event[name] = "".into());
+        event
+    };
     match hook {
-        ENDED => Some(ended(&Record { ended_at_ms: now_ms, ..Record::default() })),
+        ENDED => Some(of_leg(ended(&Record { ended_at_ms: now_ms, ..Record::default() }))),
         OBJECT => Some(changed("", ("device", ""), "doc_edited", now_ms)),
         NOTICE => Some(json!({
             "hook_event": NOTICE,
@@ -256,7 +277,7 @@ pub(crate) fn sample(hook: &str, now_ms: u64) -> Option<Value> {
         ALL => None,
         other => {
             let (hook, ..) = HOOKS.iter().find(|(hook, ..)| *hook == other)?;
-            Some(live_calls::content(hook, "", now_ms, |_| String::new()))
+            Some(of_leg(live_calls::content(hook, "", now_ms, |_| String::new())))
         }
     }
 }

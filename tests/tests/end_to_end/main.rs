@@ -35,6 +35,7 @@ mod a_node_keeps_the_databases_that_it_is_told;
 mod a_phone_is_found_that_registered_while_no_node_was_attached;
 mod a_real_freeswitch_is_controlled;
 mod a_real_freeswitch_keeps_its_calls_going;
+mod a_server_decides_a_call_and_a_wallboard_shows_it;
 mod accounts_work_as_with_crossbar_and_stay_apart;
 mod boards_and_alerts_name_metrics_that_exist;
 mod callers_hear_their_own_language;

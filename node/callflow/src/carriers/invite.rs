@@ -10,6 +10,7 @@ use crate::caller::Caller;
 use crate::dial::{Leg, Target, is_number};
 use crate::engine::{Fields, Turn, flag, number, object, text, texts};
 use crate::number::{Class, normalized};
+use crate::privacy::Privacy;
 use crate::text::{self, is_plain};
 
 /// The variable of a leg with the [`fipple_rates::Tariff`] that its account pays.
@@ -74,12 +75,14 @@ impl Invite<'_> {
         let mut variables = Vec::new();
         let mut patience = None;
         if !self.is_emergency {
-            variables = self.identity(turn, &caller);
+            let privacy = Privacy::outside(turn);
+            variables = self.identity(turn, &caller, privacy);
             variables.extend(self.limits(turn).into_iter().chain(self.charges()));
             if Class::of(self.call.number, &turn.program.account.country).attracts_fraud() {
                 variables.push(format!("fipple_abroad={}", text::number(self.call.number)));
             }
             caller.number = self.calling(turn, self.fixed_caller().unwrap_or(&caller.number));
+            caller = privacy.hide(caller);
             patience = self::number(settings, "progress_timeout");
             patience = patience.or(self::number(carrier, "grace_period"));
         }
@@ -87,7 +90,10 @@ impl Invite<'_> {
         if !codecs.is_empty() {
             variables.push(format!("absolute_codec_string=^^:{}", codecs.join(":")));
         }
-        let headers = headers(settings).filter(|(name, value)| is_header(name, value));
+        let is_withheld = variables.contains(&header("Privacy", "id"));
+        let headers = headers(settings).filter(|(name, value)| {
+            is_header(name, value) && !(is_withheld && name.eq_ignore_ascii_case("privacy"))
+        });
         variables.extend(headers.take(HEADERS_MAX).map(|(name, value)| header(name, value)));
         let target = Target::Outside { gateway: self.name, number };
         Some(Gateway { target, patience, variables, codes: Codes::of(carrier), caller })
@@ -128,7 +134,7 @@ impl Invite<'_> {
 
     /// The headers that tell the carrier whose call it is. Without any, the switch asserts the
     /// caller ID, and carriers refuse one that does not belong to their customer.
-    fn identity(&self, turn: &Turn<'_>, caller: &Caller) -> Vec<String> {
+    fn identity(&self, turn: &Turn<'_>, caller: &Caller, privacy: Privacy) -> Vec<String> {
         const NOT_ASSERTED: &str = "sip_cid_type=none";
         let (carrier, mut variables) = (self.offer.carrier, Vec::new());
         let uri = |number: &str| format!("<sip:{}@{}>", self.calling(turn, number), self.domain());
@@ -139,15 +145,21 @@ impl Invite<'_> {
             variables.push(header("Diversion", &format!("{};reason=unknown;counter=1", uri(own))));
         }
         let asserted = match text(carrier, "asserted_identity") {
-            "caller" => return variables,
+            "caller" if !privacy.hides_number => return variables,
+            "caller" => None,
             "" => forwarder,
             number => Some(number),
         };
+        // The carrier still has to know who calls, and keeps it to itself (RFC 3325).
+        let own = self.fixed_caller().or((!caller.is_extension()).then_some(&caller.number));
+        let asserted = asserted.or(own.filter(|_| privacy.hides_number));
+        variables.extend(privacy.hides_number.then(|| header("Privacy", "id")));
         if let Some(number) = asserted {
             variables.extend([NOT_ASSERTED.into(), header("P-Asserted-Identity", &uri(number))]);
-        } else if self.fixed_caller().is_none()
-            && self.call.number.starts_with('+')
-            && caller.is_extension()
+        } else if privacy.hides_number
+            || self.fixed_caller().is_none()
+                && self.call.number.starts_with('+')
+                && caller.is_extension()
         {
             // The carrier then shows the number of the login.
             variables.push(NOT_ASSERTED.to_owned());

@@ -23,6 +23,8 @@ pub enum Wanted {
     Mailbox(String),
     /// The messages in the mailbox with this ID, those in the folder `deleted` included.
     MessagesOf(String),
+    /// The conferences that callers reach by entering this number.
+    Conference(String),
     /// The recording with this SHA-256. Give a file with a copy on the call's switch as the ID.
     Sound(String),
     /// The media that replaces this prompt of fipple, such as `vm-enter_pass`.
@@ -42,6 +44,13 @@ pub enum Wanted {
     /// The ticket for a stream of this call, of which this JSON object says the rest. Give it as
     /// the ID, unless the switch lacks the script.
     Ticket(String),
+    /// The engine and the voice for text to speech, if the operator has chosen them on the call's
+    /// switch. Give `ENGINE|VOICE` as the ID.
+    Speaker,
+    /// The steps with which a web server answers a request. This JSON object has the request's
+    /// `uri`, `http_verb`, `format`, `timeout_ms` and `fields`. Give the first step, unless the
+    /// request fails.
+    Pivot(String),
 }
 
 /// The caller, the time, and the current state of documents that people change during calls.

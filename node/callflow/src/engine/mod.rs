@@ -28,7 +28,8 @@ pub use outcome::Outcome;
 pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program};
 pub(crate) use program::{flag, number, object, text, texts};
 pub(crate) use turn::Turn;
-pub use values::silent_member;
+pub(crate) use values::NO_TWIML;
+pub use values::{silent_member, useless_step};
 
 /// How many modules may follow each other without a step on the channel. Only a callflow that leads
 /// back to itself has more, and it would keep the node busy for ever.
@@ -105,6 +106,8 @@ pub(crate) enum Move {
     Route(String, bool),
     /// Dial the number to which phones have forwarded the call, one after the other, so many times.
     Forward(String, u32),
+    /// Continue with these steps, which no callflow has.
+    Follow(Fields),
     /// Hang up with this cause.
     HangUp(String),
 }
@@ -141,6 +144,8 @@ pub enum Then {
     /// Find the callflow that the number selects, and start it at [`Cursor::start`] with this
     /// route.
     Route(Route),
+    /// Compile this step with those below it, and start it at [`Cursor::start`] with this route.
+    Follow(Fields, Route),
     /// Look these up, add them to [`Facts::live`], and ask again.
     Look(Vec<Wanted>),
     /// The callflow never comes to a step. Send the call to the operator's fallback.
@@ -158,10 +163,12 @@ pub struct Decision {
 
 /// Whether steps depend on [`Facts::variables`]. Otherwise, the node can leave them empty.
 pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
-    const USERS: [&str; 6] = [
+    const USERS: [&str; 8] = [
         "branch_variable",
         "collect_dtmf",
+        "pivot",
         "prepend_cid",
+        "privacy",
         "set_cid",
         "set_variable",
         "set_variables",
@@ -189,7 +196,7 @@ pub fn next(program: &Program, cursor: &Cursor, outcome: &Outcome, facts: &Facts
     let route = |number, is_trusted, hops| {
         let has_variables = uses_variables(program, cursor);
         let hops = cursor.route.hops.saturating_add(hops);
-        Then::Route(Route { number, is_trusted, has_variables, hops })
+        Route { number, is_trusted, has_variables, hops }
     };
     for _ in 0..MOVES_MAX {
         let Some(at) = program.nodes.get(node as usize) else { break };
@@ -212,9 +219,14 @@ pub fn next(program: &Program, cursor: &Cursor, outcome: &Outcome, facts: &Facts
             Move::Run(application, memory) => Then::Run(application, stay(node, memory)),
             Move::HangUp(cause) => hang_up(node, cause),
             Move::Route(number, is_trusted) if cursor.route.hops < HOPS_MAX => {
-                route(number, is_trusted, 1)
+                Then::Route(route(number, is_trusted, 1))
             }
-            Move::Forward(number, times) => route(number, true, times * HOPS_OF_FORWARDING),
+            Move::Follow(step) if cursor.route.hops < HOPS_MAX => {
+                Then::Follow(step, route(cursor.route.number.clone(), cursor.route.is_trusted, 1))
+            }
+            Move::Forward(number, times) => {
+                Then::Route(route(number, true, times * HOPS_OF_FORWARDING))
+            }
             Move::Jump(to) => {
                 (node, memory, outcome) = (to, "", &nothing);
                 continue;
@@ -231,7 +243,7 @@ pub fn next(program: &Program, cursor: &Cursor, outcome: &Outcome, facts: &Facts
             }
             Move::Failed(cause) => hang_up(node, cause),
             Move::Child(_) => hang_up(node, "NORMAL_CLEARING".to_owned()),
-            Move::Route(..) | Move::Write(..) => break,
+            Move::Route(..) | Move::Follow(_) | Move::Write(..) => break,
         };
         return Decision { writes, then };
     }

@@ -75,6 +75,11 @@ impl<'a> Turn<'a> {
         self.look(Wanted::Document(id.to_owned())).first().map(|(_, fields)| fields)
     }
 
+    /// Whether something was looked for that the node has still to look up.
+    pub(crate) fn lacks_facts(&self) -> bool {
+        !self.missing.borrow().is_empty()
+    }
+
     /// What [`Turn::look`] did not find in the facts.
     pub(super) fn missing(self) -> Vec<Wanted> {
         self.missing.into_inner().into_iter().collect()

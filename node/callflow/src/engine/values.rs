@@ -7,7 +7,7 @@ use super::program::{Fields, flag, number, text};
 use crate::time::is_timezone;
 
 /// Settings have the same type in all modules.
-const NUMBERS: [&str; 13] = [
+const NUMBERS: [&str; 14] = [
     "code",
     "default_callback_timeout",
     "default_ringback_timeout",
@@ -18,6 +18,7 @@ const NUMBERS: [&str; 13] = [
     "max_digits",
     "max_message_length",
     "repeats",
+    "req_timeout_ms",
     "time_limit",
     "timeout",
     "weight",
@@ -32,14 +33,20 @@ const FLAGS: [&str; 7] = [
     "suppress_clid",
 ];
 const LISTS: [&str; 5] = ["endpoints", "lists", "outbound_flags", "rules", "terminators"];
-const TEXTS: [&str; 5] = ["id", "ringback", "rule_set", "target", "to_did"];
-const WORDS: [(&str, &[&str]); 5] = [
+const TEXTS: [&str; 6] = ["id", "ringback", "rule_set", "target", "text", "to_did"];
+const WORDS: [(&str, &[&str]); 8] = [
     ("apply_to", &["current", "original"]),
     ("audio", &["one-way", "two-way"]),
     ("endpoint_type", &["device", "user", "group"]),
+    ("method", &["get", "post", "GET", "POST"]),
+    ("mode", &["full", "name", "number", "yes"]),
+    ("req_body_format", &["form", "json"]),
     ("strategy", &["simultaneous", "single", "weighted_random"]),
     ("unit", &["ms", "s", "m", "h"]),
 ];
+
+pub(crate) const NO_TWIML: &str =
+    "fipple reads no TwiML: let the server answer with a callflow, and set `req_format` to `kazoo`";
 
 const MEMBER_SETTINGS: [&str; 5] = ["delay", "endpoint_type", "id", "timeout", "weight"];
 
@@ -67,6 +74,12 @@ pub fn silent_member(data: &Fields) -> Option<String> {
         let why = missing_id(&member).or_else(|| wrong_value(&member, "endpoint_type"))?;
         Some(format!("member {place}: {why}"))
     })
+}
+
+/// Why a step can never work, whatever documents the account has.
+pub fn useless_step(module: &str, data: &Fields) -> Option<String> {
+    let is_twiml = module == "pivot" && text(data, "req_format") == "twiml";
+    silent_member(data).or_else(|| is_twiml.then(|| NO_TWIML.to_owned()))
 }
 
 /// With their places, from 1.

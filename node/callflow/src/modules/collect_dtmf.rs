@@ -5,10 +5,13 @@ use super::play::is_key;
 use super::set_variables::{PREFIX, is_name};
 use super::{Module, Nature};
 use crate::action::{DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS};
-use crate::engine::{Application, Fields, Move, Node, Turn, number, text, texts};
+use crate::engine::{Application, Fields, Move, Node, Program, Turn, number, text, texts};
 
 /// How long to wait for the next digit, in milliseconds, as in Kazoo.
 const NEXT_DIGIT_MS: u64 = 2_000;
+
+/// The name of a collection that has none.
+pub(super) const DEFAULT_COLLECTION: &str = "default";
 
 pub(super) struct CollectDtmf;
 
@@ -35,21 +38,7 @@ impl Module for CollectDtmf {
         if turn.memory == "asked" {
             return Move::next();
         }
-        let one = Some(text(turn.data, "terminator")).filter(|key| !key.is_empty());
-        let keys: String = one
-            .into_iter()
-            .chain(texts(turn.data, "terminators"))
-            .filter(|key| is_key(key))
-            .collect();
-        let question = Question {
-            sound: "silence",
-            digits_max: number(turn.data, "max_digits").unwrap_or(1),
-            first_ms: number(turn.data, "timeout").unwrap_or(5_000),
-            next_ms: number(turn.data, "interdigit_timeout").unwrap_or(NEXT_DIGIT_MS),
-            terminators: if keys.is_empty() { "#" } else { &keys },
-            variable: &format!("{PREFIX}{}", name(turn.data)),
-        };
-        Move::run(question.application(), "asked")
+        collect(turn.data, "silence")
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -62,11 +51,33 @@ impl Module for CollectDtmf {
     }
 }
 
+/// Plays a sound, waits for digits as the settings of a step say, and remembers `asked`.
+pub(super) fn collect(data: &Fields, sound: &str) -> Move {
+    let one = Some(text(data, "terminator")).filter(|key| !key.is_empty());
+    let keys: String =
+        one.into_iter().chain(texts(data, "terminators")).filter(|key| is_key(key)).collect();
+    let question = Question {
+        sound,
+        digits_max: number(data, "max_digits").unwrap_or(1),
+        first_ms: number(data, "timeout").unwrap_or(5_000),
+        next_ms: number(data, "interdigit_timeout").unwrap_or(NEXT_DIGIT_MS),
+        terminators: if keys.is_empty() { "#" } else { &keys },
+        variable: &format!("{PREFIX}{}", name(data)),
+    };
+    // Without a key, the switch would leave earlier digits in the variable.
+    Move::run(question.application().with(question.variable, ""), "asked")
+}
+
+/// The names under which the steps of a program store digits.
+pub(super) fn collections(program: &Program) -> impl Iterator<Item = &str> {
+    let steps = program.nodes.iter().filter(|node| node.module == CollectDtmf.name());
+    steps.map(|node| name(&node.data))
+}
+
 fn name(data: &Fields) -> &str {
     match text(data, "collection_name") {
-        "" => "default",
         name if is_name(name) => name,
-        _ => "default",
+        _ => DEFAULT_COLLECTION,
     }
 }
 

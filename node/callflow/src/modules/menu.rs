@@ -3,7 +3,7 @@
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
-use super::{Module, Refers, needs_id};
+use super::{Module, Refers, menu_greeting, needs_id};
 use crate::engine::{Fields, Move, Node, Turn, Wanted, flag, number, object, text, texts};
 use crate::routing::pattern;
 use crate::sound::{prompt, question, sound};
@@ -23,7 +23,7 @@ impl Module for Menu {
     }
 
     /// The memory is `askN` while the menu plays for the Nth time, `to101` while the caller hears
-    /// that he will reach extension 101, and `bye` at the end.
+    /// that he will reach extension 101, and `bye` at the end. `menu_greeting` has further words.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let Some(menu) = turn.program.menus.get(text(turn.data, "id")) else { return Move::next() };
         if let Some(answer) = answer(turn, "answered") {
@@ -35,6 +35,12 @@ impl Module for Menu {
         if turn.memory == "bye" {
             return Move::next();
         }
+        if let Some(step) = menu_greeting::record(turn, menu) {
+            return step;
+        }
+        if let Some(asked) = menu_greeting::asked_before_pin(turn) {
+            return try_again(turn, menu, asked, true);
+        }
         let asked = turn.memory.strip_prefix("ask").map(str::parse::<u64>);
         let Some(Ok(asked)) = asked else { return ask(turn, menu, 1, false) };
         let digits = turn.outcome.digits.as_str();
@@ -45,16 +51,8 @@ impl Module for Menu {
         if can_hunt(menu, digits) && is_extension(turn, digits) {
             return say(turn, "menu-transferring_call", &format!("to{digits}"));
         }
-        if asked < number(menu, "retries").unwrap_or(3) {
-            return ask(turn, menu, asked + 1, !digits.is_empty());
-        }
-        if turn.node.children.contains_key("max_retries") {
-            Move::Child("max_retries".to_owned())
-        } else if turn.node.children.contains_key("_") {
-            Move::next()
-        } else {
-            say(turn, "menu-exit", "bye")
-        }
+        menu_greeting::check(turn, menu, asked)
+            .unwrap_or_else(|| try_again(turn, menu, asked, !digits.is_empty()))
     }
 
     fn refers(&self, node: &Node) -> Refers {
@@ -74,6 +72,20 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || b"*#".contains(&byte))
 }
 
+/// Plays the menu again, unless the caller has had all his tries.
+fn try_again(turn: &Turn<'_>, menu: &Fields, asked: u64, was_wrong: bool) -> Move {
+    if asked < number(menu, "retries").unwrap_or(3) {
+        return ask(turn, menu, asked + 1, was_wrong);
+    }
+    if turn.node.children.contains_key("max_retries") {
+        Move::Child("max_retries".to_owned())
+    } else if turn.node.children.contains_key("_") {
+        Move::next()
+    } else {
+        say(turn, "menu-exit", "bye")
+    }
+}
+
 fn ask(turn: &Turn<'_>, menu: &Fields, time: u64, was_wrong: bool) -> Move {
     let mut files = if was_wrong { prompt(turn, "menu-invalid_entry") } else { Vec::new() };
     let greeting = object(menu, "media").map_or("", |media| text(media, "greeting"));
@@ -85,9 +97,10 @@ fn ask(turn: &Turn<'_>, menu: &Fields, time: u64, was_wrong: bool) -> Move {
     let longest = keys.clone().map(String::len).max().unwrap_or(1) as u64;
     let hunts = flag(menu, "hunt") == Some(true);
     let extension = if hunts { number(menu, "max_extension_length").unwrap_or(4) } else { 0 };
+    let pin = menu_greeting::pin(turn, menu).map_or(0, str::len) as u64;
     let sound = question(files);
     let first_ms = number(menu, "timeout").unwrap_or(FIRST_DIGIT_MS);
-    let mut question = Question::new(&sound, longest.max(extension), first_ms);
+    let mut question = Question::new(&sound, longest.max(extension).max(pin), first_ms);
     let next_ms = number(turn.data, "interdigit_timeout").or(number(menu, "interdigit_timeout"));
     question.next_ms = next_ms.unwrap_or(question.next_ms);
     if keys.into_iter().any(|branch| branch.contains('#')) {

@@ -18,11 +18,14 @@ mod hangup;
 mod hotdesk;
 mod intercom;
 mod menu;
+mod menu_greeting;
 mod noop;
 mod page_group;
 mod park;
 mod pins;
+mod pivot;
 mod play;
+mod privacy;
 mod queue;
 mod receive_fax;
 mod record_call;
@@ -35,6 +38,7 @@ mod sleep;
 mod stream;
 mod temporal_route;
 mod transfer;
+mod tts;
 mod user;
 mod voicemail;
 
@@ -42,7 +46,7 @@ use crate::cause::is_cause;
 use crate::engine::{Move, Node, Turn};
 
 pub use caller_list::LIST_ENTRIES;
-pub use conference::room_name;
+pub use conference::{has_conference_number, room_name};
 pub use queue::{QUEUE, agent_change, queue_name};
 pub use receive_fax::FAX;
 pub use record_call::RECORDING;
@@ -135,8 +139,10 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &resources::Resources("offnet"),
     &page_group::PageGroup,
     &park::Park,
+    &pivot::Pivot,
     &play::Play,
     &caller_id::PrependCid,
+    &privacy::Privacy,
     &receive_fax::ReceiveFax,
     &record_call::RecordCall,
     &record_greeting::RecordGreeting,
@@ -150,6 +156,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &stream::Stream,
     &temporal_route::TemporalRoute,
     &transfer::Transfer,
+    &tts::Tts,
     &user::User,
     &voicemail::Voicemail,
 ];

@@ -2,7 +2,7 @@
 
 use super::answer::answer;
 use super::{Module, Refers, needs_id};
-use crate::engine::{Application, Move, Node, Turn, flag, number, text, texts};
+use crate::engine::{Application, Fields, Move, Node, Turn, flag, number, text, texts};
 use crate::sound::{is_stored, sound};
 
 /// The most repetitions. Nobody listens to more.
@@ -31,20 +31,7 @@ impl Module for Play {
         {
             return answer;
         }
-        let keys: String = texts(data, "terminators").filter(|key| is_key(key)).collect();
-        let keys = match keys.as_str() {
-            "" if data.contains_key("terminators") => "none",
-            "" => "any",
-            keys => keys,
-        };
-        let application = match number(data, "loop_count").unwrap_or(1).clamp(1, LOOPS_MAX) {
-            _ if flag(data, "endless_playback") == Some(true) => {
-                Application::new("endless_playback", file)
-            }
-            1 => Application::new("playback", file),
-            loops => Application::new("loop_playback", format!("+{loops} {file}")),
-        };
-        Move::run(application.with("playback_terminators", keys), "played")
+        play(data, file)
     }
 
     fn refers(&self, node: &Node) -> Refers {
@@ -54,6 +41,24 @@ impl Module for Play {
     fn problem(&self, node: &Node) -> Option<String> {
         needs_id(node, "media")
     }
+}
+
+/// Plays a sound as the settings of a step say, and remembers `played`.
+pub(super) fn play(data: &Fields, file: String) -> Move {
+    let keys: String = texts(data, "terminators").filter(|key| is_key(key)).collect();
+    let keys = match keys.as_str() {
+        "" if data.contains_key("terminators") => "none",
+        "" => "any",
+        keys => keys,
+    };
+    let application = match number(data, "loop_count").unwrap_or(1).clamp(1, LOOPS_MAX) {
+        _ if flag(data, "endless_playback") == Some(true) => {
+            Application::new("endless_playback", file)
+        }
+        1 => Application::new("playback", file),
+        loops => Application::new("loop_playback", format!("+{loops} {file}")),
+    };
+    Move::run(application.with("playback_terminators", keys), "played")
 }
 
 /// Whether this is one key of a phone.

@@ -23,20 +23,7 @@ impl Module for Transfer {
         if !target.is_empty() {
             return Move::Route(meant(turn, target), true);
         }
-        // The caller dialled the target, with a star code before it.
-        match capture(turn) {
-            Some(number) if !number.is_empty() => {
-                let number = meant(turn, &number);
-                let is_transferred = turn.acting_device() != turn.facts.device.as_deref();
-                // The caller's own rights count there. A phone that may not call a number cannot
-                // let him do it.
-                if is_transferred && is_barred(turn, &Party::acting(turn), &number) {
-                    return Move::Failed("OUTGOING_CALL_BARRED".to_owned());
-                }
-                Move::Route(number, turn.route.is_trusted)
-            }
-            _ => Move::next(),
-        }
+        dial_captured(turn)
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -51,6 +38,23 @@ impl Module for Transfer {
 
     fn nature(&self, node: &Node) -> Nature {
         if has_target(&node.data) { Nature::Ends } else { Nature::Acts }
+    }
+}
+
+/// Dials the number that the caller has dialled after a star code. Continues if there is none.
+pub(super) fn dial_captured(turn: &Turn<'_>) -> Move {
+    match capture(turn) {
+        Some(number) if !number.is_empty() => {
+            let number = meant(turn, &number);
+            let is_transferred = turn.acting_device() != turn.facts.device.as_deref();
+            // The caller's own rights count there. A phone that may not call a number cannot
+            // let him do it.
+            if is_transferred && is_barred(turn, &Party::acting(turn), &number) {
+                return Move::Failed("OUTGOING_CALL_BARRED".to_owned());
+            }
+            Move::Route(number, turn.route.is_trusted)
+        }
+        _ => Move::next(),
     }
 }
 

@@ -216,6 +216,17 @@ impl Class {
     }
 }
 
+/// All beginnings of numbers, after the `+`, at which the class can change.
+pub(super) fn deciding_prefixes(home: &str) -> impl Iterator<Item = String> {
+    let national = PREFIXES.iter().flat_map(|(code, premium, toll_free, mobile)| {
+        let all = [premium, toll_free, mobile].into_iter().flat_map(|list| list.split_whitespace());
+        all.map(move |prefix| format!("{code}{prefix}"))
+    });
+    let islands = ISLANDS.iter().flat_map(|(_, areas)| areas.split(' '));
+    let codes = GLOBAL.iter().map(|(code, _)| *code).chain(["", country(home).code]);
+    codes.map(str::to_owned).chain(national).chain(islands.map(|area| format!("1{area}")))
+}
+
 /// What the beginning of a number tells in the country with this code.
 fn prefixed(code: &str, national: &str) -> Option<Class> {
     let (_, premium, toll_free, mobile) = PREFIXES.iter().find(|(one, ..)| *one == code)?;

@@ -2,6 +2,7 @@
 
 mod class;
 mod countries;
+mod patterns;
 mod ringing;
 
 pub use class::{Class, emergency_numbers};

@@ -109,6 +109,24 @@ impl World {
                 value.map(|value| (value.clone(), Fields::new())).into_iter().collect()
             }
             Wanted::Ticket(wish) => vec![(wish.clone(), Fields::new())],
+            Wanted::Conference(number) => {
+                self.all("conference", |one| fipple_callflow::has_conference_number(one, number))
+            }
+            Wanted::Speaker => Vec::new(),
+            // A document stands for a web server: its `answer` follows if the request is as
+            // `asked`.
+            Wanted::Pivot(request) => {
+                let request: Value = serde_json::from_str(request).unwrap();
+                let servers =
+                    self.documents.values().filter(|one| one.get("uri") == request.get("uri"));
+                let answers = servers.map(|server| {
+                    for (name, value) in server["asked"].as_object().unwrap() {
+                        assert_eq!(request["fields"][name], *value, "{request}");
+                    }
+                    (String::new(), server["answer"].as_object().unwrap().clone())
+                });
+                answers.collect()
+            }
             Wanted::Callflow(number) => {
                 let routing = Routing::new(&self.account().timezone, self.of_type("callflow"));
                 let selected = routing.select(number, false).into_iter();
@@ -169,14 +187,21 @@ impl World {
     ) -> Vec<Event> {
         let (mut facts, mut events) = (facts.clone(), Vec::new());
         let (mut cursor, mut last) = (Cursor::start("0a1b", route), Outcome::default());
+        let mut program = program.clone();
         for step in 1.. {
             assert!(step < 100, "the call does not end: {events:?}");
             facts.step = step;
-            let decision = self.decide(program, &cursor, &last, &facts);
+            while let Then::Follow(first, route) =
+                self.decide(&program, &cursor, &last, &facts).then
+            {
+                program = self.compile(&first.into(), &json!(program.patterns));
+                cursor = Cursor::start("2c3d", route);
+            }
+            let decision = self.decide(&program, &cursor, &last, &facts);
             decision.writes.iter().for_each(|write| self.write(write));
 
             let program: Program =
-                serde_json::from_str(&serde_json::to_string(program).unwrap()).unwrap();
+                serde_json::from_str(&serde_json::to_string(&program).unwrap()).unwrap();
             let again = self.decide(&program, &cursor.to_string().parse().unwrap(), &last, &facts);
             assert_eq!(again, decision, "after a takeover");
 
@@ -191,7 +216,7 @@ impl World {
                     events.push(Event::GaveUp);
                     break;
                 }
-                Then::Look(_) => unreachable!(),
+                Then::Look(_) | Then::Follow(..) => unreachable!(),
             };
             assert!(position.to_string().len() <= fipple_callflow::engine::CURSOR_MAX_BYTES);
             if application.name == "bridge" {
@@ -205,6 +230,12 @@ impl World {
                 if let Some(name) = name.strip_prefix(fipple_callflow::PREFIX) {
                     facts.variables.insert(name.to_owned(), value.clone());
                 }
+            }
+            if application.name == "read"
+                && let Some(name) = application.argument.split(' ').nth(3)
+                && let Some(name) = name.strip_prefix(fipple_callflow::PREFIX)
+            {
+                facts.variables.insert(name.to_owned(), last.digits.clone());
             }
             let goes_on = application.argument.starts_with(fipple_callflow::STREAM_SCRIPT);
             let ends = application.name == "hangup" || last.was_answered() && !goes_on;

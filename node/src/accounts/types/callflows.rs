@@ -1,5 +1,7 @@
 //! Where calls go, and what callers hear.
 
+use fipple_callflow::SPEECH_MAX;
+
 use super::shared::{ANY_TEXT, ID, INTEGER_MAX, LANGUAGE, OWNER, name};
 use super::{CALLFLOW, Type, kind};
 use crate::accounts::field::{
@@ -43,7 +45,7 @@ static MENU_FIELDS: [Field; 11] = [
     flag("hunt", "Whether callers can dial extensions"),
     text_of("hunt_allow", "A regular expression for the extensions they can dial", 1, 256),
     text_of("hunt_deny", "A regular expression for the extensions they cannot dial", 1, 256),
-    text_of("record_pin", "The PIN for recording the greeting (write-only)", 3, 15),
+    text_of("record_pin", "The PIN for recording the greeting (only admins read it)", 3, 15),
     flag("allow_record_from_offnet", "Whether the greeting can be recorded from outside"),
     object("media", "Prompts", &[text_of("greeting", "The media ID of the greeting", 1, 2048)]),
 ];
@@ -66,7 +68,10 @@ static MEDIA_FIELDS: [Field; 8] = [
     object(
         "tts",
         "Text to speech",
-        &[text("text", "The text to read"), text("voice", "The voice, such as female/en-US")],
+        &[
+            text_of("text", "The text to read", 0, SPEECH_MAX),
+            text("voice", "The voice, such as female/en-US"),
+        ],
     ),
 ];
 pub(super) const MEDIA: Type = kind(

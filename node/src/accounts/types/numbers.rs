@@ -49,7 +49,7 @@ static TRUNK_SERVER: Kind = Kind::Object(&[
         &[
             text_of("auth_method", "Password or IP", 0, 16),
             text_of("auth_user", "The SIP username, unique in the account", 0, 64),
-            text_of("auth_password", "The SIP password (write-only)", 0, 64),
+            text_of("auth_password", "The SIP password (only admins read it)", 0, 64),
             text_of("ip", "Its address, for the method IP", 0, 45),
         ],
     ),

@@ -45,7 +45,7 @@ static USER_FIELDS: [Field; 21] = [
         &[
             flag("enabled", "Whether the user can do so"),
             text("id", "The ID that the user enters to log in"),
-            text("pin", "The PIN (write-only)"),
+            text("pin", "The PIN (only admins read it)"),
             flag("require_pin", "Whether the phone asks for the PIN, as it does by default"),
             flag("keep_logged_in_elsewhere", "Whether to stay logged in at other phones"),
         ],
@@ -96,7 +96,7 @@ static DEVICE_FIELDS: [Field; 21] = [
         "SIP settings",
         &[
             formed("username", "The SIP username, unique in the account", 2, 64, Form::Username),
-            text_of("password", "The SIP password (write-only)", 5, 64),
+            text_of("password", "The SIP password (only admins read it)", 5, 64),
             word("method", "How the device authenticates", &["password", "ip"]),
             text_of("ip", "The device's address, for the method ip", 0, 45),
             word(
@@ -213,7 +213,7 @@ static ADDRESS: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
 static MAILBOX_FIELDS: [Field; 14] = [
     name("The name"),
     text_of("mailbox", "The mailbox number, unique in the account", 1, 30).required(),
-    text_of("pin", "The PIN (write-only)", 4, 15),
+    text_of("pin", "The PIN (only admins read it)", 4, 15),
     OWNER,
     flag("require_pin", "Whether the owner's phones need the PIN too"),
     flag("check_if_owner", "Whether the owner's phones open the mailbox directly"),

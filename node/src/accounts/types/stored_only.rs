@@ -5,7 +5,7 @@ use serde_json::Value;
 /// By collection. docs/accounts.md has the same list.
 const STORED_ONLY: [(&str, &[&str]); 9] = [
     ("accounts", &["org", "preflow"]),
-    ("conferences", &["conference_numbers", "play_name"]),
+    ("conferences", &["play_name"]),
     (
         "devices",
         &[
@@ -30,9 +30,9 @@ const STORED_ONLY: [(&str, &[&str]); 9] = [
         ],
     ),
     ("lists", &["org"]),
-    ("media", &["streamable", "tts"]),
-    ("menus", &["allow_record_from_offnet", "record_pin"]),
+    ("media", &["streamable"]),
     ("phone_numbers", &["carrier_name", "cnam", "e911"]),
+    ("webhooks", &["retries"]),
 ];
 
 /// Says so in the schema of a collection, for people and for programs.

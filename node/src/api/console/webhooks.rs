@@ -37,7 +37,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
         log: state.log.clone(),
     });
     let id = state.accounts.new_id()?;
-    let problem = client.send(place.account, &webhook, &id, &event).await.err();
+    let problem = client.send(place.account, (place.id, &webhook), &id, &event).await.err();
     let problem = problem.map(|problem| problem.to_string());
     Ok(Success::ok(&json!({ "delivered": problem.is_none(), "problem": problem }))?.into_response())
 }

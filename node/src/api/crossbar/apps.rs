@@ -33,7 +33,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// `PUT`, `POST` and `DELETE` on an app. The account has the permissions.
 async fn permit(request: AccountRequest) -> Result<Response, Failure> {
-    let id = app_named(request.path.get(3).map_or("", String::as_str))?;
+    let id = app_named(&request).await?;
     let permission = match request.method {
         Method::DELETE => json!({ "allowed_users": "specific", "users": [] }),
         _ => {

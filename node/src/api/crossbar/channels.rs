@@ -98,7 +98,8 @@ fn owner<'a>(devices: &'a Devices, device: Option<&str>) -> &'a str {
     device.and_then(|device| device.get("owner_id")?.as_str()).unwrap_or_default()
 }
 
-fn shown(channel: &ChannelInfo, devices: &Devices) -> Value {
+fn shown(request: &AccountRequest, channel: &ChannelInfo, devices: &Devices) -> Value {
+    let elapsed_ms = request.state.host.clock.unix_ms().saturating_sub(channel.created_at_ms);
     let device = channel.device.as_deref();
     json!({
         "uuid": channel.uuid,
@@ -110,6 +111,8 @@ fn shown(channel: &ChannelInfo, devices: &Devices) -> Value {
         "caller_id_number": channel.caller_id_number,
         "destination": channel.destination_number,
         "direction": channel.direction,
+        "elapsed_s": elapsed_ms / 1_000,
+        "is_onhold": channel.state == "held",
         "other_leg": channel.bridged_to,
         "timestamp": channel.created_at_ms / 1_000 + GREGORIAN_1970_S,
         "media_node": channel.switch,
@@ -128,8 +131,12 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
                 (_, id) => id.is_none_or(|id| device == Some(id)),
             }
     };
-    let found: Vec<_> =
-        listing.channels.iter().filter(is_wanted).map(|channel| shown(channel, &devices)).collect();
+    let found: Vec<_> = listing
+        .channels
+        .iter()
+        .filter(is_wanted)
+        .map(|channel| shown(&request, channel, &devices))
+        .collect();
     Ok(Success::ok(&found)?.with("page_size", found.len()).into_response())
 }
 
@@ -150,7 +157,7 @@ fn uuid(request: &AccountRequest) -> &str {
 /// `GET /v2/accounts/{account_id}/channels/{uuid}`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let channel = channel(&request.state, request.account(), uuid(&request)).await?;
-    Ok(Success::ok(&shown(&channel, &devices(&request).await?))?.into_response())
+    Ok(Success::ok(&shown(&request, &channel, &devices(&request).await?))?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/parked_calls`
@@ -164,11 +171,26 @@ async fn parked(request: AccountRequest) -> Result<Response, Failure> {
     for (place, uuid) in places.collect::<Vec<_>>() {
         // The caller may hang up meanwhile.
         let caller = channel(&request.state, request.account(), uuid).await.unwrap_or_default();
-        let (name, number) = (caller.caller_id_name, caller.caller_id_number);
-        let slot = json!({ "Call-ID": uuid, "cid_name": name, "cid_number": number });
+        let slot = json!({
+            "Call-ID": uuid,
+            "cid_name": caller.caller_id_name,
+            "cid_number": caller.caller_id_number,
+            "presence_user": format!("*3{place}"),
+            "ringback_id": parker(&request.state, &caller).await,
+        });
         slots.insert(place.to_owned(), slot);
     }
     Ok(Success::ok(&json!({ "slots": slots }))?.into_response())
+}
+
+/// The device that has parked a caller: the one that has transferred him, or else his own.
+async fn parker(state: &ApiState, caller: &ChannelInfo) -> Option<String> {
+    let command = format!("uuid_getvar {} fipple_actor", caller.uuid);
+    let switch = caller.switch.clone();
+    let ask = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
+    let actor = state.ask_calls(ask).await.unwrap_or_default();
+    let is_device = !actor.is_empty() && !actor.starts_with(['-', '_']);
+    is_device.then(|| actor.trim().to_owned()).or_else(|| caller.device.clone())
 }
 
 /// The occupied places in a switch's answer: `<extension uuid="UUID">PLACE</extension>`.

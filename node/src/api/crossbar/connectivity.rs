@@ -1,7 +1,8 @@
 //! SIP trunks for telephone systems (PBXs), as the PBX Connector of Monster UI sets them up.
 //!
 //! Each server gets a device, with which it registers and makes calls, and a call flow, which sends
-//! it the calls to its numbers.
+//! it the calls to its numbers. A device stays with its login, wherever the server is in the list.
+//! Saving the trunks again repairs whatever a node that died has left half written.
 
 use std::collections::BTreeMap;
 
@@ -10,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::normalized;
 use serde_json::{Map, Value, json};
 
+use super::secrets::reveal;
 use super::{below, kind, text};
 use crate::accounts::types::{CONNECTIVITY, Type};
 use crate::accounts::{Edit, Place, Reach};
@@ -75,7 +77,9 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
             trunks.write(&id).await?;
             return Err(failure);
         }
-        let shown = all.read(&reach, Place { account: &account, kind, id: &id }).await?;
+        let place = Place { account: &account, kind, id: &id };
+        let mut shown = all.read(&reach, place).await?;
+        reveal(&request, place, &mut shown.data).await?;
         let success = Success::ok(&shown.data)?.revision(shown.revision);
         return Ok(success.status(StatusCode::CREATED).into_response());
     }
@@ -89,12 +93,13 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     }
     let edit = if method == Method::PATCH { Edit::Patch } else { Edit::Replace };
     let (fields, expected) = (request.fields()?, request.expected()?);
-    let changed = all.change(&requester, &reach, place, edit, fields, expected).await?;
+    let mut changed = all.change(&requester, &reach, place, edit, fields, expected).await?;
     if let Err(failure) = trunks.write(&id).await {
         all.change(&requester, &reach, place, Edit::Replace, before, None).await?;
         trunks.write(&id).await?;
         return Err(failure);
     }
+    reveal(&request, place, &mut changed.data).await?;
     request.document(changed)
 }
 
@@ -116,9 +121,17 @@ impl Trunks<'_> {
             let kind = kind(collection)?;
             let present = all.all_of(&Reach::All, self.account, kind).await?;
             let own = present.iter().filter(|(_, fields)| text(fields, OWNER) == id);
-            for (id, _) in own.filter(|(id, _)| !wanted.contains_key(*id)) {
+            for (id, fields) in own {
                 let place = Place { account: self.account, kind, id };
-                all.delete(&requester, &Reach::All, place, None).await?;
+                let kept = wanted.get(id).map(|(_, wanted)| kept_numbers(fields, wanted));
+                match kept {
+                    None => all.delete(&requester, &Reach::All, place, None).await?,
+                    // Another server may get the other numbers.
+                    Some(Some(kept)) => {
+                        all.change(&requester, &Reach::All, place, Edit::Patch, kept, None).await?
+                    }
+                    Some(None) => continue,
+                };
             }
         }
         for (document, (kind, fields)) in wanted {
@@ -140,8 +153,11 @@ impl Trunks<'_> {
         let country = all.country(self.account).await?;
         let servers = fields.get("servers").and_then(Value::as_array).into_iter().flatten();
         let mut documents = Documents::new();
+        let mut present = all.all_of(&Reach::All, self.account, kind("devices")?).await?;
+        present.retain(|_, device| text(device, OWNER) == id);
+        let numbered = present.keys().filter_map(|device| device.rsplit_once('-')?.1.parse().ok());
+        let mut next = numbered.max().map_or(0, |last: u32| u64::from(last) + 1);
         for (place, server) in servers.filter_map(Value::as_object).enumerate() {
-            let device = format!("{id}-{place}");
             let password = server.get("auth").and_then(|auth| auth.get("auth_password"));
             let password = match password {
                 Some(sealed) => {
@@ -150,16 +166,39 @@ impl Trunks<'_> {
                 }
                 None => None,
             };
+            let fields = device_of(server, place, password);
+            let known = present.iter().find(|(_, device)| login(device) == login(&fields));
+            let device = known.map(|(device, _)| device.clone()).unwrap_or_else(|| {
+                next += 1;
+                format!("{id}-{}", next - 1)
+            });
+            present.remove(&device);
             let numbers = server.get("DIDs").and_then(Value::as_object).into_iter().flatten();
             let numbers: Vec<_> = numbers.map(|(number, _)| normalized(number, &country)).collect();
             if !numbers.is_empty() {
                 let callflow = callflow(server, &device, &numbers);
                 documents.insert(format!("{device}-numbers"), (kind("callflows")?, callflow));
             }
-            documents.insert(device, (kind("devices")?, device_of(server, place, password)));
+            documents.insert(device, (kind("devices")?, fields));
         }
         Ok(documents)
     }
+}
+
+/// The username or the address by which the switch knows a device.
+fn login(device: &Map<String, Value>) -> Option<&str> {
+    let sip = device.get("sip")?;
+    sip["username"].as_str().or(sip["ip"].as_str())
+}
+
+/// The change that leaves a call flow only the numbers that it keeps; none if it loses none.
+fn kept_numbers(
+    present: &Map<String, Value>,
+    wanted: &Map<String, Value>,
+) -> Option<Map<String, Value>> {
+    let (had, wanted) = (present.get("numbers")?.as_array()?, wanted.get("numbers")?.as_array()?);
+    let kept: Vec<_> = had.iter().filter(|number| wanted.contains(number)).cloned().collect();
+    (kept.len() < had.len()).then(|| Map::from_iter([("numbers".to_owned(), kept.into())]))
 }
 
 fn part<'a>(server: &'a Map<String, Value>, name: &str) -> Option<&'a Map<String, Value>> {

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
 
+use super::secrets::reveal;
 use super::{kind, text};
-use crate::accounts::Reach;
 use crate::accounts::types::Type;
+use crate::accounts::{Place, Reach};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{MAILBOX_INDEX, TYPE_INDEX};
 
 type Fields = Map<String, Value>;
 
@@ -23,9 +24,11 @@ const NAMED_MAX: usize = 1_000;
 /// Adds them to a document of the request's account, unless it has such a field itself.
 pub(in crate::api) async fn add(
     request: &AccountRequest,
-    of: &Type,
+    of: &'static Type,
     document: &mut Value,
 ) -> Result<(), Failure> {
+    let id = document["id"].as_str().unwrap_or_default().to_owned();
+    reveal(request, Place { account: request.account(), kind: of, id: &id }, document).await?;
     let Some(fields) = document.as_object_mut() else { return Ok(()) };
     let has = |name: &str| fields.get(name).is_some_and(|own| *own != json!([]));
     match of.name {
@@ -34,7 +37,7 @@ pub(in crate::api) async fn add(
             fields.insert("metadata".to_owned(), names.into());
         }
         "directory" if !has("users") => {
-            let users = users_in(request, text(fields, "id")).await?;
+            let users = users_in(request, &id).await?;
             fields.insert("users".to_owned(), users.into());
         }
         "conference" => add_lists(fields),
@@ -43,7 +46,23 @@ pub(in crate::api) async fn add(
     Ok(())
 }
 
-/// Removes what [`add`] has added from a document that a program sends.
+/// Adds to a mailbox in a list how many messages it has.
+pub(in crate::api) async fn count_messages(
+    request: &AccountRequest,
+    mailbox: &mut Value,
+) -> Result<(), Failure> {
+    let database = format!("account.{}", request.account());
+    let id = mailbox["id"].as_str().unwrap_or_default();
+    let messages = request.state.documents.find_all(&database, MAILBOX_INDEX, id).await?;
+    let [new, saved] = ["new", "saved"].map(|folder| {
+        messages.iter().filter(|message| text(&message.fields(), "folder") == folder).count()
+    });
+    mailbox["messages"] = (new + saved).into();
+    mailbox["folders"] = json!({ "new": new, "saved": saved });
+    Ok(())
+}
+
+/// Removes what [`add`] has added from a document that a program sends, and fields without a name.
 pub(in crate::api) fn remove(of: &Type, fields: &mut Fields) {
     fields.retain(|name, value| match (of.name, name.as_str(), &*value) {
         ("callflow", "metadata", Value::Object(all)) => {
@@ -52,6 +71,13 @@ pub(in crate::api) fn remove(of: &Type, fields: &mut Fields) {
         ("directory", "users", Value::Array(all)) => !all.iter().any(Value::is_object),
         _ => true,
     });
+    remove_nameless(fields);
+}
+
+/// Monster UI also sends the inputs of its forms that have no name.
+fn remove_nameless(fields: &mut Fields) {
+    fields.remove("");
+    fields.values_mut().filter_map(Value::as_object_mut).for_each(remove_nameless);
 }
 
 /// Everything in a flow that may be an ID. Time rules have theirs as the names of children.

@@ -20,11 +20,13 @@ mod notifications;
 mod people;
 pub(super) mod phone_numbers;
 mod presence;
-mod recovery;
+pub(super) mod recovery;
 mod registrations;
 mod search;
+pub(super) mod secrets;
 mod services;
 mod settings;
+pub(super) mod speech;
 #[cfg(feature = "tasks")]
 mod tasks;
 mod webhooks;

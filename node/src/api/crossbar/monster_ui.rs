@@ -1,5 +1,7 @@
 //! What Monster UI needs before it shows anything, in the form of Kazoo's Crossbar.
 
+use std::collections::BTreeMap;
+
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
@@ -13,6 +15,7 @@ use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountUser, Open};
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
+use crate::documents::CLUSTER_DATABASE;
 
 const GET: Method = Method::GET;
 
@@ -26,6 +29,10 @@ const APPS: [(&str, &str); 7] = [
     ("voip", "SmartPBX"),
     ("webhooks", "Webhooks"),
 ];
+
+/// The document in the database `cluster` whose `apps` has the operator's further apps, in the
+/// same way.
+const OTHER_APPS: &str = "monster_ui";
 
 /// The field of an account with the apps that the accounts below it do not see.
 pub(super) const HIDDEN_APPS: &str = "hidden_apps";
@@ -61,13 +68,22 @@ pub(super) fn routes() -> Vec<Route> {
             "List fax boxes. fipple has none",
         )
         .returns(List("Summary")),
+        account_route(
+            GET,
+            &below("external_numbers"),
+            AccountUser,
+            no_list,
+            "List verified caller IDs of other providers. fipple has none",
+        )
+        .returns(List("Summary")),
         nothing("multi_factor", "List second factors of logins. fipple has none"),
+        nothing("configs/kazoo_endpoint", "Get the defaults for phones. fipple has none"),
         nothing("security", "Get the rules for logins. fipple has none"),
     ]
 }
 
 /// An app as Monster UI reads it.
-fn shown((name, label): &(&str, &str)) -> Value {
+fn shown((name, label): (&str, &str)) -> Value {
     json!({
         "id": format!("{:x}", md5::compute(format!("fipple app {name}"))),
         "name": name,
@@ -75,14 +91,26 @@ fn shown((name, label): &(&str, &str)) -> Value {
         "tags": [],
         // A reseller can use it in a customer's account.
         "masqueradable": true,
-        "allowed_users": "all",
+        // Others would only get errors in these apps.
+        "allowed_users": "admins",
         "users": [],
     })
 }
 
-/// The ID of the app with this ID or name.
-pub(super) fn app_named(id: &str) -> Result<String, Failure> {
-    let found = APPS.iter().map(shown).find(|app| app["id"] == id || app["name"] == id);
+async fn all_apps(request: &AccountRequest) -> Result<Vec<Value>, Failure> {
+    let others = request.state.documents.get(CLUSTER_DATABASE, OTHER_APPS).await?;
+    let others = others.map(|entry| entry.fields()).unwrap_or_default();
+    let others = others.get("apps").and_then(Value::as_object).into_iter().flatten();
+    let others = others.filter_map(|(name, label)| Some((name.as_str(), label.as_str()?)));
+    let all: BTreeMap<_, _> = APPS.into_iter().chain(others).collect();
+    Ok(all.into_iter().map(shown).collect())
+}
+
+/// The ID of the app whose ID or name is in the path.
+pub(super) async fn app_named(request: &AccountRequest) -> Result<String, Failure> {
+    let id = request.path.get(3).map_or("", String::as_str);
+    let found =
+        all_apps(request).await?.into_iter().find(|app| app["id"] == id || app["name"] == id);
     let found = found.and_then(|app| app["id"].as_str().map(str::to_owned));
     Ok(found.ok_or_else(|| Rejection::Unknown(format!("app {id:?}")))?)
 }
@@ -99,7 +127,7 @@ async fn shown_to(request: &AccountRequest) -> Result<Vec<Value>, Failure> {
             .extend(fields.get(HIDDEN_APPS).and_then(Value::as_array).cloned().unwrap_or_default());
     }
     let permissions = account.get("apps").and_then(Value::as_object);
-    let visible = APPS.iter().map(shown).filter(|app| !hidden.contains(&app["id"]));
+    let visible = all_apps(request).await?.into_iter().filter(|app| !hidden.contains(&app["id"]));
     let shown = visible.map(|mut app| {
         let permission = permissions.and_then(|all| all.get(app["id"].as_str()?)?.as_object());
         for (name, value) in permission.into_iter().flatten() {
@@ -117,7 +145,7 @@ async fn apps(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/apps_store/{id}`
 async fn app(request: AccountRequest) -> Result<Response, Failure> {
-    let id = app_named(request.path.get(3).map_or("", String::as_str))?;
+    let id = app_named(&request).await?;
     let found = shown_to(&request).await?.into_iter().find(|app| app["id"] == *id);
     Ok(Success::ok(&found)?.into_response())
 }
@@ -144,6 +172,7 @@ async fn token(request: AccountRequest) -> Result<Response, Failure> {
 async fn nothing(request: AccountRequest) -> Result<Response, Failure> {
     let data = match request.path.get(2).map(String::as_str) {
         Some("multi_factor") => json!({ "configured": [], "multi_factor_providers": [] }),
+        Some("configs") => json!({}),
         _ => json!({ "account": {}, "inherited_config": {} }),
     };
     Ok(Success::ok(&data)?.into_response())

@@ -69,13 +69,22 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .takes("PhoneNumbers")
         .returns(Data("AvailableNumbers")),
+        account_route(
+            Method::POST,
+            &below("fix"),
+            AccountAdmin,
+            fix,
+            "Do nothing: the list of numbers is always current",
+        )
+        .accepts("Empty")
+        .returns(Data("Empty")),
         for_many(PUT, "collection", "Add phone numbers"),
-        for_many(PUT, "collection/activate", "Add or activate phone numbers"),
+        for_many(PUT, "collection/activate", "Add phone numbers, or move them here"),
         for_many(Method::POST, "collection/activate", "Put phone numbers into service"),
         for_many(Method::POST, "collection", "Change phone numbers of the account"),
         for_many(Method::PATCH, "collection", "Change phone numbers of the account"),
         for_many(Method::DELETE, "collection", "Delete phone numbers"),
-        state_route("{number}/activate", "Add or activate a phone number"),
+        state_route("{number}/activate", "Add a phone number, or move it here"),
         state_route("{number}/reserve", "Reserve a phone number"),
         account_route(
             GET,
@@ -121,7 +130,7 @@ pub(in crate::api) async fn list(
     request.page_with(&page, &json!({ "cascade_quantity": 0, "numbers": numbers }))
 }
 
-fn classifier(class: Class) -> Value {
+fn classifier(class: Class, country: &str) -> Value {
     let name = match class {
         Class::Internal => "Extensions",
         Class::Emergency => "Emergency",
@@ -132,13 +141,14 @@ fn classifier(class: Class) -> Value {
         Class::Mobile => "Mobile",
         Class::National => "National",
     };
-    json!({ "friendly_name": name })
+    json!({ "friendly_name": name, "regex": class.pattern(country) })
 }
 
 /// `GET /v2/accounts/{account_id}/phone_numbers/classifiers`
-async fn classifiers(_: AccountRequest) -> Result<Response, Failure> {
-    let all = Class::ALL.into_iter().map(|class| (class.name().to_owned(), classifier(class)));
-    Ok(Success::ok(&all.collect::<Map<_, _>>())?.into_response())
+async fn classifiers(request: AccountRequest) -> Result<Response, Failure> {
+    let country = request.state.accounts.country(request.account()).await?;
+    let all = Class::ALL.map(|class| (class.name().to_owned(), classifier(class, &country)));
+    Ok(Success::ok(&Map::from_iter(all))?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/phone_numbers/classifiers/{number}`
@@ -146,8 +156,9 @@ async fn classify(request: AccountRequest) -> Result<Response, Failure> {
     let written = request.path.get(4).map_or("", String::as_str);
     let (accounts, account) = (&request.state.accounts, request.account());
     let number = accounts.number_meant(account, written).await?;
-    let class = Class::of(&number, &accounts.country(account).await?);
-    let mut data = classifier(class);
+    let country = accounts.country(account).await?;
+    let class = Class::of(&number, &country);
+    let mut data = classifier(class, &country);
     data["name"] = class.name().into();
     data["number"] = written.into();
     data["e164"] = number.into();
@@ -179,6 +190,23 @@ async fn put(
     accounts.create(requester, reach, account, kind, Some(id), fields).await
 }
 
+/// The same, but a spare number of another account moves here if the caller may work in both.
+async fn activate(
+    accounts: &Accounts,
+    requester: &Requester,
+    place: Place<'_>,
+    fields: Map<String, Value>,
+) -> Result<Shown, Error> {
+    accounts.fetch_number(requester, place).await?;
+    put(accounts, requester, place, fields).await
+}
+
+/// `POST /v2/accounts/{account_id}/phone_numbers/fix`. The list works out who uses each number, so
+/// there is never anything to correct.
+async fn fix(_: AccountRequest) -> Result<Response, Failure> {
+    Ok(Success::ok(&json!({}))?.into_response())
+}
+
 /// `PUT` on `activate` and `reserve` of a number.
 async fn set_state(request: AccountRequest) -> Result<Response, Failure> {
     let mut fields = request.optional_fields()?;
@@ -186,7 +214,8 @@ async fn set_state(request: AccountRequest) -> Result<Response, Failure> {
     let state = if is_reserved { "reserved" } else { "in_service" };
     fields.insert("state".to_owned(), state.into());
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let shown = put(accounts, &requester, request.place(kind("phone_numbers")?), fields).await?;
+    let shown =
+        activate(accounts, &requester, request.place(kind("phone_numbers")?), fields).await?;
     let success = Success::ok(&shown.data)?.revision(shown.revision);
     Ok(success.status(StatusCode::CREATED).into_response())
 }
@@ -234,6 +263,7 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
                 let (edit, fields) = (Edit::Patch, fields.clone());
                 accounts.change(&requester, &Reach::All, place, edit, fields, None).await
             }
+            _ if is_activation => activate(accounts, &requester, place, fields.clone()).await,
             _ => put(accounts, &requester, place, fields.clone()).await,
         };
         match changed {

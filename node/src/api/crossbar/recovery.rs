@@ -1,10 +1,13 @@
-//! New passwords for people who have forgotten theirs.
+//! Links by which people choose a password: new users, and those who have forgotten theirs.
 
+use axum::http::header::ORIGIN;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
+use super::text;
+use crate::accounts::types::{Type, USER};
 use crate::accounts::{Problems, RecoveryRequest, Rejection};
 use crate::api::account_request::AccountRequest;
 use crate::api::accounts::logged_in;
@@ -44,7 +47,7 @@ async fn request_link(request: AccountRequest) -> Result<Response, Failure> {
         let why = "must be the address of a web interface that the operator names in api_cors";
         return Err(Rejection::Invalid(Problems::one("ui_url", "invalid", why)).into());
     }
-    if request.state.documents.get(CLUSTER_DATABASE, MAIL_SERVER).await?.is_none() {
+    if !has_mail_server(&request).await? {
         let message = "The operator has set up no server for emails. Ask an admin of your account \
                        for a new password.";
         return Err(Failure::new(StatusCode::CONFLICT, "no_mail_server", message));
@@ -62,4 +65,53 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     let Link { reset_id } = request.data()?;
     let login = request.state.accounts.recover(&reset_id, &request.address).await?;
     logged_in(&request.state, login).await
+}
+
+async fn has_mail_server(request: &AccountRequest) -> Result<bool, Failure> {
+    Ok(request.state.documents.get(CLUSTER_DATABASE, MAIL_SERVER).await?.is_some())
+}
+
+/// The email for a new user. Unlike Kazoo's, it has a link instead of his password.
+pub(in crate::api) struct Welcome {
+    /// The web interface that the link leads to.
+    ui_url: String,
+}
+
+impl Welcome {
+    /// Takes the wish for one out of the fields of a new user. If it cannot be sent, a web
+    /// interface is told so. Scripts send the field as a matter of course, and get their user.
+    pub(in crate::api) async fn wanted(
+        request: &AccountRequest,
+        kind: &Type,
+        user: &mut Map<String, Value>,
+    ) -> Result<Option<Self>, Failure> {
+        const FIELD: &str = "send_email_on_creation";
+        if kind.name != USER || user.get(FIELD) != Some(&Value::Bool(true)) {
+            return Ok(None);
+        }
+        let origin = request.headers.get(ORIGIN).and_then(|origin| origin.to_str().ok());
+        let mut known = request.state.cors.iter().filter(|known| *known != "*");
+        let why = match known.find(|known| origin.is_none_or(|origin| origin == *known)) {
+            _ if !has_mail_server(request).await? => "the operator has set up no server for emails",
+            _ if text(user, "email").is_empty() || text(user, "username").is_empty() => {
+                "the user needs a username and an email address"
+            }
+            None => "the operator has not named this web interface in api_cors",
+            Some(ui_url) => {
+                user.remove(FIELD);
+                return Ok(Some(Self { ui_url: ui_url.clone() }));
+            }
+        };
+        let refusal = Rejection::Invalid(Problems::one(FIELD, "invalid", why));
+        if origin.is_some() { Err(refusal.into()) } else { Ok(None) }
+    }
+
+    pub(in crate::api) async fn send(
+        self,
+        request: &AccountRequest,
+        user: &Value,
+    ) -> Result<(), Failure> {
+        let user = user["id"].as_str().unwrap_or_default();
+        Ok(request.state.accounts.welcome(request.account(), user, &self.ui_url).await?)
+    }
 }

@@ -6,6 +6,7 @@ use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::{Map, Value, json};
 
 use super::{below, kind};
+use crate::accounts::types::TYPES;
 use crate::accounts::{Below, Edit, Place, Problems, Query, Reach, Rejection};
 use crate::api::account_request::AccountRequest;
 use crate::api::log_pages::{log_page, place};
@@ -15,7 +16,7 @@ use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
 use crate::limits::UNPAGED_ROWS_MAX;
 use crate::log::{Entry, Kind, MAIL, Search, receiver_of};
-use crate::webhooks::{ANSWERS, FAILURES, HOOKS, failures_of, sample};
+use crate::webhooks::{ANSWERS, FAILURES, HOOKS, OBJECT, failures_of, sample};
 
 const GET: Method = Method::GET;
 
@@ -74,10 +75,24 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/webhooks`
 async fn hooks(_: AccountRequest) -> Result<Response, Failure> {
-    let hooks = HOOKS.iter();
-    let hooks =
-        hooks.map(|(id, name, about)| json!({ "id": id, "name": name, "description": about }));
-    Ok(Success::ok(&hooks.collect::<Vec<_>>())?.into_response())
+    let hooks = HOOKS.map(|(id, name, about)| {
+        let mut hook = json!({ "id": id, "name": name, "description": about });
+        if id == OBJECT {
+            hook["modifiers"] = modifiers();
+        }
+        hook
+    });
+    Ok(Success::ok(&hooks)?.into_response())
+}
+
+/// What `custom_data` can choose of the changed documents.
+fn modifiers() -> Value {
+    let kinds: Vec<_> = ["all"].into_iter().chain(TYPES.iter().map(|kind| kind.name)).collect();
+    let actions = ["all", "doc_created", "doc_edited", "doc_deleted"];
+    json!({
+        "type": { "type": "array", "description": "The kind of documents", "items": kinds },
+        "action": { "type": "array", "description": "What happens to them", "items": actions },
+    })
 }
 
 /// `GET` on `samples`

@@ -52,7 +52,7 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("reg.1.outboundProxy.port", port),
         ("msg.mwi.1.callBackMode", "contact"),
         ("msg.mwi.1.callBack", MAILBOX),
-        ("call.directedCallPickupString", "**"),
+        ("call.directedCallPickupString", &phone.pickup),
         ("device.prov.serverName.set", "1"),
         ("device.prov.serverName", phone.url.trim_end_matches('/')),
         ("prov.polling.enabled", "1"),

@@ -52,7 +52,9 @@ pub(super) fn configuration(phone: &Phone) -> String {
     settings.extend(phone.clock.map(clock));
     let keys = phone.keys.iter().map(|key| {
         let value = match key.function {
-            Function::Lamp => format!("blf sip:{}@{}|{}", key.target, phone.realm, key.pickup()),
+            Function::Lamp => {
+                format!("blf sip:{}@{}|{}", key.target, phone.realm, key.pickup(&phone.pickup))
+            }
             Function::SpeedDial => format!("speed {}", key.target),
             Function::None => "none".to_owned(),
         };

@@ -12,6 +12,7 @@ fn key(place: u32, function: Function) -> Key {
 
 fn phone() -> Phone {
     Phone {
+        pickup: "**".into(),
         name: "Conan \"O'Brien\" <1>\nx".into(),
         username: "101".into(),
         password: "a&b<c".into(),

@@ -78,7 +78,7 @@ pub(super) fn configuration(phone: &Phone) -> String {
             ("line", "1"),
             ("value", &key.target),
             ("label", &key.label),
-            ("extension", &key.pickup()),
+            ("extension", &key.pickup(&phone.pickup)),
         ] {
             set(&format!("linekey.{}.{name}", key.place), value);
         }

@@ -22,6 +22,7 @@ const MODULES: &[&str] = &[
     "mod_event_socket",
     "mod_expr",
     "mod_fifo",
+    "mod_flite",
     "mod_loopback",
     "mod_say_en",
     "mod_sndfile",

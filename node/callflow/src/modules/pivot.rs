@@ -1,0 +1,114 @@
+//! `pivot`: asks a web server what the call does next. The request has Kazoo's fields.
+
+use serde_json::{Map, Value, json};
+
+use super::Module;
+use super::collect_dtmf::{DEFAULT_COLLECTION, collections};
+use crate::engine::{Application, Fields, Move, NO_TWIML, Node, Turn, Wanted, number, text};
+use crate::users::user_of;
+
+/// How long the server may take, in milliseconds: as in Kazoo, and at most. The caller hears
+/// nothing meanwhile.
+const TIMEOUT_MS: u64 = 5_000;
+const TIMEOUT_MAX_MS: u64 = 10_000;
+
+pub(super) struct Pivot;
+
+impl Module for Pivot {
+    fn name(&self) -> &'static str {
+        "pivot"
+    }
+
+    fn settings(&self) -> &'static [&'static str] {
+        &["method", "req_body_format", "req_format", "req_timeout_ms", "voice_url"]
+    }
+
+    /// The request is a decision of its own, so that the switch knows that a node has the call.
+    fn next(&self, turn: &Turn<'_>) -> Move {
+        if turn.is_first() {
+            return Move::run(Application::new("eval", ""), "ask");
+        }
+        let request = request(turn).to_string();
+        // The server is asked once, so it has to wait for the complete request.
+        if turn.lacks_facts() {
+            return Move::next();
+        }
+        match turn.look(Wanted::Pivot(request)).first() {
+            Some((_, step)) if step.is_empty() => Move::HangUp("NORMAL_CLEARING".to_owned()),
+            Some((_, step)) => Move::Follow(step.clone()),
+            None => Move::Failed("NORMAL_TEMPORARY_FAILURE".to_owned()),
+        }
+    }
+
+    fn problem(&self, node: &Node) -> Option<String> {
+        let url = text(&node.data, "voice_url");
+        if !url.starts_with("https://") && !url.starts_with("http://") {
+            return Some("it asks no server: set `voice_url` to https://…".to_owned());
+        }
+        (text(&node.data, "req_format") == "twiml").then(|| NO_TWIML.to_owned())
+    }
+}
+
+fn request(turn: &Turn<'_>) -> Value {
+    let is_post = text(turn.data, "method").eq_ignore_ascii_case("post");
+    let is_json = is_post && text(turn.data, "req_body_format") == "json";
+    let timeout_ms = number(turn.data, "req_timeout_ms").unwrap_or(TIMEOUT_MS);
+    json!({
+        "uri": text(turn.data, "voice_url"),
+        "http_verb": if is_post { "post" } else { "get" },
+        "format": if is_json { "json" } else { "form-data" },
+        "timeout_ms": timeout_ms.min(TIMEOUT_MAX_MS),
+        "fields": if is_json { fields(turn) } else { flattened(fields(turn)) },
+    })
+}
+
+/// What the server learns about the call.
+fn fields(turn: &Turn<'_>) -> Fields {
+    let (facts, account, dialled) = (turn.facts, &turn.program.account, &turn.route.number);
+    let device = facts.device.as_deref().and_then(|device| turn.document(device));
+    let (mut digits, mut variables) = (Map::new(), Map::new());
+    for (name, value) in facts.variables.iter().filter(|(_, value)| !value.is_empty()) {
+        let is_collected = collections(turn.program).any(|collection| collection == name);
+        let all = if is_collected { &mut digits } else { &mut variables };
+        all.insert(name.clone(), value.as_str().into());
+    }
+    let digits = match digits.get(DEFAULT_COLLECTION) {
+        Some(only) if digits.len() == 1 => only.clone(),
+        _ => digits.into(),
+    };
+    let all = json!({
+        "Account-ID": account.id,
+        "Api-Version": "4.x",
+        "Call-ID": facts.call,
+        "Caller-ID-Name": facts.caller_name,
+        "Caller-ID-Number": facts.caller_number,
+        "Custom-Application-Vars": variables,
+        "Digits": digits,
+        "Direction": "inbound",
+        "From": facts.caller_number,
+        "From-Realm": account.realm,
+        "Language": text(&account.fields, "language"),
+        "Request": dialled,
+        "Request-Realm": account.realm,
+        "To": dialled,
+        "To-Realm": account.realm,
+        "User-ID": device.map_or("", user_of),
+    });
+    let mut all = all.as_object().cloned().unwrap_or_default();
+    all.retain(|_, value| *value != "" && *value != json!({}));
+    all
+}
+
+/// A form has `Digits[pin]` for a field of an object.
+fn flattened(fields: Fields) -> Fields {
+    let mut flat = Map::new();
+    for (name, value) in fields {
+        match value {
+            Value::Object(inner) => {
+                flat.extend(inner.into_iter().map(|(key, one)| (format!("{name}[{key}]"), one)));
+            }
+            value => _ = flat.insert(name, value),
+        }
+    }
+    flat
+}

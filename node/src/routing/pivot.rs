@@ -1,0 +1,112 @@
+//! Asks the web servers of accounts what calls do next.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
+
+use fipple_callflow::engine::Fields;
+use serde_json::{Value, json};
+use tokio::sync::OnceCell;
+use tokio::time::{Instant, timeout};
+
+use super::Router;
+use crate::calls::AccountCall;
+use crate::outside::Problem;
+use crate::webhooks::WebClient;
+
+/// How long an answer is kept after its request began: longer than any server may take.
+const KEPT_FOR: Duration = Duration::from_secs(15);
+
+/// The first step of a server's answer; none if the request has failed.
+type Answer = Arc<OnceCell<Option<Fields>>>;
+
+/// The requests of the last seconds. The owner of a call decides again if a step takes long, and
+/// the server must not hear the same question twice.
+#[derive(Default)]
+pub(super) struct Pivots {
+    /// None until the node has joined its cluster.
+    client: OnceLock<WebClient>,
+    /// The last request of each call, with its step.
+    latest: Mutex<BTreeMap<String, (u32, Instant, Answer)>>,
+}
+
+impl Pivots {
+    fn answer(&self, call: &str, step: u32) -> Answer {
+        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        latest.retain(|one, (asked, since, _)| {
+            since.elapsed() < KEPT_FOR && (one != call || *asked == step)
+        });
+        let new = || (step, Instant::now(), Answer::default());
+        latest.entry(call.to_owned()).or_insert_with(new).2.clone()
+    }
+
+    async fn ask(&self, account: &str, id: &str, request: &str) -> Result<Fields, Problem> {
+        let client = self.client.get().ok_or_else(|| Problem::Later("the node starts".into()))?;
+        let request: Fields = serde_json::from_str(request).unwrap_or_default();
+        let fields = request.get("fields").and_then(Value::as_object).cloned().unwrap_or_default();
+        let limit = request.get("timeout_ms").and_then(Value::as_u64).unwrap_or_default();
+        let asked = client.ask(account, &request, id, &fields);
+        let body = timeout(Duration::from_millis(limit), asked).await;
+        first_step(&body.map_err(|_| Problem::TimedOut)??).map_err(Problem::Final)
+    }
+}
+
+impl Router {
+    /// Lets callflows ask web servers.
+    pub(crate) fn ask_through(&self, client: WebClient) {
+        let _ = self.pivots.client.set(client);
+    }
+
+    /// The first step with which a server answers. Programs of the account hear why there is none.
+    pub(super) async fn pivot(
+        &self,
+        account: &str,
+        request: &str,
+        call: &AccountCall<'_>,
+    ) -> Option<Fields> {
+        let (uuid, step) = (&call.channel.uuid, call.channel.done);
+        let ask = async || {
+            let answer = self.pivots.ask(account, &format!("{uuid}-{step}"), request).await;
+            let report = |problem: &Problem| {
+                tracing::warn!(account, call = uuid, %problem, "the server of a pivot has failed");
+                let content = json!({ "call_id": uuid, "reason": problem.to_string() });
+                self.events.publish("pivot_failed", account, uuid, content);
+            };
+            answer.inspect_err(report).ok()
+        };
+        self.pivots.answer(uuid, step).get_or_init(ask).await.clone()
+    }
+}
+
+/// Reads an answer. An empty one has no step, and ends the call.
+fn first_step(body: &[u8]) -> Result<Fields, String> {
+    // PHP sends the byte order mark of a script that was saved on Windows.
+    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii();
+    if body.is_empty() {
+        return Ok(Fields::new());
+    }
+    if body.starts_with(b"<") {
+        return Err("the answer is HTML or TwiML, and not a callflow in JSON".to_owned());
+    }
+    let step: Fields = serde_json::from_slice(body)
+        .map_err(|error| format!("the answer is not a callflow in JSON: {error}"))?;
+    if step.is_empty() || step.get("module").is_some_and(Value::is_string) {
+        return Ok(step);
+    }
+    Err("the answer has no `module`".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_is_a_step_or_nothing() {
+        let step = first_step("\u{feff}\n{\"module\":\"tts\"}".as_bytes()).unwrap();
+        assert_eq!(step["module"], "tts");
+        assert_eq!(first_step(b" \n"), Ok(Fields::new()));
+        for (body, why) in [("<Response/>", "TwiML"), ("[]", "JSON"), (r#"{"a":1}"#, "module")] {
+            assert!(first_step(body.as_bytes()).unwrap_err().contains(why), "{body}");
+        }
+    }
+}
