@@ -1,4 +1,4 @@
-"""Scripted phones and a carrier for the browser test, tests/console/office-calls.mjs.
+"""Scripted phones and a carrier for the browser tests in tests/console and tests/monster-ui.
 
 Each line of the input is a JSON list: a method of `Remote`, and its arguments. Each line of the
 output has its `result` or its `error`.
@@ -90,6 +90,10 @@ class Remote:
     def caller_of(self, call):
         """Who seems to call."""
         return self.calls[call].request.header("From")
+
+    def header(self, call, name):
+        """A header of the INVITE that a party has got."""
+        return self.calls[call].request.header(name)
 
     def has_channel(self, text):
         """Whether the switch's list of channels has this text."""

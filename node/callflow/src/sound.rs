@@ -148,11 +148,14 @@ pub(crate) fn sound(turn: &Turn<'_>, id: &str) -> Option<String> {
     let media = turn.document(id)?;
     // A media that replaces a prompt plays that prompt until somebody records it.
     let stock = || Some(stock_files(text(media, "prompt_id"))).filter(|files| !files.is_empty());
-    spoken(turn, media).or_else(|| recording(turn, media)).or_else(|| Some(playlist(&stock()?)))
+    content(turn, media).or_else(|| Some(playlist(&stock()?)))
 }
 
-/// The speech of a media whose source is a text. It may still have an earlier recording.
-fn spoken(turn: &Turn<'_>, media: &Fields) -> Option<String> {
+/// The recording of a media, or else its text as speech.
+fn content(turn: &Turn<'_>, media: &Fields) -> Option<String> {
+    if has_recording(turn, media) {
+        return recording(turn, media);
+    }
     let tts = object(media, "tts").filter(|_| text(media, "media_source") == "tts")?;
     speech(turn, text(tts, "text"), text(tts, "voice"))
 }
@@ -194,9 +197,7 @@ pub(crate) fn folder(turn: &Turn<'_>) -> Option<String> {
 /// The files of a prompt.
 pub(crate) fn prompt(turn: &Turn<'_>, name: &str) -> Vec<String> {
     let own = turn.look(Wanted::Prompt(name.to_owned())).first();
-    if let Some(own) =
-        own.and_then(|(_, media)| spoken(turn, media).or_else(|| recording(turn, media)))
-    {
+    if let Some(own) = own.and_then(|(_, media)| content(turn, media)) {
         return vec![own];
     }
     stock_files(name)

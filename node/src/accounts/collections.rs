@@ -13,7 +13,7 @@ use super::numbers::{MAY_ADD, number_of};
 use super::rights::check_from_above;
 use super::types::{
     ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATE, RATEDECK, RECORDING, RESOURCE, TASK, TYPES,
-    Type, USER, WHITELABEL, type_of_collection,
+    Type, USER, WHITELABEL, type_of_collection, webhook_problem,
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
@@ -22,7 +22,6 @@ use super::{
 };
 use crate::Error;
 use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, redacted};
-use crate::webhooks::webhook_problem;
 
 /// How many documents a list reads at a time. This takes less than a millisecond, so that calls do
 /// not have to wait longer.

@@ -83,8 +83,8 @@ impl Accounts {
         self.add_link(account, json!({ "user": user, "ui_url": ui_url, "is_new": true })).await
     }
 
-    /// Writes the document of a link, with these further fields.
-    async fn add_link(&self, account: &str, about: Value) -> Result<(), Error> {
+    /// Deletes the links that have expired. Fails if too many are left.
+    pub(crate) async fn make_room_for_link(&self, account: &str) -> Result<(), Error> {
         let (database, documents) = (database_of(account), self.documents());
         let now_s = self.now_ms()? / 1_000;
         let links = documents.find_entries(&database, TYPE_INDEX, RECOVERY, None, LINKS_MAX);
@@ -99,6 +99,14 @@ impl Accounts {
         for (expired, _) in links.into_iter().filter(|(_, until_s)| *until_s <= now_s) {
             documents.write(Write::new(database.clone(), expired, Edit::Delete)).await?;
         }
+        Ok(())
+    }
+
+    /// Writes the document of a link, with these further fields.
+    async fn add_link(&self, account: &str, about: Value) -> Result<(), Error> {
+        let (database, documents) = (database_of(account), self.documents());
+        let now_s = self.now_ms()? / 1_000;
+        self.make_room_for_link(account).await?;
         let secret = self.new_id()?;
         let link = format!("{account}{SEPARATOR}{secret}");
         let fields = json!({

@@ -51,7 +51,10 @@ impl Problems {
         self.0.retain(|path, rules| {
             let pointer = format!("/{}", path.replace('.', "/"));
             let is_new = |[before, after]: [&Value; 2]| {
-                *before == json!({}) || before.pointer(&pointer) != after.pointer(&pointer)
+                let value = after.pointer(&pointer);
+                // A name with a dot in it hides the value.
+                let is_hidden = value.is_none() && rules.get("required").is_none();
+                *before == json!({}) || is_hidden || before.pointer(&pointer) != value
             };
             change.map_or_else(|| rules.get(UNUSABLE).is_none(), is_new)
         });

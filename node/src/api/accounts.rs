@@ -234,6 +234,8 @@ pub(super) async fn list(
         for device in &mut page.entries {
             let id = device["id"].as_str().unwrap_or_default();
             device["registered"] = registered.contains(id).into();
+            let kind = device["device_type"].as_str().unwrap_or_default();
+            device["registrable"] = (!["cellphone", "landline", "sip_uri"].contains(&kind)).into();
         }
     }
     // A client may send whole documents back.
@@ -278,7 +280,9 @@ async fn create_with_id(
 ) -> Result<Response, Failure> {
     let mut fields = if id.is_some() { request.optional_fields()? } else { request.fields()? };
     derived::remove(kind, &mut fields);
-    speech::check(&request.state, &fields).await?;
+    if kind.name == "media" {
+        speech::take_text(&request.state, &Map::new(), &mut fields).await?;
+    }
     let welcome = Welcome::wanted(request, kind, &mut fields).await?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (reach, account) = (request.reach()?, request.account());
@@ -336,7 +340,10 @@ async fn change_at(
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (expected, mut fields) = (request.expected()?, request.fields()?);
     derived::remove(place.kind, &mut fields);
-    speech::check(&request.state, &fields).await?;
+    if place.kind.name == "media" {
+        let before = accounts.stored(request.reach()?, place).await?;
+        speech::take_text(&request.state, &before, &mut fields).await?;
+    }
     let fields = secrets::hide_unchanged(request, place, fields).await?;
     let changed = accounts.change(&requester, request.reach()?, place, edit, fields, expected);
     let mut changed = changed.await?;

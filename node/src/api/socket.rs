@@ -190,8 +190,8 @@ impl Client {
         }
         if let Some(binding) = wanted.iter().find(|binding| Binding::read(binding).is_none()) {
             return Err(format!(
-                "there is no binding {binding:?}: use call.EVENT.CALL or object.ACTION.TYPE, with * \
-                 for any"
+                "there is no binding {binding:?}: use call.EVENT.CALL or object.ACTION.TYPE, \
+                 with * for any"
             ));
         }
         self.admit(&said.auth_token, account).await?;

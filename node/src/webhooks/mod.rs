@@ -139,17 +139,6 @@ fn covers(own: &str, hook: &str) -> bool {
     own == hook || own == ALL && hook != TAX
 }
 
-/// The field that a change gives a value without effect, and why.
-pub(crate) fn webhook_problem(before: &Value, after: &Value) -> Option<(&'static str, String)> {
-    let is_new = |name: &str| before[name] != after[name];
-    if is_new("hook") && !HOOKS.iter().any(|(hook, ..)| after["hook"] == *hook) {
-        return Some(("hook", format!("must be one of {}", HOOKS.map(|hook| hook.0).join(", "))));
-    }
-    let why = "a webhook gets the events of its own account only: create one in each account";
-    let field = "include_subaccounts";
-    (is_new(field) && after[field] == true).then(|| (field, why.to_owned()))
-}
-
 /// Whether a webhook is switched on.
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
 pub(crate) fn is_enabled(webhook: &Map<String, Value>) -> bool {
@@ -301,6 +290,11 @@ pub(crate) fn document_changed(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn accounts_can_choose_each_hook() {
+        assert_eq!(HOOKS.map(|(hook, ..)| hook), crate::accounts::types::HOOK_NAMES);
+    }
 
     #[test]
     fn a_webhook_gets_what_it_asks_for() {

@@ -17,6 +17,9 @@ use serde_json::{Value, json};
 
 use super::field::{Field, schema_of};
 pub(crate) use callflows::LIST_ENTRY_FIELDS;
+#[cfg(test)]
+pub(crate) use programs::HOOK_NAMES;
+pub(super) use programs::webhook_problem;
 
 /// A kind of document, such as devices.
 #[derive(Clone, Copy, Debug)]

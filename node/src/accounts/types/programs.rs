@@ -1,5 +1,7 @@
 //! What programs use, and what the node keeps for them.
 
+use serde_json::Value;
+
 use super::shared::{ANY_TEXT, ENABLED, INTEGER_MAX, name};
 use super::{CLICK_TO_CALL, Naming, RECORDING, TASK, Type, kind};
 use crate::accounts::field::{
@@ -26,6 +28,34 @@ pub(super) const WEBHOOKS: Type = kind(
     &WEBHOOK_FIELDS,
     &["name", "uri", "hook", "enabled"],
 );
+
+/// What a webhook can have in `hook`.
+pub(crate) const HOOK_NAMES: [&str; 10] = [
+    "channel_create",
+    "channel_answer",
+    "channel_bridge",
+    "channel_destroy",
+    "object",
+    "notice",
+    "inbound_sms",
+    "sms_state",
+    "tax",
+    "all",
+];
+
+/// The field that a change of a webhook gives a value without effect, and why.
+pub(in crate::accounts) fn webhook_problem(
+    before: &Value,
+    after: &Value,
+) -> Option<(&'static str, String)> {
+    let is_new = |name: &str| before[name] != after[name];
+    if is_new("hook") && !HOOK_NAMES.iter().any(|hook| after["hook"] == *hook) {
+        return Some(("hook", format!("must be one of {}", HOOK_NAMES.join(", "))));
+    }
+    let why = "a webhook gets the events of its own account only: create one in each account";
+    let field = "include_subaccounts";
+    (is_new(field) && after[field] == true).then(|| (field, why.to_owned()))
+}
 
 static CLICK_TO_CALL_FIELDS: [Field; 8] = [
     name("The name"),

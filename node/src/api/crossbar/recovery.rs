@@ -98,6 +98,8 @@ impl Welcome {
             }
             None => "the operator has not named this web interface in api_cors",
             Some(ui_url) => {
+                // Fails before the user exists.
+                request.state.accounts.make_room_for_link(request.account()).await?;
                 user.remove(FIELD);
                 return Ok(Some(Self { ui_url: ui_url.clone() }));
             }

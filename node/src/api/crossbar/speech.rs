@@ -3,19 +3,28 @@
 use axum::http::StatusCode;
 use serde_json::{Map, Value};
 
-use super::text;
 use crate::api::outcome::Failure;
 use crate::api::state::ApiState;
 use crate::api::switches::ask_all;
 
-/// Refuses a text that a switch cannot speak: its callers would hear silence.
-pub(in crate::api) async fn check(
+/// Lets a new text in what a client sends replace the recording of the media. `before` is empty for
+/// a new one.
+pub(in crate::api) async fn take_text(
     state: &ApiState,
-    media: &Map<String, Value>,
+    before: &Map<String, Value>,
+    sent: &mut Map<String, Value>,
 ) -> Result<(), Failure> {
-    if text(media, "media_source") != "tts" {
-        return Ok(());
+    let after = |name: &str| sent.get(name).or(before.get(name));
+    let is_new = ["media_source", "tts"].iter().any(|name| after(name) != before.get(*name));
+    if is_new && after("media_source").is_some_and(|source| source == "tts") {
+        check_switches(state).await?;
+        sent.extend(["sound", "path"].map(|name| (name.to_owned(), Value::Null)));
     }
+    Ok(())
+}
+
+/// Fails if a switch cannot speak: its callers would hear silence.
+async fn check_switches(state: &ApiState) -> Result<(), Failure> {
     let switches_that_say = async |command: &str, words: &str| -> Vec<String> {
         let answers = ask_all(state, command).await.into_iter();
         let fits = |answer: &String| answer.trim() == words;
