@@ -107,7 +107,7 @@ export const mainNumber = {
     await ui.choose(".ui-dialog .caller-id-select", "+1 312 555 0100");
     await ui.click(".ui-dialog .save");
     await ui.click(".header-link.music-on-hold");
-    await ui.choose(".ui-dialog .media-dropdown", "tone");
+    await ui.choose(".ui-dialog .media-dropdown", "2950");
     await ui.click(".ui-dialog .save");
     const { caller_id, music_on_hold } = await ask("GET", "");
     assert.ok(caller_id.external.number === NUMBERS.main && music_on_hold.media_id);

@@ -61,7 +61,7 @@ export class Ui {
     }
   }
 
-  /** Chooses in a list by a part of a label, best its start. Most lists are hidden behind a widget. */
+  /** Chooses in a list by the start of a label, or any part. Most lists hide behind a widget. */
   async choose(selector, label) {
     await this.page
       .locator(selector)
@@ -97,7 +97,7 @@ export class Ui {
 
   /** Uploads a WAV file with a tone that the phones know. */
   async upload(selector, hertz) {
-    const file = { name: "tone.wav", mimeType: "audio/wav", buffer: tone(hertz) };
+    const file = { name: `${hertz}.wav`, mimeType: "audio/wav", buffer: tone(hertz) };
     await this.page.locator(selector).last().setInputFiles(file);
     await this.settle();
   }

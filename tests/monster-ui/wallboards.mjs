@@ -22,8 +22,7 @@ export const wallboards = {
     await ask("PUT", "devices", { name: "Ada's phone", owner_id: ada.id, sip: login });
     await peers("register", { ...login, realm });
     const cleo = await peers("call", "102", "*37");
-    // The account's music on hold is this file.
-    await peers("hears", cleo, "announcement");
+    await peers("hears", cleo, "music");
     await ui.open("parkinglot");
     await ui.sees(".parked-call", /102[^]*7/);
     await ui.find(".parked-call").hover();

@@ -19,7 +19,7 @@ impl Module for Privacy {
 
     fn next(&self, turn: &Turn<'_>) -> Move {
         if !turn.is_first() {
-            return dial_captured(turn);
+            return if turn.node.children.is_empty() { dial_captured(turn) } else { Move::next() };
         }
         // A mode that nobody knows must not reveal the caller.
         let mode = Some(text(turn.data, "mode")).filter(|mode| ["name", "number"].contains(mode));
