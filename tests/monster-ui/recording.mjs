@@ -3,13 +3,15 @@
 
 const ID = /[0-9a-f]{32}/g;
 
-/** What depends on calls or files, or would reach a server of the recording. */
-const UNREPEATABLE = /\/(raw|messages|cdrs|channels|attempts|quickcall|parked_calls|user_auth)\b/;
+/** What depends on calls, phones, files or a session. */
+const UNREPEATABLE =
+  /\/(raw|messages|cdrs|channels|attempts|quickcall|parked_calls|status|tokeninfo|user_auth)\b/;
 
 /** The names of the fields in an answer, or in the entries of a list. */
 export function fieldsOf(data) {
   const objects = [data].flat().filter((one) => one && typeof one === "object");
-  return [...new Set(objects.flatMap(Object.keys))].sort();
+  // Only an upload gives a media its sound.
+  return [...new Set(objects.flatMap(Object.keys))].filter((name) => name !== "sound").sort();
 }
 
 /** Returns a function that gives the requests so far, each as a line of JSON. */
