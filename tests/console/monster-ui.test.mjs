@@ -25,8 +25,7 @@ test("Monster UI's requests", async (context) => {
   for (const line of lines) {
     const filled = line.replace(/<\w+>/g, (name) => ids[name] ?? name);
     const { method, path, data, id, fields } = JSON.parse(filled);
-    // No request may leave this machine.
-    const body = data && JSON.stringify({ data }).replace("hooks.example", "127.0.0.1:9");
+    const body = data && JSON.stringify({ data });
     const headers = { "X-Auth-Token": login.auth_token };
     const response = await fetch(node.url + path, { method, body, headers });
     const answer = await response.json();

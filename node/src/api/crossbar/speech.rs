@@ -14,9 +14,11 @@ pub(in crate::api) async fn take_text(
     before: &Map<String, Value>,
     sent: &mut Map<String, Value>,
 ) -> Result<(), Failure> {
-    let after = |name: &str| sent.get(name).or(before.get(name));
-    let is_new = ["media_source", "tts"].iter().any(|name| after(name) != before.get(*name));
-    if is_new && after("media_source").is_some_and(|source| source == "tts") {
+    let text = |media: &Map<String, Value>| media.get("tts")?.get("text").cloned();
+    let is_text = |media: &Map<String, Value>| Some(media.get("media_source")? == "tts");
+    let was_text = is_text(before) == Some(true);
+    let is_new = !was_text || text(sent).is_some_and(|text_sent| Some(text_sent) != text(before));
+    if is_new && is_text(sent).unwrap_or(was_text) {
         check_switches(state).await?;
         sent.extend(["sound", "path"].map(|name| (name.to_owned(), Value::Null)));
     }
