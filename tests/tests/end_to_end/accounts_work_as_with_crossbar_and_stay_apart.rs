@@ -107,7 +107,7 @@ fn requests_and_answers_have_the_shapes_that_crossbar_made_known() {
         "own": { "x": 1 } });
     let shown = json!({
         "id": "TEXT", "name": "Desk", "enabled": true, "sip": { "username": "desk",
-        "password": "(secret)" },
+        "password": "secret" },
         "own": { "x": 1 }, "_read_only": times,
     });
     let whole = |data: &Value| success(data.clone(), json!({ "revision": "TEXT" }));
