@@ -52,9 +52,15 @@ impl Problems {
             let pointer = format!("/{}", path.replace('.', "/"));
             let is_new = |[before, after]: [&Value; 2]| {
                 let value = after.pointer(&pointer);
+                let is_missing = rules.get("required").is_some();
                 // A name with a dot in it hides the value.
-                let is_hidden = value.is_none() && rules.get("required").is_none();
-                *before == json!({}) || is_hidden || before.pointer(&pointer) != value
+                let is_hidden = value.is_none() && !is_missing;
+                let (object, _) = pointer.rsplit_once('/').unwrap_or_default();
+                let is_object_new = !before.pointer(object).is_some_and(Value::is_object);
+                *before == json!({})
+                    || is_hidden
+                    || is_missing && is_object_new
+                    || before.pointer(&pointer) != value
             };
             change.map_or_else(|| rules.get(UNUSABLE).is_none(), is_new)
         });
@@ -328,6 +334,19 @@ mod tests {
         assert_eq!(found(Some([&before, &user])), zone);
         assert!(found(Some([&Value::Null, &user])).contains("notify_email_addresses"));
         assert_eq!(found(None), "");
+    }
+
+    #[test]
+    fn an_object_that_a_change_adds_needs_its_required_fields() {
+        let fields = type_of_collection("devices").unwrap().fields;
+        let after = json!({ "name": "Desk", "access_lists": { "cidrs": [] } });
+        let found = |before| {
+            validate(fields, after.as_object().unwrap())
+                .only_new(Some([&before, &after]))
+                .to_string()
+        };
+        assert_eq!(found(json!({ "name": "Desk" })), "access_lists.order: this field is required");
+        assert_eq!(found(json!({ "name": "Imported", "access_lists": {} })), "");
     }
 
     #[test]
