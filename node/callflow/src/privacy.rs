@@ -4,7 +4,7 @@ use crate::caller::{Caller, Party};
 use crate::engine::{Turn, object, text};
 
 /// The variable of the module `privacy`, without [`PREFIX`](crate::PREFIX).
-pub(crate) const PRIVACY: &str = "privacy";
+pub(crate) const PRIVACY: &str = "caller_id_privacy";
 
 /// What the called party must not see.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -17,7 +17,7 @@ impl Privacy {
     pub(crate) const FULL: Self = Self { hides_name: true, hides_number: true };
 
     /// The channel variable with the mode.
-    pub const VARIABLE: &str = "account_privacy";
+    pub const VARIABLE: &str = "account_caller_id_privacy";
 
     /// Reads a mode of Kazoo. Other words hide nothing.
     pub fn of(mode: &str) -> Self {

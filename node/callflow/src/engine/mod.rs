@@ -163,9 +163,11 @@ pub struct Decision {
 
 /// Whether steps depend on [`Facts::variables`]. Otherwise, the node can leave them empty.
 pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
-    const USERS: [&str; 8] = [
+    const USERS: [&str; 10] = [
         "branch_variable",
         "collect_dtmf",
+        "disa",
+        "dynamic_cid",
         "pivot",
         "prepend_cid",
         "privacy",

@@ -23,7 +23,7 @@ const NUMBERS: [&str; 14] = [
     "timeout",
     "weight",
 ];
-const FLAGS: [&str; 7] = [
+const FLAGS: [&str; 8] = [
     "announce",
     "answer",
     "endless_playback",
@@ -31,6 +31,7 @@ const FLAGS: [&str; 7] = [
     "ignore_early_media",
     "skip_module",
     "suppress_clid",
+    "use_account_caller_id",
 ];
 const LISTS: [&str; 5] = ["endpoints", "lists", "outbound_flags", "rules", "terminators"];
 const TEXTS: [&str; 6] = ["id", "ringback", "rule_set", "target", "text", "to_did"];

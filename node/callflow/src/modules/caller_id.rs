@@ -1,11 +1,12 @@
-//! `set_cid` and `prepend_cid`: change who seems to call, for all steps that follow.
+//! `set_cid`, `dynamic_cid` and `prepend_cid`: change the caller ID for all steps that follow.
 
 use super::set_variables::set;
 use super::{Module, Nature};
 use crate::caller::{CID_NAME, CID_NAME_PREFIX, CID_NUMBER, CID_NUMBER_PREFIX};
-use crate::engine::{Move, Node, Turn, text};
+use crate::engine::{Move, Node, Turn, object, text};
 
 pub(super) struct SetCid;
+pub(super) struct DynamicCid;
 pub(super) struct PrependCid;
 
 impl Module for SetCid {
@@ -21,6 +22,31 @@ impl Module for SetCid {
     fn next(&self, turn: &Turn<'_>) -> Move {
         let of = |name| text(turn.data, name).to_owned();
         set(turn, [(CID_NAME, of("caller_id_name")), (CID_NUMBER, of("caller_id_number"))])
+    }
+
+    fn nature(&self, _: &Node) -> Nature {
+        Nature::Prepares
+    }
+}
+
+impl Module for DynamicCid {
+    fn name(&self) -> &'static str {
+        "dynamic_cid"
+    }
+
+    fn settings(&self) -> &'static [&'static str] {
+        &["action", "caller_id"]
+    }
+
+    fn next(&self, turn: &Turn<'_>) -> Move {
+        let Some(id) = object(turn.data, "caller_id") else { return Move::next() };
+        let of = |name| text(id, name).to_owned();
+        set(turn, [(CID_NAME, of("name")), (CID_NUMBER, of("number"))])
+    }
+
+    fn problem(&self, node: &Node) -> Option<String> {
+        let why = "callers cannot enter a caller ID: set `action` to `static`, and `caller_id`";
+        (text(&node.data, "action") != "static").then(|| why.to_owned())
     }
 
     fn nature(&self, _: &Node) -> Nature {

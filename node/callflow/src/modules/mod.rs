@@ -11,6 +11,7 @@ mod collect_dtmf;
 mod conference;
 mod device;
 mod directory;
+mod disa;
 mod do_not_disturb;
 mod echo;
 mod group_pickup;
@@ -125,7 +126,9 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &conference::Conference,
     &device::Device,
     &directory::Directory,
+    &disa::Disa,
     &do_not_disturb::DoNotDisturb,
+    &caller_id::DynamicCid,
     &echo::Echo,
     &group_pickup::GroupPickup,
     &group_pickup::GroupPickupFeature,

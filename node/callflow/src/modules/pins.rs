@@ -1,4 +1,4 @@
-//! Wrong PINs of hot desks and conferences. They count over many calls, because whoever guesses
+//! Wrong PINs of hot desks, conferences and DISA. They count over many calls, because an attacker
 //! would hang up and call again. The switch remembers them (`fipple_pins.lua`).
 
 use crate::engine::{Application, Turn};

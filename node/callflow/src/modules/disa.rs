@@ -1,0 +1,97 @@
+//! `disa`: gives a caller a dial tone. The account pays for the number that he dials.
+
+use serde_json::Value;
+
+use super::answer::answer;
+use super::collect_dtmf::Question;
+use super::do_not_disturb::say;
+use super::pins::{self, TRIES, Verdict};
+use super::{Module, PREFIX};
+use crate::caller::{CID_NAME, CID_NUMBER, Party};
+use crate::carriers::meant;
+use crate::engine::{Fields, Move, Node, Turn, flag, number};
+use crate::sound::{prompt, question};
+use crate::text::value;
+
+/// Ten seconds of dial tone, which the first key stops.
+const DIAL_TONE: &str = "tone_stream://%(10000,0,350,440)";
+
+/// The longest number or PIN by default, as in Kazoo.
+const DIGITS_MAX: u64 = 15;
+
+/// How long to wait for the first digit after the sound, in milliseconds.
+const FIRST_DIGIT_MS: u64 = 5_000;
+
+pub(super) struct Disa;
+
+impl Module for Disa {
+    fn name(&self) -> &'static str {
+        "disa"
+    }
+
+    fn settings(&self) -> &'static [&'static str] {
+        &["max_digits", "pin", "use_account_caller_id"]
+    }
+
+    /// The memory is `pin N` while the caller enters the Nth PIN, `right N` or `wrong N` while the
+    /// switch counts it, `number` while he dials, and `over` at the end.
+    fn next(&self, turn: &Turn<'_>) -> Move {
+        let (state, tries) = turn.memory.split_once(' ').unwrap_or((turn.memory, ""));
+        let (pin, tries) = (pin(turn.data), tries.parse().unwrap_or(TRIES));
+        let digits = turn.outcome.digits.as_str();
+        match state {
+            "" | "answered" => answer(turn, "answered").unwrap_or_else(|| match pin.as_str() {
+                "" => ask_number(turn),
+                _ => ask_pin(turn, Vec::new(), 1),
+            }),
+            "pin" => {
+                let word = if digits == pin { "right" } else { "wrong" };
+                let counted = pins::count(turn, "disa", &[&pin], digits == pin);
+                Move::run(counted, format!("{word} {tries}"))
+            }
+            "right" | "wrong" => match pins::verdict(turn, state == "right", tries) {
+                Verdict::Enters => ask_number(turn),
+                Verdict::TriesAgain => ask_pin(turn, prompt(turn, "conf-bad_pin"), tries + 1),
+                Verdict::Leaves => say(turn, "vm-goodbye", "over"),
+            },
+            // Star codes would let the caller pick up calls, or listen to a room by intercom.
+            "number" if !digits.is_empty() && digits.bytes().all(|key| key.is_ascii_digit()) => {
+                Move::Route(meant(turn, digits), true)
+            }
+            _ => Move::next(),
+        }
+    }
+
+    fn problem(&self, node: &Node) -> Option<String> {
+        let is_open = pin(&node.data).is_empty();
+        is_open.then(|| "anybody can call at the account's expense: set `pin`".to_owned())
+    }
+}
+
+/// A PIN that was saved as a number must not leave the step open.
+fn pin(data: &Fields) -> String {
+    match data.get("pin") {
+        None | Some(Value::Null) => String::new(),
+        Some(Value::String(pin)) => pin.clone(),
+        Some(other) => other.to_string(),
+    }
+}
+
+fn ask_pin(turn: &Turn<'_>, mut files: Vec<String>, time: u64) -> Move {
+    files.extend(prompt(turn, "hotdesk-enter_pin"));
+    let sound = question(files);
+    let question = Question::new(&sound, DIGITS_MAX, FIRST_DIGIT_MS);
+    Move::run(question.application(), format!("pin {time}"))
+}
+
+fn ask_number(turn: &Turn<'_>) -> Move {
+    let digits_max = number(turn.data, "max_digits").unwrap_or(DIGITS_MAX);
+    let mut application = Question::new(DIAL_TONE, digits_max, FIRST_DIGIT_MS).application();
+    if flag(turn.data, "use_account_caller_id") == Some(true) {
+        let own = Party::of_device(turn, None).caller_id("external");
+        for (name, text) in [(CID_NAME, own.name), (CID_NUMBER, own.number)] {
+            application = application.with(&format!("{PREFIX}{name}"), value(&text));
+        }
+    }
+    Move::run(application, "number")
+}
