@@ -17,7 +17,7 @@ export let accounts = [];
 export const isOperator = () => session?.role === "operator";
 export const isAdmin = () => isOperator() || session?.role === "admin";
 
-/** Whether the reader sets the account's limits and credit. Nobody does that for his own. */
+/** Whether the reader sets the account's limits and credit. Only the accounts above it can. */
 export const isAbove = () => isOperator() || (isAdmin() && session.account_id !== account.id);
 
 /** A path below the account. @param {string} rest */

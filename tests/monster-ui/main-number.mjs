@@ -145,6 +145,8 @@ export const mainNumber = {
 
   async "lists calls, with their details"({ ui }) {
     await visit(ui, "callLogs");
+    // "Today" lacks the calls before midnight.
+    await ui.click(".btn-group button[data-type=thisMonth]");
     assert.doesNotMatch(await ui.find("#monster_content").innerText(), /gw\+/);
     await ui.click(".grid-row.main-leg", "555 0101");
     await ui.sees(".extra-legs .grid-row", "101");

@@ -17,9 +17,9 @@ async function addWebhook({ ui, web, find }, name, hook, choose = async () => {}
   return find("webhooks", name);
 }
 
-const requestsTo = (web, name, count) =>
+const requestsTo = (web, name, count, isWanted = () => true) =>
   eventually(`${name} gets ${count} requests`, () => {
-    const found = web.requests.filter(({ path }) => path === `/${name}`);
+    const found = web.requests.filter(({ path, fields }) => path === `/${name}` && isWanted(fields));
     return found.length >= count && found;
   });
 
@@ -41,8 +41,11 @@ export const webhooks = {
     }
     await peers("talk", await peers("call", "101", "102"), await peers("gets_call", "102"));
     await peers("forget");
+    // The records of earlier calls can come late.
+    const legs = (await requestsTo(web, "answers", 2)).map(({ fields }) => fields.call_id);
+    const isOfCall = ({ call_id }) => legs.includes(call_id);
     for (const [name, { id }] of Object.entries(hooks)) {
-      const told = (await requestsTo(web, name, 2)).map(({ fields, headers }) => [
+      const told = (await requestsTo(web, name, 2, isOfCall)).map(({ fields, headers }) => [
         fields.call_direction,
         fields.from,
         fields.to,

@@ -1,6 +1,6 @@
 //! Asks the web servers of accounts what calls do next.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -17,6 +17,9 @@ use crate::webhooks::WebClient;
 /// How long an answer is kept after its request began: longer than any server may take.
 const KEPT_FOR: Duration = Duration::from_secs(15);
 
+/// As many answers as 500 calls a second need.
+const KEPT_MAX: usize = 8_192;
+
 /// The first step of a server's answer; none if the request has failed.
 type Answer = Arc<OnceCell<Option<Fields>>>;
 
@@ -26,22 +29,37 @@ type Answer = Arc<OnceCell<Option<Fields>>>;
 pub(super) struct Pivots {
     /// None until the node has joined its cluster.
     client: OnceLock<WebClient>,
-    /// The last request of each call, with its step.
-    latest: Mutex<BTreeMap<String, (u32, Instant, Answer)>>,
+    recent: Mutex<Recent>,
+}
+
+#[derive(Default)]
+struct Recent {
+    /// By the ID of the request.
+    answers: BTreeMap<String, Answer>,
+    /// The IDs, oldest first.
+    order: VecDeque<(Instant, String)>,
 }
 
 impl Pivots {
-    fn answer(&self, call: &str, step: u32) -> Answer {
-        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
-        latest.retain(|one, (asked, since, _)| {
-            since.elapsed() < KEPT_FOR && (one != call || *asked == step)
-        });
-        let new = || (step, Instant::now(), Answer::default());
-        latest.entry(call.to_owned()).or_insert_with(new).2.clone()
+    fn answer(&self, id: &str) -> Answer {
+        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        let Recent { answers, order } = &mut *recent;
+        while let Some((since, old)) = order.front()
+            && (since.elapsed() >= KEPT_FOR || answers.len() >= KEPT_MAX)
+        {
+            answers.remove(old);
+            order.pop_front();
+        }
+        let new = || {
+            order.push_back((Instant::now(), id.to_owned()));
+            Answer::default()
+        };
+        answers.entry(id.to_owned()).or_insert_with(new).clone()
     }
 
     async fn ask(&self, account: &str, id: &str, request: &str) -> Result<Fields, Problem> {
-        let client = self.client.get().ok_or_else(|| Problem::Later("the node starts".into()))?;
+        let client =
+            self.client.get().ok_or_else(|| Problem::Later("the node is still starting".into()))?;
         let request: Fields = serde_json::from_str(request).unwrap_or_default();
         let fields = request.get("fields").and_then(Value::as_object).cloned().unwrap_or_default();
         let limit = request.get("timeout_ms").and_then(Value::as_u64).unwrap_or_default();
@@ -64,9 +82,10 @@ impl Router {
         request: &str,
         call: &AccountCall<'_>,
     ) -> Option<Fields> {
-        let (uuid, step) = (&call.channel.uuid, call.channel.done);
+        let uuid = &call.channel.uuid;
+        let id = format!("{uuid}-{}", call.channel.done);
         let ask = async || {
-            let answer = self.pivots.ask(account, &format!("{uuid}-{step}"), request).await;
+            let answer = self.pivots.ask(account, &id, request).await;
             let report = |problem: &Problem| {
                 tracing::warn!(account, call = uuid, %problem, "the server of a pivot has failed");
                 let content = json!({ "call_id": uuid, "reason": problem.to_string() });
@@ -74,7 +93,7 @@ impl Router {
             };
             answer.inspect_err(report).ok()
         };
-        self.pivots.answer(uuid, step).get_or_init(ask).await.clone()
+        self.pivots.answer(&id).get_or_init(ask).await.clone()
     }
 }
 

@@ -62,7 +62,7 @@ pub(super) fn stream_ends(cause: &str) -> &'static str {
     match cause {
         "NORMAL_CLEARING" => "The stream to the program ends",
         "NETWORK_OUT_OF_ORDER" => "A node cannot reach the program",
-        _ => "A node cannot carry the sound, so the switch looks for another one",
+        _ => "A node cannot relay the audio, so the switch tries another node",
     }
 }
 

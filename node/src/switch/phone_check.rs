@@ -25,7 +25,7 @@ const MODULES: [(&str, Verdict, &str); 12] = [
     ("mod_valet_parking", Verdict::Advice, "callflows cannot use `park`"),
     ("mod_fifo", Verdict::Advice, "callflows cannot use queues"),
     ("mod_say_en", Verdict::Advice, "mailboxes and parking places cannot say numbers"),
-    ("mod_flite", Verdict::Advice, "callflows cannot speak texts, unless `tts_engine` is set"),
+    ("mod_flite", Verdict::Advice, "text to speech does not work, unless `tts_engine` is set"),
 ];
 
 /// What the switch says about its preparations.

@@ -12,18 +12,18 @@ pub(crate) async fn add_parties(documents: &Documents, account: &str, event: &mu
         let entry = documents.get(&database, document).await.ok()??;
         entry.fields().get(name)?.as_str().map(str::to_owned)
     };
-    if let Some(device) = event["authorizing_id"].as_str().filter(|device| !device.is_empty())
+    let device = event["authorizing_id"].as_str().filter(|id| !id.is_empty()).map(str::to_owned);
+    if let Some(device) = &device
         && let Some(user) = field(device, "owner_id").await
     {
         event["owner_id"] = user.into();
     }
-    let realm = field(account, "realm").await.unwrap_or_default();
+    let Some(realm) = field(account, "realm").await else { return };
+    // The switch calls a phone by the name in its registration, which tells people nothing.
+    let is_called_phone = event["call_direction"] == "outbound" && device.is_some();
     for (address, number) in
         [("from", "caller_id_number"), ("to", "callee_id_number"), ("request", "callee_id_number")]
     {
-        // The switch calls a phone by the name in its registration, which tells people nothing.
-        let is_called_phone =
-            event["call_direction"] == "outbound" && event["authorizing_id"] != "";
         if is_called_phone || event[address].as_str().is_none_or(str::is_empty) {
             let number = event[number].as_str().unwrap_or_default();
             event[address] = format!("{number}@{realm}").into();

@@ -46,7 +46,8 @@ pub(crate) struct Target {
 
 /// Reads the URL of a webhook.
 pub(crate) fn target(url: &str) -> Result<(Target, Uri), Problem> {
-    let wrong = || Problem::Final(format!("{url:?} is not the URL of a web server"));
+    // The URL can contain a password, and the message goes to the log.
+    let wrong = || Problem::Final("the URL is not that of a web server".to_owned());
     let uri: Uri = url.parse().map_err(|_| wrong())?;
     let host = uri.host().ok_or_else(wrong)?.to_owned();
     let port = match uri.scheme_str() {

@@ -74,7 +74,7 @@ pub(super) fn routes() -> Vec<Route> {
             &below("fix"),
             AccountAdmin,
             fix,
-            "Do nothing: the list of numbers is always current",
+            "Accept a request to synchronize the numbers, which are always current",
         )
         .accepts("Empty")
         .returns(Data("Empty")),
