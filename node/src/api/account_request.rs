@@ -271,7 +271,9 @@ impl AccountRequest {
         if self.headers.get(CONTENT_TYPE).is_none_or(|kind| kind != "application/x-base64") {
             return Ok(file);
         }
-        // Programs for Kazoo send `data:audio/wav;base64,...`, or only the last part.
+        // Programs for Kazoo send `data:audio/wav;base64,...`, or only the last part. PyKazoo puts
+        // it in quotes.
+        let file = serde_json::from_slice(&file).map_or(file, String::into_bytes);
         let text = file.rsplit(|byte| *byte == b',').next().unwrap_or_default();
         STANDARD.decode(text.trim_ascii()).map_err(|_| malformed("the body must be in base64"))
     }
