@@ -20,8 +20,7 @@ pub(crate) fn deletes(document: &Document) -> Vec<Operations> {
         let writes = writes.filter(|id| !absorbed.contains(id));
         seen = absorbed.iter().copied().chain(writes).filter(|id| !deleted.contains(id)).collect();
     }
-    #[cfg(feature = "planted")]
-    if document.memory().planted.get() == Some(&crate::Planted::ShortDeletes) {
+    if document.memory().bugs.has(crate::Planted::ShortDeletes) {
         seen.truncate(NAMED_CHANGES);
     }
     let delete = |seen: &[ChangeId]| Operation::Delete { seen: seen.to_vec() };

@@ -77,8 +77,7 @@ impl Document {
             return new;
         }
         new.sort_by_key(Change::rank);
-        #[cfg(feature = "planted")]
-        if self.memory.planted.get() == Some(&crate::Planted::LosesBases) {
+        if self.memory.bugs.has(crate::Planted::LosesBases) {
             return crate::planted::without_bases(&self.changes, new);
         }
         let mut tester = Tester::new(&self.changes, &self.memory);

@@ -30,7 +30,6 @@ mod message;
 mod operation;
 mod outgoing;
 mod part;
-#[cfg(feature = "planted")]
 mod planted;
 mod read;
 mod records;
@@ -53,7 +52,7 @@ pub use error::Error;
 pub use message::{BucketSet, Cursor, Elsewhere, SyncMessage};
 pub use outgoing::{Announcer, Edited};
 pub use part::{Part, Selection};
-#[cfg(feature = "planted")]
+#[doc(hidden)]
 pub use planted::Planted;
 pub use read::{Claimant, Conflict, Contested, FeedEntry, PastChange, Snapshot};
 pub use redb::StorageBackend;

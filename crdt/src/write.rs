@@ -251,10 +251,8 @@ impl Transaction<'_> {
         self.check_unique(loaded, &present, &target)?;
         let is_new = matches!(edit, Edit::Create(_));
         if self.merges || document.is_merging() {
-            let begins_anew = loaded.state.is_settled();
-            #[cfg(feature = "planted")]
-            let begins_anew = begins_anew
-                || document.memory().planted.get() == Some(&crate::Planted::BeginsAnewEarly);
+            let begins_anew = loaded.state.is_settled()
+                || document.memory().bugs.has(crate::Planted::BeginsAnewEarly);
             let written = if let Edit::Patch(fields) = edit { Some(fields) } else { None };
             let id = document_id(&loaded.database, &loaded.name);
             // What automerge did not write is overwritten, and gone.

@@ -23,7 +23,7 @@ mod directory;
 mod dispatcher;
 pub mod documents;
 pub mod limits;
-#[cfg(feature = "planted")]
+#[doc(hidden)]
 pub mod planted;
 pub mod switch;
 

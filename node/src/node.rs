@@ -42,6 +42,7 @@ use crate::net::Host;
 use crate::notices::Notices;
 #[cfg(feature = "webhooks")]
 use crate::outbox::{Outbox, Preparation};
+use crate::planted::Inspector;
 #[cfg(feature = "stewards")]
 use crate::probes::Probes;
 use crate::provisioning::Provisioning;
@@ -72,8 +73,7 @@ pub struct Node {
     sounds: Sounds,
     api: Api,
     leaving: watch::Sender<bool>,
-    #[cfg(feature = "planted")]
-    program: crate::planted::Program,
+    inspector: Inspector,
 }
 
 impl Node {
@@ -92,8 +92,7 @@ impl Node {
     /// # Errors
     /// As for [`Node::start`].
     pub async fn start_with_log(host: Host, config: Config, log: RecentLog) -> Result<Self, Error> {
-        #[cfg(feature = "planted")]
-        crate::planted::admit(host.planted);
+        host.bugs().admit();
         let missing = || Error::NotInitialised { directory: "the data directory".into() };
         let identity = Identity::load(&host)?.ok_or_else(missing)?;
         let id = identity.id();
@@ -239,7 +238,7 @@ impl Node {
             bells,
         };
         #[cfg(feature = "stewards")]
-        let credit = Credit::new(log.clone(), stewards.clone());
+        let credit = Credit::new(log.clone(), stewards.clone(), host.bugs());
         #[cfg(feature = "stewards")]
         chores.start("credit", credit.clone(), Credit::run);
         #[cfg(feature = "webhooks")]
@@ -313,8 +312,7 @@ impl Node {
             ];
             chores.start("outbox", (outbox, preparations), |(outbox, first)| outbox.run(first));
         }
-        #[cfg(feature = "planted")]
-        let program = crate::planted::Program::new(events.clone());
+        let inspector = Inspector::new(&events, &log);
         let parts = ApiParts {
             host,
             cluster: cluster.clone(),
@@ -346,19 +344,7 @@ impl Node {
             https_address: config.https,
         };
         let api = Api::start(listening, parts);
-        Ok(Self {
-            id,
-            cluster,
-            calls,
-            documents,
-            records,
-            log,
-            sounds,
-            api,
-            leaving,
-            #[cfg(feature = "planted")]
-            program,
-        })
+        Ok(Self { id, cluster, calls, documents, records, log, sounds, api, leaving, inspector })
     }
 
     /// The node's id.
@@ -394,26 +380,10 @@ impl Node {
         &self.documents
     }
 
-    /// The names and legs of the events that a program at this node has heard since the last time.
-    #[cfg(feature = "planted")]
-    pub fn heard(&self) -> Vec<(String, String)> {
-        self.program.heard()
-    }
-
-    /// The legs of an account of which this node has records, and when it stored them, in Unix
-    /// milliseconds.
-    #[cfg(feature = "planted")]
-    pub async fn recorded(&self, account: &str) -> Vec<(String, u64)> {
-        let news = crate::log::News { account: Some(account.to_owned()), after_ms: 0 };
-        let records = self.log.own_records(news).await;
-        records.iter().filter_map(|line| crate::records::stored(line)).collect()
-    }
-
-    /// The legs of an account that a search finds at this node, by way of its index.
-    #[cfg(feature = "planted")]
-    pub async fn indexed(&self, account: &str) -> Option<Vec<String>> {
-        let lines = self.log.own_found(account).await.ok()?;
-        Some(lines.iter().filter_map(|line| Some(crate::records::stored(line)?.0)).collect())
+    /// What the simulator can see inside the node.
+    #[doc(hidden)]
+    pub fn inspector(&self) -> &Inspector {
+        &self.inspector
     }
 
     /// Waits until the node belongs to its cluster no longer: it has to stop then. How it came is

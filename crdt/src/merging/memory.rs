@@ -26,8 +26,7 @@ struct Known {
 pub(crate) struct Memory {
     documents: Mutex<VecDeque<(u128, Known)>>,
     /// A bug of the store that merges them.
-    #[cfg(feature = "planted")]
-    pub(crate) planted: std::sync::OnceLock<crate::Planted>,
+    pub(crate) bugs: crate::planted::Bugs,
 }
 
 impl Memory {

@@ -26,6 +26,7 @@ use super::tls::wire_version;
 use crate::endpoint::QUIC_DATAGRAM_BUFFER_BYTES;
 use crate::facts::FACTS_SIGNED_MAX_BYTES;
 use crate::membership::MEMBERS;
+use crate::planted;
 use crate::request_id;
 use crate::streams::EVENT_STREAMS;
 
@@ -185,6 +186,7 @@ impl Connection {
         };
         let message =
             ControlMessage::Request { id: pending.id, request, request_id: request_id::current() };
+        planted::sent(self.peer, &message);
         let sent =
             frame(&message).and_then(|frame| self.outgoing.try_send(by_size(&frame), 0, frame));
         if let Err(refusal) = sent {
@@ -199,6 +201,7 @@ impl Connection {
         let sum =
             event.call.bytes().fold(0_u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
         let frame = frame(event)?;
+        planted::sent(self.peer, event);
         #[cfg(any(test, feature = "next"))]
         let frame = match self.says_more.load(std::sync::atomic::Ordering::Relaxed) {
             true => super::next::with_more(frame),
@@ -209,6 +212,7 @@ impl Connection {
 
     /// Queues a message of the documents.
     pub(super) fn send_document(&self, message: &[u8]) -> Result<(), Refusal> {
+        planted::sent(self.peer, message);
         let message: &ByteSlice = message.into();
         self.outgoing.try_send(StreamKind::Documents, 0, frame(&message)?)
     }
@@ -323,14 +327,20 @@ impl Connection {
             }
             StreamKind::CallEvents => {
                 let take = |event| match event {
-                    Received::Known(event) => inbox.handler.event(self.peer, event),
+                    Received::Known(event) => {
+                        planted::received(self.peer, &event);
+                        inbox.handler.event(self.peer, event);
+                    }
                     Received::Unknown(_) => self.pass_over(),
                 };
                 read(stream, kind, metrics, take).await
             }
             StreamKind::Documents => {
                 let take = |message: Received<ByteVec>| match message {
-                    Received::Known(message) => inbox.handler.document(self.peer, &message),
+                    Received::Known(message) => {
+                        planted::received(self.peer, message.as_slice());
+                        inbox.handler.document(self.peer, &message);
+                    }
                     Received::Unknown(_) => self.pass_over(),
                 };
                 read(stream, kind, metrics, take).await
@@ -364,6 +374,7 @@ impl Connection {
     }
 
     fn take_control(self: &Arc<Self>, message: ControlMessage, inbox: &Arc<Inbox>) {
+        planted::received(self.peer, &message);
         match message {
             ControlMessage::Hello(hello) => {
                 inbox.signal(Signal::Greeted { peer: self.peer, hello })
@@ -407,7 +418,12 @@ impl Connection {
 
     /// Answers a request; it stays in flight until there is room for the answer.
     async fn respond(&self, id: u32, response: Response) {
-        let answer = frame(&ControlMessage::Response { id, response }).or_else(|refusal| {
+        let answer = {
+            let message = ControlMessage::Response { id, response };
+            planted::sent(self.peer, &message);
+            frame(&message)
+        };
+        let answer = answer.or_else(|refusal| {
             frame(&ControlMessage::Response { id, response: Response::Refused(refusal) })
         });
         let Ok(answer) = answer else { return };

@@ -17,6 +17,7 @@ use super::identity::{Identity, node_id};
 use super::{Load, SwitchFact};
 use crate::Error;
 use crate::membership::MEMBERS;
+use crate::planted::{Bugs, Planted};
 
 /// Full members through which a node is reached that cannot be dialled: with two, one may die.
 pub const RELAYS: usize = 2;
@@ -212,8 +213,7 @@ pub(super) struct FactBook {
     accepted: BTreeMap<NodeId, Facts>,
     /// Digests of what was refused, and need not be verified again.
     refused: BTreeSet<[u8; SHA256_OUTPUT_LEN]>,
-    #[cfg(feature = "planted")]
-    believes_forgeries: bool,
+    bugs: Bugs,
 }
 
 /// What became of facts that were heard.
@@ -229,10 +229,8 @@ pub(super) enum Heard {
 }
 
 impl FactBook {
-    #[cfg(feature = "planted")]
-    pub(super) fn plant(mut self, planted: Option<crate::planted::Planted>) -> Self {
-        self.believes_forgeries = planted == Some(crate::planted::Planted::ForgesFacts);
-        self
+    pub(super) fn new(bugs: Bugs) -> Self {
+        Self { bugs, ..Self::default() }
     }
 
     /// Takes facts that somebody has brought, if their node `belongs`.
@@ -249,8 +247,7 @@ impl FactBook {
             if !is_news || !belongs(node) {
                 return Ok(None);
             }
-            #[cfg(feature = "planted")]
-            if self.believes_forgeries {
+            if self.bugs.has(Planted::ForgesFacts) {
                 return Ok(Some((node, facts)));
             }
             claim.verify(&facts).map(|()| Some((node, facts)))

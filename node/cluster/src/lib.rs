@@ -34,7 +34,7 @@ mod newcomer;
 #[cfg(any(test, feature = "next"))]
 pub mod next;
 mod peers;
-#[cfg(feature = "planted")]
+#[doc(hidden)]
 pub mod planted;
 mod registry;
 mod relay;

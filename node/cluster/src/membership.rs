@@ -106,9 +106,7 @@ pub(super) struct Parts {
 
 impl Membership {
     pub(super) fn new(parts: Parts) -> Self {
-        let book = FactBook::default();
-        #[cfg(feature = "planted")]
-        let book = book.plant(parts.peers.endpoint().host().planted);
+        let book = FactBook::new(parts.peers.endpoint().host().bugs());
         Self {
             prober: Prober::new(parts.identity.id(), parts.own.incarnation),
             identity: parts.identity,
@@ -293,8 +291,7 @@ impl Membership {
             Outgoing::Facts(peer, facts) => {
                 let local = self.identity.id();
                 for (node, signed) in facts {
-                    #[cfg(feature = "planted")]
-                    let signed = self.peers.endpoint().host().passed_on(signed);
+                    let signed = self.peers.endpoint().host().bugs().passed_on(signed);
                     if node == local || node != peer && self.is_alive(node) {
                         self.send_facts(peer, &signed);
                     }

@@ -12,6 +12,7 @@ use super::places::API_TURN_TIMEOUT;
 use super::server::Peer;
 use super::slot::{Slot, wait};
 use super::state::ApiState;
+use crate::planted::Planted;
 use crate::shares::Who;
 
 /// The paths that need no place. Their answers are short and come at once, and whoever watches a
@@ -35,8 +36,7 @@ pub(super) async fn admit(
 
 /// Who sends a request, as far as its headers prove it. An account is only known later.
 fn who(state: &ApiState, peer: Peer, request: &Request) -> Who {
-    #[cfg(feature = "planted")]
-    if state.host.planted == Some(crate::planted::Planted::NoReserve) {
+    if state.host.bugs().has(Planted::NoReserve) {
         return Who::Operator;
     }
     let token = request.headers().get(TOKEN_HEADER);

@@ -351,9 +351,7 @@ pub(super) fn tell_loser(switch: &Switch, loser: NodeId, call: &str) {
 }
 
 fn selection<'a>(switch: &'a Switch, members: &'a Members, started: Instant) -> OwnerSelection<'a> {
-    let reach = &switch.reach;
-    #[cfg(feature = "planted")]
-    let reach = crate::planted::believed(switch.host.planted, reach);
+    let reach = crate::planted::believed(switch.host.bugs(), &switch.reach);
     OwnerSelection {
         now: Instant::now(),
         members,

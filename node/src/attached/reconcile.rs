@@ -8,6 +8,7 @@ use tokio::task::JoinSet;
 
 use super::switch::Switch;
 use super::trace::What;
+use crate::planted::Planted;
 use crate::switch::attachment::Attachment;
 use crate::switch::commands::word;
 use crate::switch::fence::Taken;
@@ -28,9 +29,9 @@ pub(super) async fn rebuild(
     attachment: &Arc<Attachment>,
 ) -> Result<(), Refusal> {
     let shown = attachment.show_channels().await?;
-    #[cfg(feature = "planted")]
-    if switch.host.planted == Some(crate::planted::Planted::SnapshotBeforeEpoch) {
-        return read_and_then_raise(switch, attachment, shown).await;
+    if switch.host.bugs().has(Planted::SnapshotBeforeEpoch) {
+        compare(switch, attachment, shown.clone(), &shown).await?;
+        return crate::planted::raise_late(switch, attachment, &shown).await;
     }
     let raised = if attachment.fence().checks_steps() {
         let nameable: Vec<_> =
@@ -48,23 +49,6 @@ pub(super) async fn rebuild(
         BTreeSet::new()
     };
     compare(switch, attachment, shown, &raised).await
-}
-
-/// What [`rebuild`] does, in the wrong order.
-#[cfg(feature = "planted")]
-async fn read_and_then_raise(
-    switch: &Arc<Switch>,
-    attachment: &Arc<Attachment>,
-    shown: BTreeSet<String>,
-) -> Result<(), Refusal> {
-    compare(switch, attachment, shown.clone(), &shown).await?;
-    let calls: Vec<_> = shown.iter().map(String::as_str).collect();
-    for (call, taken) in calls.iter().zip(attachment.raise(&calls).await?) {
-        if let Taken::Ok(epoch) = taken {
-            switch.table().believe_epoch(call, epoch);
-        }
-    }
-    Ok(())
 }
 
 /// Brings the table up to date: channels that are missing are read, and those that the switch has

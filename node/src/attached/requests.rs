@@ -11,6 +11,7 @@ use tokio::time::sleep;
 use super::runs::Delivery;
 use super::switch::Switch;
 use super::trace::What;
+use crate::planted::Planted;
 use crate::switch::identifiers::random_id;
 use crate::switch::run::Steps;
 
@@ -83,8 +84,7 @@ pub(super) async fn resend(switch: Arc<Switch>, call: String, owner: NodeId, ste
 /// The state of a call, read from its channel.
 pub(crate) async fn snapshot(switch: &Switch, call: &str) -> Result<Option<CallSnapshot>, Refusal> {
     let attachment = switch.attachment()?;
-    #[cfg(feature = "planted")]
-    if switch.host.planted == Some(crate::planted::Planted::AnswersHastily) {
+    if switch.host.bugs().has(Planted::AnswersHastily) {
         return Ok(switch.table().snapshot(call));
     }
     if attachment.connection().is_behind() {

@@ -21,6 +21,7 @@ use super::reconcile::{rebuild, reconcile};
 use super::session::GateListener;
 use super::switch::Switch;
 use crate::cluster::{SwitchLink, SwitchTrouble};
+use crate::planted::Planted;
 use crate::switch::Fence;
 use crate::switch::attachment::Attachment;
 use crate::switch::connection::{Connection, EventSink};
@@ -154,8 +155,7 @@ async fn attach(parts: &Parts) -> Result<(Arc<Attachment>, Connection, Leases), 
     let subclasses = services.flat_map(|service| service.subclasses());
     let subclasses: Vec<_> = SUBCLASSES.iter().chain(subclasses).copied().collect();
     events.subscribe(&wanted, &subclasses).await?;
-    #[cfg(feature = "planted")]
-    if switch.host.planted == Some(crate::planted::Planted::AnswersHastily) {
+    if switch.host.bugs().has(Planted::AnswersHastily) {
         switch.attach(attachment.clone());
         parts.links.set(switch, SwitchLink::Attached, &parts.known);
     }
@@ -176,16 +176,14 @@ async fn take_over(
     inventory: &Inventory,
     leases: &Leases,
 ) -> Result<bool, Refusal> {
-    #[cfg(feature = "planted")]
-    if switch.host.planted == Some(crate::planted::Planted::SnapshotBeforeEpoch) {
+    if switch.host.bugs().has(Planted::SnapshotBeforeEpoch) {
         return Ok(false);
     }
     if attachment.fence() != Fence::Strict {
         return Ok(false);
     }
     let taking = inventory.take(attachment, leases);
-    #[cfg(feature = "planted")]
-    let taking = crate::planted::hurry(switch.host.planted, taking);
+    let taking = crate::planted::hurry(switch.host.bugs(), taking);
     let is_complete = Box::pin(taking).await?;
     switch.table().forget_ended_partners();
     Ok(is_complete)

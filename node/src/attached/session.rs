@@ -20,6 +20,7 @@ use super::serving::{Parts, Serving};
 use super::standing::SwitchMembers;
 use super::supervisor::Supervisor;
 use crate::cluster::{Members, SwitchLink, SwitchTrouble};
+use crate::planted::Planted;
 use crate::switch::connection::{Connection, Pending};
 use crate::switch::held_gate::HeldGate;
 use crate::switch::identifiers::random_id;
@@ -236,8 +237,9 @@ impl<'a> Session<'a> {
 
     /// Ends everything that is done as the attached node, at once.
     async fn detach(&mut self, why: Why, view: &SwitchMembers<'_>) {
-        #[cfg(feature = "planted")]
-        if matches!(why, Why::Lost(_)) && self.supervisor.switch.host.appoints_after_loss() {
+        if matches!(why, Why::Lost(_))
+            && self.supervisor.switch.host.bugs().has(Planted::AppointsAfterLoss)
+        {
             let never_ms = self.supervisor.now_ms() + 3_600_000;
             return self.connection.permit_until(Some(self.supervisor.instant(never_ms)));
         }

@@ -28,7 +28,7 @@ pub const TABLE_ENDED_CHANNELS: usize = 2_048;
 #[derive(Debug)]
 pub(crate) struct Table {
     pub(super) switch: String,
-    pub(super) channels: BTreeMap<String, Channel>,
+    pub(crate) channels: BTreeMap<String, Channel>,
     /// Calls that need an owner.
     pub(super) unowned: BTreeSet<String>,
     /// Calls that have to be read again: the switch has newer data.
@@ -99,14 +99,6 @@ impl Table {
     /// Forgets everything: events may have been missed.
     pub(crate) fn clear(&mut self) {
         *self = Self::new(&self.switch);
-    }
-
-    /// Takes a call's epoch for raised, whatever was read before.
-    #[cfg(feature = "planted")]
-    pub(crate) fn believe_epoch(&mut self, call: &str, epoch: u64) {
-        if let Some(channel) = self.channels.get_mut(call) {
-            channel.info.epoch = epoch;
-        }
     }
 
     /// How many channels there are.

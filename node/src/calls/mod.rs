@@ -140,6 +140,11 @@ impl Calls {
         &self.inner.metrics
     }
 
+    /// The calls that this node owns, each with its epoch and its number of finished steps.
+    pub fn owned(&self) -> Vec<(String, u64, u32)> {
+        lock(&self.inner.running).as_ref().map(|it| it.owned.positions()).unwrap_or_default()
+    }
+
     /// The attached switches that are short of time, each with what shows it.
     pub(crate) fn busy_switches(&self) -> Vec<(String, String)> {
         let Ok(running) = self.running() else { return Vec::new() };
@@ -166,13 +171,7 @@ impl Calls {
             lock(&inner.callflows).clone(),
             services.clone(),
         );
-        #[cfg(feature = "planted")]
-        let owned = {
-            let mut owned = owned;
-            owned.plant(inner.host.planted);
-            owned
-        };
-        let owned = Arc::new(owned);
+        let owned = Arc::new(owned.with_bugs(inner.host.bugs()));
         let links = Arc::new(Links::new(peers.clone()));
         let (mut tasks, watchdog) = (lock(&inner.tasks), peers.watchdog());
         let mut switches = BTreeMap::new();

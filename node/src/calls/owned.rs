@@ -23,6 +23,7 @@ use crate::attached::peers::accepted;
 use crate::attached::trace::{Trace, What};
 use crate::calls::attendance::OWNED_UNATTENDED_MS;
 use crate::metrics::Gauge;
+use crate::planted::{Bugs, CallBugs};
 use crate::switch::run::{RUN_ARGUMENTS_MAX_BYTES, RUN_STEPS_MAX};
 use crate::switch::service::Services;
 
@@ -62,10 +63,7 @@ pub(crate) struct OwnedCalls {
     pub(super) lost: Mutex<LostCalls>,
     callflows: Option<Arc<dyn Callflows>>,
     services: Services,
-    #[cfg(feature = "planted")]
-    adoptions: Option<crate::planted::FinalAdoptions>,
-    #[cfg(feature = "planted")]
-    callflow_bugs: crate::planted::CallflowBugs,
+    bugs: CallBugs,
 }
 
 struct OwnedCall {
@@ -106,19 +104,19 @@ impl OwnedCalls {
             lost: Mutex::default(),
             callflows,
             services,
-            #[cfg(feature = "planted")]
-            adoptions: None,
-            #[cfg(feature = "planted")]
-            callflow_bugs: crate::planted::CallflowBugs::new(None),
+            bugs: CallBugs::new(Bugs::default()),
         }
     }
 
-    /// Plants a bug.
-    #[cfg(feature = "planted")]
-    pub(crate) fn plant(&mut self, planted: Option<crate::planted::Planted>) {
-        use crate::planted::Planted::FinalAdoption;
-        self.adoptions = planted.filter(|bug| *bug == FinalAdoption).map(|_| Default::default());
-        self.callflow_bugs = crate::planted::CallflowBugs::new(planted);
+    pub(super) fn with_bugs(self, bugs: Bugs) -> Self {
+        Self { bugs: CallBugs::new(bugs), ..self }
+    }
+
+    /// Each call, with its epoch and the number of steps that it has finished.
+    pub(super) fn positions(&self) -> Vec<(String, u64, u32)> {
+        let calls = self.calls();
+        let machines = calls.iter().map(|(call, owned)| (call.clone(), &owned.machine));
+        machines.map(|(call, machine)| (call, machine.epoch(), machine.done())).collect()
     }
 
     /// Where commands for a call go that this node owns: its switch, and the node attached to it.
@@ -153,13 +151,8 @@ impl OwnedCalls {
         from: NodeId,
         snapshot: &CallSnapshot,
     ) -> Result<(), Refusal> {
-        #[cfg(feature = "planted")]
-        self.adoptions.iter().for_each(|adoptions| adoptions.take(snapshot));
         let call = &snapshot.channel.uuid;
-        #[cfg(feature = "planted")]
-        if self.epoch(call).is_none() {
-            self.callflow_bugs.take(snapshot);
-        }
+        self.bugs.take(snapshot, || self.epoch(call).is_none());
         let now_ms = self.now_ms();
         let effect = {
             let mut calls = self.calls();
@@ -274,8 +267,7 @@ impl OwnedCalls {
 
     /// Takes an event.
     pub(crate) fn event(self: &Arc<Self>, event: &CallEvent) {
-        #[cfg(feature = "planted")]
-        if self.adoptions.as_ref().is_some_and(|adoptions| adoptions.passes_over(event)) {
+        if self.bugs.ignores_event(event) {
             return;
         }
         let now_ms = self.now_ms();
@@ -378,9 +370,7 @@ impl OwnedCalls {
             CallEffect::AskSnapshot => {
                 let request = Request::Snapshot { switch, call: call.clone() };
                 let response = self.peers.request(attached, request, deadline).await;
-                #[cfg(feature = "planted")]
-                if self.adoptions.as_ref().is_some_and(|adoptions| adoptions.disbelieves(&response))
-                {
+                if self.bugs.ignores_response(&response) {
                     return;
                 }
                 match response {
@@ -433,8 +423,7 @@ impl OwnedCalls {
         call: &str,
         place: Option<Place>,
     ) -> Result<Option<DecidedStep>, Refusal> {
-        #[cfg(feature = "planted")]
-        let place = self.callflow_bugs.place(call, place);
+        let place = self.bugs.place(call, place);
         let known = {
             let calls = self.calls();
             let owned = calls.get(call);

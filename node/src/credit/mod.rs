@@ -21,6 +21,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::documents::Documents;
 use crate::log::Log;
+use crate::planted::Bugs;
 use crate::stewards::Stewards;
 
 pub(crate) use books::{Payment, Source};
@@ -30,8 +31,7 @@ pub(crate) use payments::Refused;
 /// The prepaid credit of all accounts. Cloning is cheap: clones are the same credit.
 #[derive(Clone)]
 pub(crate) struct Credit {
-    #[cfg(feature = "planted")]
-    planted: Option<crate::planted::Planted>,
+    bugs: Bugs,
     documents: Documents,
     log: Log,
     stewards: Stewards,
@@ -40,10 +40,9 @@ pub(crate) struct Credit {
 }
 
 impl Credit {
-    pub(crate) fn new(log: Log, stewards: Stewards) -> Self {
+    pub(crate) fn new(log: Log, stewards: Stewards, bugs: Bugs) -> Self {
         Self {
-            #[cfg(feature = "planted")]
-            planted: log.planted(),
+            bugs,
             documents: stewards.documents.clone(),
             log,
             stewards,
@@ -54,11 +53,6 @@ impl Credit {
     /// The accounts that have ever had a payment.
     pub(crate) fn accounts(&self) -> MutexGuard<'_, BTreeSet<String>> {
         self.accounts.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    #[cfg(feature = "planted")]
-    fn has_bug(&self, bug: crate::planted::Planted) -> bool {
-        self.planted == Some(bug)
     }
 }
 

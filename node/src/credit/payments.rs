@@ -12,6 +12,7 @@ use super::{Credit, database_of};
 use crate::Error;
 use crate::cluster::Role;
 use crate::log::Kind;
+use crate::planted::Planted;
 
 /// Why money did not move.
 #[derive(Debug, thiserror::Error)]
@@ -119,8 +120,7 @@ impl Credit {
         let seat = books.seat().ok_or(Refused::NoCredit)?;
         let pot = self.take_from((account, seat), (id, "debit", "-"), amount).await?;
         let taken = pot.booking(id).map(|booking| Money(booking.amount));
-        #[cfg(feature = "planted")]
-        if self.has_bug(crate::planted::Planted::ForgetsDebits) {
+        if self.bugs.has(Planted::ForgetsDebits) {
             let (life, serial) = pot.version;
             self.ask((account, seat), "stored", &format!("{life} {serial}")).await;
             return taken.ok_or(Refused::NoCredit);

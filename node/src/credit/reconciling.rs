@@ -11,7 +11,6 @@ use super::moves::{Move, Want, bequeathed, is_solvent, plan, shares};
 use super::pot::{Pot, Pots};
 use super::script::State;
 use crate::Error;
-#[cfg(feature = "planted")]
 use crate::planted::Planted;
 
 /// One account while it is reconciled.
@@ -131,8 +130,8 @@ impl Round<'_> {
         }
         // First, so that no node takes this pot for a new one later.
         credit.keep_checkpoint(place, &copy.pot, &self.books).await?;
-        #[cfg(feature = "planted")]
-        if credit.has_bug(if has_file { Planted::TrustsOldPots } else { Planted::OpensEmptyPots }) {
+        if credit.bugs.has(if has_file { Planted::TrustsOldPots } else { Planted::OpensEmptyPots })
+        {
             return Ok(credit.confirm(place, &Pot::default()).await);
         }
         Ok(credit.confirm(place, &copy.pot).await)
@@ -148,12 +147,10 @@ impl Round<'_> {
 
     async fn pay(&mut self) {
         for (switch, pot) in self.pots.clone() {
-            let total = self.books.paid_to(&switch);
-            #[cfg(feature = "planted")]
-            let total = if self.credit.has_bug(Planted::PaysEverywhere) {
+            let total = if self.credit.bugs.has(Planted::PaysEverywhere) {
                 self.books.paid()
             } else {
-                total
+                self.books.paid_to(&switch)
             };
             if total > pot.paid {
                 self.change(&switch, "pay", &total.to_string()).await;
@@ -164,12 +161,9 @@ impl Round<'_> {
     /// These pots, and those of the switches that are written off.
     fn with_written_off(&self, mut pots: Pots) -> Pots {
         for lost in &self.books.write_offs {
-            let others = &pots;
-            #[cfg(feature = "planted")]
             let none = Pots::new();
-            #[cfg(feature = "planted")]
             let others =
-                if self.credit.has_bug(Planted::LosesMoneyInTransit) { &none } else { others };
+                if self.credit.bugs.has(Planted::LosesMoneyInTransit) { &none } else { &pots };
             let pot = bequeathed(lost, &self.books, others);
             pots.insert(lost.switch.clone(), pot);
         }

@@ -21,6 +21,7 @@ use crate::cluster::MemberState;
 use crate::log::{Entry, Kind, receiver_of};
 use crate::outbox::Outbox;
 use crate::outside::Problem;
+use crate::planted::Planted;
 use crate::webhooks::failure_word;
 use receivers::{Next, Receivers};
 use servers::{Server, Servers};
@@ -187,10 +188,7 @@ impl Deliveries {
         }
         let mut left = self.turns.len();
         while self.sending.len() < PLACES && left > 0 {
-            #[cfg(feature = "planted")]
-            if self.outbox.host.planted == Some(crate::planted::Planted::OneOrder)
-                && !self.sending.is_empty()
-            {
+            if self.outbox.host.bugs().has(Planted::OneOrder) && !self.sending.is_empty() {
                 return self.turns.make_contiguous().sort();
             }
             left -= 1;
@@ -233,11 +231,8 @@ impl Deliveries {
     /// Notes what became of a request.
     fn take_note(&mut self, sent: Sent) {
         let Sent { account, receiver, entry, server, outcome } = sent;
-        #[cfg(feature = "planted")]
-        let outcome = outcome.or_else(|problem| match self.outbox.host.planted {
-            Some(crate::planted::Planted::SettlesEarly) => Ok(()),
-            _ => Err(problem),
-        });
+        let outcome =
+            if self.outbox.host.bugs().has(Planted::SettlesEarly) { Ok(()) } else { outcome };
         let now = Instant::now();
         let now_ms = self.outbox.log.now_ms();
         match &outcome {

@@ -182,19 +182,6 @@ pub(super) struct Receivers {
     last: String,
 }
 
-/// Where a node begins that has a bug.
-#[cfg(feature = "planted")]
-fn planted(outbox: &Outbox, progress: Option<Progress>) -> Option<Progress> {
-    if outbox.host.planted != Some(crate::planted::Planted::BeginsAtPresent) {
-        return progress;
-    }
-    let nodes = outbox.cluster.members().borrow().all.keys().map(ToString::to_string).collect();
-    let nodes: Vec<String> = nodes;
-    let present = outbox.log.now_ms() * 1_000;
-    let position = nodes.into_iter().map(|node| (node, present)).collect();
-    Some(Progress { position, ..progress.unwrap_or_default() })
-}
-
 /// What an account does with its turn.
 pub(super) enum Next {
     Send(Addressee, Box<Entry>, Server),
@@ -260,8 +247,7 @@ impl Receivers {
                 Some(receiver) => Receiver { to, ..receiver },
                 None => {
                     let progress = outbox.log.progress(&receiver_of(account, &to.id)).await?;
-                    #[cfg(feature = "planted")]
-                    let progress = planted(outbox, progress);
+                    let progress = crate::planted::progress(outbox, progress);
                     Receiver::new(to, progress)
                 }
             };

@@ -9,6 +9,7 @@ use super::scope::Extent;
 use super::{Documents, Inner, PROBED_BYTES, ROOM_FILE, Scope};
 use crate::Error;
 use crate::cluster::Cluster;
+use crate::planted::Planted;
 
 /// How many databases are looked through at a time. This takes less than a millisecond.
 const BATCH_DATABASES: usize = 250;
@@ -104,8 +105,7 @@ impl Documents {
             let (everybody, now_ms) =
                 (inner.heard_by_all(&scope, &database), inner.host.clock.unix_ms());
             store.forget(&database, everybody, now_ms)?;
-            #[cfg(feature = "planted")]
-            if inner.host.forgets_early() {
+            if inner.host.bugs().has(Planted::ForgetsEarly) {
                 // As if it were long ago: then nothing is left to know an old copy by.
                 store.forget(&database, everybody, now_ms.saturating_mul(2))?;
             }
@@ -119,8 +119,7 @@ impl Inner {
     /// Up to which change of a database every other member that keeps it has everything. One that
     /// has not told yet holds up all; where there is no other there is nobody to wait for.
     fn heard_by_all(&self, scope: &Scope, database: &str) -> u64 {
-        #[cfg(feature = "planted")]
-        if self.host.forgets_early() {
+        if self.host.bugs().has(Planted::ForgetsEarly) {
             return u64::MAX;
         }
         if matches!(scope.extent(self.signer.id(), database), Extent::Part(_)) {

@@ -815,10 +815,7 @@ impl Inner {
     fn scope(&self, cluster: &Cluster) -> Scope {
         let (registry, members) =
             (cluster.registry().borrow().clone(), cluster.members().borrow().clone());
-        let scope = Scope::new(registry, &members, self.said().clone());
-        #[cfg(feature = "planted")]
-        let scope = scope.planted(self.host.planted);
-        scope
+        Scope::new(registry, &members, self.said().clone()).with_bugs(self.host.bugs())
     }
 
     /// Acts on what the documents say about the cluster.

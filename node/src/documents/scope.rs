@@ -11,6 +11,7 @@ use super::CLUSTER_DATABASE;
 use super::format::{FORMAT_DOCUMENT, FORMAT_FIELD};
 use super::schema::{OPERATORS_DATABASE, PAYMENT_DOCUMENT};
 use crate::cluster::{DOCUMENT_FORMAT, Members, Registry, Role, Standing};
+use crate::planted::{Bugs, Planted};
 
 /// Documents of the cluster's database whose names begin so say of a database in which zones it is
 /// needed.
@@ -231,8 +232,7 @@ pub(super) struct Scope {
     /// The zones of the edges.
     edges: BTreeMap<NodeId, String>,
     said: Arc<Said>,
-    #[cfg(feature = "planted")]
-    trusts_edges: bool,
+    bugs: Bugs,
 }
 
 impl Scope {
@@ -245,13 +245,7 @@ impl Scope {
             },
         );
         let edges = edges.collect();
-        Self {
-            registry,
-            edges,
-            said,
-            #[cfg(feature = "planted")]
-            trusts_edges: false,
-        }
+        Self { registry, edges, said, bugs: Bugs::default() }
     }
 
     pub(super) fn registry(&self) -> &Registry {
@@ -341,17 +335,12 @@ impl Scope {
         }
     }
 
-    #[cfg(feature = "planted")]
-    pub(super) fn planted(self, bug: Option<crate::planted::Planted>) -> Self {
-        Self { trusts_edges: bug == Some(crate::planted::Planted::TrustsEdges), ..self }
+    pub(super) fn with_bugs(self, bugs: Bugs) -> Self {
+        Self { bugs, ..self }
     }
 
     fn is_payment(&self, document: &str) -> bool {
-        #[cfg(feature = "planted")]
-        if self.trusts_edges {
-            return false;
-        }
-        document.starts_with(PAYMENT_DOCUMENT)
+        document.starts_with(PAYMENT_DOCUMENT) && !self.bugs.has(Planted::TrustsEdges)
     }
 
     /// Every edge with every database that is needed in its zone.

@@ -7,6 +7,7 @@ use tokio::sync::oneshot;
 
 use super::{Documents, Inner};
 use crate::Error;
+use crate::planted::Planted;
 
 /// Writes that may wait for the disk to finish a commit: two seconds of work of a slow one. Further
 /// ones are told to come back.
@@ -82,11 +83,12 @@ impl Inner {
                     let _nobody_waits = done.send(Ok(outcomes));
                 }
             }
-            #[cfg(feature = "planted")]
-            Err(_) if self.host.acknowledges_early() => done.into_iter().for_each(|done| {
-                let revision = fipple_crdt::Revision::default();
-                drop(done.send(Ok(vec![Ok(Written { revision, change: None })])));
-            }),
+            Err(_) if self.host.bugs().has(Planted::AcknowledgesEarly) => {
+                done.into_iter().for_each(|done| {
+                    let revision = fipple_crdt::Revision::default();
+                    drop(done.send(Ok(vec![Ok(Written { revision, change: None })])));
+                })
+            }
             Err(error) => {
                 let writes = groups.iter().flatten().count();
                 tracing::error!(%error, writes, "cannot write documents");

@@ -26,6 +26,7 @@ use tokio::time::{Instant, sleep};
 use crate::cluster::{Cluster, MemberState};
 use crate::documents::Documents;
 use crate::net::{Clock, Host};
+use crate::planted::{Bugs, Planted};
 use crate::questions::{self, Questions};
 use crate::switch::service::{SwitchApi, SwitchService};
 use groups::Groups;
@@ -77,8 +78,7 @@ struct Inner {
     cluster: OnceLock<Cluster>,
     documents: Documents,
     metrics: Metrics,
-    #[cfg(feature = "planted")]
-    planted: Option<crate::planted::Planted>,
+    bugs: Bugs,
 }
 
 #[derive(Default)]
@@ -144,8 +144,7 @@ impl Events {
             cluster: OnceLock::new(),
             documents,
             metrics: Metrics::default(),
-            #[cfg(feature = "planted")]
-            planted: host.planted,
+            bugs: host.bugs(),
         };
         Self { inner: Arc::new(inner) }
     }
@@ -370,10 +369,7 @@ impl Events {
     }
 
     fn tell_here(&self, live_event: Arc<LiveEvent>) {
-        #[cfg(feature = "planted")]
-        if live_event.name == MISSED
-            && self.inner.planted == Some(crate::planted::Planted::HidesGaps)
-        {
+        if live_event.name == MISSED && self.inner.bugs.has(Planted::HidesGaps) {
             return;
         }
         // Nobody may listen any more.

@@ -15,6 +15,7 @@ use super::nodes::{Answer, Question, ask};
 use super::series::Series;
 use super::{Log, lock};
 use crate::Error;
+use crate::planted::Planted;
 
 /// How often old entries are deleted and missing copies made.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(60);
@@ -79,8 +80,7 @@ impl Log {
 
     /// Notes that entries have no copy yet. The next round of upkeep makes one.
     pub(super) async fn mark_uncopied(&self, series: Series, stored: &Stored) -> Result<(), Error> {
-        #[cfg(feature = "planted")]
-        if self.inner.host.planted == Some(crate::planted::Planted::ForgetsUncopied) {
+        if self.inner.host.bugs().has(Planted::ForgetsUncopied) {
             return Ok(());
         }
         for (day, start) in stored.iter().map(|(day, appended)| (*day, appended.start)) {

@@ -18,6 +18,7 @@ use super::listing::Listing;
 use super::series::Series;
 use super::terms::{self, CallTerms};
 use crate::net::{BoxStorage, Clock, Disk, Host};
+use crate::planted::{Bugs, Planted};
 
 /// Days without an index whose entries are kept in memory to recognize duplicates: 40 bytes for
 /// each. Nearly all entries are about today or yesterday.
@@ -59,8 +60,7 @@ pub(super) struct Days {
     /// The same for each day that got entries since this node was started.
     newest: BTreeMap<u32, u64>,
     started_ms: u64,
-    #[cfg(feature = "planted")]
-    planted: Option<crate::planted::Planted>,
+    bugs: Bugs,
 }
 
 /// What an index is needed for.
@@ -109,8 +109,7 @@ impl Days {
             last_number: 0,
             newest: BTreeMap::new(),
             started_ms: host.clock.unix_ms(),
-            #[cfg(feature = "planted")]
-            planted: host.planted,
+            bugs: host.bugs(),
         }
     }
 
@@ -237,8 +236,7 @@ impl Days {
             let words = terms::of(self.series, &head, line, self.call_terms);
             rows.push(Row { place, head, words });
         })?;
-        #[cfg(feature = "planted")]
-        if self.planted == Some(crate::planted::Planted::IndexAhead) {
+        if self.bugs.has(Planted::IndexAhead) {
             self.use_index(day, Access::Write, |index| index.note_early(next));
         }
         let added = self.use_index(day, Access::Write, |index| index.add(&rows, next));

@@ -30,10 +30,10 @@ pub(crate) struct News {
 
 /// New records on a node, in the order in which it has stored them.
 #[derive(Clone, Debug, Default, PartialEq, Encode, Decode)]
-pub(super) struct Heard {
+pub(crate) struct Heard {
     /// The records as lines of JSON.
     #[n(0)]
-    pub(super) lines: Vec<String>,
+    pub(crate) lines: Vec<String>,
     /// There may be more that were stored after this time.
     #[n(1)]
     pub(super) until_ms: u64,

@@ -193,8 +193,7 @@ impl DayIndex {
         Ok(())
     }
 
-    /// Puts on the disk that the index covers lines which it does not have yet.
-    #[cfg(feature = "planted")]
+    /// For a planted bug: saves that the index covers lines which it does not have yet.
     pub(super) fn note_early(&mut self, done: u64) -> io::Result<()> {
         self.unsynced = UNSYNCED_MAX;
         self.add(&[], done)

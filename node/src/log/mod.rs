@@ -184,18 +184,6 @@ impl Log {
         lock(&self.inner.custody).clone()
     }
 
-    /// This node.
-    #[cfg(feature = "planted")]
-    pub(crate) fn node(&self) -> NodeId {
-        self.inner.node
-    }
-
-    /// The bug that this node has.
-    #[cfg(feature = "planted")]
-    pub(crate) fn planted(&self) -> Option<crate::planted::Planted> {
-        self.inner.host.planted
-    }
-
     /// Replaces a small file beside the log.
     ///
     /// # Errors
@@ -271,24 +259,6 @@ impl Log {
         }));
         let after_ms = parts.iter().map(|part| part.until_ms).min().unwrap_or_default();
         Ok((parts.into_iter().flat_map(|part| part.lines).collect(), after_ms))
-    }
-
-    /// The call records on this node's disk.
-    #[cfg(feature = "planted")]
-    pub(crate) async fn own_records(&self, news: News) -> Vec<String> {
-        self.hear(news).await.map(|heard| heard.lines).unwrap_or_default()
-    }
-
-    /// The call records of an account that a search finds on this node's disk.
-    #[cfg(feature = "planted")]
-    pub(crate) async fn own_found(&self, account: &str) -> Result<Vec<String>, Error> {
-        let (mut search, mut lines) = (Search::all(Some(account.to_owned())), Vec::new());
-        loop {
-            let mut found = self.find(search.clone()).await?;
-            lines.append(&mut found.lines);
-            let Some(floor) = found.floor else { return Ok(lines) };
-            search.before = floor;
-        }
     }
 
     /// Which of these legs have records at any node that answers.
@@ -402,7 +372,7 @@ impl Log {
         })
     }
 
-    async fn find(&self, search: Search) -> Result<Found, Error> {
+    pub(crate) async fn find(&self, search: Search) -> Result<Found, Error> {
         let who =
             search.account.clone().or(search.asker.clone()).map_or(Who::Operator, Who::Account);
         let _turn = self.inner.searching.turn(who).await;
@@ -417,7 +387,7 @@ impl Log {
         }
     }
 
-    async fn hear(&self, news: News) -> Result<Heard, Error> {
+    pub(crate) async fn hear(&self, news: News) -> Result<Heard, Error> {
         let mut listening = Listening::new(news);
         loop {
             let step = move |days: &mut Days| Ok((listening.step(days)?, listening));

@@ -133,13 +133,13 @@ impl Search {
 
 /// What a node has found.
 #[derive(Clone, Debug, Default, PartialEq, Encode, Decode)]
-pub(super) struct Found {
+pub(crate) struct Found {
     /// The entries as lines of JSON.
     #[n(0)]
-    pub(super) lines: Vec<String>,
+    pub(crate) lines: Vec<String>,
     /// How far down the list it has looked; none if that was all.
     #[n(1)]
-    pub(super) floor: Option<Key>,
+    pub(crate) floor: Option<Key>,
 }
 
 /// Finds the entries of an account by its text, which is faster than reading each line. Quotes in

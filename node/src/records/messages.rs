@@ -123,30 +123,11 @@ impl Records {
     /// Stores messages. Those that another node has stored already stay as they are.
     pub(super) async fn deliver(&self, messages: Vec<Write>) -> Result<(), Error> {
         let Some(sounds) = self.inner.sounds.get() else { return Ok(()) };
-        #[cfg(feature = "planted")]
-        let messages = self.planted(messages);
+        let messages = crate::planted::stored_messages(&self.inner.host, messages);
         for message in messages {
             sounds.report(message).await?;
         }
         Ok(())
-    }
-}
-
-#[cfg(feature = "planted")]
-impl Records {
-    /// What a node stores that has a bug.
-    fn planted(&self, messages: Vec<Write>) -> Vec<Write> {
-        match self.inner.host.planted {
-            Some(crate::planted::Planted::LosesMessages) => Vec::new(),
-            Some(crate::planted::Planted::DoublesMessages) => {
-                let again = |message: Write| {
-                    let document = format!("{}-{}", message.document, self.inner.log.node());
-                    [message.clone(), Write { document, ..message }]
-                };
-                messages.into_iter().flat_map(again).collect()
-            }
-            _ => messages,
-        }
     }
 }
 

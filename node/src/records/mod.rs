@@ -118,12 +118,6 @@ pub(crate) struct Ended {
     pub(crate) event: Value,
 }
 
-/// The leg that a record is about, and when it was stored.
-#[cfg(feature = "planted")]
-pub(crate) fn stored(line: &str) -> Option<(String, u64)> {
-    Record::read(line).map(|record| (record.uuid, record.stored_at_ms))
-}
-
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

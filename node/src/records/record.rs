@@ -265,7 +265,7 @@ impl Record {
     }
 
     /// Reads a line of a file or of another node; none if it is damaged.
-    pub(super) fn read(line: &str) -> Option<Self> {
+    pub(crate) fn read(line: &str) -> Option<Self> {
         let record: Self = serde_json::from_str(line).ok()?;
         Some(record.clean()).filter(|record| !record.uuid.is_empty())
     }

@@ -361,14 +361,14 @@ impl Router {
     /// it changes nothing.
     async fn write(&self, account: &str, write: Write) -> Result<(), Error> {
         let Value::Object(fields) = write.fields else { return Ok(()) };
-        #[cfg(feature = "planted")]
-        let fields = self.toggled_again(account, &write.document, fields).await?;
+        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let place = (database.as_str(), write.document.as_str());
+        let fields = crate::planted::written(&self.host, &self.documents, place, fields).await?;
         let edit = if write.is_new {
             fipple_crdt::Edit::Create(fields)
         } else {
             fipple_crdt::Edit::Patch(fields)
         };
-        let database = format!("{ACCOUNT_DATABASE}{account}");
         match self.documents.write(fipple_crdt::Write::new(database, write.document, edit)).await {
             Ok(_)
             // Somebody has deleted the document during the call.
@@ -377,28 +377,6 @@ impl Router {
             | Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => Ok(()),
             Err(error) => Err(error),
         }
-    }
-}
-
-#[cfg(feature = "planted")]
-impl Router {
-    /// What a node writes that does not keep to its decision.
-    async fn toggled_again(
-        &self,
-        account: &str,
-        document: &str,
-        mut fields: serde_json::Map<String, Value>,
-    ) -> Result<serde_json::Map<String, Value>, Error> {
-        const SETTING: &str = "do_not_disturb";
-        let is_planted = self.host.planted == Some(crate::planted::Planted::TogglesTwice);
-        if is_planted && fields.contains_key(SETTING) {
-            let database = format!("{ACCOUNT_DATABASE}{account}");
-            let entry = self.documents.get(&database, document).await?;
-            let present = entry.map(|entry| entry.fields()).unwrap_or_default();
-            let is_on = present.get(SETTING).is_some_and(|one| one["enabled"] == true);
-            fields.insert(SETTING.to_owned(), serde_json::json!({ "enabled": !is_on }));
-        }
-        Ok(fields)
     }
 }
 

@@ -1,11 +1,13 @@
-//! Bugs that the simulator plants in nodes, for its checkers to find. All of this exists only with
-//! the feature `planted`, which the simulator's crate enables: a program that is released is built
-//! without, and CI looks for [`MARK`] in it.
+//! Bugs that the simulator plants in nodes, for its checkers to find.
+//!
+//! Only the simulator's build has the feature `planted`. The program that ships gets an empty twin,
+//! in which [`Bugs::has`] is always false, so the compiler removes what depends on it.
 
-use crate::net::Host;
+#[cfg_attr(feature = "planted", path = "simulated.rs")]
+#[cfg_attr(not(feature = "planted"), path = "shipped.rs")]
+mod twin;
 
-/// Stands in every program in which a bug can be planted, and in no other.
-pub const MARK: &str = "fipple-with-planted-bugs";
+pub use twin::*;
 
 /// A bug in a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,42 +67,4 @@ pub enum Planted {
     /// A node changes what others have signed about themselves before it passes it on, and believes
     /// such facts.
     ForgesFacts,
-}
-
-impl Host {
-    /// Whether a node on this machine goes on appointing owners after it has lost the gate.
-    pub fn appoints_after_loss(&self) -> bool {
-        self.planted == Some(Planted::AppointsAfterLoss)
-    }
-}
-
-impl Host {
-    /// Whether a node on this machine says that documents are written before they are.
-    pub fn acknowledges_early(&self) -> bool {
-        self.planted == Some(Planted::AcknowledgesEarly)
-    }
-
-    /// Whether a node on this machine forgets deletions that others have not heard of.
-    pub fn forgets_early(&self) -> bool {
-        self.planted == Some(Planted::ForgetsEarly)
-    }
-}
-
-impl Host {
-    /// Facts as a node on this machine passes them on. If it forges them, the members of the
-    /// simulator get other names.
-    pub(crate) fn passed_on(&self, mut signed: Vec<u8>) -> Vec<u8> {
-        let name = signed.windows(4).position(|bytes| bytes == b"node");
-        if let Some(name) = name.filter(|_| self.planted == Some(Planted::ForgesFacts)) {
-            signed[name] = b'm';
-        }
-        signed
-    }
-}
-
-/// Says once that a bug is planted.
-pub fn admit(planted: Option<Planted>) {
-    if let Some(planted) = planted {
-        tracing::warn!("{MARK}: {planted:?}");
-    }
 }

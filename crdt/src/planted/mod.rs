@@ -1,0 +1,19 @@
+//! Bugs that the simulator plants in stores, for its checkers to find. Only its build has the
+//! feature `planted`. The program that ships gets an empty twin.
+
+#[cfg_attr(feature = "planted", path = "simulated.rs")]
+#[cfg_attr(not(feature = "planted"), path = "shipped.rs")]
+mod twin;
+
+pub(crate) use twin::{Bugs, without_bases};
+
+/// A bug in a store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Planted {
+    /// A change is taken though one that it builds on is missing, which then counts as known.
+    LosesBases,
+    /// The history of a document begins anew with each write, whoever has not seen the old one.
+    BeginsAnewEarly,
+    /// A delete names only as many changes as fit into one.
+    ShortDeletes,
+}
