@@ -10,6 +10,7 @@ use fipple_emulator::Time;
 use serde_json::{Map, Value};
 
 use crate::engine::{NodeState, World};
+use crate::history;
 use crate::scenario::PlantedBug;
 
 /// The database that they are in, which full members keep.
@@ -113,6 +114,7 @@ impl Filing {
             documents.write(Write::new(FILED_DATABASE, LIST, edit(fields))).await.ok()
         };
         if world.ask(node, add).flatten().is_some() {
+            history::note_write(node, LIST, format!("add {number} to the document {LIST}"));
             listed.insert(number);
         }
     }
@@ -145,6 +147,11 @@ fn write(
     name: &str,
     edit: Edit,
 ) -> Option<Result<(), fipple::Error>> {
+    let verb = if edit == Edit::Delete { "delete" } else { "create" };
     let write = Write::new(FILED_DATABASE, name, edit);
-    world.ask(node, async |node| node.documents().write(write).await.map(drop))
+    let written = world.ask(node, async |node| node.documents().write(write).await.map(drop));
+    if let Some(Ok(())) = written {
+        history::note_write(node, name, format!("{verb} the document {name}"));
+    }
+    written
 }

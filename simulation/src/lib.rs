@@ -9,9 +9,11 @@ mod clock;
 mod disk;
 mod engine;
 mod error;
+mod explain;
 mod faults;
 mod filing;
 mod flows;
+mod history;
 mod liveness;
 mod log;
 mod long_history;
@@ -23,8 +25,10 @@ mod outsiders;
 mod panics;
 mod planted;
 mod prepaid;
+mod rules;
 mod run;
 mod scenario;
+mod situations;
 mod speed;
 mod streams;
 mod trace;
@@ -37,6 +41,7 @@ pub use clock::EPOCH;
 pub use engine::{NODES_MAX, SWITCHES_MAX};
 pub use engine::{NodeState, Observer, Place, Purpose, RestAnswer, RestRequest, Seen, World};
 pub use error::Error;
+pub use explain::Explanation;
 pub use fipple_emulator::Time;
 pub use liveness::{
     ClusterFigures, ClusterPlan, Idle, KnownEverywhere, ProberFigures, ProberPlan, measure_cluster,
@@ -44,10 +49,12 @@ pub use liveness::{
 };
 pub use log::log_to_stderr;
 pub use network::{LinkQuality, UdpTraffic};
-pub use run::{Report, run};
+pub use rules::Rule;
+pub use run::{Report, explain, run};
 pub use scenario::{
     ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, Streams, TimedFault, Workload,
 };
+pub use situations::situations;
 pub use speed::{Speed, measure_speed};
 pub use trace::Trace;
 pub use workload::Outcomes;

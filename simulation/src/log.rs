@@ -1,17 +1,18 @@
-//! Prints the logs of the simulated nodes, with the simulated time and the name of the machine.
+//! Sends the logs of the simulated nodes to the history, and on request to standard error.
 
 use std::fmt;
 use std::io::IsTerminal;
 use std::str::FromStr;
 
-use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::filter::{LevelFilter, Targets, filter_fn};
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
-use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::layer::{Layer, SubscriberExt};
 use tracing_subscriber::util::SubscriberInitExt;
 
 use crate::clock;
 use crate::error::Error;
+use crate::history::NodeLogs;
 
 /// Prints the logs of the nodes to standard error. `levels` is a level, or has levels by module,
 /// such as `info,fipple::calls=debug`.
@@ -26,13 +27,22 @@ pub fn log_to_stderr(levels: &str) -> Result<(), Error> {
     {
         return Err(wrong(format!("{word:?} is not error, warn, info, debug, trace or off")));
     }
-    let lines = tracing_subscriber::fmt::layer()
-        .with_ansi(std::io::stderr().is_terminal())
-        .with_timer(SimulatedTime)
-        .with_writer(std::io::stderr);
-    // A second call changes nothing.
-    let _ = tracing_subscriber::registry().with(lines).with(targets).try_init();
+    subscribe(Some(targets));
     Ok(())
+}
+
+/// Sends the logs to the history, and these to standard error. A second call changes nothing.
+pub(crate) fn subscribe(printed: Option<Targets>) {
+    let lines = printed.map(|targets| {
+        tracing_subscriber::fmt::layer()
+            .with_ansi(std::io::stderr().is_terminal())
+            .with_timer(SimulatedTime)
+            .with_writer(std::io::stderr)
+            .with_filter(targets)
+    });
+    let kept = filter_fn(|line| line.is_event() && *line.level() <= LevelFilter::INFO);
+    let kept = NodeLogs.with_filter(kept.with_max_level_hint(LevelFilter::INFO));
+    let _ = tracing_subscriber::registry().with(lines).with(kept).try_init();
 }
 
 struct SimulatedTime;

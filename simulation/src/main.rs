@@ -11,7 +11,7 @@ use clap::{Parser, Subcommand};
 /// The nodes run the real code of fipple, on simulated machines, disks, clocks and networks. A
 /// seed, which is just a number, decides how many nodes there are, who calls, and what breaks. The
 /// same seed always gives the same run. Checkers verify the rules that must never be broken. If a
-/// run fails, they report the broken rule, the time, and the command that repeats the run.
+/// run fails, they report the broken rule, what led to it, and the command that repeats the run.
 #[derive(Parser)]
 #[command(version, arg_required_else_help = true)]
 struct Arguments {
@@ -22,6 +22,7 @@ struct Arguments {
 #[derive(Subcommand)]
 enum Command {
     Run(commands::run::RunArguments),
+    Explain(commands::explain::ExplainArguments),
     Sweep(commands::sweep::SweepArguments),
     CheckDeterminism(commands::check_determinism::CheckArguments),
     Shrink(commands::shrink::ShrinkArguments),
@@ -33,6 +34,7 @@ enum Command {
 fn main() -> ExitCode {
     match Arguments::parse().command {
         Command::Run(arguments) => commands::run::run(&arguments),
+        Command::Explain(arguments) => commands::explain::run(&arguments),
         Command::Sweep(arguments) => commands::sweep::run(&arguments),
         Command::CheckDeterminism(arguments) => commands::check_determinism::run(&arguments),
         Command::Shrink(arguments) => commands::shrink::run(&arguments),

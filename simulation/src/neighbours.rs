@@ -11,6 +11,7 @@ use fipple_emulator::Time;
 use serde_json::{Value, json};
 
 use crate::engine::{CLIENT_ADDRESS, HANGING_PORT, Purpose, RestRequest, World};
+use crate::history;
 use crate::scenario::Neighbours as Settings;
 
 /// The account whose web server works. Its ID comes after those of the others.
@@ -123,6 +124,9 @@ impl Neighbours {
         let edit = Edit::Create(fields.as_object().cloned().unwrap_or_default());
         let write = Write::new(format!("account.{account}"), document, edit);
         let write = async |node: &Node| node.documents().write(write).await.is_ok();
-        self.draw.choose(&self.nodes).and_then(|node| world.ask(*node, write)) == Some(true)
+        let node =
+            self.draw.choose(&self.nodes).filter(|node| world.ask(**node, write) == Some(true));
+        let what = format!("create the document {document} of the account {account}");
+        node.inspect(|node| history::note_write(**node, document, what)).is_some()
     }
 }

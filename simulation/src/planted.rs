@@ -82,6 +82,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::BookedOtherLength
         | PlantedBug::SweepNeedsNode
         | PlantedBug::SingleCarrier
+        | PlantedBug::UnsentTexts
         | PlantedBug::ForgottenPosition => {}
     }
 }
@@ -122,6 +123,11 @@ pub(crate) fn plant_in_scripts(
             let sets = "return set_progress(calls[1], argv[3], argv[4])";
             ("fipple_fence.lua", sets, "return \"-ERR refused\"".to_owned())
         }
+        PlantedBug::UnsentTexts => (
+            "fipple_messages.lua",
+            "status = send_to(contact, from, body)",
+            "status = 200".to_owned(),
+        ),
         PlantedBug::LentRights => {
             let notes = "session:setVariable(\"fipple_actor\", is_by_phone";
             let lends = "session:setVariable(\"fipple_device\", of_partner(\"fipple_device\"))";

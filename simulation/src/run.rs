@@ -17,16 +17,21 @@ use crate::checkers::{Checks, Listed, Listing, Recorded, Rest, Sample, Violation
 use crate::clock;
 use crate::engine::{API_PORT, EVENT_SOCKET_PORT, NodeState, Place, Purpose, RestRequest, World};
 use crate::error::Error;
+use crate::explain::Explanation;
 use crate::faults::Faults;
 use crate::filing::{FILED_DATABASE, Filing};
 use crate::flows;
+use crate::history::{self, Beliefs, Event, Kind};
+use crate::log;
 use crate::long_history::LongHistory;
 use crate::neighbours::Neighbours;
+use crate::office::texts::{self, Texts};
 use crate::office::{self, OFFICE_DATABASE, People};
 use crate::outsiders::Outsiders;
 use crate::panics;
 use crate::planted;
 use crate::prepaid::{self, Customer};
+use crate::rules::{Broken, Rules};
 use crate::scenario::{Fault, Scenario};
 use crate::streams::{self, Callers, STREAM_PORT};
 use crate::trace::Trace;
@@ -45,6 +50,12 @@ pub struct Report {
     pub simulated_s: f64,
     /// The first thing that did not hold, where the run ended.
     pub violation: Option<Violation>,
+    /// What led to the violation: lines, each with its label.
+    #[serde(default)]
+    pub story: Vec<(String, String)>,
+    /// The [`situations`](crate::situations()) that the run has reached.
+    #[serde(default)]
+    pub situations: Vec<String>,
     /// Faults that happened.
     pub faults: usize,
     /// Calls that came in.
@@ -78,13 +89,39 @@ const LISTING_LIMIT: Duration = Duration::from_secs(20);
 /// # Errors
 /// [`Error`], if it could not be played; what does not hold in it is part of the report.
 pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error> {
+    let (mut report, explain) = play(seed, scenario, trace)?;
+    if report.violation.is_some() {
+        report.story = explain().story();
+    }
+    Ok(report)
+}
+
+/// The same, with the whole history of the run.
+///
+/// # Errors
+/// As for [`run`].
+pub fn explain(seed: u64, scenario: &Scenario) -> Result<(Report, Explanation), Error> {
+    let (report, explain) = play(seed, scenario, Trace::default())?;
+    let explanation = explain();
+    Ok((Report { story: explanation.story(), ..report }, explanation))
+}
+
+/// Returns the report, and a function that explains it. That takes time, and few runs need it.
+fn play(
+    seed: u64,
+    scenario: &Scenario,
+    trace: Trace,
+) -> Result<(Report, impl FnOnce() -> Explanation), Error> {
     scenario.check()?;
+    let mut rules = Rules::new(&scenario.rules)?;
+    log::subscribe(None);
     let scenario = &planted::provoked(scenario);
     panics::watch();
     let mut world = build(seed, scenario, trace)?;
     let node_ids: Vec<String> =
         (0..world.node_count()).map(|node| world.node_id(node).to_owned()).collect();
-    let mut checks = Checks::new(&node_ids);
+    history::start(&node_ids);
+    let (mut checks, mut beliefs) = (Checks::new(&node_ids), Beliefs::default());
     let mut workload = Workload::new(&scenario.workload, scenario.planted, seed);
     let mut outsiders = Outsiders::new(&scenario.workload, seed, &world);
     let mut played = Played::plan(scenario);
@@ -98,9 +135,10 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
     let last_fault = Time(scenario.disturbed_s * 1_000_000);
     let mut neighbours =
         Neighbours::new(scenario.neighbours, seed, full_members.clone(), last_fault);
-    let mut history = LongHistory::new(scenario.neighbours.edits_of_one_document, &full_members);
+    let mut edits = LongHistory::new(scenario.neighbours.edits_of_one_document, &full_members);
     let mut customer = Customer::of(scenario, seed, &full_members);
     let mut callers = Callers::of(scenario, seed, &mut world);
+    let mut texts = Texts::new(scenario, seed, full_members.clone());
     let mut next_sample = Time(0);
     while world.now() < end && checks.violation().is_none() {
         played.play(&mut world, &mut checks)?;
@@ -108,10 +146,13 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         if let Some(refused) = people.take_refused() {
             checks.violated("emergency calls get through", world.now(), refused);
         }
+        if let Err(what) = texts.act(&mut world, people.is_set_up()) {
+            checks.violated(texts::RULE, world.now(), what);
+        }
         outsiders.act(&mut world);
         filing.act(&mut world);
         neighbours.act(&mut world);
-        history.act(&mut world);
+        edits.act(&mut world);
         if let Some(Err((rule, what))) = customer.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(rule, world.now(), what);
         }
@@ -121,16 +162,26 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         while let Some(answer) = world.next_answer() {
             workload.answered(&answer);
             people.answered(&answer);
+            texts.answered(&answer);
             customer.iter_mut().for_each(|customer| customer.answered(&answer));
             checks.answered(&answer);
         }
         if world.now() >= next_sample {
             next_sample = world.now() + SAMPLE_INTERVAL;
             sample(&mut world, &mut checks);
+            beliefs.sample(&mut world);
+            note_broken(rules.each_second(world.now())?, &world, &mut checks);
         }
         world.step(&mut checks);
         customer.iter_mut().for_each(|customer| customer.follow_disks(&mut world));
         note_panics(&world, &mut checks);
+        note_broken(rules.follow()?, &world, &mut checks);
+    }
+    if checks.violation().is_none() {
+        note_broken(rules.at_end(world.now())?, &world, &mut checks);
+    }
+    if let Err(what) = texts.at_rest(world.now()) {
+        checks.violated(texts::RULE, world.now(), what);
     }
     if let Some(customer) = customer.as_mut().filter(|_| checks.violation().is_none())
         && let Err((rule, what)) = customer.at_rest(&mut world)
@@ -152,7 +203,7 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         let recorded = recorded(&mut world);
         let indexed = indexed(&mut world);
         let mut expected = filing.filed().clone();
-        expected.extend(history.expected());
+        expected.extend(edits.expected());
         let rest = Rest {
             world: &world,
             quiet_since,
@@ -170,7 +221,19 @@ pub fn run(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Report, Error
         };
         checks.at_rest(&rest);
     }
-    report(seed, &world, &checks, &workload, played.begun)
+    let report = report(seed, &world, &checks, &workload, played.begun)?;
+    beliefs.sample(&mut world);
+    let (events, violation) = (history::finish(), report.violation.clone());
+    let (switches, end_us) = (world.switch_count(), world.now().0);
+    Ok((report, move || {
+        Explanation::new(events, (&node_ids, switches), violation.as_ref(), end_us)
+    }))
+}
+
+fn note_broken(broken: Option<Broken>, world: &World, checks: &mut Checks) {
+    if let Some((rule, what)) = broken {
+        checks.violated(&rule, world.now(), what);
+    }
 }
 
 /// The records of the office's legs, as each node has them.
@@ -178,7 +241,7 @@ fn recorded(world: &mut World) -> Vec<(usize, Vec<Recorded>)> {
     let account = OFFICE_DATABASE.trim_start_matches("account.");
     let (count, started_ms) = (world.node_count(), clock::EPOCH.as_millis() as u64);
     let read = |node: usize| {
-        let found = world.ask(node, async |node| node.recorded(account).await)?;
+        let found = world.ask(node, async |node| node.inspector().recorded(account).await)?;
         // A node's own clock may be off.
         let at = |at_ms: u64| Time(at_ms.saturating_sub(started_ms) * 1_000);
         let legs = found.into_iter().map(|(uuid, at_ms)| Recorded { uuid, at: at(at_ms) });
@@ -190,7 +253,9 @@ fn recorded(world: &mut World) -> Vec<(usize, Vec<Recorded>)> {
 /// The same legs as each node's search finds them.
 fn indexed(world: &mut World) -> BTreeMap<usize, Vec<String>> {
     let (account, count) = (OFFICE_DATABASE.trim_start_matches("account."), world.node_count());
-    let search = |node| Some((node, world.ask(node, async |node| node.indexed(account).await)??));
+    let search = |node| {
+        Some((node, world.ask(node, async |node| node.inspector().indexed(account).await)??))
+    };
     (0..count).filter_map(search).collect()
 }
 
@@ -299,6 +364,7 @@ impl Played {
         while let Some((fault, begins)) = self.agenda.next_due(world.now()) {
             let word = if begins { "begins" } else { "ends" };
             world.record(format_args!("fault {word}: {fault:?}"));
+            history::note(event_of(&fault, begins));
             if begins {
                 self.begun += 1;
                 self.faults.begin(world, &fault);
@@ -307,8 +373,20 @@ impl Played {
                 self.faults.end(world, &fault)?;
             }
             checks.faulted(world.now(), &fault, begins);
+            checks.reached.faulted(world);
         }
         Ok(())
+    }
+}
+
+fn event_of(fault: &Fault, begins: bool) -> Event {
+    let settings = serde_json::to_value(fault).unwrap_or_default();
+    let name = settings["kind"].as_str().unwrap_or_default();
+    let machine = fault.places().first().copied().unwrap_or(Place::Client);
+    if begins {
+        Event::new(Kind::Fault, machine, name, fault.to_string())
+    } else {
+        Event::new(Kind::Repair, machine, name, format!("repaired: {fault}"))
     }
 }
 
@@ -324,7 +402,7 @@ fn sample(world: &mut World, checks: &mut Checks) {
         let requests_in_flight =
             world.ask(node, async |node| node.cluster().metrics().requests_in_flight.get());
         let members = world.ask(node, async |node| names(&node.cluster().members().borrow()));
-        let heard = world.ask(node, async |node| node.heard());
+        let heard = world.ask(node, async |node| node.inspector().heard());
         let state = world.node_state(node);
         let peers = world.node_count() - 1;
         checks.sampled(&Sample {
@@ -427,6 +505,8 @@ fn report(
         trace_lines,
         simulated_s: world.now().0 as f64 / 1e6,
         violation: checks.violation().cloned(),
+        story: Vec::new(),
+        situations: checks.reached.names(),
         faults,
         calls: workload.calls(),
         applications,

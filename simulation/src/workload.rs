@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::agenda::Agenda;
 use crate::engine::{Purpose, RestAnswer, RestRequest, World, write_own_document};
 use crate::flows::{DESK, FLOWS, PARKED};
+use crate::history;
 use crate::office::{People, PhoneCall};
 use crate::scenario::{self, PlantedBug};
 
@@ -257,7 +258,8 @@ impl Workload {
             | Purpose::Originate(_)
             | Purpose::Fetch
             | Purpose::Credit(_)
-            | Purpose::Streams => {
+            | Purpose::Streams
+            | Purpose::Text(_) => {
                 return;
             }
         };
@@ -270,15 +272,19 @@ impl Workload {
         self.writes.asked += 1;
         let number = self.writes.asked;
         if self.forgets_writes && self.draw.happens(500_000) {
-            self.acknowledged.insert(node, number);
-            return;
+            return self.acknowledge(node, number);
         }
         let written =
             world.ask(node, async |node| write_own_document(node, WRITTEN_FIELD, number).await);
         if let Some(Ok(())) = written {
-            self.acknowledged.insert(node, number);
+            self.acknowledge(node, number);
             self.writes.done += 1;
         }
+    }
+
+    fn acknowledge(&mut self, node: usize, number: u64) {
+        history::note_write(node, "", format!("write {number} into its own document"));
+        self.acknowledged.insert(node, number);
     }
 }
 

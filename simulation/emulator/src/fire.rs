@@ -131,6 +131,9 @@ impl Switch {
         body: &str,
     ) {
         self.note_step_verdict(subclass, headers);
+        if subclass == "SMS::SEND_MESSAGE" {
+            self.send_text(headers, body);
+        }
         let before: Vec<(&str, &str)> =
             headers.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         let contents = Contents { before: &before, body: Some(body), ..Contents::default() };

@@ -77,6 +77,7 @@ pub mod measure;
 pub mod random;
 pub mod registrar;
 pub mod server;
+pub mod texts;
 pub mod time;
 pub mod traffic;
 pub mod xml_dialplan;

@@ -200,6 +200,8 @@ pub struct Switch {
     pub(crate) directory: Directory,
     pub(crate) logins: Logins,
     pub(crate) disk: Disk,
+    /// The text messages that phones have accepted.
+    pub(crate) texts: Vec<crate::texts::Text>,
     pub(crate) limits: Limits,
     pub(crate) schedule: Schedule,
     pub(crate) scripts: Scripts,
@@ -278,6 +280,7 @@ impl Switch {
             directory: Directory::default(),
             logins: Logins::default(),
             disk: Disk::default(),
+            texts: Vec::new(),
             limits: Limits::default(),
             schedule: Schedule::default(),
             scripts: Scripts::default(),

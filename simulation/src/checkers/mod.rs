@@ -39,8 +39,10 @@ use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::{NodeState, Observer, RestAnswer, Seen, World};
+use crate::engine::{NodeState, Observer, Place, RestAnswer, Seen, World};
+use crate::history::{self, Event, Kind, Switches};
 use crate::scenario::Fault;
+use crate::situations::Reached;
 
 /// Verifies one rule.
 pub(crate) trait Checker {
@@ -208,11 +210,14 @@ pub struct Violation {
 pub(crate) struct Checks {
     checkers: Vec<Box<dyn Checker>>,
     violation: Option<Violation>,
+    switches: Switches,
+    pub(crate) reached: Reached,
 }
 
 impl Checks {
     pub(crate) fn new(node_ids: &[String]) -> Self {
-        Self { checkers: all(node_ids), violation: None }
+        let (switches, reached) = Default::default();
+        Self { checkers: all(node_ids), violation: None, switches, reached }
     }
 
     /// The first rule that was broken.
@@ -222,11 +227,11 @@ impl Checks {
 
     /// Notes that a rule was broken.
     pub(crate) fn violated(&mut self, invariant: &str, at: Time, what: String) {
-        self.violation.get_or_insert(Violation {
-            invariant: invariant.to_owned(),
-            at_us: at.0,
-            what,
-        });
+        if self.violation.is_none() {
+            let text = format!("Broken: {invariant}. {what}");
+            history::note(Event::new(Kind::Broken, Place::Client, invariant, text).at(at));
+            self.violation = Some(Violation { invariant: invariant.to_owned(), at_us: at.0, what });
+        }
     }
 
     pub(crate) fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
@@ -250,14 +255,9 @@ impl Checks {
     }
 
     fn each(&mut self, at: Time, mut check: impl FnMut(&mut dyn Checker) -> Verdict) {
-        for checker in &mut self.checkers {
-            if let Err(finding) = check(&mut **checker) {
-                let invariant = checker.invariant().to_owned();
-                self.violation.get_or_insert(Violation {
-                    invariant,
-                    at_us: at.0,
-                    what: finding.what,
-                });
+        for place in 0..self.checkers.len() {
+            if let Err(finding) = check(&mut *self.checkers[place]) {
+                self.violated(self.checkers[place].invariant(), at, finding.what);
             }
         }
     }
@@ -265,6 +265,8 @@ impl Checks {
 
 impl Observer for Checks {
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) {
+        self.switches.happened(seen, entry);
+        self.reached.happened(seen, entry);
         self.each(seen.at, |checker| checker.happened(seen, entry));
     }
 }

@@ -3,6 +3,7 @@
 pub(crate) mod bench;
 pub(crate) mod check_determinism;
 mod child;
+pub(crate) mod explain;
 pub(crate) mod liveness;
 mod play;
 pub(crate) mod run;

@@ -25,6 +25,9 @@ pub(crate) struct PlayArguments {
     plant: Option<PlantedBug>,
 }
 
+/// The seed if neither the command line nor the scenario has one.
+const DEFAULT_SEED: u64 = 1;
+
 /// A number from 1 to a limit.
 pub(crate) fn up_to(limit: usize) -> RangedU64ValueParser<usize> {
     RangedU64ValueParser::new().range(1..=limit as u64)
@@ -52,6 +55,13 @@ impl PlayArguments {
         Ok(scenario)
     }
 
+    /// The seed to play, and its scenario.
+    pub(crate) fn seeded(&self, given: Option<u64>) -> Result<(u64, Scenario), Error> {
+        let scenario = self.scenario(given.unwrap_or(DEFAULT_SEED))?;
+        let seed = given.or(scenario.seed).unwrap_or(DEFAULT_SEED);
+        Ok((seed, Scenario { seed: Some(seed), ..scenario }))
+    }
+
     /// The same options, for another process of this program.
     pub(crate) fn as_arguments(&self) -> Vec<OsString> {
         let mut arguments = Vec::new();
@@ -71,9 +81,9 @@ impl PlayArguments {
         arguments
     }
 
-    /// The command that repeats the run of a seed.
-    pub(crate) fn replay_command(&self, seed: u64) -> String {
-        let mut command = format!("fipple-sim run --seed {seed}");
+    /// The command line that repeats a seed with a subcommand, such as `run`.
+    pub(crate) fn replay_command(&self, subcommand: &str, seed: u64) -> String {
+        let mut command = format!("fipple-sim {subcommand} --seed {seed}");
         for argument in self.as_arguments() {
             let argument = argument.to_string_lossy();
             let is_plain =

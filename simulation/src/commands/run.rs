@@ -43,9 +43,6 @@ pub(crate) struct RunArguments {
     log: Option<String>,
 }
 
-/// The seed if neither the command line nor the scenario has one.
-const DEFAULT_SEED: u64 = 1;
-
 pub(crate) fn run(arguments: &RunArguments) -> ExitCode {
     match outcome(arguments) {
         Ok(code) => code,
@@ -54,9 +51,7 @@ pub(crate) fn run(arguments: &RunArguments) -> ExitCode {
 }
 
 fn outcome(arguments: &RunArguments) -> Result<ExitCode, Error> {
-    let mut scenario = arguments.play.scenario(arguments.seed.unwrap_or(DEFAULT_SEED))?;
-    let seed = arguments.seed.or(scenario.seed).unwrap_or(DEFAULT_SEED);
-    scenario.seed = Some(seed);
+    let (seed, scenario) = arguments.play.seeded(arguments.seed)?;
     if arguments.print_scenario {
         return Ok(print("run", &scenario.to_toml(), ExitCode::SUCCESS));
     }
@@ -101,17 +96,16 @@ fn describe(report: &Report) -> String {
     )
 }
 
-/// Describes a failed run, and how to repeat it.
+/// Tells the story of a failed run and how to repeat it, in ten lines at most.
 pub(crate) fn failure(report: &Report, play: &PlayArguments) -> String {
     let Some(violation) = &report.violation else { return String::new() };
-    format!(
-        "seed {} of commit {} FAILED at {:.6} s\n  invariant: {}\n  seen:      {}\n  again:     \
-         {}\n",
-        report.seed,
-        env!("FIPPLE_COMMIT"),
-        violation.at_us as f64 / 1e6,
-        violation.invariant,
-        violation.what,
-        play.replay_command(report.seed),
-    )
+    let line = |label: &str, text: &str| format!("  {:11}{text}\n", format!("{label}:"));
+    let (seed, at_s) = (report.seed, violation.at_us as f64 / 1e6);
+    let mut text =
+        format!("seed {seed} of commit {} FAILED at {at_s:.6} s\n", env!("FIPPLE_COMMIT"));
+    text += &line("invariant", &violation.invariant);
+    text += &line("seen", &violation.what);
+    text.extend(report.story.iter().map(|(label, text)| line(label, text)));
+    text += &line("again", &play.replay_command("run", seed));
+    text + &line("page", &play.replay_command("explain", seed))
 }

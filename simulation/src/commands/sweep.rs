@@ -1,9 +1,10 @@
 //! `fipple-sim sweep`: plays many seeds.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::Args;
-use fipple_simulation::{Error, Report};
+use fipple_simulation::{Error, Report, situations};
 
 use super::child::{JOBS_MAX, Seeds, default_jobs, for_each, play};
 use super::play::{PlayArguments, up_to};
@@ -11,6 +12,8 @@ use super::run::failure;
 use super::{UNUSABLE, VIOLATED, print, unusable};
 
 /// Play many seeds in parallel, and report the ones that fail.
+///
+/// Also lists the situations that no seed has reached, such as a takeover during a transfer.
 ///
 /// Exit status: 0 if no rule was broken, 1 if one was, 2 if a seed could not be played.
 #[derive(Args)]
@@ -51,6 +54,8 @@ struct Summary {
     simulated_s: f64,
     calls: u64,
     faults: usize,
+    /// How many seeds have reached each situation.
+    situations: BTreeMap<String, u64>,
     failures: Vec<Report>,
 }
 
@@ -59,7 +64,8 @@ pub(crate) fn run(arguments: &SweepArguments) -> ExitCode {
     if let Err(error) = arguments.play.scenario(arguments.seeds.0.start) {
         return unusable("sweep", &error);
     }
-    let mut summary = Summary::default();
+    let situations = situations().map(|name| (name.to_owned(), 0)).collect();
+    let mut summary = Summary { situations, ..Summary::default() };
     let total = arguments.seeds.0.end - arguments.seeds.0.start;
     let jobs = arguments.jobs.unwrap_or_else(default_jobs);
     for_each(
@@ -111,6 +117,9 @@ impl Summary {
         self.simulated_s += report.simulated_s;
         self.calls += report.calls;
         self.faults += report.faults;
+        for name in &report.situations {
+            *self.situations.entry(name.clone()).or_default() += 1;
+        }
         if report.violation.is_none() {
             self.passed += 1;
             return;
@@ -133,9 +142,16 @@ fn describe(summary: &Summary, json: bool) -> String {
     } else {
         String::new()
     };
+    let played = passed + failed;
+    let unreached = situations().filter(|name| played > 0 && summary.situations[*name] == 0);
+    let mut never: String =
+        unreached.map(|name| format!("  {name}: in 0 of {played} seeds\n")).collect();
+    if !never.is_empty() {
+        never.insert_str(0, "never happened:\n");
+    }
     format!(
-        "{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n{unplayed}{passed} \
-         passed, {} failed\n",
+        "{never}{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n\
+         {unplayed}{passed} passed, {} failed\n",
         failed + unplayable
     )
 }

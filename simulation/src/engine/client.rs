@@ -60,6 +60,8 @@ pub enum Purpose {
     Fetch,
     /// Something about prepaid credit, by its number in the customer's list.
     Credit(usize),
+    /// A text message, with what it says.
+    Text(String),
 }
 
 /// What became of a request.

@@ -62,6 +62,18 @@ pub enum Place {
     Client,
 }
 
+impl Place {
+    /// The machine with this address.
+    pub(crate) fn at(address: IpAddr) -> Option<Self> {
+        let IpAddr::V4(address) = address else { return None };
+        match address.octets() {
+            [10, 0, 0, number @ 1..=255] => Some(Self::Node(usize::from(number) - 1)),
+            [10, 0, 1, number @ 1..=255] => Some(Self::Switch(usize::from(number) - 1)),
+            _ => (address == CLIENT_ADDRESS).then_some(Self::Client),
+        }
+    }
+}
+
 /// Machines, and the network between them.
 pub struct World {
     seed: u64,

@@ -2,6 +2,7 @@
 
 mod customers;
 mod people;
+pub(crate) mod texts;
 
 use fipple::documents::CLUSTER_DATABASE;
 use fipple_emulator::Cause;

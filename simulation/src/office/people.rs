@@ -87,6 +87,11 @@ impl People {
         }
     }
 
+    /// Whether every full member has the documents of the office.
+    pub(crate) fn is_set_up(&self) -> bool {
+        self.is_ready
+    }
+
     /// An emergency call that a switch refused.
     pub(crate) fn take_refused(&mut self) -> Option<String> {
         self.refused.take()

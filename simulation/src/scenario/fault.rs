@@ -249,6 +249,46 @@ impl Fault {
     }
 }
 
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let list =
+            |places: &[Place]| places.iter().map(Place::to_string).collect::<Vec<_>>().join(", ");
+        match self {
+            Self::Kill { place } => write!(f, "{place} is killed"),
+            Self::PowerOff { place } => write!(f, "{place} loses power"),
+            Self::Crash { place, recover: true } => {
+                write!(f, "{place} crashes and will recover its calls")
+            }
+            Self::Crash { place, recover: false } => write!(f, "{place} crashes"),
+            Self::PowerCut { place, lost_ms } => {
+                write!(f, "{place} loses power and the last {lost_ms} ms of its files")
+            }
+            Self::Destroy { place } => write!(f, "{place} is destroyed"),
+            Self::Recover { place } => write!(f, "{place} runs `sofia recover`"),
+            Self::Stop { place } => write!(f, "{place} is stopped"),
+            Self::Pause { place } => write!(f, "{place} freezes"),
+            Self::Partition { away } => write!(f, "a partition cuts off {}", list(away)),
+            Self::Split { some, others } => {
+                write!(f, "{} cannot reach {}", list(some), list(others))
+            }
+            Self::CutOneWay { from, to } => write!(f, "packets from {from} to {to} are lost"),
+            Self::BadLink { between, and, .. } => {
+                write!(f, "the link between {between} and {and} is bad")
+            }
+            Self::RestartRouter { place } => write!(f, "the router of {place} restarts"),
+            Self::FullDisk { place } => write!(f, "the disk of {place} is full"),
+            Self::SlowDisk { place, delay_ms } => {
+                write!(f, "the disk of {place} takes {delay_ms} ms for a write")
+            }
+            Self::FlippedBits { place } => write!(f, "the disk of {place} flips bits"),
+            Self::SlowSwitch { place, times } => write!(f, "{place} is {times} times slower"),
+            Self::WrongClock { place, offset_ms } => {
+                write!(f, "the clock of {place} is off by {offset_ms} ms")
+            }
+        }
+    }
+}
+
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

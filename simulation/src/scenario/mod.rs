@@ -16,6 +16,7 @@ use crate::engine::{NODES_MAX, SWITCHES_MAX};
 use crate::error::Error;
 use crate::network::LinkQuality;
 use crate::network::links::LATENCY_MAX_MS;
+use crate::rules::{Rule, Rules};
 
 pub use credit::Prepaid;
 pub use fault::{Fault, TimedFault};
@@ -88,6 +89,9 @@ pub struct Scenario {
     pub clocks: Vec<ClockSetting>,
     /// What breaks, and when.
     pub faults: Vec<TimedFault>,
+    /// Further rules that must never be broken.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rules: Vec<Rule>,
 }
 
 /// What callers and users do.
@@ -114,6 +118,8 @@ pub struct Workload {
     pub originated_per_100_s: u64,
     /// How often another program interrupts what a call plays, in 100 seconds.
     pub interruptions_per_100_s: u64,
+    /// Text messages that phones and programs send to a phone of the office, in 100 seconds.
+    pub texts_per_100_s: u64,
 }
 
 /// What other tenants do. By default there are none.
@@ -272,6 +278,8 @@ pub enum PlantedBug {
     EdgePayment,
     /// A stream ends with the node that carries it
     SingleCarrier,
+    /// The script on the switch reports text messages as delivered that it has not sent
+    UnsentTexts,
 }
 
 impl Default for Scenario {
@@ -297,6 +305,7 @@ impl Default for Scenario {
             streams: Streams::default(),
             clocks: Vec::new(),
             faults: Vec::new(),
+            rules: Vec::new(),
         }
     }
 }
@@ -314,6 +323,7 @@ impl Default for Workload {
             listings_per_100_s: 20,
             originated_per_100_s: 0,
             interruptions_per_100_s: 0,
+            texts_per_100_s: 0,
         }
     }
 }
@@ -346,6 +356,7 @@ impl Scenario {
         }
         let scenario: Self = toml::from_str(&text).map_err(|error| wrong(error.to_string()))?;
         scenario.check_numbers().and_then(|()| scenario.check_faults()).map_err(wrong)?;
+        Rules::new(&scenario.rules)?;
         Ok(scenario)
     }
 
@@ -408,6 +419,7 @@ impl Scenario {
             listings_per_100_s,
             originated_per_100_s,
             interruptions_per_100_s,
+            texts_per_100_s,
         } = self.workload;
         within("calls_per_100_s", calls_per_100_s, 0..=PER_100_S_MAX)?;
         within("phone_calls_percent", phone_calls_percent, 0..=100)?;
@@ -418,6 +430,7 @@ impl Scenario {
         within("listings_per_100_s", listings_per_100_s, 0..=PER_100_S_MAX)?;
         within("originated_per_100_s", originated_per_100_s, 0..=PER_100_S_MAX)?;
         within("interruptions_per_100_s", interruptions_per_100_s, 0..=PER_100_S_MAX)?;
+        within("texts_per_100_s", texts_per_100_s, 0..=PER_100_S_MAX)?;
         for clock in &self.clocks {
             within("node in clocks", clock.node as u64, 1..=self.nodes as u64)?;
             within(

@@ -77,6 +77,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         workload.originated_per_100_s = odd.in_range(0..=30);
         workload.interruptions_per_100_s = odd.in_range(0..=30);
     }
+    workload.texts_per_100_s = Stream::new(seed, "texts").in_range(0..=30);
     Scenario {
         seed: Some(seed),
         nodes,
@@ -97,6 +98,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         streams: super::Streams::default(),
         clocks,
         faults: troubles,
+        rules: Vec::new(),
     }
 }
 

@@ -25,6 +25,7 @@ const MODULES: &[&str] = &[
     "mod_flite",
     "mod_loopback",
     "mod_say_en",
+    "mod_sms",
     "mod_sndfile",
     "mod_sofia",
     "mod_tone_stream",

@@ -33,7 +33,25 @@ function event_of:addBody(body)
   self.body = body
   return true
 end
+function event_of:getHeader(name)
+  for position = 1, self.count, 2 do
+    if self[position] == name then return self[position + 1] end
+  end
+end
+
+-- The only consumer of events waits for the report about a text message. The phone accepts the
+-- message after 50 ms, and mod_sms copies its headers into the report.
+local sent_text
+local consumer = {}
+function consumer:pop(_, milliseconds)
+  local report = sent_text
+  sent_text = nil
+  ask("sleep", report and 50 or milliseconds)
+  return report and report:addHeader("Delivery-Result-Code", "200") and report
+end
+
 function event_of:fire()
+  if self.subclass == "SMS::SEND_MESSAGE" then sent_text = self end
   return ask("fire", self.name, self.subclass, self.body or "", unpack(self, 1, self.count))
 end
 
@@ -42,6 +60,7 @@ local freeswitch_ = {
   Event = function(name, subclass)
     return setmetatable({ name = name, subclass = subclass or "", count = 0 }, event_of)
   end,
+  EventConsumer = function() return consumer end,
   -- No phone subscribes to anything at the emulated switch.
   Dbh = function()
     return {
@@ -187,7 +206,7 @@ for name, value in next, environment do globals[name] = value end
 -- here.
 local given = {
   string, table, math, utf8, getmetatable(""), api, event_of, freeswitch_, session_, stream_,
-  file_of, io_, os_, package_,
+  file_of, io_, os_, package_, consumer,
 }
 local originals, sizes = {}, {}
 for position, table_ in next, given do
@@ -219,7 +238,7 @@ local function make_ready(arguments, uuid_, writes, headers_)
   for name, value in next, globals do environment[name] = value end
   uuid, callback, argv, freeswitch = uuid_, nil, arguments, freeswitch_
   session, stream = uuid and session_, writes and stream_ or nil
-  headers, env = headers_, headers_ and env_
+  headers, env, sent_text = headers_, headers_ and env_, nil
 end
 
 return make_ready, is_as_given

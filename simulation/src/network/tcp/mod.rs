@@ -12,7 +12,7 @@ use bytes::{Buf, Bytes};
 use fipple_emulator::Time;
 
 use super::{HostId, Rewrite, State};
-use crate::clock;
+use crate::{clock, history};
 
 /// Bytes under way in one direction of a simulated TCP connection: Linux' default send buffer and
 /// receive window together are of this order. A writer waits beyond.
@@ -230,6 +230,8 @@ impl State {
             let rewritten = rewrite.and_then(|rewrite| rewrite(&bytes[..taken]));
             let data =
                 rewritten.map_or_else(|| Bytes::copy_from_slice(&bytes[..taken]), Bytes::from);
+            let from = own.address;
+            self.tcp.end(end.peer()).inspect(|peer| history::tcp_sent(from, peer.address, &data));
             self.transmit(end, Segment::Data(Written { bytes: data, at: clock::now() }));
         }
         Ok(taken)

@@ -9,9 +9,9 @@ use fipple_emulator::Time;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ConnectionEnd, ConnectionNumber, End, Segment, Side};
-use crate::clock;
 use crate::network::State;
 use crate::network::packet::{Arrived, Payload};
+use crate::{clock, history};
 
 /// Connections that wait to be accepted at one listener: Linux' `somaxconn` before it grew.
 pub(crate) const TCP_BACKLOG_CONNECTIONS: usize = 128;
@@ -115,6 +115,9 @@ impl State {
         let line = describe(&segment);
         let address = own.address;
         self.trace.record(at, format_args!("tcp {peer} >> {address} {line}"));
+        if let Segment::Data(written) = &segment {
+            history::tcp_arrived(peer, address, &written.bytes, at);
+        }
         match segment {
             Segment::Connect => self.deliver_connect(end),
             Segment::Reset => self.deliver_reset(end),

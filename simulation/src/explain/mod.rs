@@ -1,0 +1,80 @@
+//! Explains a run to people: in a few lines, or as a page for the browser.
+
+mod story;
+
+use serde_json::json;
+
+use crate::checkers::Violation;
+use crate::engine::Place;
+use crate::history::{Event, uuids};
+use crate::run::Report;
+
+/// How much of a UUID is shown.
+const SHORT_UUID_BYTES: usize = 8;
+
+/// The history of a run, with short names for nodes and legs.
+pub struct Explanation {
+    machines: Vec<Place>,
+    events: Vec<Event>,
+    violation: Option<Violation>,
+    /// The leg, document or text message that the broken rule names; empty for none.
+    subject: String,
+    end_us: u64,
+}
+
+impl Explanation {
+    pub(crate) fn new(
+        mut events: Vec<Event>,
+        (node_ids, switches): (&[String], usize),
+        violation: Option<&Violation>,
+        end_us: u64,
+    ) -> Self {
+        for event in &mut events {
+            event.text = shortened(&event.text, node_ids);
+            event.subject = shortened(&event.subject, node_ids);
+        }
+        let violation =
+            violation.map(|it| Violation { what: shortened(&it.what, node_ids), ..it.clone() });
+        let what = violation.as_ref().map_or("", |violation| &violation.what);
+        let is_subject =
+            |word: &&str| !word.is_empty() && events.iter().any(|it| it.subject == *word);
+        let subject = what.split(|letter: char| !letter.is_alphanumeric()).find(is_subject);
+        let subject = subject.unwrap_or_default().to_owned();
+        let nodes = (0..node_ids.len()).map(Place::Node);
+        let machines = nodes.chain((0..switches).map(Place::Switch));
+        let machines = [Place::Client].into_iter().chain(machines).collect();
+        Self { machines, events, violation, subject, end_us }
+    }
+
+    /// One page of HTML that needs no other files.
+    pub fn page(&self, report: &Report) -> String {
+        let run = json!({
+            "seed": report.seed,
+            "machines": self.machines,
+            "violation": self.violation,
+            "subject": self.subject,
+            "story": report.story,
+            "end_us": self.end_us,
+            "in_flight_us": story::IN_FLIGHT_US,
+            "events": self.events,
+        });
+        // No text of an event can end the script element then.
+        let run = run.to_string().replace('<', "\\u003c");
+        include_str!("page.html")
+            .replace("/* style */", include_str!("page.css"))
+            .replace("/* script */", include_str!("page.js"))
+            .replace("\"run as JSON\"", &run)
+    }
+}
+
+/// A text with the names of nodes for their IDs, and with the first digits of each UUID.
+fn shortened(text: &str, node_ids: &[String]) -> String {
+    let mut short = text.to_owned();
+    for uuid in uuids(text) {
+        short = short.replace(uuid, &uuid[..SHORT_UUID_BYTES]);
+    }
+    for (node, id) in node_ids.iter().enumerate().filter(|(_, id)| text.contains(*id)) {
+        short = short.replace(id, &Place::Node(node).to_string());
+    }
+    short
+}
