@@ -1,14 +1,14 @@
-//! Who is alive: the members watch each other, by the rules of SWIM.
+//! Failure detection: members probe each other, following SWIM.
 //!
-//! In the order of their ids, which are random, the members form a ring, and everybody watches
-//! those that follow: so each is watched by as many, and all agree without a word. With each answer
-//! a member says when it wants the next ping, so that its watchers take turns.
+//! The members form a ring, ordered by their random ids, and each watches its successors. So every
+//! member has the same number of watchers, without any coordination. In each answer a member says
+//! when it wants the next ping, so that its watchers take turns.
 //!
-//! A member that leaves a ping unanswered is checked: pinged all the while, directly and by way of
-//! others. If nothing comes back it is down, and everybody is told until they say that they know.
-//! The accused may refute that with a higher incarnation, and whoever has just heard from it does
-//! not believe it. Only full members are believed about others: what an edge says of one makes
-//! whoever hears it look for themselves.
+//! A member that misses a ping is checked: pinged repeatedly, both directly and through others. If
+//! nothing comes back it is declared down, and every member is notified until it acknowledges. The
+//! accused can refute this with a higher incarnation, and a node that has just heard from it
+//! ignores the accusation. Only full members are trusted about others: an edge's report just makes
+//! the receiver check for itself.
 
 #[cfg(test)]
 mod tests;
@@ -19,8 +19,8 @@ use std::ops::Bound;
 use crate::NodeId;
 use crate::peer::ProbeMessage;
 
-/// How often a prober looks at the time while a member is in doubt, which is pinged each time, in
-/// milliseconds. Otherwise it does so when the next ping is due.
+/// The tick interval while a member is suspected, in milliseconds; each tick pings it. Otherwise
+/// the prober ticks when the next ping is due.
 pub const PROBE_TICK_MS: u64 = 50;
 
 /// How many members watch each member. Three see the same death independently, and any of them may
@@ -36,8 +36,8 @@ pub const PROBE_INTERVAL_MS: u64 = 250;
 /// waits longer until the next ping, whatever a member asks for.
 pub const PROBE_TURNS_MS: u64 = PROBE_WATCHERS as u64 * PROBE_INTERVAL_MS;
 
-/// How long a check lasts, in milliseconds, or four round trips if that is longer. With the
-/// interval before it, nobody who stands still for less than 0.65 s is taken for dead, and a death
+/// How long a check lasts, in milliseconds, or four round trips if that is longer. Together with
+/// the preceding interval, a node frozen for less than 0.65 s is never declared dead, and a death
 /// is known everywhere within 1 s; an interval later if the watcher whose turn it is dies too. At
 /// 5% loss each way all eight pings and eight questions of a check are lost once in 10^12 times.
 pub const PROBE_CHECK_MS: u64 = 400;
@@ -48,40 +48,39 @@ pub const PROBE_ROUND_TRIP_MAX_MS: u64 = 600;
 /// The interval between two pings of a member that is down or was never heard, in milliseconds.
 pub const PROBE_DOWN_INTERVAL_MS: u64 = 1_000;
 
-/// Whoever heard from the accused within this time does not believe the accusation, in
-/// milliseconds: less than anybody is silent who is accused rightly.
+/// A node ignores an accusation if it heard from the accused within this time, in milliseconds. A
+/// member that is really down has been silent for longer.
 pub const PROBE_RECENT_MS: u64 = 400;
 
-/// How often an accusation or its refutation is told to a member that does not say that it knows,
-/// an interval apart. At 5% loss each way ten in a row are lost once in 10^10 times.
+/// How many times an unacknowledged accusation or refutation is sent, one interval apart. At 5%
+/// loss each way ten in a row are lost once in 10^10 times.
 pub const PROBE_RUMOUR_REPEATS: u32 = 10;
 
 /// Pings on behalf of others that may be under way: eight for each of a few members that die at
 /// once.
 pub const PROBE_RELAYS: usize = 64;
 
-/// Of these an edge may have so many, for one member that died: or a stolen one could keep
-/// everybody else from asking.
+/// An edge's share of those, enough for one dead member. Otherwise a stolen edge could crowd out
+/// all other requests.
 pub const PROBE_EDGE_RELAYS: usize = 8;
 
-/// How long such a ping may take, in milliseconds: longer than whoever asked for it waits on most
-/// links.
+/// The timeout of such a ping, in milliseconds: on most links, longer than the requester waits.
 pub const PROBE_RELAY_MS: u64 = 1_000;
 
-/// How long a member that was only heard of may take to be heard itself, in milliseconds; then it
-/// is down. A dial takes a second, and one that was lost as much again.
+/// How long a member known only from gossip has to make contact before it is declared down, in
+/// milliseconds. A dial takes a second, and a lost one another.
 pub const PROBE_UNHEARD_MS: u64 = 5_000;
 
-/// How long a member was not heard that cannot be dialled either, in milliseconds, until it is
-/// checked: longer than it takes until its watchers have told everybody.
+/// How long a member that cannot be dialled may be silent before it is checked, in milliseconds:
+/// longer than its watchers need to notify all members.
 pub const PROBE_UNREACHED_MS: u64 = 10_000;
 
-/// What the machine is told.
+/// An input to the prober.
 #[derive(Clone, Debug)]
 pub enum Input {
     /// Time has passed. To be given when [`Prober::next_tick_ms`] says, or more often.
     Tick,
-    /// A member was heard of, or has a new incarnation: by what it signed itself.
+    /// A member's signed facts announced it, or a new incarnation of it.
     Joined {
         /// The member.
         node: NodeId,
@@ -103,12 +102,11 @@ pub enum Input {
     Heard(NodeId),
     /// The node itself said that it stops.
     Stopped(NodeId),
-    /// Nobody answers where the member is to be dialled. It may have died without this node hearing
-    /// of it.
+    /// Dialling the member got no answer. It may have died without this node being notified.
     Unreached(NodeId),
 }
 
-/// What is to be done.
+/// An action that the caller must carry out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Send a probe. It may be lost.
@@ -118,7 +116,7 @@ pub enum Effect {
         /// The probe.
         message: ProbeMessage,
     },
-    /// A member's verdict is another one now.
+    /// A member's verdict has changed.
     Changed {
         /// The member.
         node: NodeId,
@@ -132,10 +130,10 @@ pub enum Effect {
     },
 }
 
-/// What is thought of a member.
+/// The prober's verdict on a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It was heard of, and nobody has heard itself yet.
+    /// It is known from gossip, but has not been heard directly yet.
     Unheard,
     /// It is alive.
     Alive,
@@ -148,19 +146,19 @@ pub enum Verdict {
 pub struct Prober {
     local: NodeId,
     incarnation: u64,
-    /// This node's own time: it stands still while the node does. Whoever was stopped for a while
-    /// has answers to read, and may not take others for dead because of itself.
+    /// This node's own time, which stops while the node is frozen. After a pause it has answers to
+    /// read, and must not declare others dead because of its own delay.
     now_ms: u64,
     /// The clock as of the latest input.
     clock_ms: Option<u64>,
-    /// How long there is nothing to do from then on, unless something arrives.
+    /// How long the prober is idle from then on, unless an input arrives.
     rest_ms: u64,
     /// This node's time at the latest tick.
     ticked_at_ms: u64,
     members: BTreeMap<NodeId, Member>,
     /// Those that this node watches. None after the members changed.
     watched: Option<BTreeSet<NodeId>>,
-    /// What others are still to be told, by whom it concerns.
+    /// News still to be spread, by the member it concerns.
     rumours: BTreeMap<NodeId, Rumour>,
     /// Pings on behalf of others, by their nonce.
     relays: BTreeMap<u32, Relay>,
@@ -202,7 +200,7 @@ struct Check {
 #[derive(Debug)]
 struct Rumour {
     message: ProbeMessage,
-    /// Who has not said yet that they know.
+    /// The members that have not acknowledged yet.
     untold: BTreeSet<NodeId>,
     left: u32,
     next_at_ms: u64,
@@ -247,10 +245,10 @@ impl Prober {
         self.clock_ms.unwrap_or_default() + self.rest_ms
     }
 
-    /// Takes an input and says what follows from it.
+    /// Handles one input and returns the effects.
     pub fn handle(&mut self, clock_ms: u64, input: Input) -> Vec<Effect> {
         let passed_ms = clock_ms.saturating_sub(self.clock_ms.unwrap_or(clock_ms));
-        // Then it was stopped meanwhile: nobody else is that late.
+        // Only a node that was frozen is this late.
         let is_late = passed_ms > self.rest_ms + PROBE_TICK_MS;
         self.now_ms += if is_late { passed_ms.min(2 * PROBE_TICK_MS) } else { passed_ms };
         self.clock_ms = Some(clock_ms);
@@ -293,8 +291,8 @@ impl Prober {
         self.check(node);
     }
 
-    /// Notes that a member was heard. One that was down is alive again, and is told what was said
-    /// of it, so that it refutes that everywhere.
+    /// Records that a member was heard. If it was down, it is alive again and is sent the
+    /// accusation, so that it refutes it everywhere.
     fn heard(&mut self, node: NodeId, effects: &mut Vec<Effect>) {
         let Some(member) = self.members.get_mut(&node) else { return };
         member.heard_at_ms = Some(self.now_ms);
@@ -307,14 +305,14 @@ impl Prober {
         self.judge(node, Verdict::Alive, effects);
     }
 
-    /// Accepts that a member says of itself, through whomever, that it lives.
+    /// Accepts a member's claim that it is alive, direct or relayed.
     fn alive(&mut self, node: NodeId, incarnation: u64, effects: &mut Vec<Effect>) {
         let Some(member) = self.members.get_mut(&node) else { return };
         member.incarnation = incarnation;
         self.judge(node, Verdict::Alive, effects);
     }
 
-    /// Everybody has heard it from the member itself; its watchers repeat it for those who were not
+    /// The member has announced this itself; its watchers repeat it for nodes that were not
     /// connected.
     fn stopped(&mut self, node: NodeId, effects: &mut Vec<Effect>) {
         match &self.watched {
@@ -323,7 +321,7 @@ impl Prober {
         }
     }
 
-    /// Finds that a member is down, and tells everybody, the accused too.
+    /// Declares a member down and notifies all members, including the accused.
     fn down(&mut self, node: NodeId, effects: &mut Vec<Effect>) {
         let Some(member) = self.members.get(&node) else { return };
         let message = ProbeMessage::Down { target: node, incarnation: member.incarnation };
@@ -347,7 +345,7 @@ impl Prober {
         effects.push(Effect::Changed { node, verdict });
     }
 
-    /// Whoever watches a member tells all others of its death, and may not have reached this one.
+    /// A member's watchers announce its death, but may not have reached this node.
     fn unreached(&mut self, node: NodeId) {
         let Some(member) = self.members.get(&node) else { return };
         let old = |since_ms: u64| self.now_ms.saturating_sub(since_ms) >= PROBE_UNREACHED_MS;
@@ -412,15 +410,14 @@ impl Prober {
         }
     }
 
-    /// When whoever has pinged this node is to do so again: an interval after all others.
+    /// The delay until the pinging watcher's next turn: one interval after all other watchers.
     fn next_turn_ms(&mut self) -> u64 {
         let next_at_ms = self.wanted_at_ms.max(self.now_ms) + PROBE_INTERVAL_MS;
         self.wanted_at_ms = next_at_ms.min(self.now_ms + PROBE_TURNS_MS);
         self.wanted_at_ms - self.now_ms
     }
 
-    /// Learns how long an answer takes: at once that it takes longer, and by and by that it takes
-    /// less.
+    /// Updates the round-trip estimate, which rises at once and decays slowly.
     fn time(&mut self, node: NodeId, nonce: u32) {
         let Some(member) = self.members.get_mut(&node) else { return };
         if let Some((_, sent_ms)) = member.pings.iter().find(|(sent, _)| *sent == nonce) {
@@ -501,7 +498,7 @@ impl Prober {
         }
     }
 
-    /// Tells all who live, and whom it concerns, until they say that they know.
+    /// Notifies all live members, and the one concerned, until they acknowledge.
     fn spread(&mut self, about: NodeId, message: ProbeMessage, effects: &mut Vec<Effect>) {
         let is_told = |(node, member): &(&NodeId, &Member)| {
             member.verdict == Verdict::Alive || **node == about || about == self.local
@@ -529,13 +526,12 @@ impl Prober {
         for node in nodes {
             self.look_at(node, watched.contains(&node), effects);
         }
-        // Unless a verdict changed meanwhile, in which case they are chosen anew.
+        // If a verdict changed meanwhile, the watched members are chosen again.
         let verdict_changed = effects.iter().any(|effect| matches!(effect, Effect::Changed { .. }));
         self.watched = (!verdict_changed).then_some(watched);
     }
 
-    /// How long it takes until somebody has to be pinged or told something, or should have
-    /// answered.
+    /// The time until the next ping, notification or answer is due.
     fn until_due_ms(&self) -> u64 {
         let is_checked = self.members.values().any(|member| member.check.is_some());
         let due_ms = match &self.watched {
@@ -597,8 +593,8 @@ impl Prober {
         }
     }
 
-    /// Whoever finds somebody down asks everybody: many may have gone at once, and their watchers
-    /// with them; or it is this node that was cut off.
+    /// Pings all live members after one was found down: many may have failed at once, along with
+    /// their watchers, or this node may be the one that is cut off.
     fn call_the_roll(&mut self, effects: &mut Vec<Effect>) {
         let is_due = |member: &Member| {
             member.verdict == Verdict::Alive && member.check.is_none() && !member.is_silent
@@ -694,7 +690,7 @@ impl Member {
 }
 
 impl Rumour {
-    /// Tells those who do not know yet, if it is time to.
+    /// Notifies the members that have not acknowledged, if that is due.
     fn tell(&mut self, now_ms: u64, effects: &mut Vec<Effect>) {
         if now_ms < self.next_at_ms || self.left == 0 {
             return;

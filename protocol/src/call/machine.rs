@@ -1,21 +1,25 @@
-//! One call and its flow, at the node that owns the call.
+//! The state machine that runs one call's flow on the node that owns the call.
+//!
+//! Call [`CallMachine::handle`] with one input, then carry out the effect it returns, if any; the
+//! constructors may return one too. Feed the outcome back as a later input. After each input, set a
+//! timer for [`CallMachine::timer_ms`] and pass [`CallInput::Timer`] when it fires. The machine
+//! does no I/O and reads no clock.
 
 use std::sync::Arc;
 
 use super::{DecidedStep, Flow, Place, Step, StepExtras, parse_step_uuid};
 use crate::peer::{CallEvent, CallEventKind, CallSnapshot, StepResult};
 
-/// How long a call's owner waits for the answer to one request before it asks how the call stands,
-/// in milliseconds. An answer takes two hops and one command of the switch: milliseconds where
-/// nothing is wrong.
+/// How long the owner waits for the answer to a request before it asks for a snapshot, in
+/// milliseconds. An answer takes two hops and one switch command: normally a few milliseconds.
 pub const STEP_ANSWER_MS: u64 = 2_000;
 
 /// The pause before a step that could not be sent is tried again, in milliseconds: most often the
 /// switch is being attached to another node, which takes about a second.
 pub const STEP_RETRY_MS: u64 = 500;
 
-/// How long a step may run before its owner first asks whether it still does, in milliseconds. The
-/// end of a step comes as an event; this is for the event that was lost.
+/// How long a step may run before the owner first polls it, in milliseconds. An event reports the
+/// end of a step; polling covers a lost event.
 pub const STEP_POLL_FIRST_MS: u64 = 2_000;
 
 /// The same for a step that an earlier owner sent, in milliseconds: it may have been refused just
@@ -23,29 +27,28 @@ pub const STEP_POLL_FIRST_MS: u64 = 2_000;
 /// recipe), and the caller would wait.
 pub const STEP_ADOPTED_POLL_MS: u64 = 500;
 
-/// How many questions in a row have to find a step neither running nor done before it is sent once
-/// more. One may have been answered before the switch had the step; a channel refuses the second of
-/// two.
+/// How many polls in a row must find a step neither running nor done before it is resent. A single
+/// poll may have been answered before the step reached the switch. The channel refuses duplicates.
 pub const STEP_UNSEEN_POLLS: u32 = 2;
 
-/// The longest pause between two such questions, in milliseconds, doubled up to here: 5,000 calls
-/// in long steps then cost the switch 167 short commands a second, where it runs 10,600
-/// (`tests/fixtures/freeswitch/README.md`, "Takeover").
+/// The cap on the polling interval, which doubles each time, in milliseconds. At the cap, 5,000
+/// calls in long steps cost the switch 167 short commands a second, of the 10,600 that one
+/// connection can run (`tests/fixtures/freeswitch/README.md`, "Takeover").
 pub const STEP_POLL_LONGEST_MS: u64 = 30_000;
 
 /// Takes one call through its flow.
 ///
-/// It asks for one thing at a time: the next step is asked for only once the one before is known to
-/// be done.
+/// Only one request is outstanding: the next step is requested once the previous one is known to be
+/// done.
 ///
-/// Where the channel checks and marks its steps ([`CallSnapshot::fenced`]) the channel's own word
-/// is all that counts: an epoch that was raised before the snapshot was read stops whatever an
-/// earlier owner has queued, a step that runs nevertheless stands in the snapshot and is adopted,
-/// and a step that is sent once more is refused by the channel. An adoption is provisional: the
-/// adopted step may have marked itself just before it was refused.
+/// If the channel checks and marks its steps ([`CallSnapshot::fenced`]), its state is
+/// authoritative. Raising the epoch before reading the snapshot stops anything an earlier owner has
+/// queued; a step that runs anyway shows in the snapshot and is adopted; and the channel refuses a
+/// resent step. Adoption is provisional: the step may have marked itself just before it was
+/// refused.
 ///
-/// Where the channel checks nothing, the machine has at most one step with the switch, whatever is
-/// lost or late.
+/// Without fencing, the machine never has more than one step outstanding on the switch, even if
+/// messages are lost or late.
 #[derive(Debug)]
 pub struct CallMachine {
     call: String,
@@ -57,7 +60,7 @@ pub struct CallMachine {
     phase: Phase,
 }
 
-/// Where the steps of a call come from.
+/// The source of a call's steps.
 #[derive(Debug)]
 enum Steps {
     /// From a list that every node has.
@@ -72,20 +75,20 @@ enum Steps {
     },
 }
 
-/// What a [`CallMachine`] hears.
+/// An input to a [`CallMachine`].
 #[derive(Clone, Copy, Debug)]
 pub enum CallInput<'a> {
     /// The attached node appoints this node once more, perhaps after events were lost.
     Appointed(&'a CallSnapshot),
     /// Something happened to the call.
     Event(&'a CallEvent),
-    /// What became of the request to run this step.
+    /// The outcome of the request to run this step.
     Step {
         /// The epoch under which it was asked for.
         epoch: u64,
         /// The step's number.
         step: u32,
-        /// What the attached node answered.
+        /// The attached node's answer.
         outcome: StepOutcome,
     },
     /// The answer to [`CallEffect::Decide`]: the call's next step, or none if it has no callflow.
@@ -97,18 +100,18 @@ pub enum CallInput<'a> {
     },
     /// The answer to [`CallEffect::AskSnapshot`]; none if the switch has no such channel.
     Snapshot(Option<&'a CallSnapshot>),
-    /// Somebody has sent the call elsewhere by a command: its flow ends, the call does not.
+    /// A command has transferred the call: its flow ends, but the call continues.
     TakenByHand,
     /// The time of [`CallMachine::timer_ms`] has come.
     Timer,
 }
 
-/// What became of a request to run a step.
+/// The outcome of a request to run a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepOutcome {
     /// The switch has it.
     Accepted,
-    /// It was not given to the switch, which could not be reached or has too much to do.
+    /// It was not sent, because the switch is unreachable or overloaded.
     NotSent,
     /// The switch will not run it; the same step would be refused again.
     Refused,
@@ -118,7 +121,7 @@ pub enum StepOutcome {
     Lost,
 }
 
-/// What a [`CallMachine`] asks for.
+/// An action that the caller must carry out for a [`CallMachine`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CallEffect {
     /// Let the attached node run this step.
@@ -131,7 +134,7 @@ pub enum CallEffect {
         application: String,
         /// Its argument.
         argument: String,
-        /// What else a step of a callflow needs.
+        /// Extra data for a callflow step.
         extras: Option<StepExtras>,
     },
     /// Decide the next step of the call's callflow.
@@ -141,9 +144,9 @@ pub enum CallEffect {
         /// The position and the result of the step before it; none at the start.
         place: Option<Place>,
     },
-    /// Ask the attached node how the call stands.
+    /// Ask the attached node for the call's current state.
     AskSnapshot,
-    /// The call is over, or is somebody else's.
+    /// The call has ended, or another node owns it.
     Forget,
 }
 
@@ -152,7 +155,7 @@ pub enum CallEffect {
 enum Phase {
     /// Nothing is left to do.
     Idle,
-    /// The decision what this step is.
+    /// The decision on this step.
     Deciding { step: u32, until_ms: u64 },
     /// The answer to a request to run this step.
     Asked { step: u32, until_ms: u64 },
@@ -160,7 +163,7 @@ enum Phase {
     Unsure { step: u32, until_ms: u64 },
     /// The end of a step that the switch has.
     Running(Running),
-    /// The time to ask once more for the next step.
+    /// The time to retry the next step.
     Paused { until_ms: u64 },
     /// The call is over.
     Ended,
@@ -179,7 +182,8 @@ struct Running {
 }
 
 impl CallMachine {
-    /// A call of which this node has just become the owner. What it asks for first comes with it.
+    /// Starts the machine for a call that this node has just come to own. Also returns the first
+    /// effect.
     pub fn new(
         now_ms: u64,
         snapshot: &CallSnapshot,
@@ -222,7 +226,8 @@ impl CallMachine {
         self.done
     }
 
-    /// Where the call is in its callflow, as far as its channel has said; none without a callflow.
+    /// The call's position in its callflow, as last reported by the channel; none without a
+    /// callflow.
     pub fn place(&self) -> Option<&Place> {
         match &self.steps {
             Steps::Decided { place, .. } => place.as_ref(),
@@ -256,7 +261,7 @@ impl CallMachine {
         }
     }
 
-    /// Takes an input at a time, in milliseconds of any clock that never runs backwards.
+    /// Handles one input. `now_ms` may come from any monotonic clock.
     pub fn handle(&mut self, now_ms: u64, input: CallInput<'_>) -> Option<CallEffect> {
         if self.phase == Phase::Ended {
             return None;
@@ -268,11 +273,10 @@ impl CallMachine {
                 self.resume(now_ms, snapshot)
             }
             CallInput::Event(event) => self.event(now_ms, event),
-            // Another epoch's step says nothing of this one: the channel has been told to refuse
-            // it.
+            // The outcome of another epoch's step is irrelevant: the channel refuses such steps.
             CallInput::Step { epoch, .. } if self.fenced && epoch != self.epoch => None,
-            // The call was somebody else's for a while and has come back: the refusal has been
-            // overtaken.
+            // Another node owned the call for a while and it has come back, so the refusal is
+            // stale.
             CallInput::Step { epoch, step, outcome: StepOutcome::Lost } if epoch < self.epoch => {
                 self.answer(now_ms, step, StepOutcome::NotSent)
             }
@@ -289,9 +293,8 @@ impl CallMachine {
         }
     }
 
-    /// Takes over an epoch. What was asked for under an earlier one is refused by a channel that
-    /// checks its steps, and how far such a channel is stands in the snapshot, which was read after
-    /// the epoch was raised.
+    /// Adopts the snapshot's epoch. A fenced channel refuses steps requested under an earlier one,
+    /// and the snapshot shows its true progress, because it was read after the epoch was raised.
     fn appointed(&mut self, snapshot: &CallSnapshot) {
         let channel = &snapshot.channel;
         self.fenced = snapshot.fenced;
@@ -302,7 +305,7 @@ impl CallMachine {
         self.epoch = channel.epoch;
     }
 
-    /// Compares what the switch says with what this node believes, and goes on from there.
+    /// Reconciles this node's state with the switch's, and continues from there.
     fn resume(&mut self, now_ms: u64, snapshot: &CallSnapshot) -> Option<CallEffect> {
         let known_done = self.done;
         self.done = self.done.max(snapshot.channel.done);
@@ -313,8 +316,7 @@ impl CallMachine {
                 None
             }
             (Some(step), phase) if step > self.done => {
-                // Of a step that this machine asked for it has only not heard yet that it was
-                // taken.
+                // If this machine requested the step, only the acknowledgement is missing.
                 let own = matches!(
                     phase,
                     Phase::Asked { step: asked, .. } | Phase::Unsure { step: asked, .. }
@@ -335,15 +337,15 @@ impl CallMachine {
         }
     }
 
-    /// A step that the switch is believed to have neither runs nor is done, as the switch says.
+    /// Handles a step that was sent, but that the switch reports as neither running nor done.
     fn unseen(&mut self, now_ms: u64, running: Running) -> Option<CallEffect> {
-        // That a newly attached node has not seen it proves nothing where only events tell of it.
+        // Without fencing only events reveal a step, and a newly attached node may have missed
+        // them.
         if !self.fenced {
             return None;
         }
-        // Another owner's step was refused when it had just marked itself. One of this machine's
-        // own may only wait for something else that the channel does, and is not sent again at
-        // once.
+        // An adopted step was refused just after it marked itself. This machine's own step may only
+        // be queued behind other work on the channel, so it is not resent at once.
         if running.adopted || running.unseen + 1 >= STEP_UNSEEN_POLLS {
             return self.next(now_ms);
         }
@@ -362,7 +364,7 @@ impl CallMachine {
                 self.note_place(place.as_deref());
                 self.verdict(now_ms, *step, *epoch, *result, *done)
             }
-            // What executes a fenced step ends also where it refuses the step.
+            // The application that wraps a fenced step also ends when it refuses the step.
             CallEventKind::Executing { .. } | CallEventKind::Executed { .. } if self.fenced => None,
             CallEventKind::Executing { application_uuid: Some(uuid), .. } => {
                 let (step, _) = parse_step_uuid(&self.call, uuid)?;
@@ -385,7 +387,7 @@ impl CallMachine {
         }
     }
 
-    /// The channel says what became of a step.
+    /// Handles the channel's report on a step.
     fn verdict(
         &mut self,
         now_ms: u64,
@@ -398,8 +400,8 @@ impl CallMachine {
             self.phase,
             Phase::Running(running) if running.adopted && running.step == step
         );
-        // What an earlier owner sent, and this one has not adopted, was refused or belongs to a
-        // flow that is over.
+        // A step from an earlier owner that was not adopted has been refused, or belongs to a flow
+        // that has ended.
         if step <= self.done || !(epoch == self.epoch || (adopted && epoch < self.epoch)) {
             return None;
         }
@@ -413,14 +415,14 @@ impl CallMachine {
                 self.done = done;
                 self.next(now_ms)
             }
-            // It runs: the one that was sent first.
+            // The copy that was sent first is running.
             StepResult::Duplicate => None,
             // The call is hung up or has been sent elsewhere: its flow is over.
             StepResult::Interrupted => {
                 self.stop();
                 None
             }
-            // This node has lost the call, or an end that it has not heard of; the switch knows.
+            // This node has lost the call, or missed the end of a step. Ask the switch which.
             StepResult::Done | StepResult::Stale | StepResult::Gap => Some(CallEffect::AskSnapshot),
         }
     }
@@ -429,7 +431,7 @@ impl CallMachine {
         if outcome == StepOutcome::Lost {
             return self.end();
         }
-        // An answer that comes after the step's own end has nothing left to say.
+        // An answer that arrives after the step has ended adds nothing.
         if !matches!(self.phase, Phase::Asked { step: asked, .. } if asked == step) {
             return None;
         }
@@ -504,7 +506,7 @@ impl CallMachine {
         Some(CallEffect::RunStep { epoch: self.epoch, step, application, argument, extras })
     }
 
-    /// Keeps the channel's newest word on where the call is in its callflow.
+    /// Records the latest callflow position that the channel has reported.
     fn note_place(&mut self, reported: Option<&Place>) {
         if let (Steps::Decided { place, .. }, Some(reported)) = (&mut self.steps, reported)
             && place.as_ref().is_none_or(|known| known.step < reported.step)
@@ -532,8 +534,8 @@ impl CallMachine {
         self.next(now_ms)
     }
 
-    /// The switch will not run a step. A listed flow ends, and the call waits for commands. Nobody
-    /// commands the calls of an account, so these end too.
+    /// Handles a step that the switch refused. A listed flow ends, and the call waits for commands.
+    /// No client controls an account's calls, so those calls end too.
     fn refused(&mut self, now_ms: u64, step: u32) -> Option<CallEffect> {
         match &mut self.steps {
             Steps::Listed(flow) => {
@@ -554,7 +556,7 @@ impl CallMachine {
         self.phase = Phase::Running(Running { step, adopted, poll_at_ms, interval_ms, unseen: 0 });
     }
 
-    /// Ends the flow; the call goes on without one.
+    /// Ends the flow; the call continues without one.
     fn stop(&mut self) {
         self.phase = Phase::Idle;
         let park = Flow { name: Flow::PARK.to_owned(), steps: Vec::new() };

@@ -252,7 +252,7 @@ fn a_call_that_is_sent_elsewhere_has_no_flow_until_it_comes_back() {
     assert_eq!(machine.handle(2, late), None, "an answer from before");
 }
 
-/// A switch and a network that loses, delays and is appointed anew, as a script of small numbers.
+/// A switch and a network, with losses, delays and reappointments scripted by small numbers.
 struct World {
     machine: CallMachine,
     now_ms: u64,

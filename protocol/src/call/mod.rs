@@ -1,9 +1,8 @@
 //! A call under control: the flow that runs on it, and the machine that takes it from step to step.
 //!
-//! The switch is the memory of a call: how many steps are done stands in the channel variable
-//! `fipple_done`, so that any node can go on where another one stopped. What is here is pure;
-//! `fipple` carries the machine's requests to the node that is attached to the switch, and brings
-//! back answers and events.
+//! The switch holds a call's state: the channel variable `fipple_done` counts the completed steps,
+//! so any node can resume where another stopped. This module does no I/O; `fipple` carries the
+//! machine's requests to the attached node, and brings back answers and events.
 
 pub(crate) mod machine;
 mod place;

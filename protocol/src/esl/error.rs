@@ -6,11 +6,11 @@ use super::FrameKind;
 
 /// Every error of the Event Socket codec.
 ///
-/// The first five come from [`Decoder::next_frame`](super::Decoder::next_frame): from then on
-/// nobody knows where a frame begins, so the decoder repeats the error until it is reset, and the
-/// connection is to be closed. The next three come from [`Frame::event`](super::Frame::event) and
-/// concern that one frame only: its raw body can still be read, and the decoder goes on. The others
-/// come from [`Command::write`](super::Command::write), which then has written nothing.
+/// The first five come from [`Decoder::next_frame`](super::Decoder::next_frame): frame boundaries
+/// are lost, so the decoder repeats the error until it is reset, and the connection must be closed.
+/// The next three come from [`Frame::event`](super::Frame::event) and concern that one frame only:
+/// its raw body can still be read, and the decoder continues. The others come from
+/// [`Command::write`](super::Command::write), which writes nothing in that case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Error {
     /// No blank line ended the header block of a frame within the limit.
@@ -28,7 +28,7 @@ pub enum Error {
         /// [`ESL_HEADERS_MAX`](crate::esl::headers::ESL_HEADERS_MAX).
         limit: usize,
     },
-    /// `Content-Length` is not a decimal number, or stands there twice with two values.
+    /// `Content-Length` is not a decimal number, or appears twice with two values.
     #[error(
         "the Content-Length of a frame is not a valid number, or appears twice with different \
          values; the connection must be closed"
@@ -40,7 +40,7 @@ pub enum Error {
          allowed; the connection must be closed"
     )]
     BodyTooLarge {
-        /// What the header says; `u64::MAX` stands for everything that does not fit.
+        /// The header's value; `u64::MAX` if it overflows.
         announced_bytes: u64,
         /// [`ESL_BODY_MAX_BYTES`](crate::esl::decoder::ESL_BODY_MAX_BYTES).
         limit_bytes: usize,
@@ -84,8 +84,8 @@ pub enum Error {
         /// Which argument.
         argument: &'static str,
     },
-    /// An argument says something that the command's own grammar says elsewhere, such as a
-    /// `Content-Length` among the headers of an event.
+    /// An argument conflicts with a part of the command's own syntax, such as a `Content-Length`
+    /// among the headers of an event.
     #[error("{argument} must not be a reserved word: nothing was written")]
     ReservedArgument {
         /// Which argument.

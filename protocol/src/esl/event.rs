@@ -51,9 +51,9 @@ impl<'a> Event<'a> {
         self.headers.variable(name)
     }
 
-    /// Whether a client made the event with `sendevent`. Such an event is a message and no fact
-    /// about a channel: it can bear any name and any `Unique-ID`, and where that is a channel of
-    /// the switch, FreeSWITCH adds the channel's headers but no `Event-Name` of its own (transcript
+    /// Whether a client made the event with `sendevent`. Such an event proves nothing about a
+    /// channel: it can carry any name and any `Unique-ID`, and if that is a channel of the switch,
+    /// FreeSWITCH adds the channel's headers but no `Event-Name` of its own (transcript
     /// i_log_sendevent/sendevent_two_clients_b).
     ///
     /// FreeSWITCH writes the client's command line into the event before the client's own headers,
@@ -64,8 +64,8 @@ impl<'a> Event<'a> {
 
     /// The event's own body, as raw bytes; empty where it has none.
     ///
-    /// In a plain event it is everything after the blank line: the inner `Content-Length`, which a
-    /// client can choose and which may stand there twice, is not asked.
+    /// In a plain event it is everything after the blank line. The inner `Content-Length` is
+    /// ignored, because a client can choose it and it may appear twice.
     pub fn body(self) -> &'a [u8] {
         self.body
     }

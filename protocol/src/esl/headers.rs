@@ -50,8 +50,8 @@ impl Lines {
     }
 }
 
-/// The same for names that are equal but for their case, and seldom for others: of their length and
-/// their last letter.
+/// A hash of a name's length and last letter: equal for names that differ only in case, and rarely
+/// for others.
 fn mark(prefix: &str, name: &[u8]) -> u8 {
     let last = name.last().or(prefix.as_bytes().last()).copied().unwrap_or_default();
     ((prefix.len() + name.len()) as u8) ^ (last | 0x20).rotate_left(3)
@@ -60,9 +60,8 @@ fn mark(prefix: &str, name: &[u8]) -> u8 {
 /// Fills `lines` with the headers of the block that `bytes` begin with, and returns where the
 /// block's blank line ends: at the end of `bytes` if there is none.
 ///
-/// A line without a colon is no header and is passed over, as FreeSWITCH's own client library does:
-/// the only way to get one is a variable whose name holds a newline, and the rest of the event is
-/// still wanted then.
+/// A line without a colon is skipped, as in FreeSWITCH's own client library. Only a newline in a
+/// variable's name produces one, and the rest of the event is still useful.
 pub(super) fn index_block(bytes: &[u8], lines: &mut Lines) -> Result<usize, Error> {
     lines.clear();
     let mut start = 0;
@@ -84,9 +83,9 @@ pub(super) fn index_block(bytes: &[u8], lines: &mut Lines) -> Result<usize, Erro
 
 /// The headers of a frame or of an event, in the order of the wire.
 ///
-/// Names are compared without regard to case, as FreeSWITCH does. Where a name stands more than
-/// once, the last one counts, for this reason: FreeSWITCH appends what it says itself. In an event
-/// that a client made with `sendevent`, the client's headers come first and may name themselves
+/// Names are compared without regard to case, as FreeSWITCH does. If a name appears more than once,
+/// the last one wins, because FreeSWITCH appends its own headers. In an event that a client made
+/// with `sendevent`, the client's headers come first and may name themselves
 /// `Event-Name: CHANNEL_ANSWER`; the true `Event-Name: CUSTOM`, `Core-UUID` and `Event-Sequence`
 /// follow (transcript h_encoding_misc/sendevent_values_plain), though not in every such event: see
 /// [`Event::is_sent_by_client`](super::Event::is_sent_by_client). A channel's event puts the

@@ -1,13 +1,13 @@
 //! The Event Socket: how FreeSWITCH and a controller talk.
 //!
 //! [`Decoder`] turns what a switch sends into [`Frame`]s, lazily and without allocating; a frame
-//! that carries an [`Event`] gives it out in one form, whether it came as plain text, JSON or XML.
+//! that carries an [`Event`] presents it in one form, whether it came as plain text, JSON or XML.
 //! [`Command`] writes what a controller sends. [`request`] and [`encode`] are the other side, for
-//! whoever plays the switch.
+//! code that emulates a switch.
 //!
-//! Three rules keep a caller, who chooses much of what stands in an event, from writing events of
-//! his own: a body is found by its length and never by its content, a value is decoded only after
-//! the lines are split, and the last of several headers of one name counts ([`Headers`] says why).
+//! A caller controls much of an event's content. Three rules keep callers from forging events: a
+//! body is delimited by its length, never by its content; a value is decoded only after the lines
+//! are split; and the last of several headers with one name wins ([`Headers`] says why).
 
 pub mod encode;
 pub mod names;

@@ -36,14 +36,14 @@ pub const CALLER_CALLER_ID_NAME: &str = "Caller-Caller-ID-Name";
 pub const CALLER_DESTINATION_NUMBER: &str = "Caller-Destination-Number";
 /// The dialplan context in which the call arrived.
 pub const CALLER_CONTEXT: &str = "Caller-Context";
-/// Why a channel ended, such as `NORMAL_CLEARING`. Stands twice, with one value, in
+/// Why a channel ended, such as `NORMAL_CLEARING`. Appears twice, with the same value, in
 /// `CHANNEL_HANGUP_COMPLETE`.
 pub const HANGUP_CAUSE: &str = "Hangup-Cause";
 /// The dialplan application that runs or has run.
 pub const APPLICATION: &str = "Application";
 /// Its argument.
 pub const APPLICATION_DATA: &str = "Application-Data";
-/// What it answered, where it answers something.
+/// The application's result, if it has one.
 pub const APPLICATION_RESPONSE: &str = "Application-Response";
 /// The `Event-UUID` of the `sendmsg` that started it.
 pub const APPLICATION_UUID: &str = "Application-UUID";

@@ -3,15 +3,15 @@
 //!
 //! A `String` cannot hold such a byte. It is kept as one of the last 128 characters of Unicode,
 //! U+10FF80 to U+10FFFF, which are for private use, and becomes the byte again when it is written;
-//! Python's `surrogateescape` does the same with other characters. Whoever sends those characters
-//! themselves sends the bytes.
+//! Python's `surrogateescape` does the same with other characters. Text that really contains those
+//! characters is also written as the bytes.
 
 use memchr::memchr;
 
-/// The character that stands for byte zero, if that had one.
+/// The code point to which a byte's value is added.
 const ORIGIN: u32 = 0x10_ff00;
 
-/// What the UTF-8 of all these characters begins with, and how long it is.
+/// The first UTF-8 byte of all these characters, and their encoded length.
 const FIRST_BYTE: u8 = 0xf4;
 const SIZE_BYTES: usize = 4;
 
@@ -50,8 +50,8 @@ pub fn size_bytes(text: &str) -> usize {
     bytes.len() - raw * (SIZE_BYTES - 1)
 }
 
-/// The byte that the front of UTF-8 stands for, and how long it stands there: one byte for itself,
-/// or one of the characters above.
+/// Decodes the first raw byte of `utf8`. Also returns the length consumed: one byte, or one of the
+/// characters above.
 pub(super) fn first_byte(utf8: &[u8]) -> (u8, usize) {
     match utf8 {
         // U+10FF80 to U+10FFBF, and U+10FFC0 to U+10FFFF.

@@ -1,4 +1,4 @@
-//! One header's value, decoded only when somebody asks.
+//! One header's value, decoded on demand.
 
 use std::borrow::Cow;
 use std::str::FromStr;
@@ -6,10 +6,10 @@ use std::str::FromStr;
 use memchr::memchr;
 use memchr::memmem::find;
 
-/// A value as it stands on the wire, and whether it is percent-encoded there.
+/// A value as it appears on the wire, and whether it is percent-encoded there.
 ///
-/// FreeSWITCH leaves a `%` that stands before two upper-case hex digits as it is, so in plain and
-/// XML events the variable values `%41` and `A` look the same and both decode to `A`. Only JSON is
+/// FreeSWITCH leaves a `%` followed by two upper-case hex digits as it is, so in plain and XML
+/// events the variable values `%41` and `A` look the same and both decode to `A`. Only JSON is
 /// exact.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Value<'a> {
@@ -65,7 +65,7 @@ impl<'a> Value<'a> {
         }
     }
 
-    /// The value as a number, or whatever else reads itself from text that needs no encoding.
+    /// Parses the value as a number, or as another type whose text needs no encoding.
     pub fn parse<T: FromStr>(self) -> Option<T> {
         std::str::from_utf8(self.raw).ok()?.parse().ok()
     }
@@ -137,8 +137,8 @@ impl<'a> Iterator for Elements<'a> {
     }
 }
 
-/// The first byte that encoded bytes stand for, and what follows it. A `%` without two hex digits
-/// stands for itself.
+/// Decodes the first byte and returns it with the remaining input. A `%` without two hex digits is
+/// literal.
 fn take_byte(bytes: &[u8]) -> Option<(u8, &[u8])> {
     if let [b'%', high, low, rest @ ..] = bytes
         && let (Some(high), Some(low)) = (hex_digit(*high), hex_digit(*low))

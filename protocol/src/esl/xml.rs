@@ -161,7 +161,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Appends what an entity such as `&lt;` or `&#x17E;` stands for.
+    /// Decodes an entity such as `&lt;` or `&#x17E;` and appends it.
     fn entity(&mut self, text: &mut Vec<u8>) -> Result<(), Error> {
         /// `&#x10FFFF;` is the longest that is valid.
         const ENTITY_MAX_BYTES: usize = 10;

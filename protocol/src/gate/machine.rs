@@ -7,47 +7,45 @@ use crate::NodeId;
 #[path = "machine_tests.rs"]
 mod tests;
 
-/// How often the gate is read, in milliseconds, which also shows that the command connection lives.
-/// At a tenth of a millisecond a reading, a switch with ten nodes spends nothing on it.
+/// How often the gate is read, in milliseconds. This also checks the command connection. A read
+/// takes 0.1 ms, so even ten nodes put no real load on a switch.
 pub const GATE_CHECK_MS: u64 = 2_000;
 
-/// How long what a reading proved holds, in milliseconds from when it was sent: three checks, so
-/// that one that is lost on a bad link costs nothing. A node that lost its gate stops after this
-/// time at the latest.
+/// How long a read stays valid after it was sent, in milliseconds: three checks, so that losing one
+/// on a bad link is harmless. A node that has lost the gate stops within this time.
 pub const GATE_UNREAD_MS: u64 = 3 * GATE_CHECK_MS;
 
-/// How long the holder of a slow switch stays attached without a reading, in milliseconds. Until
-/// then it only stops commanding: such a switch has no time for a new takeover of all its calls.
-/// Longer than any reply may take, and shorter than the leases last.
+/// How long the holder of a slow switch stays attached without a read, in milliseconds. Until then
+/// it only stops sending commands, because such a switch cannot afford another takeover of all its
+/// calls. Longer than any reply may take, and shorter than a lease.
 pub const GATE_DETACH_MS: u64 = 30_000;
 
-/// How long a free gate is left to the node that should take it first, in milliseconds; and how
-/// long one that is held by a node which nobody has met. The first takes it within two of its
-/// checks unless something is wrong with it.
+/// How long a free gate is reserved for the preferred node, and how long an unknown holder is left
+/// alone, in milliseconds. A healthy preferred node takes the gate within two checks.
 pub const GATE_PATIENCE_MS: u64 = 3 * GATE_CHECK_MS;
 
-/// How long a holder has to answer, in milliseconds. An event is there in 17 to 54 ms
-/// (`tests/fixtures/freeswitch/README.md`, "Takeover"), and as many commands as may wait before the
-/// answer take the switch 0.4 s.
+/// How long a holder has to answer, in milliseconds. An event arrives in 17 to 54 ms, though in 1.4
+/// s behind a blocking `api` on its connection (`tests/fixtures/freeswitch/README.md`, "Takeover").
+/// A full command queue ahead of the answer takes the switch 0.4 s.
 pub const GATE_ANSWER_MS: u64 = 1_000;
 
-/// How long a challenger's own question may take to come back to it, in milliseconds: far beyond
-/// what it takes at a switch that is well, and an answer would take as long.
+/// How long a challenger waits for the echo of its own question, in milliseconds. This is far more
+/// than a healthy switch needs, and an answer would be just as late.
 pub const GATE_ECHO_MS: u64 = 3 * GATE_ANSWER_MS;
 
-/// The pause after a command that could not be sent because too many waited, in milliseconds: the
-/// switch runs all of those in 0.4 s.
+/// The pause after a command was not sent because the queue was full, in milliseconds. The switch
+/// drains a full queue in 0.4 s.
 pub const GATE_RETRY_MS: u64 = 500;
 
-/// Questions that wait for an answer until the gate was read: one of each other node, where a few
-/// reach one switch.
+/// Most questions held back until the gate has been read: one from each of the few other nodes that
+/// reach a switch.
 pub const GATE_QUESTIONS_MAX: usize = 8;
 
 /// The gate of one run of a switch, over one connection to it, as one node sees it.
 #[derive(Debug)]
 pub struct Gate {
-    /// The one for which this node has last tried to take the gate. Any other of this node is of a
-    /// former connection.
+    /// The tenure of this node's latest attempt to take the gate. Any other tenure of this node
+    /// belongs to an earlier connection.
     tenure: Tenure,
     /// The nonce of the last question.
     nonce: u64,
@@ -55,14 +53,14 @@ pub struct Gate {
     under_way: Option<UnderWay>,
     /// When to read the gate next.
     read_at_ms: u64,
-    /// The reading that is on its way may be older than what was heard meanwhile.
+    /// Whether the read in flight may predate a message received since.
     read_again: bool,
     /// No command is sent before this.
     resume_at_ms: u64,
     /// Who held the gate when it was last read.
     seen: Option<Holder>,
     vacancy: Option<Vacancy>,
-    /// A holder has answered: nobody is asked before this.
+    /// After a holder has answered, the earliest time for the next question.
     ask_again_at_ms: u64,
     /// Nonces of questions for this node that wait until it has read the gate.
     questions: Vec<u64>,
@@ -79,7 +77,7 @@ enum Stage {
     Asking(Question),
     /// The gate is being taken.
     Taking { from: Option<NodeId> },
-    /// Attached. The switch named this node at some time after this.
+    /// Attached. The gate named this node at or after this time.
     Attached { held_at_ms: u64 },
     /// Not attached any more, and the gate is to be freed.
     LettingGo { tenure: Tenure, for_good: bool },
@@ -91,9 +89,9 @@ enum Stage {
 struct Question {
     holder: Tenure,
     nonce: u64,
-    /// By when this node has to have heard itself.
+    /// The deadline for the echo of this node's own question.
     echo_by_ms: u64,
-    /// When silence becomes the answer: some time after this node heard its own question.
+    /// The deadline for the answer, counted from the echo.
     silent_at_ms: Option<u64>,
 }
 
@@ -111,8 +109,8 @@ struct Vacancy {
 }
 
 impl Gate {
-    /// A gate of which nothing is known. The number is a random one, so that no answer to an
-    /// earlier question fits, and nothing that was sent about an earlier tenure of this node.
+    /// Starts with the gate's state unknown. `random` keeps answers to earlier questions, and
+    /// commands about this node's earlier tenures, from matching.
     pub fn new(node: NodeId, now_ms: u64, random: u64) -> Self {
         Self {
             tenure: Tenure { node, number: random },
@@ -165,8 +163,8 @@ impl Gate {
         }
     }
 
-    /// Takes an input at a time, in milliseconds of any clock that never runs backwards, and says
-    /// what follows from it, to be done in this order.
+    /// Handles one input and returns the effects, which must be carried out in order. `now_ms` may
+    /// come from any monotonic clock.
     pub fn handle(&mut self, now_ms: u64, cluster: &impl Cluster, input: Input) -> Vec<Effect> {
         let mut effects = Vec::new();
         if self.stage == Stage::Ended {
@@ -248,7 +246,7 @@ impl Gate {
             }
             // `go_on` takes it now.
             (Reply::Freed(true), Stage::Taking { .. }) if wants(cluster) => {}
-            // Somebody was faster, or this node is not wanted any more.
+            // Another node was faster, or this node no longer wants the gate.
             (Reply::Freed(_) | Reply::Took(false), Stage::Taking { .. }) => self.stand_by(now_ms),
             (Reply::Freed(_) | Reply::Took(false) | Reply::Asked, _) => {}
         }
@@ -268,7 +266,7 @@ impl Gate {
         self.consider(now_ms, sent_at_ms, cluster, holder, effects);
     }
 
-    /// Decides, not being attached, by what a reading that was sent at that time has said.
+    /// Decides what an unattached node does with the result of a read sent at the given time.
     fn consider(
         &mut self,
         now_ms: u64,
@@ -307,8 +305,8 @@ impl Gate {
         self.stage = Stage::Attached { held_at_ms };
         self.read_at_ms = held_at_ms + GATE_CHECK_MS;
         self.vacancy = None;
-        // Always: a loser may have been freed by a node that died before it took the gate, and a
-        // challenger may have asked after this node before it was back.
+        // Always announce it: the previous holder may have been evicted by a node that died before
+        // taking the gate, and a challenger may have asked for this node before it was back.
         effects.push(Effect::Say(GateMessage::Held { holder: self.tenure.node }));
         effects.push(Effect::Attach(self.tenure));
         self.answer_waiting(effects);
@@ -322,8 +320,7 @@ impl Gate {
 
     // --- Taking it ---
 
-    /// From when on this node may try to take the gate from that holder; none if it has to leave it
-    /// alone.
+    /// When this node may first try to take the gate from that holder; none if it must not.
     fn claimable_at_ms(
         &mut self,
         now_ms: u64,
@@ -336,7 +333,7 @@ impl Gate {
             Holder::Node(tenure) if self.is_own(tenure) => None,
             Holder::Node(tenure) => match cluster.standing(tenure.node) {
                 Standing::Dead => Some(0),
-                // What it says of itself may be old, and it may be about to return.
+                // Its report may be stale, and it may be about to reconnect.
                 Standing::OutOfReach => Some(GATE_CHECK_MS),
                 Standing::Unknown => Some(GATE_PATIENCE_MS),
                 Standing::Alive => None,
@@ -403,7 +400,7 @@ impl Gate {
         if self.claimable_at_ms(now_ms, cluster, holder).is_none() {
             self.consider(now_ms, sent_at_ms, cluster, holder, effects);
         } else if now_ms - sent_at_ms > GATE_ANSWER_MS {
-            // This node or the switch stood still meanwhile, and the holder may have come back.
+            // This node or the switch was frozen meanwhile, and the holder may have come back.
             self.ask(now_ms, question.holder, effects);
         } else {
             self.stage = Stage::Taking { from: Some(question.holder.node) };
@@ -486,7 +483,7 @@ impl Gate {
                 self.detach(Why::LetGo, effects);
                 self.stage = Stage::LettingGo { tenure: self.tenure, for_good };
             }
-            // What is on its way may still give the gate to this node.
+            // A command in flight may still give the gate to this node.
             Stage::Asking(_) if !wants(cluster) => self.stage = Stage::Standby,
             Stage::Standby if for_good => match self.seen {
                 Some(Holder::Node(tenure)) if self.is_own(tenure) => {
@@ -499,7 +496,7 @@ impl Gate {
         }
     }
 
-    /// Whether it is one of this node, over whatever connection it was begun.
+    /// Whether the tenure is this node's, from any connection.
     fn is_own(&self, tenure: Tenure) -> bool {
         tenure.node == self.tenure.node
     }
@@ -538,7 +535,7 @@ impl Gate {
             Stage::Asking(Question { silent_at_ms: Some(at_ms), .. }) if at_ms <= now_ms => {
                 self.send(now_ms, Effect::Read, effects);
             }
-            // It does not hear itself, and so would not hear the answer.
+            // Without the echo of its own question, this node would miss the answer too.
             Stage::Asking(Question { silent_at_ms: None, echo_by_ms, .. })
                 if echo_by_ms <= now_ms =>
             {
@@ -557,7 +554,7 @@ impl Gate {
     }
 }
 
-/// Whether a node that means this is to serve the switch.
+/// Whether this node should serve the switch, given its intent.
 fn wants(cluster: &impl Cluster) -> bool {
     match cluster.intent() {
         Intent::Serve => true,

@@ -6,62 +6,63 @@
 //! "Compare-and-set"). The key contains the switch's `Core-UUID`, so a restart frees the gate.
 //!
 //! [`Gate`] is one node's side of one connection to the switch. Call [`Gate::handle`] with one
-//! input, then carry out all its effects in order.
+//! input, then carry out all effects in order. Report each command's outcome as a later input, and
+//! pass [`Input::Timer`] at [`Gate::timer_ms`]. The machine does no I/O and reads no clock.
 //!
 //! # Who may take it
 //!
-//! A gate that nobody holds goes to whom rendezvous names, and after [`GATE_PATIENCE_MS`] to
-//! anybody. One that a node holds is left alone while the members say that it lives and reaches the
-//! switch. If they say otherwise (for a while, where it says itself that it does not reach the
-//! switch, or nobody has met it), the challenger **asks over the switch itself**: a question,
-//! addressed to the holder and with a fresh nonce, as an event that everybody at the switch hears.
-//! A holder that answers lives, and is not usurped, whatever the members say: two nodes that reach
-//! the switch but not each other do not duel, and neither do two clusters with one switch.
+//! A free gate goes to the node that rendezvous hashing picks, and after [`GATE_PATIENCE_MS`] to
+//! any node. A holder is left alone while the member list says that it is alive and reaches the
+//! switch. Otherwise the challenger **asks the holder through the switch itself**, with an event
+//! that carries a fresh nonce and that every client of the switch receives. (It waits a while first
+//! if the holder is unknown, or itself reports that it cannot reach the switch.) A holder that
+//! answers keeps the gate, whatever the member list says. So two nodes that reach the switch but
+//! not each other do not fight over it, and neither do two clusters that share a switch.
 //!
-//! Silence proves something only to those who can hear. So the time for the answer begins when the
-//! challenger hears its *own* question come back, and once it is over the gate is read once more
-//! over the same connection: bytes come in order, so an answer that came while the challenger
-//! itself stood still is heard before that reading's result. A result that took longer than an
-//! answer may take proves nothing either, and the question is asked anew.
+//! Silence only proves something if the challenger is receiving events. So the answer timeout
+//! starts when the challenger receives its *own* question, and when it expires the gate is read
+//! again on the same connection. The stream is ordered, so an answer that arrived while the
+//! challenger was frozen is seen before the result of that read. If the read takes longer than the
+//! answer timeout, it proves nothing either, and the question is repeated.
 //!
-//! A node that finds **itself** in the gate, in a tenure that it did not begin over this
-//! connection, is asked by nobody and waits for nobody: it frees exactly that tenure and takes the
-//! gate anew. Its former connection has ended, but may still deliver what was sent over it, and
-//! that means a tenure that is over then. A question is about a node and not about its tenure, for
-//! that it lives is what the answer says; what is freed after silence is the tenure that was seen.
+//! A node that finds **itself** in the gate, with a tenure from another connection, neither asks
+//! nor waits: it frees exactly that tenure and takes the gate again. The old connection may still
+//! deliver commands, but they name a tenure that has ended. A question addresses a node, not a
+//! tenure, because the answer only says that the node is alive. After silence, the challenger frees
+//! the tenure that it read.
 //!
 //! # Who stops, and when
 //!
-//! A holder reads the gate every [`GATE_CHECK_MS`]. What a reading proves holds from the moment
-//! when it was *sent*, for [`GATE_UNREAD_MS`]; after that the node may not command
+//! A holder reads the gate every [`GATE_CHECK_MS`]. A read is valid for [`GATE_UNREAD_MS`] from the
+//! moment it was *sent*. After that the node must not send commands
 //! ([`Gate::may_command_until_ms`]), whether it was cut off, the switch froze, or the node itself
-//! stood still and does not know it yet. Whoever attaches says over the switch that it holds the
-//! gate; another that believes the same of itself reads at once. So a loser stops within a round
-//! trip where all is well, and within [`GATE_UNREAD_MS`] whatever happens. What it had sent before
-//! that, the epoch of each call refuses, and where a call has none yet, the tenure: whoever names
-//! an owner says in which tenure it does so, and the switch's scripts compare that with the gate. A
-//! holder that is refused so ([`Input::Refused`]) reads at once.
+//! was frozen without noticing. A node that attaches announces it through the switch, and any other
+//! node that believes it holds the gate reads it at once. So the previous holder normally stops
+//! within a round trip, and always within [`GATE_UNREAD_MS`].
 //!
-//! If the switch has been slow, a holder that may not command stays attached, for
-//! [`GATE_DETACH_MS`] at most. If the next reading names its tenure, nobody else has held the gate
-//! meanwhile, and it goes on where it stopped.
+//! Commands it has already sent are fenced by each call's epoch or, if a call has none yet, by the
+//! tenure: every appointment of an owner names a tenure, which the switch's scripts compare with
+//! the gate. A holder that is refused this way ([`Input::Refused`]) reads the gate at once.
 //!
-//! # What is believed
+//! If the switch has been slow, a holder whose read has expired stays attached for up to
+//! [`GATE_DETACH_MS`]. If the next read shows its tenure, no other node has held the gate
+//! meanwhile, and it resumes.
 //!
-//! Any client of the switch can make such events, so they are hints to look and no facts:
+//! # Forged events
 //!
-//! - A *notice* that another holds the gate makes the holder read it. It goes on until the reading
-//!   says that it has lost.
-//! - An *answer* delays the challenger by one round: it counts for the one question whose nonce it
-//!   bears, and the next is asked [`GATE_CHECK_MS`] later with another nonce. A late, repeated or
-//!   recorded answer is worth nothing. A holder's own notice, by which one says that it is back,
-//!   counts like an answer to the question that is open. Whoever answers every single question in a
-//!   dead node's name keeps the switch from being taken for as long as it goes on; that number of
-//!   rounds is not bounded, since a bound would usurp a holder that lives behind a long partition,
-//!   and nothing is lost by it: a client that can do this can write the gate itself, or hang up all
-//!   calls. It is logged and counted by the challenger ([`Effect::Believe`]).
-//! - A *question* is answered by who holds the gate and has lately read so; by others it is taken
-//!   for a reason to read.
+//! Any client of the switch can send these events, so they are only hints:
+//!
+//! - A *notice* that another node holds the gate makes the holder read it. The holder keeps working
+//!   until a read shows that it has lost.
+//! - An *answer* delays the challenger by one round. It is valid only for the question with its
+//!   nonce, and the next question follows [`GATE_CHECK_MS`] later with a new one, so late, repeated
+//!   or replayed answers have no effect. A holder's notice that it is back counts as an answer to
+//!   the open question. A client that answers every question in a dead node's name blocks the
+//!   takeover for as long as it does so. There is no limit on rounds: a limit would evict a live
+//!   holder during a long partition, and such a client could write the gate or hang up all calls
+//!   anyway. The challenger logs and counts these answers ([`Effect::Believe`]).
+//! - A *question* is answered by the holder if it has read the gate recently. Otherwise it prompts
+//!   a read.
 
 mod key;
 pub(crate) mod machine;
@@ -87,11 +88,11 @@ pub enum Holder {
     Node(Tenure),
     /// Nobody.
     Nobody,
-    /// Something that is no node.
+    /// A value that is not a node's tenure.
     Stranger,
 }
 
-/// What a node means to do with a switch.
+/// A node's plan for a switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Intent {
     /// Serve it.
@@ -102,54 +103,54 @@ pub enum Intent {
     Stop,
 }
 
-/// What the members say of a node that holds a gate.
+/// The status of a gate's holder, according to the member list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It lives, and does not say that it cannot reach the switch.
+    /// It is alive, and does not report the switch as unreachable.
     Alive,
-    /// It lives, and says that it cannot reach the switch, or has nothing to do with it.
+    /// It is alive, but reports the switch as unreachable or is not configured for it.
     OutOfReach,
-    /// It is no member: one that was not met yet, or of another cluster.
+    /// It is not a known member: not seen yet, or from another cluster.
     Unknown,
     /// It is down.
     Dead,
 }
 
-/// What a gate asks of the cluster whenever it decides.
+/// The view of the cluster that a gate consults for each decision.
 pub trait Cluster {
-    /// What this node means to do.
+    /// This node's plan for the switch.
     fn intent(&self) -> Intent;
-    /// What is known of a node.
+    /// A node's status.
     fn standing(&self, node: NodeId) -> Standing;
-    /// Whether rendezvous names this node, of all that reach the switch and are to stay.
+    /// Whether rendezvous hashing picks this node among those that reach the switch and are not
+    /// leaving.
     fn goes_first(&self) -> bool;
     /// Whether another node could serve the switch.
     fn has_successor(&self) -> bool;
 }
 
-/// What a [`Gate`] is told.
+/// An input to a [`Gate`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// [`Gate::timer_ms`] has come.
     Timer,
-    /// What the [`Cluster`] says may be different.
+    /// The answers of the [`Cluster`] may have changed.
     ClusterChanged,
-    /// What the switch answered to the command that is on its way.
+    /// The switch's reply to the command in flight.
     Reply(Reply),
     /// The command was not sent: too many others wait.
     NotSent,
-    /// Something was heard over the switch.
+    /// A gate message arrived through the switch.
     Heard(GateMessage),
-    /// The switch has refused what this node did as the attached one: it says that another tenure
-    /// holds the gate.
+    /// The switch refused a command from this node because another tenure holds the gate.
     Refused,
-    /// What was to be done as the attached node could not be begun or went wrong.
+    /// The attached node's work could not start, or failed.
     GiveUp,
     /// The connection is lost, or a command was not answered in time.
     ConnectionLost,
 }
 
-/// What the switch answered.
+/// The switch's reply to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// To [`Effect::Read`].
@@ -163,28 +164,29 @@ pub enum Reply {
     Took(bool),
 }
 
-/// What a [`Gate`] asks for. One command is on its way at a time: the first five, each of which is
-/// answered by [`Input::Reply`], [`Input::NotSent`] or [`Input::ConnectionLost`].
+/// An action that the caller must carry out for a [`Gate`]. The first five are commands. Only one
+/// is in flight at a time, and each must be answered with [`Input::Reply`], [`Input::NotSent`] or
+/// [`Input::ConnectionLost`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Read the gate.
     Read,
     /// Send this question over the switch.
     Ask(GateMessage),
-    /// Free the gate, to take it, if it still names this tenure: of a node that has not answered,
-    /// or a former one of this.
+    /// Free the gate before taking it, if it still names this tenure: a silent holder's, or an
+    /// earlier one of this node.
     Free(Tenure),
     /// Take the gate for this tenure if nobody holds it.
     Take(Tenure),
     /// Free the gate, and leave it so, if it still names this tenure of this node.
     Release(Tenure),
-    /// Send this over the switch: an answer, or that this node holds the gate. Nothing depends on
-    /// what comes of it.
+    /// Send an answer, or a notice that this node holds the gate, through the switch. The outcome
+    /// does not matter.
     Say(GateMessage),
     /// A holder that the members believe to be gone has answered, and is left alone.
     Believe(NodeId),
-    /// The gate was taken. From whom, if it was not free: from this node itself where a former
-    /// tenure of it was left.
+    /// The gate was taken. Names the previous holder, if any: this node itself if an earlier tenure
+    /// was left behind.
     Taken(Option<NodeId>),
     /// Begin to serve the switch, in this tenure.
     Attach(Tenure),

@@ -1,21 +1,21 @@
-//! What the gate names: not a node, but one time for which it holds the gate.
+//! The gate's value: one period for which a node holds it.
 
 use std::fmt;
 use std::str::FromStr;
 
 use crate::NodeId;
 
-/// The time for which a node holds the gate, from when it takes it until somebody frees it.
+/// The period from when a node takes the gate until the gate is freed.
 ///
-/// Each try to take the gate has another number. So whatever was sent about one tenure does nothing
-/// to the next one of the same node, however late it arrives: a connection that has broken may
-/// still deliver it when the node has long begun anew. It is written `<node id>.<number>`, the
-/// number as 16 lower-case hexadecimal digits.
+/// Each attempt to take the gate uses a new number, so a command about one tenure cannot affect the
+/// same node's next one. A broken connection may deliver such a command long after the node has
+/// reconnected. The format is `<node id>.<number>`, with the number as 16 lower-case hexadecimal
+/// digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Tenure {
     /// Who holds the gate.
     pub node: NodeId,
-    /// Which of the times that it does.
+    /// Distinguishes the node's tenures.
     pub number: u64,
 }
 
@@ -38,7 +38,7 @@ impl FromStr for Tenure {
         let node = node.parse().map_err(|_| InvalidTenure)?;
         let number = u64::from_str_radix(number, 16).map_err(|_| InvalidTenure)?;
         let tenure = Self { node, number };
-        // Who frees it has to name it byte for byte.
+        // Freeing the gate needs a byte-for-byte match.
         if tenure.to_string() == text { Ok(tenure) } else { Err(InvalidTenure) }
     }
 }

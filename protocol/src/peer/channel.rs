@@ -84,8 +84,8 @@ fn as_text<S: serde::Serializer>(owner: &Option<NodeId>, serializer: S) -> Resul
     }
 }
 
-/// Everything a new owner needs in order to go on with a call. It comes from the switch, by way of
-/// the node that is attached to it.
+/// Everything a new owner needs in order to resume a call. It comes from the switch, by way of the
+/// node that is attached to it.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct CallSnapshot {
     /// The call's A leg, with flow, done and epoch.
@@ -104,8 +104,8 @@ pub struct CallSnapshot {
     /// Where the call comes from, if it belongs to an account.
     #[n(4)]
     pub origin: Option<Box<Origin>>,
-    /// The epoch of the call when the switch saved it, if `sofia recover` has brought it back since
-    /// it last had an owner. How far it had come is as old as that.
+    /// The call's epoch when the switch saved it, if `sofia recover` has restored the call since it
+    /// last had an owner. Its recorded progress is just as old.
     #[n(5)]
     pub saved_epoch: Option<u64>,
 }
@@ -207,7 +207,7 @@ pub enum CallEventKind {
     },
 }
 
-/// What a channel says of a step that it was given (`deploy/freeswitch/scripts/fipple_step.lua`).
+/// A channel's report on a step (`deploy/freeswitch/scripts/fipple_step.lua`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 #[cbor(index_only)]
 pub enum StepResult {
@@ -229,7 +229,7 @@ pub enum StepResult {
 }
 
 impl StepResult {
-    /// The result that the channel's word stands for; none for a word of a newer version.
+    /// Parses the word that the channel reports; none for a word from a newer version.
     pub fn from_word(word: &str) -> Option<Self> {
         let all = [Self::Done, Self::Stale, Self::Duplicate, Self::Gap, Self::Interrupted];
         all.into_iter().find(|result| result.word() == word)

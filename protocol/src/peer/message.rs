@@ -35,7 +35,7 @@ impl StreamKind {
         Self::ALL.into_iter().find(|kind| *kind as u8 == byte)
     }
 
-    /// The longest frame that may stand on it, in bytes.
+    /// The longest frame allowed on this stream, in bytes.
     pub fn frame_max_bytes(self) -> usize {
         match self {
             Self::Control | Self::CallEvents | Self::Documents => PEER_SHORT_FRAME_MAX_BYTES,
@@ -53,13 +53,13 @@ pub enum ControlMessage {
     /// Something to do; an answer with the same id follows.
     #[n(1)]
     Request {
-        /// Chosen by who asks; unique on the connection.
+        /// Chosen by the requester; unique on the connection.
         #[n(0)]
         id: u32,
         /// What to do.
         #[n(1)]
         request: Request,
-        /// The id of the client's request that it is for, which both nodes' logs tell.
+        /// The id of the client request behind it, which both nodes log.
         #[n(2)]
         request_id: Option<String>,
     },
@@ -73,14 +73,14 @@ pub enum ControlMessage {
         #[n(1)]
         response: Response,
     },
-    /// What the node knows of who belongs to the cluster.
+    /// The sender's view of the membership registry.
     #[n(3)]
     Statements {
-        /// The same in two nodes that know the same.
+        /// Equal on two nodes that have the same statements.
         #[n(0)]
         digest: u64,
-        /// Statements, each as its author signed it. Where there are none, the other sends its own
-        /// if its digest is another one.
+        /// Statements, each as its author signed it. If there are none and the digests differ, the
+        /// receiver sends its own.
         #[n(1)]
         statements: Vec<minicbor::bytes::ByteVec>,
         /// What the clock of the node's machine says, in Unix milliseconds.
@@ -91,11 +91,11 @@ pub enum ControlMessage {
     /// up and whenever they change, those of others in answer to [`ControlMessage::Known`].
     #[n(4)]
     Facts(#[n(0)] minicbor::bytes::ByteVec),
-    /// Which facts the sender knows, in a number that is the same where the same are known. To
-    /// another one the answer is [`ControlMessage::Known`].
+    /// A digest of the facts that the sender has. If the receiver's differs, it answers with
+    /// [`ControlMessage::Known`].
     #[n(5)]
     Compare(#[n(0)] u64),
-    /// Which facts the sender knows: the other sends those that it has newer.
+    /// The versions of the facts that the sender has. The receiver sends any that are newer.
     #[n(6)]
     Known(#[n(0)] Vec<FactsAge>),
 }
@@ -114,8 +114,8 @@ pub struct FactsAge {
     pub revision: u64,
 }
 
-/// Which exchange a [`ControlMessage`] belongs to that is not understood as a whole: so whoever
-/// waits can be told.
+/// The exchange that a [`ControlMessage`] belongs to. It can be read even if the rest is not
+/// understood, so that the requester can be notified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exchange {
     /// It asks for something, under this id.
@@ -140,7 +140,7 @@ impl Exchange {
     }
 }
 
-/// Who speaks. The certificate has already proved the node's identity; this is what it cannot tell.
+/// The sender's introduction. The certificate has already proved its identity; this adds the rest.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Hello {
     /// The version of fipple that runs there.
@@ -168,9 +168,9 @@ pub enum Request {
         /// What to do to it.
         #[n(2)]
         command: ChannelCommand,
-        /// Made of the client's [key](super::IdempotencyKey), or else chosen at random by who asks
-        /// first and kept when it asks again: of one id the switch, or where it cannot the node
-        /// attached to it, carries out one command.
+        /// Derived from the client's [key](super::IdempotencyKey), or else chosen at random by the
+        /// first requester and reused on retries. The switch runs one command per id; if it cannot
+        /// check that, the attached node does.
         #[n(3)]
         id: u64,
     },
@@ -239,8 +239,8 @@ pub enum Request {
         /// The call to start.
         #[n(1)]
         originate: OriginateCommand,
-        /// The uuid that its A leg is to have, which its key says: if there is such a channel
-        /// already, or was as far as the node remembers, nothing is started. None for a new one.
+        /// The uuid for the A leg, derived from the idempotency key. Nothing is started if such a
+        /// channel exists or the node remembers one. None for a fresh uuid.
         #[n(2)]
         uuid: Option<String>,
     },
@@ -261,15 +261,15 @@ pub enum Request {
         #[n(1)]
         limit: u32,
     },
-    /// From the node that is attached to the call's switch: you own this call now. Asked again, it
-    /// tells how the call stands.
+    /// From the node that is attached to the call's switch: you own this call now. If repeated, it
+    /// updates the call's state.
     #[n(8)]
     Appoint {
         /// The call as the switch knows it.
         #[n(0)]
         snapshot: CallSnapshot,
     },
-    /// To the attached node, from an owner that lost events: tell me again how this call stands.
+    /// To the attached node, from an owner that lost events: resend this call's state.
     #[n(9)]
     Snapshot {
         /// The switch.
@@ -433,13 +433,12 @@ pub enum Refusal {
         /// As in [`Request::CommandCall`].
         #[n(0)]
         id: u64,
-        /// Of a call that was started: the uuid of the channel, if it is another one than the key
-        /// stands for.
+        /// For an originate: the channel's uuid, if it differs from the one derived from the key.
         #[n(1)]
         started: Option<String>,
     },
-    /// The node that was asked, or the one that asks, runs an older version, which does not know
-    /// such a thing: nothing is known to have been done.
+    /// One of the two nodes runs an older version that does not know this message. Nothing is known
+    /// to have been done.
     #[n(12)]
     #[error("fipple {release} does not support this request")]
     NotUnderstood {
@@ -464,7 +463,7 @@ fn not_owner(owner: &Option<NodeId>) -> String {
     }
 }
 
-/// `(any)` is what a node names that was to choose a switch.
+/// A node that was asked to choose a switch reports the name `(any)`.
 fn unavailable(switch: &str) -> String {
     match switch {
         "(any)" => "no switch is available".to_owned(),

@@ -1,4 +1,4 @@
-//! The datagrams by which two nodes speak that do not reach each other.
+//! Datagrams between two nodes that cannot reach each other directly.
 
 use minicbor::{Decode, Encode};
 
@@ -7,7 +7,7 @@ use crate::NodeId;
 /// A packet between two nodes, or a half of one, on its way through a third that both reach. A
 /// datagram's first byte is [`Relayed::TAG`]; CBOR follows.
 ///
-/// What is in it is QUIC between the two: whoever carries it can neither read nor change it.
+/// The payload is end-to-end QUIC, so the relay can neither read nor change it.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Relayed<'a> {
     /// Who sends it.
@@ -28,7 +28,8 @@ pub struct Relayed<'a> {
     pub bytes: &'a [u8],
 }
 
-/// What of a packet a datagram carries: a full packet of QUIC does not fit into a datagram of QUIC.
+/// The part of a packet that a datagram carries. A full QUIC packet does not fit into a QUIC
+/// datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Part {

@@ -23,7 +23,7 @@ pub struct TraceEntry {
     /// `command`, `event`, `gate`, `lease`. Further ones may come.
     #[n(3)]
     pub kind: String,
-    /// What happened, for people. Nodes stand in it by their ids.
+    /// A description for people. Nodes appear in it by id.
     #[n(4)]
     pub text: String,
 }

@@ -1,6 +1,6 @@
-//! Controllers that die, stand still and come back, raced over thousands of seeds against one call
-//! whose channel checks its steps: whatever happens, each step runs once, in order, and the flow
-//! comes to its end.
+//! Controllers that die, freeze and come back, raced over thousands of seeds against one call whose
+//! channel checks its steps: whatever happens, each step runs once, in order, and the flow comes to
+//! its end.
 //!
 //! The machine is the real one ([`fipple_protocol::call::CallMachine`]). The switch is a model of
 //! the channel's own thread and of the deployed step script, cut into the moments between which

@@ -1,4 +1,4 @@
-//! Nodes, what is on its way between them and the switch, and what goes wrong.
+//! Nodes, the messages between them and the switch, and faults.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use fipple_protocol::peer::{CallEvent, CallEventKind, CallSnapshot, ChannelInfo,
 use crate::chance::Chance;
 use crate::switch::{Channel, Thread, Verdict};
 
-/// What is done wrong on purpose.
+/// A deliberately planted bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mistake {
     None,
@@ -61,7 +61,7 @@ enum Due {
     Wake { node: usize },
     /// A node dies and forgets everything.
     Die { node: usize },
-    /// A node stands still for so long.
+    /// A node is frozen for this long.
     Pause { node: usize, for_ms: u64 },
 }
 
@@ -142,7 +142,7 @@ impl Race {
             };
             self.plan(at_ms, fault);
         }
-        // Somebody looks after the call in the end, whoever has died.
+        // Some node takes over the call in the end, regardless of which have died.
         self.plan(DISTURBED_MS + 8_000, Due::TakeOver { attached: 0 });
     }
 
@@ -181,7 +181,7 @@ impl Race {
         if begun.iter().zip(1..).any(|((step, _), expected)| *step != expected) {
             return Err(format!("the steps that began are {begun:?}"));
         }
-        // What an earlier owner has queued ends with the epoch, but for what its successor saw
+        // The new epoch stops steps queued by an earlier owner, except one that its successor saw
         // running.
         for Look { snapshot, running, begun: before } in &self.looks {
             let epoch = snapshot.channel.epoch;
@@ -195,8 +195,7 @@ impl Race {
     }
 
     fn happen(&mut self, due: Due) {
-        // Who stands still does what it was about to do when it goes on: nothing tells it that it
-        // is late.
+        // A frozen node resumes exactly where it was, unaware of the delay.
         if let Some(node) = acts(&due)
             && self.nodes[node].paused_until_ms > self.now_ms
         {
@@ -361,7 +360,7 @@ impl Race {
         // Those of its messages that have left arrive, and those that have not never will.
         self.due.retain(|_, due| acts(due) != Some(node) || matches!(due, Due::TakeOver { .. }));
         if self.attached == node || self.channel.owner == node {
-            // Somebody notices.
+            // Another node notices.
             let attached = self.chance.below(NODES as u64) as usize;
             let in_ms = 1_000 + self.chance.below(2_000);
             self.plan(in_ms, Due::TakeOver { attached });
@@ -389,7 +388,7 @@ impl Race {
             Some(CallEffect::RunStep { epoch, step, .. }) => {
                 self.send(owner, attached, Due::Relay { owner, attached, epoch, step });
             }
-            // Whoever takes an adopted step's end for certain does not ask after it.
+            // An owner that assumes an adopted step will finish never polls it.
             Some(CallEffect::AskSnapshot) if self.mistake == Mistake::AdoptionFinal => {}
             Some(CallEffect::AskSnapshot) => self.send(owner, NODES, Due::Ask { owner }),
             Some(CallEffect::Forget) => self.nodes[owner].machine = None,

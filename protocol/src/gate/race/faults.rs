@@ -1,4 +1,4 @@
-//! What befalls the nodes and the switch.
+//! Faults injected into the nodes and the switch.
 
 use super::world::{Event, REPLY_TIMEOUT_MS, World};
 use crate::gate::machine::GATE_CHECK_MS;
@@ -13,7 +13,7 @@ const RESENT_MAX_MS: u64 = 4_000;
 pub(super) enum Kind {
     /// A node dies, and is started again under the same id after a while.
     Kill,
-    /// A node stands still for a while.
+    /// A node is frozen for a while.
     Still,
     /// Two nodes do not reach each other for a while.
     CutNodes,
@@ -23,14 +23,14 @@ pub(super) enum Kind {
     DropConnection,
     /// A node leaves, then stops.
     Leave,
-    /// A node cannot do what an attached node has to.
+    /// A node fails at the attached node's work.
     GiveUp,
-    /// The same while it does not reach the switch, which hears of it when the node has long begun
-    /// anew.
+    /// The same while cut off from the switch, which gets the node's commands long after it has
+    /// reconnected.
     GiveUpUnheard,
-    /// The switch is started anew, with another `Core-UUID`.
+    /// The switch restarts, with a new `Core-UUID`.
     RestartSwitch,
-    /// A client of the switch makes events that say what is not so.
+    /// A client of the switch forges events.
     Forge,
 }
 
@@ -218,7 +218,7 @@ impl World {
         }
         self.nodes[index].well_since_ms = self.now_ms;
         let present = self.nodes[index].gate.as_ref().map(|_| self.nodes[index].wire);
-        // What former connections still had to say comes whenever TCP sends it again.
+        // Data from old connections arrives whenever TCP retransmits it.
         let resent_ms = self.now_ms + self.draw(RESENT_MAX_MS);
         for event in std::mem::take(&mut self.nodes[index].stuck) {
             let is_former = matches!(event, Event::AtSwitch(wire, _) if Some(wire) != present);
@@ -226,7 +226,7 @@ impl World {
         }
     }
 
-    /// What waited for the node comes in its order; its own timers may come before.
+    /// Queued inputs arrive in order; the node's own timers may fire first.
     fn wake(&mut self, index: usize) {
         if !std::mem::replace(&mut self.nodes[index].still, false) {
             return;

@@ -1,15 +1,14 @@
 //! Gates of two to five nodes race for one switch, with every delay and fault drawn from a seed.
 //!
 //! [`world`] is a [`switch`] with a hash and events, and [`nodes`] that carry out what their
-//! [`Gate`](super::Gate)s ask for; [`faults`] is what befalls them. What must hold is checked after
-//! everything that happens:
+//! [`Gate`](super::Gate)s ask for; [`faults`] disturbs them. These invariants are checked after
+//! every event:
 //!
 //! 1. a node that the switch does not name may command it for [`GATE_UNREAD_MS`] more at most, and
 //!    not at all once a reading has told it;
 //! 2. a holder whose answer has reached the challenger is not usurped, nor is one that has been
 //!    well for long enough to answer;
-//! 3. a node that holds the gate does not lose it by what an earlier connection of its own still
-//!    delivers;
+//! 3. a holder does not lose the gate to late commands from its own earlier connection;
 //! 4. once everything is healed one node is attached, the one that the switch names, and stays.
 
 mod faults;
@@ -27,7 +26,7 @@ const FAULTS_MS: u64 = 14_000;
 const SETTLED_MS: u64 = 2 * GATE_PATIENCE_MS + 2 * GATE_CHECK_MS + 4 * GATE_ANSWER_MS;
 const STAYS_MS: u64 = 6_000;
 
-/// Lets everything happen that the seed draws of these kinds.
+/// Runs one seed with faults of these kinds.
 fn race(seed: u64, kinds: &[Kind], mistake: Mistake) -> Result<Tally, String> {
     let mut world = World::new(seed, Setup { mistake, ..Setup::default() });
     world.plan_faults(kinds, FAULTS_MS);
@@ -43,7 +42,7 @@ fn race(seed: u64, kinds: &[Kind], mistake: Mistake) -> Result<Tally, String> {
     world.is_settled().map(|()| world.tally)
 }
 
-/// Races with all of these seeds; what happened in them, each together.
+/// Runs all these seeds and sums their tallies.
 fn race_all(seeds: std::ops::Range<u64>, kinds: &[Kind]) -> Tally {
     let mut sum = Tally::default();
     for seed in seeds {
@@ -101,11 +100,11 @@ fn a_dead_holders_gate_is_taken_in_time() {
         if second_is_still {
             world.stand_still(world.first_of_the_living(), 60_000);
         }
-        // What the members take to notice, the question, and five commands there and back.
+        // Failure detection, the question, and five command round trips.
         let mut limit_ms = world.notice_max_ms() + GATE_ANSWER_MS + 10 * world.delay_max_ms();
         if second_is_still {
-            // Nobody counts on those that stand still once the members have noticed; until then the
-            // others are patient.
+            // Frozen nodes are skipped once the members notice; until then the others wait for
+            // them.
             limit_ms += GATE_PATIENCE_MS + GATE_CHECK_MS;
         }
         let others = world.count() - if second_is_still { 2 } else { 1 };

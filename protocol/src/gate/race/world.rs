@@ -14,12 +14,12 @@ pub(super) const NODES_MAX: usize = 5;
 /// node's own limits say.
 pub(super) const REPLY_TIMEOUT_MS: u64 = 5_000;
 
-/// What a node does wrong.
+/// A bug planted in a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Mistake {
     #[default]
     None,
-    /// It takes its question for asked without asking.
+    /// It treats its question as sent without sending it.
     AsksNobody,
     /// It does not hear answers.
     IgnoresAnswers,
@@ -101,15 +101,15 @@ pub(super) struct Node {
     pub(super) wire: usize,
     /// When the command that is on its way was sent.
     pub(super) sent_at_ms: Option<u64>,
-    /// What waits for a node that stands still.
+    /// Inputs queued while the node is frozen.
     pub(super) inbox: VecDeque<(usize, Input)>,
-    /// What a cut keeps from this node or from the switch.
+    /// Traffic that a cut holds back from this node or from the switch.
     pub(super) stuck: VecDeque<Event>,
     pub(super) queued_timer_ms: Option<u64>,
     pub(super) views: [Standing; NODES_MAX],
     /// The tenure in which it was last told to attach.
     pub(super) tenure: Option<Tenure>,
-    /// Since when it has been attached, moving and connected.
+    /// Since when it has been attached, running and connected.
     pub(super) well_since_ms: u64,
     pub(super) question: Option<GateMessage>,
     pub(super) answer: Option<GateMessage>,
