@@ -1,4 +1,4 @@
-//! What one write has done to one document, signed by the node where it was made.
+//! One write's effect on one document, signed by the node that made it.
 
 use std::fmt;
 use std::num::ParseIntError;
@@ -35,7 +35,7 @@ pub trait Signer {
     fn sign(&self, bytes: &[u8]) -> [u8; 64];
 }
 
-/// What a change says of its origin, for a [`Verifier`] to check.
+/// A change's claimed origin, for a [`Verifier`] to check.
 #[derive(Clone, Copy, Debug)]
 pub struct Authorship<'a> {
     /// The node that is said to have written it.
@@ -62,17 +62,17 @@ pub trait Verifier {
     /// [`Error::AuthorUnknown`], [`Error::AuthorNotPermitted`] or [`Error::SignatureInvalid`].
     fn verify(&self, authorship: &Authorship<'_>) -> Result<(), Error>;
 
-    /// Whether a database is kept by this node and by the one that it exchanges messages with. Both
-    /// say the same.
+    /// Whether both this node and the peer keep a database. Both sides give the same answer.
     fn shares(&self, database: &str) -> bool;
 
-    /// What the node that messages are exchanged with keeps of a database of which this one keeps
-    /// all; none if that is all too.
+    /// The part that the peer keeps of a database that this node keeps in full; none if the peer
+    /// keeps it all.
     fn theirs(&self, _database: &str) -> Option<&Part> {
         None
     }
 
-    /// What this node keeps of a database of which the other keeps all; none if that is all too.
+    /// The part that this node keeps of a database that the peer keeps in full; none if this node
+    /// keeps it all.
     fn ours(&self, _database: &str) -> Option<&Part> {
         None
     }
@@ -83,8 +83,8 @@ pub trait Verifier {
         false
     }
 
-    /// Whether the node that messages are exchanged with is believed when it says that every member
-    /// has heard of a deletion, so that it can be forgotten here too.
+    /// Whether to trust the peer's claim that every member has seen a deletion, so that it can be
+    /// forgotten here too.
     fn believes(&self) -> bool {
         true
     }
@@ -127,8 +127,8 @@ impl FromStr for ChangeId {
     }
 }
 
-/// A change as its author signed it. Relays and stores keep it in this form, byte for byte, so that
-/// whoever receives it can check the author, not the one who passed it on.
+/// A change as its author signed it. Relays and stores keep it byte for byte, so that a receiver
+/// can verify the author and need not trust the forwarder.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct SignedChange {
     #[n(0)]
@@ -160,8 +160,8 @@ pub(crate) struct Body<'a> {
     pub(crate) operations: Operations,
 }
 
-/// A change that can be read. What it does stays in the bytes that were signed, and is read there
-/// each time: a document is made of few changes, and copies of all their fields would cost more.
+/// A validated change. Its operations are decoded from the signed bytes on each use: a document has
+/// few changes, and copying all their fields would cost more.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Change {
     pub(crate) signed: SignedChange,
@@ -181,7 +181,7 @@ impl SignedChange {
         self.author
     }
 
-    /// What tells it from all others.
+    /// The change's unique id.
     pub fn id(&self) -> ChangeId {
         let mut id = [0; 16];
         id.copy_from_slice(&self.signature[..16]);
@@ -193,8 +193,7 @@ impl SignedChange {
         self.place().map(|(database, _)| database)
     }
 
-    /// The database and the document that it changes; none if that cannot be read, or names nothing
-    /// that there may be.
+    /// The database and the document that it changes; none if they are unreadable or invalid.
     pub fn place(&self) -> Option<(&str, &str)> {
         let mut decoder = Decoder::new(&self.body);
         decoder.array().ok()?;
@@ -211,7 +210,7 @@ impl SignedChange {
         [SIGNATURE_DOMAIN, &[self.version], &self.body].concat()
     }
 
-    /// Reads what it says, within bounds. Whether its author said so is for [`Change::verified`].
+    /// Parses the change, within limits. [`Change::verified`] checks the signature.
     pub(crate) fn read(self) -> Result<Change, Error> {
         if self.version > VERSION {
             return Err(self.invalid(format!("format {} is newer than {VERSION}", self.version)));
@@ -299,13 +298,13 @@ impl Change {
         document_id(database, document)
     }
 
-    /// Of two changes the later one wins. That is the one whose author knew the other; where
-    /// neither did, all nodes agree on one.
+    /// The order of changes: the later one wins. A change is later than those its author knew; all
+    /// nodes order concurrent changes the same way.
     pub(crate) fn rank(&self) -> (u64, NodeId, ChangeId) {
         (self.counter, self.signed.author, self.id())
     }
 
-    /// What it did, as far as it wrote something: where, and whether as a whole value.
+    /// The paths it wrote, each with whether it wrote a whole value.
     pub(crate) fn written(&self) -> impl Iterator<Item = (Path<'_>, bool)> {
         self.operations().filter_map(|operation| match operation {
             Operation::Put { path, .. } => Some((path, true)),
@@ -345,8 +344,8 @@ pub(crate) fn is_name(name: &str) -> bool {
     !name.is_empty() && name.len() <= MAX_NAME_BYTES && !name.contains(char::is_control)
 }
 
-/// The beginning of a name of unknown length, for an error. What could begin a new line in a log,
-/// or command a terminal, is replaced.
+/// Truncates a name for an error message, and replaces characters that could break a log line or
+/// control a terminal.
 pub(crate) fn shorten(name: &str) -> String {
     let visible = |c: char| if c.is_control() { char::REPLACEMENT_CHARACTER } else { c };
     name.chars().take(MAX_NAME_BYTES).map(visible).collect()

@@ -1,13 +1,11 @@
-//! A document: the changes to it that still count, and what they make of it.
+//! A document: the changes that are still in effect, and the value they produce.
 //!
-//! Each value of a document is a register, and of several changes to it the last one wins
-//! ([`Change::rank`]). So a change counts as long as one thing that it did has not been done anew
-//! since; then it is dropped, on each node by itself, and a document stays as small as its fields
-//! however often it is edited. Whoever has the same changes in any order, with or without those
-//! that count no more, sees the same document.
+//! Each value in a document is a last-writer-wins register ([`Change::rank`]). A change counts
+//! until all of its operations have been overwritten. Then each node drops it independently, so a
+//! document stays as small as its fields however often it is edited. Nodes with the same changes
+//! see the same document, in any order and with or without the overwritten ones.
 //!
-//! A delete names the changes that it has seen. The document lives on, whole, if there is one that
-//! it has not.
+//! A delete lists the changes it has seen. If it missed one, the whole document survives.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -25,7 +23,7 @@ use crate::{Error, Schema, Verifier};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Document {
     changes: Vec<Change>,
-    /// What the store has merged lately.
+    /// The store's cache of recent merges.
     memory: Arc<Memory>,
 }
 
@@ -103,13 +101,11 @@ impl Document {
         new
     }
 
-    /// Takes changes that it does not have. Those that count no more are returned, be they new or
-    /// old.
+    /// Adds changes that the document lacks. Returns those, new or old, that are now overwritten.
     pub(crate) fn merge(&mut self, changes: Vec<Change>) -> Vec<Change> {
         self.changes.extend(changes);
         if self.changes.len() == 1 {
-            // There is nothing that could have been done anew. So it is with most documents that
-            // are fetched.
+            // Nothing can have been overwritten. This is the case for most fetched documents.
             return Vec::new();
         }
         self.changes.sort_by_key(Change::rank);
@@ -155,8 +151,8 @@ impl Document {
         self.changes.iter().any(|change| change.deletes().is_none() && !is_gone(change.id()))
     }
 
-    /// Drops the changes that only remove what is gone by now, and all if the document is deleted:
-    /// there is nothing left for them to do once every member has them. They are returned.
+    /// Drops and returns the changes that only remove values which are already gone, or all changes
+    /// if the document is deleted. They are not needed once every member has them.
     pub(crate) fn forget(&mut self) -> Vec<ChangeId> {
         let mut needed = BTreeSet::new();
         if self.is_live() && self.is_merging() {
@@ -167,7 +163,7 @@ impl Document {
             self.tree().collect_holding(&mut needed);
             let mut written = Written::default();
             for (place, change) in self.changes.iter().enumerate() {
-                // What an older change wrote would be back without what removed it.
+                // Dropping the removal would bring back an older change's value.
                 if needed.contains(&place) || change.removed().any(|path| written.is_at(&path)) {
                     needed.insert(place);
                     written.add(change);
@@ -260,7 +256,7 @@ impl<'a> Written<'a> {
         }
     }
 
-    /// Whether something may stand at this place, or below.
+    /// Whether a value may exist at or below this path.
     fn is_at(&self, path: &[&'a str]) -> bool {
         let below = self.all.range::<[&str], _>((Bound::Included(path), Bound::Unbounded)).next();
         below.is_some_and(|first| first.starts_with(path))
@@ -271,9 +267,9 @@ impl<'a> Written<'a> {
 /// A value of a document, with the places of the changes that made it.
 #[derive(Default)]
 pub(crate) struct Node<'a> {
-    /// What was put here last; nothing if it was removed.
+    /// The last value put here; none if it was removed.
     value: Option<(usize, Option<&'a str>)>,
-    /// What has been said since then of what stands below.
+    /// The kind of container declared here since then.
     shape: Option<(usize, Shape)>,
     children: BTreeMap<&'a str, Node<'a>>,
 }
@@ -285,7 +281,7 @@ enum Shape {
 }
 
 impl<'a> Node<'a> {
-    /// Does what a change did that comes after all that were taken before.
+    /// Applies an operation of a change that ranks after all those applied so far.
     fn take(&mut self, place: usize, operation: Operation<'a>) {
         match operation {
             Operation::Put { path, json } => self.replace(&path, (place, Some(json))),
@@ -304,8 +300,8 @@ impl<'a> Node<'a> {
         path.iter().fold(self, |node, name| node.children.entry(name).or_default())
     }
 
-    /// The places of all changes that have done something here or below that has not been done
-    /// anew.
+    /// Collects the indexes of all changes with an operation here or below that has not been
+    /// overwritten.
     fn collect_places(&self, places: &mut BTreeSet<usize>) {
         places.extend(self.value.map(|(place, _)| place));
         places.extend(self.shape.map(|(place, _)| place));
@@ -319,8 +315,7 @@ impl<'a> Node<'a> {
         self.children.values().for_each(|child| child.collect_holding(places));
     }
 
-    /// The JSON of it; none if there is nothing. `under` is what a value put further up says of
-    /// this place.
+    /// The node as JSON; none if it is empty. `under` is this path's part of a value put higher up.
     fn read(&self, under: Option<&Value>) -> Option<Value> {
         if self.is_set() {
             return Some(Value::Array(
@@ -371,18 +366,18 @@ impl<'a> Node<'a> {
         self.shape.is_some_and(|(_, shape)| shape == Shape::Set)
     }
 
-    /// What stands under a name.
+    /// The child with this name.
     pub(crate) fn child(&self, name: &str) -> Option<&Self> {
         self.children.get(name)
     }
 }
 
-/// What a change put there is JSON, or its author had a bug: then it is null on all nodes alike.
+/// Invalid JSON means that the author had a bug; it reads as null on all nodes.
 fn parse(json: &str) -> Value {
     serde_json::from_str(json).unwrap_or(Value::Null)
 }
 
-/// Where an element stands in its set: a number, of which there is always another between two.
+/// An element's position in its set: a number, so that another fits between any two.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position(pub(crate) f64);
 

@@ -1,4 +1,4 @@
-//! From what somebody wants of a document to what has to be done to it.
+//! Turns a requested edit into operations on the document.
 
 use std::collections::BTreeSet;
 
@@ -90,9 +90,8 @@ fn check_value(value: &Value, depth: usize) -> Result<(), &'static str> {
     }
 }
 
-/// What has to be done to a document so that it has the fields `target`, and no more than that. One
-/// that is `new` may stand on what is left of another, which was deleted: others have forgotten it,
-/// so that all has to be written that is to be there.
+/// The minimal operations that give a document the fields `target`. A `new` document may sit on the
+/// remains of a deleted one that other nodes have forgotten, so all its fields are written.
 pub(crate) fn operations(
     document: &Node<'_>,
     target: &Map<String, Value>,
@@ -118,7 +117,7 @@ pub(crate) fn operations(
     writer.operations
 }
 
-/// Writes all fields anew, each as one value, so that nothing counts that was done before.
+/// Rewrites every field as a single value, which supersedes all earlier changes.
 pub(crate) fn rewrite(document: &Node<'_>, target: &Map<String, Value>, new: bool) -> Operations {
     let mut writer = Writer::begin(new);
     writer.remove_others(&document.fields(), target);
@@ -238,6 +237,6 @@ fn positions(old: Vec<Option<f64>>) -> Vec<f64> {
     if positions.is_sorted_by(|one, next| one < next) {
         return positions;
     }
-    // Between two that were halved some fifty times there is no number any more.
+    // After some fifty halvings, no number is left between two neighbours.
     (0..positions.len()).map(|place| place as f64).collect()
 }

@@ -6,8 +6,8 @@ use std::str::FromStr;
 use serde_json::{Map, Value};
 use xxhash_rust::xxh3::xxh3_128;
 
-/// Stands for the fields of a document: equal where they are, on all nodes; 0 where there is no
-/// document. It is for comparing, and has no order.
+/// A hash of a document's fields: equal on all nodes if the fields are equal, and 0 if there is no
+/// document. Revisions are not ordered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Revision(pub(crate) u128);
 
@@ -43,7 +43,7 @@ impl Entry {
         Self { document: document.to_owned(), revision: Revision(xxh3_128(json.as_bytes())), json }
     }
 
-    /// The fields, read anew each time.
+    /// The fields, parsed on each call.
     pub fn fields(&self) -> Map<String, Value> {
         serde_json::from_str(&self.json).unwrap_or_default()
     }

@@ -96,7 +96,7 @@ pub enum Error {
         document: String,
     },
 
-    /// The document is not in the state any more that the writer expected.
+    /// The document has changed since the revision that the writer expected.
     #[error(
         "document {document} in database {database} has changed since you read it: it is now at \
          revision {revision}"
@@ -110,7 +110,7 @@ pub enum Error {
         revision: Revision,
     },
 
-    /// A value that may stand in one document only stands in another.
+    /// Another document already has a value that must be unique.
     #[error("the {index} {value:?} already belongs to document {document} in database {database}")]
     Taken {
         /// The name of the index by which the value is unique.

@@ -12,8 +12,8 @@ pub const MAX_DOCUMENT_BYTES: usize = 256 * 1024;
 /// a 256 KB stack.
 pub const MAX_DEPTH: usize = 32;
 
-/// Largest body of a change, in bytes: one that writes [`MAX_DOCUMENT_BYTES`] anew names the path
-/// of each field.
+/// Largest body of a change, in bytes. A change that rewrites [`MAX_DOCUMENT_BYTES`] also names the
+/// path of each field.
 pub const MAX_CHANGE_BYTES: usize = 768 * 1024;
 
 /// Most operations in one change, and most changes that a delete may have seen: more fields than
@@ -25,9 +25,8 @@ pub const MAX_OPERATIONS: usize = 16 * 1024;
 pub(crate) const NAMED_CHANGES: usize =
     if cfg!(any(test, feature = "planted")) { 400 } else { MAX_OPERATIONS };
 
-/// Most automerge changes that one change brings. It takes several to begin a history anew: one for
-/// each time at which a value that must be unique was written, and neighbouring times are put
-/// together.
+/// Most automerge changes in one change. Starting a new generation takes several: one for each time
+/// at which a unique value was written, with neighbouring times combined.
 pub const MAX_MERGES: usize = 32;
 
 /// Changes of one document that are tried one by one, if automerge does not take all that have come
@@ -38,33 +37,32 @@ pub const MAX_TRIALS: usize = 64;
 /// honest database comes near.
 pub const MAX_COUNTER: u64 = 1 << 53;
 
-/// By how much the counter of one change may raise that of its database: years of writes that were
-/// missed. Whoever wants to use a database up, so that nobody writes in it any more, has to have
-/// two million changes taken.
+/// How far one change may raise its database's counter: years of missed writes. An attacker would
+/// need two million accepted changes to exhaust the counter and block all writes.
 pub const MAX_COUNTER_STEP: u64 = 1 << 32;
 
-/// How often a second the counter goes on from which an empty store begins: more than is written in
-/// one database on average.
+/// How much the starting counter of an empty store grows per second: more than the average write
+/// rate of a database.
 pub const COUNTED_A_SECOND: u64 = 16;
 
-/// Bytes of a document's changes beyond which the next write writes all of its fields anew, so that
-/// those before count no more: changes that are large for one field's sake may count for another's.
-/// Documents of up to 100 KB never come near.
+/// Size of a document's changes, in bytes, above which the next write rewrites all fields and so
+/// supersedes them. Otherwise one small field could keep a large change alive. Documents of up to
+/// 100 KB never come near.
 pub const REWRITE_BYTES: usize = 512 * 1024;
 
-/// Bytes of the changes that automerge merges beyond which the history of a document begins anew,
-/// as soon as every member has all of it: some 200 edits, which take a few milliseconds to merge.
+/// Size of a document's automerge changes, in bytes, above which it starts a new generation once
+/// every member has them all: some 200 edits, which take a few milliseconds to merge.
 pub const GENERATION_BYTES: usize = 64 * 1024;
 
-/// Largest encoded synchronisation message, in bytes: the largest change with what stands around
-/// it, and in 1 MiB with what carries the message.
+/// Largest encoded synchronisation message, in bytes. It holds the largest change with its
+/// envelope, and fits in 1 MiB with the transport's framing.
 pub const MAX_MESSAGE_BYTES: usize = 1023 * 1024;
 
 const _: () = assert!(MAX_CHANGE_BYTES + 4 * MAX_NAME_BYTES < MAX_MESSAGE_BYTES);
 
-/// Bytes of changes that this node asks for at a time. It commits them at once, and the fewer the
-/// commits, the sooner it has caught up: with 256 KB it takes a fifth longer. What a router needs
-/// for a page stays its own afterwards: 2 MB more with the large ones.
+/// Bytes of changes that this node requests at a time. Each page is one commit, and fewer commits
+/// catch up faster: 256 KB pages take a fifth longer. A router keeps the memory that a page needed:
+/// 2 MB more with large pages.
 pub const CHANGES_BYTES: usize =
     if cfg!(target_pointer_width = "64") { MAX_CHANGE_BYTES } else { 64 * 1024 };
 
@@ -72,9 +70,9 @@ pub const CHANGES_BYTES: usize =
 /// single change may be larger and then travels alone.
 pub const PAGE_BYTES: usize = 256 * 1024;
 
-/// Bytes of names and digests after which a page of them ends when the last page of changes was
-/// full: what is listed comes again with each page, and this is about as many documents as one
-/// holds changes of, 32 KB for the large ones.
+/// Bytes of names and digests per page when the last page of changes was full. The list is resent
+/// with each page, so it covers about as many documents as one page of changes: 32 KB for large
+/// pages.
 pub const LISTED_BYTES: usize = CHANGES_BYTES / 24;
 
 /// Most changes or documents in one page: of the smallest there are, about [`PAGE_BYTES`].
@@ -98,13 +96,13 @@ pub const MAX_READ_BYTES: usize = 4 * 1024 * 1024;
 /// was before. With the rest of a document of 1 KB they stay within 64 KB on disk.
 pub const HISTORY_CHANGES: u64 = 16;
 
-/// How long it is remembered what was forgotten, in milliseconds: a week, in which whoever reads
-/// the feed of changes comes by, and in which nobody brings a deleted document back by setting a
-/// disk back to an earlier state.
+/// How long a record of forgotten changes is kept, in milliseconds. For this week, readers of the
+/// change feed can catch up, and a disk restored to an earlier state cannot resurrect a deleted
+/// document.
 pub const FORGOTTEN_MS: u64 = 7 * 86_400_000;
 
-/// Changes of one document that are remembered so once every member has forgotten them too: some 4
-/// KB.
+/// Most change ids per document kept in that record once every member has forgotten them too: some
+/// 4 KB.
 pub const FORGOTTEN_CHANGES: usize = 256;
 
 /// Documents of which this store remembers whether they belong to the parts of databases that other
@@ -112,16 +110,16 @@ pub const FORGOTTEN_CHANGES: usize = 256;
 /// a member.
 pub const KNOWN_IN_PARTS: usize = 200_000;
 
-/// Bytes of names after which a store tells no more of the documents that another one can drop, and
-/// goes on the next time.
+/// Most bytes of names in one list of documents that the peer can drop. The rest follows in the
+/// next exchange.
 pub const ELSEWHERE_BYTES: usize = 32 * 1024;
 
 /// Changes that may wait to be announced, at some 400 bytes each. On a server that is 400 MB, and
 /// more than a busy cluster changes in a day; nodes that have little disk write little.
 pub const MAX_OUTGOING: u64 = if cfg!(target_pointer_width = "64") { 1_000_000 } else { 20_000 };
 
-/// How many of the oldest are dropped at a time when there are more: whoever is told of it is not
-/// told with each write.
+/// How many of the oldest are dropped at once on overflow, so that the announcer is not notified on
+/// every write.
 pub const OUTGOING_DROPPED: u64 = 1_000;
 
 /// Memory for cached pages of the store, of which redb may take twice as much. Its own choice of 1
@@ -136,6 +134,6 @@ pub const CACHE_BYTES: usize =
 pub const CACHED_JSON_BYTES: usize =
     if cfg!(target_pointer_width = "64") { 256 } else { 8 } * 1024 * 1024;
 
-/// Memory for what a disk that takes no writes is believed to hold, in bytes: what opening a store
-/// writes, many times over.
+/// Memory for writes that a read-only or full disk only appears to accept, in bytes: many times
+/// what opening a store writes.
 pub const OVERLAY_BYTES: usize = 16 * 1024 * 1024;

@@ -1,5 +1,4 @@
-//! What a store does for its own health: forgetting what is of no use any more, and mending what
-//! the disk has damaged.
+//! Store maintenance: discarding obsolete data, and repairing disk damage.
 
 use std::collections::BTreeSet;
 use std::ops::{Bound, Range};
@@ -44,7 +43,7 @@ impl Store {
         })
     }
 
-    /// The last sequence of a database that [`Store::forget`] was told every member has.
+    /// The last sequence of a database passed to [`Store::forget`] as acknowledged by every member.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
@@ -52,13 +51,13 @@ impl Store {
         Ok(self.read(|tables| tables.database(database))?.forgotten)
     }
 
-    /// Forgets deleted documents and removed fields, as far as every member has heard of them:
-    /// until then they have to be kept, lest somebody who was away brings back what was deleted.
+    /// Forgets deleted documents and removed fields that every member has heard of. Until then they
+    /// must be kept, or a node that was offline could bring them back.
     ///
-    /// `acknowledged` is a sequence of the database up to which each member that keeps it has
-    /// everything; for this [`Received::in_step`](crate::Received::in_step) is to be remembered for
-    /// each, and forgotten when a store was mended. Whether there is more to do is returned. The
-    /// first to forget tells the others: see [`Verifier::believes`](crate::Verifier::believes).
+    /// `acknowledged` is the sequence up to which every member that keeps the database has all
+    /// changes. To compute it, track [`Received::in_step`](crate::Received::in_step) for each
+    /// member, and reset that after a repair. Returns whether there is more to do. The first store
+    /// to forget notifies the others: see [`Verifier::believes`](crate::Verifier::believes).
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`],
@@ -130,8 +129,8 @@ impl Store {
         })
     }
 
-    /// Removes a database, for a node that is not to keep it, or to fetch it anew. Who follows its
-    /// changes sees its documents deleted; nobody else is told.
+    /// Removes a database that this node should not keep, or should fetch again. Readers of its
+    /// change feed see the documents as deleted; other nodes are not notified.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`],
@@ -163,9 +162,9 @@ impl Store {
         })
     }
 
-    /// Takes damaged records out of use and makes anew what follows from the others. What a
-    /// document lacks then comes back from the other members, since the digest tells them; until
-    /// then it is read as it was. The documents that lack something are returned.
+    /// Removes damaged records and rebuilds derived data from the rest. Other members see from the
+    /// digest which changes are missing and resend them; until then a document reads as before.
+    /// Returns the documents with missing changes.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`].
@@ -182,8 +181,8 @@ impl Store {
 }
 
 impl Transaction<'_> {
-    /// Keeps a document from which these changes are gone, and in mind that they are, lest they are
-    /// taken again.
+    /// Stores a document without these changes, and records them so that they are not accepted
+    /// again.
     fn keep_without(
         &mut self,
         loaded: &mut Loaded,
@@ -202,15 +201,15 @@ impl Transaction<'_> {
         let fields =
             loaded.document.is_live().then(|| loaded.document.content(self.schema()).fields());
         if fields != loaded.fields {
-            // It was made anew by somebody who had forgotten what was here.
+            // A node that had forgotten the old document has recreated it.
             return self.publish(loaded, &[]);
         }
         self.keep_changes(loaded)?;
         self.tables.states.put_value(&loaded.bucket_key(), loaded.state)
     }
 
-    /// Lets the next write begin the history of a document anew, if it is long. Every member has
-    /// all of it.
+    /// Lets the next write start a new generation if the history is long. Every member has all of
+    /// it.
     fn settle(&mut self, loaded: &mut Loaded) -> Result<(), Error> {
         let changes = loaded.document.changes();
         let size_bytes: usize = changes.iter().map(|change| change.signed.size_bytes()).sum();
@@ -292,7 +291,7 @@ impl Transaction<'_> {
         })
     }
 
-    /// Makes anew all that follows from the changes of documents.
+    /// Rebuilds everything that is derived from the documents' changes.
     fn rebuild(&mut self) -> Result<(), Error> {
         for key in self.tables.databases.keys()? {
             if let Some(database) = last_name(&key, &[]) {
@@ -346,7 +345,7 @@ impl Tables<crate::records::WriteTable<'_>> {
         ] {
             records.remove_damaged()?;
         }
-        // The numbers of the feed go on, lest its readers miss something.
+        // Feed numbers must keep rising, or readers would miss changes.
         for key in self.databases.remove_damaged()? {
             let last = self.feed.range(&key, Bound::Included(&key))?.filter_map(Result::ok).last();
             let number = last.and_then(|(feed_key, _)| feed_key.get(key.len()..)?.try_into().ok());

@@ -20,7 +20,7 @@ pub(crate) type Path<'a> = Vec<&'a str>;
 /// One thing that a change does.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub(crate) enum Operation<'a> {
-    /// A value stands there now, and nothing older does, nor below.
+    /// Sets the value at the path, replacing everything at or below it.
     #[n(0)]
     Put {
         #[b(0)]
@@ -29,14 +29,14 @@ pub(crate) enum Operation<'a> {
         #[b(1)]
         json: &'a str,
     },
-    /// Nothing stands there any more, nor below.
+    /// Removes everything at or below the path.
     #[n(1)]
     Remove {
         #[b(0)]
         #[cbor(decode_with = "decode_list::<_, _, MAX_DEPTH>")]
         path: Path<'a>,
     },
-    /// There is an object. Two nodes that say so at the same time speak of the same.
+    /// Declares an object. Concurrent declarations refer to the same object.
     #[n(2)]
     Object {
         #[b(0)]
@@ -51,7 +51,7 @@ pub(crate) enum Operation<'a> {
         #[cbor(decode_with = "decode_list::<_, _, MAX_DEPTH>")]
         path: Path<'a>,
     },
-    /// The document is deleted as far as these changes made it; it lives on by any other.
+    /// Deletes the document as these changes made it. Any other change keeps it alive.
     #[n(4)]
     Delete {
         #[n(0)]
@@ -67,7 +67,7 @@ pub(crate) enum Operation<'a> {
         #[cbor(decode_with = "decode_list::<_, _, MAX_MERGES>")]
         changes: Vec<&'a ByteSlice>,
     },
-    /// What these changes have made is part of this one, so they do not count any more.
+    /// This change includes the effect of these changes, and supersedes them.
     #[n(6)]
     Absorb {
         #[n(0)]

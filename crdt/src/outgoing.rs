@@ -1,5 +1,5 @@
-//! Changes that were written here and that others, such as a log, have still to be told about. They
-//! are kept in the commit that writes the documents, so that none is forgotten.
+//! Local changes that have yet to be announced, for example to a log. They are stored in the same
+//! commit as the documents, so none is lost.
 
 use std::ops::Bound;
 
@@ -32,10 +32,10 @@ pub struct Edited<'a> {
 
 /// Chooses which writes of this store are announced, and what is said about them.
 pub trait Announcer: Send + Sync {
-    /// What [`Store::outgoing`] returns for this write; none if nobody has to be told.
+    /// The entry that [`Store::outgoing`] returns for this write; none if it needs no announcement.
     fn describe(&self, edited: &Edited<'_>) -> Option<Vec<u8>>;
 
-    /// There are new changes to announce. So many old ones were dropped, because more than
+    /// There are new changes to announce. `dropped` old ones were discarded, because more than
     /// [`MAX_OUTGOING`] were waiting.
     fn committed(&self, dropped: u64);
 }
@@ -81,8 +81,8 @@ impl Store {
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`],
     /// [`Error::DamagedRecord`].
     pub fn announced(&self, up_to: u64) -> Result<(), Error> {
-        // The next write takes it to the disk: whoever announces changes does so after each write,
-        // and a sync of its own would double their cost.
+        // The next write makes this durable. It runs after every write, so its own sync would
+        // double the cost of writing.
         self.commit_with(Durability::None, |transaction| transaction.announced(up_to))
     }
 }
@@ -103,7 +103,7 @@ impl Transaction<'_> {
                 last
             }
             None => {
-                // A store that replaces a damaged one goes on behind its numbers.
+                // A store that replaces a damaged one continues its numbering.
                 let last = |name| self.tables.store.get_value(&key(&[name]));
                 let [announced, beginning]: [Option<u64>; 2] = [last(ANNOUNCED)?, last(BEGINNING)?];
                 announced.max(beginning).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! Reading: documents, lists of them, what has changed, who has a value.
+//! Reading: documents, lists, the change feed, and lookups by value.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -38,7 +38,7 @@ pub struct PastChange {
     pub author: NodeId,
     /// When, in Unix milliseconds by the cluster's time; none if its author did not know it.
     pub time_ms: Option<u64>,
-    /// Whether something of it still stands.
+    /// Whether any of it is still in effect.
     pub counts: bool,
     /// What it did, in its order: the names on the way to a value, and the value; none where it was
     /// removed. A delete of the whole document has no names.
@@ -56,14 +56,14 @@ pub struct Claimant {
     pub since_ms: u64,
 }
 
-/// A value that may stand only once, and stands in several documents.
+/// A value that must be unique, but appears in several documents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflict {
     /// The name of the index by which the value is unique.
     pub index: String,
     /// The value.
     pub value: String,
-    /// Who has it: the first is the one that counts.
+    /// The documents that have it. The first one wins.
     pub claimants: Vec<Claimant>,
 }
 
@@ -117,7 +117,7 @@ impl Snapshot {
 }
 
 impl Store {
-    /// Takes a snapshot, which goes on showing what is there now. Writes go on.
+    /// Takes a snapshot of the current state. It does not block writes.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::DamagedStore`].
@@ -143,7 +143,7 @@ impl Store {
         if let Some(entry) = self.cached(database, document) {
             return Ok(Some(entry));
         }
-        // Before it is read: what is written from now on must not be overlaid.
+        // Taken before the read, so that the result cannot replace a newer write in the cache.
         let (moment, key) = (self.cache().moment(), key(&[database, document]));
         let entry = self.read(|Tables { documents, .. }| {
             let Some(content) = documents.get(&key)? else { return Ok(None) };
@@ -166,8 +166,7 @@ impl Store {
         Ok(changes.map_or(0, |changes| changes.len()))
     }
 
-    /// A document that was read or written lately, without asking the disk; nothing if it has to
-    /// be.
+    /// A recently read or written document, from the cache; none on a miss.
     pub fn cached(&self, database: &str, document: &str) -> Option<Arc<Entry>> {
         self.cache().get(database, document)
     }
@@ -234,8 +233,8 @@ impl Store {
 
     /// The documents that have changed after `since`, each at its latest change, oldest first: at
     /// most `limit`, and never more than [`MAX_PAGE_ROWS`]. The sequence of the last is the `since`
-    /// of the next call. Where this store has not come so far, `since` is of another, or of its
-    /// damaged predecessor, and all are told.
+    /// of the next call. A `since` beyond this store's sequence comes from another store, or from
+    /// its damaged predecessor, so the feed starts from the beginning.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
@@ -376,8 +375,8 @@ impl Store {
         })
     }
 
-    /// The documents that have a value which may stand only once: the first is the one that counts.
-    /// The database matters only for a value that is unique in its database.
+    /// The documents that claim a unique value; the first one wins. `database` matters only if the
+    /// value is unique per database.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
@@ -394,8 +393,7 @@ impl Store {
         })
     }
 
-    /// The values that may stand only once and stand in several documents: never more than
-    /// [`MAX_PAGE_ROWS`].
+    /// The unique values that appear in several documents: at most [`MAX_PAGE_ROWS`].
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].

@@ -37,7 +37,7 @@ pub(crate) struct DatabaseState {
     /// The highest counter of any change that was ever here.
     #[n(2)]
     pub(crate) counter: u64,
-    /// Up to which sequence documents have been relieved of what every member has.
+    /// The sequence up to which changes that every member has were pruned.
     #[n(3)]
     pub(crate) forgotten: u64,
 }
@@ -45,7 +45,7 @@ pub(crate) struct DatabaseState {
 /// What the store knows of a document besides its fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub(crate) struct DocumentState {
-    /// Stands for its name and the changes that count; 0 if there are none.
+    /// A hash of its name and the changes that count; 0 if there are none.
     #[n(0)]
     #[cbor(encode_with = "encode_digest", decode_with = "decode_digest")]
     pub(crate) digest: u128,
@@ -57,8 +57,8 @@ pub(crate) struct DocumentState {
     /// How many changes have been overwritten, and so the place of the next.
     #[n(3)]
     pub(crate) history: u64,
-    /// The number of the change with which every member has had all of a long history; none if it
-    /// is not long. If the document has not changed since, its history can begin anew.
+    /// The sequence at which every member had all of a long history; none if the history is short.
+    /// If the document has not changed since, it can start a new generation.
     #[n(4)]
     pub(crate) settled: Option<u64>,
 }
@@ -98,7 +98,7 @@ pub(crate) fn key_below(prefix: &[u8], last: &[u8]) -> Vec<u8> {
     [prefix, last].concat()
 }
 
-/// A number that stands for a document's name and the changes that count; 0 if there are none.
+/// A hash of a document's name and the changes that count; 0 if there are none.
 pub(crate) fn digest(key: &[u8], changes: &[Change]) -> u128 {
     if changes.is_empty() {
         return 0;

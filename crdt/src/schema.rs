@@ -1,5 +1,4 @@
-//! What the caller says of the fields of documents: how some merge, and by which documents are
-//! found.
+//! The caller's declarations about fields: how they merge, and which are indexed.
 
 use serde_json::{Map, Value};
 
@@ -15,13 +14,12 @@ pub struct Schema {
     /// that are written at the same time one wins as a whole. All other objects merge field by
     /// field, and all other lists are one value.
     pub registers: &'static [&'static str],
-    /// By what documents are found.
+    /// The indexes for looking up documents.
     pub indexes: &'static [Index],
 }
 
 impl Schema {
-    /// The values among these fields that may stand in one document only, each with the name of its
-    /// index.
+    /// The values in these fields that must be unique, each with the name of its index.
     pub fn unique_values(
         &self,
         fields: &Map<String, Value>,
@@ -52,7 +50,7 @@ pub struct Index {
     /// The names of the fields on the way to the value. Of a list each element counts, of an object
     /// each name in it.
     pub path: &'static [&'static str],
-    /// Among which documents a value may stand only once.
+    /// The scope within which a value must be unique.
     pub unique: Option<Scope>,
 }
 
@@ -95,14 +93,14 @@ impl Scope {
 }
 
 impl Index {
-    /// The values that a document of these fields keeps from all others.
+    /// The unique values that a document with these fields claims.
     pub(crate) fn claims(&self, fields: &Map<String, Value>) -> Vec<String> {
         let is_in_scope = self.unique.is_some_and(|scope| scope.contains(fields));
         if is_in_scope { self.values(fields) } else { Vec::new() }
     }
 
-    /// The values by which a document of these fields is found, each as JSON but texts, which stand
-    /// for themselves.
+    /// The index values of a document with these fields: strings as they are, anything else as
+    /// JSON.
     pub(crate) fn values(&self, fields: &Map<String, Value>) -> Vec<String> {
         values_at(&mut self.path.iter().copied(), fields)
     }

@@ -28,9 +28,8 @@ type OpenFile = Box<dyn Fn() -> io::Result<Box<dyn StorageBackend>> + Send + Syn
 
 /// Databases of documents on a disk.
 ///
-/// When a method that writes has returned `Ok`, what it wrote is on the disk. A disk that fails to
-/// take something takes nothing any more, until [`Store::recover`] finds that it does again;
-/// reading goes on.
+/// When a write method returns `Ok`, the data is on disk. After a failed write the store is
+/// read-only until [`Store::recover`] finds that the disk works again.
 pub struct Store {
     open_file: OpenFile,
     schema: Schema,
@@ -115,9 +114,9 @@ impl Store {
         Self::open(|| Ok(Box::new(redb::backends::InMemoryBackend::new())), schema)
     }
 
-    /// Lets an empty store begin with a counter that follows from the time, in milliseconds since a
-    /// moment that is the same for all: what is written in it wins over what is older elsewhere,
-    /// though it knows nothing of it. One that has documents is left alone.
+    /// Seeds an empty store's counter from the time, in milliseconds since an epoch that all nodes
+    /// share. Its writes then win over older ones elsewhere that it has never seen. A store with
+    /// documents is left alone.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::DamagedStore`].
@@ -185,8 +184,8 @@ impl Store {
         Ok(())
     }
 
-    /// Begins anew with an empty file, once `set_aside` has put the damaged one elsewhere. What it
-    /// held comes back from the other members.
+    /// Starts over with an empty file, once `set_aside` has moved the damaged one away. The other
+    /// members resend the contents.
     ///
     /// # Errors
     /// [`Error::Storage`], if that fails; then nothing can be read or written.

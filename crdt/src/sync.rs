@@ -60,12 +60,12 @@ impl Store {
 
     /// Acts on a message from another store and says what to answer.
     ///
-    /// The store that gets an `Overview` unlike its own fetches what it lacks, database by
-    /// database: it tells what it has of them, and is sent the buckets of the first that differs.
-    /// In those that differ from its own it says, page by page, which documents it has in which
-    /// state, and is sent what it lacks. When it has everything, it is the other's turn. Neither
-    /// keeps anything in mind: how far they are stands in the messages, of which one is under way
-    /// at a time. If it is lost, the next overview begins anew.
+    /// A store that receives an `Overview` different from its own fetches what it lacks, one
+    /// database at a time. It sends the digests of its databases, and gets the buckets of the first
+    /// that differs. For each differing bucket it lists its documents and their states, page by
+    /// page, and gets the missing changes. Then the two swap roles. Neither side keeps state: the
+    /// messages carry the cursor, and only one is in flight. If it is lost, the next overview
+    /// restarts the exchange.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`],
@@ -129,7 +129,7 @@ impl Store {
             SyncMessage::Want { from, buckets, documents, forgotten, room_bytes } => {
                 let told = if verifier.believes() { forgotten } else { Vec::new() };
                 match self.forget_too(&from.database, told) {
-                    // A full disk keeps nobody from reading.
+                    // A full disk must not block reads.
                     Ok(()) | Err(Error::WritesRefused { .. }) => {}
                     Err(error) => return Err(error),
                 }
@@ -204,9 +204,9 @@ impl Store {
         verifier.theirs(database).map(|part| self.part(tables, database, part)).transpose()
     }
 
-    /// Asks for what is lacking from the cursor on, as far as a page reaches, or in the next
-    /// database. Whoever takes the cursor out of [`SyncMessage::Changes`] can ask before the
-    /// changes are merged: then the next page is on its way while they go to the disk.
+    /// Requests the next page of missing changes, from the cursor or in the next database. The
+    /// caller can take the cursor from [`SyncMessage::Changes`] and call this before merging, so
+    /// that the next page is in flight during the disk write.
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
@@ -232,7 +232,7 @@ impl Store {
                     break;
                 }
                 buckets.insert(bucket);
-                // What finds no room is told another time.
+                // Entries that do not fit are sent in a later exchange.
                 for (document, _) in there.iter().take_while(|_| has_forgotten) {
                     let gone: Option<Forgotten> =
                         tables.forgotten.get_value(&key(&[&from.database, document]))?;
@@ -242,7 +242,7 @@ impl Store {
                         forgotten.push((document.clone(), changes));
                     }
                 }
-                // Of a bucket beyond all measure the rest is sent again, and known.
+                // The unlisted rest of an oversized bucket is sent again, and recognised as known.
                 let mut listed_bytes = 0;
                 let listed = there.into_iter().take(PAGE_COUNT).take_while(|(document, _)| {
                     listed_bytes += document.len() + 16;
@@ -314,9 +314,9 @@ impl<T: ReadableTable<&'static [u8], &'static [u8]>> Tables<T> {
         rows.collect()
     }
 
-    /// The changes of the documents that another store has not, or has otherwise, as far as a page
-    /// reaches. If it keeps only a part of the database, it is told which of its documents do not
-    /// belong there.
+    /// One page of changes for the documents that the peer lacks or has in another state. If the
+    /// peer keeps only part of the database, the reply also lists its documents that are outside
+    /// that part.
     fn lacking(
         &self,
         from: Cursor,
@@ -377,8 +377,8 @@ fn digest_of(databases: &[(String, DatabaseState)]) -> u128 {
     databases.iter().fold(0, |digest, (_, state)| digest ^ state.digest)
 }
 
-/// How many of a document's changes fit into one message, at least one. All do, but where many
-/// nodes have added large ones, or one that means no good.
+/// How many of a document's changes fit into one message, at least one. All fit unless many nodes,
+/// or a malicious one, have added large ones.
 fn fitting(changes: &[SignedChange]) -> usize {
     let mut size_bytes = 0;
     let fits = changes.iter().take(PAGE_COUNT).take_while(|change| {

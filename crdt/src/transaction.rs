@@ -31,7 +31,7 @@ pub(crate) struct Loaded {
     pub(crate) document: Document,
     /// The fields that reads return; none if the document does not exist.
     pub(crate) fields: Option<Map<String, Value>>,
-    /// What stands for them.
+    /// The revision of those fields.
     pub(crate) revision: Revision,
 }
 
@@ -177,7 +177,7 @@ impl<'a> Transaction<'a> {
         self.keep_history(loaded, overwritten)?;
         let counter = loaded.document.changes().last().map_or(0, |change| change.counter);
         let state = self.database(&loaded.database)?;
-        // Counters of a member that has gone mad must not use up those of the whole database.
+        // A faulty member's counters must not exhaust the database's counter.
         state.counter =
             state.counter.max(counter.min(state.counter.saturating_add(MAX_COUNTER_STEP)));
         state.sequence += 1;
@@ -288,7 +288,7 @@ impl<'a> Transaction<'a> {
             }
             let Some(scope) = index.unique else { continue };
             let is_in_scope = fields.is_some_and(|fields| scope.contains(fields));
-            // A value that stays may have been written anew elsewhere at an earlier time.
+            // An unchanged value may also have been written elsewhere at an earlier time.
             for value in old.union(&new) {
                 let written_at_ms = (is_in_scope && new.contains(value)).then(|| {
                     let path: Vec<&str> =

@@ -1,4 +1,4 @@
-//! Writing: what this node does to documents, and what it hears that others have done.
+//! Writing: local edits, and merging changes from other nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use crate::read::read_claimants;
 use crate::transaction::{Loaded, Transaction, claim_key, values};
 use crate::{Edit, Edited, Error, Revision, Signer, Store, Verifier};
 
-/// What somebody wants to be written.
+/// A requested write.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Write {
     /// The database. It exists as soon as something is in it.
@@ -43,9 +43,9 @@ impl Write {
 pub struct Origin<'a> {
     /// Signs as this node.
     pub signer: &'a dyn Signer,
-    /// Milliseconds since 1970; none if this node does not know the time. Which of two simultaneous
-    /// edits wins does not depend on it; which of two documents has a value that may stand only
-    /// once does: the earlier, and last who did not know.
+    /// Milliseconds since 1970; none if this node does not know the time. It does not decide
+    /// between concurrent edits. It does decide which document gets a unique value: the earlier
+    /// claim wins, and a claim without a time comes last.
     pub time_ms: Option<u64>,
 }
 
@@ -81,10 +81,10 @@ impl Store {
     }
 
     /// Does several writes, each as if it were alone, and returns once all are on the disk: that
-    /// takes hardly longer than one. What became of each stands at its place:
-    /// [`Error::InvalidName`], [`Error::InvalidDocument`], [`Error::AlreadyExists`] for a create,
-    /// [`Error::NotFound`] for the others, [`Error::Changed`], [`Error::Taken`],
-    /// [`Error::DamagedRecord`].
+    /// takes hardly longer than one. Each write has its own result, in the same order, with these
+    /// possible errors: [`Error::InvalidName`], [`Error::InvalidDocument`],
+    /// [`Error::AlreadyExists`] for a create, [`Error::NotFound`] for the others,
+    /// [`Error::Changed`], [`Error::Taken`], [`Error::DamagedRecord`].
     ///
     /// # Errors
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`]: nothing was written.
@@ -271,8 +271,8 @@ impl Transaction<'_> {
         Ok(vec![if is_too_much { rewrite(&tree, &target, is_new) } else { operations }])
     }
 
-    /// Refuses a value that may stand only once if another document has it. Other nodes may give it
-    /// away at the same time: then both documents stay, and the conflict is listed.
+    /// Refuses a unique value that another document already has. Another node may assign it
+    /// concurrently; then both documents stay, and the conflict is listed.
     fn check_unique(
         &self,
         loaded: &Loaded,

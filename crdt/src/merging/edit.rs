@@ -1,4 +1,4 @@
-//! Finds the automerge operations that turn a document into what somebody wants it to be.
+//! Finds the automerge operations that turn a document into the requested one.
 //!
 //! Objects change field by field and lists element by element, so that what two people do at the
 //! same time merges.
@@ -76,7 +76,7 @@ fn change_value(
     if present.is_none() {
         return put(transaction, at, place, value, false);
     }
-    // Whoever writes where two people have written decides between them.
+    // Writing to a conflicted field resolves the conflict.
     let is_contested = transaction.get_all(at, place.clone())?.len() > 1;
     let inner = transaction.get(at, place.clone())?.filter(|_| !is_contested).map(|(_, id)| id);
     match (inner, present, value) {
@@ -94,8 +94,8 @@ fn change_value(
     }
 }
 
-/// Removes what is gone, keeps what stands in its order, and inserts the rest: by the longest
-/// common subsequence.
+/// Diffs a list by longest common subsequence: keeps the common elements, removes the others, and
+/// inserts the new ones.
 fn change_list(
     transaction: &mut impl Transactable,
     list: &ObjId,

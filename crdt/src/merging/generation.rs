@@ -1,4 +1,4 @@
-//! Begins the history of a document anew, with what it says at present.
+//! Compacts a document's history by starting a new generation from its current state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,8 +19,8 @@ use crate::schema::{identity, text};
 const NOT_FORGOTTEN: &str = "it can be created again once every member has heard that it was \
                              deleted: start the members that are down, or remove them";
 
-/// The changes to absorb first, if a history is too long to begin anew at once. Later changes build
-/// on all of them, so they stay until the new generation begins.
+/// The changes to absorb first, if a history is too long to compact in one step. Later changes
+/// build on all of them, so they stay until the new generation begins.
 pub(super) fn surplus(changes: &[Change]) -> Option<Vec<ChangeId>> {
     let absorbed = absorbed(changes);
     let left: Vec<_> = changes.iter().filter(|change| !absorbed.contains(&change.id())).collect();
@@ -86,8 +86,8 @@ pub(super) fn begin(
     Ok(to_operations(generation, known.into_iter().collect(), &merges))
 }
 
-/// When values were written, in Unix milliseconds. For most of them it does not matter. Of two
-/// documents with a value that must be unique, the one counts that had it first.
+/// When values were written, in Unix milliseconds. For most of them it does not matter. If two
+/// documents have the same unique value, the one that had it first wins.
 #[derive(Default)]
 struct Times {
     of_unique: BTreeMap<Vec<String>, u64>,

@@ -53,7 +53,7 @@ impl History {
         })
     }
 
-    /// The fields as they were for whoever made a change, when it was made.
+    /// The fields as a change's author saw them just after making it.
     pub(crate) fn fields_after(
         &self,
         change: &Change,

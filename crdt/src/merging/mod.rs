@@ -1,11 +1,16 @@
 //! Documents whose changes automerge merges.
 //!
 //! A [`SignedChange`](crate::SignedChange) carries the bytes of one automerge change. A document
-//! keeps all of them, which are its history, until somebody begins a new generation: one change
-//! that holds the present state and absorbs all older ones. Edits of an older generation that were
-//! made meanwhile are done again on the present one, in their order, until the next write absorbs
-//! them too. In the same way, documents that were written before automerge become automerge
-//! documents when they are next written.
+//! keeps them all as its history, until a node starts a new generation: one change that holds the
+//! current state and absorbs all older ones. Concurrent edits to an older generation are replayed
+//! in order on the current one, until the next write absorbs them too. Documents from before
+//! automerge are converted the same way on their next write.
+//!
+//! Generations exist because automerge has no compaction (its issues 348, 740 and 799): replacing a
+//! 30-step callflow as a whole tree 1,000 times leaves 3.5 MB of history.
+//!
+//! Each change has its own signature, so that it can be forwarded alone. Signing takes 26 µs and
+//! verifying 51 µs; one signature per batch would save at most a fifth of the cost of fetching.
 
 mod bytes;
 mod columns;
@@ -40,7 +45,7 @@ pub(crate) use self::history::{History, Written};
 pub(crate) use self::memory::Memory;
 pub(crate) use self::trial::{Tester, Trial};
 
-/// What a signed change says to automerge.
+/// The automerge payload of a signed change.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Merges {
     /// The generation of the document that it belongs to.
@@ -85,15 +90,15 @@ pub(crate) struct Merged {
     changes: BTreeSet<ChangeHash>,
     generation: u64,
     ranks: Ranks,
-    /// What the present generation says.
+    /// The fields of the current generation.
     present: Map<String, Value>,
-    /// What readers see: the same with late edits, and with each element of a set once.
+    /// The fields that readers see: the same plus late edits, with duplicates removed from sets.
     fields: Map<String, Value>,
     /// Changes of an older state that nobody has absorbed yet.
     late: Vec<ChangeId>,
     /// When the first of them was made.
     late_since_ms: Option<u64>,
-    /// Whether each change was made by somebody who knew all others, so that none can contradict.
+    /// Whether each change's author knew all earlier changes, so that there are no conflicts.
     is_linear: bool,
     /// The lists in which elements were looked up, since there may be thousands to look for.
     lists: RefCell<BTreeMap<ObjId, Elements>>,
@@ -108,7 +113,7 @@ impl Merged {
         let live = live(changes);
         let merges = |place: &usize| changes[*place].merges.as_ref();
         let all: Vec<&Merges> = match live.iter().any(|place| merges(place).is_some()) {
-            // What was deleted counts only as far as somebody has built on it.
+            // A deleted change counts only if a later one builds on it.
             true => with_bases(changes, &live).iter().filter_map(merges).collect(),
             false => changes.iter().filter_map(|change| change.merges.as_ref()).collect(),
         };
@@ -256,7 +261,7 @@ impl Merged {
 /// Why a document cannot be written that automerge does not accept.
 const NOT_MERGED: &str = "automerge cannot edit it. Delete the document and create it again";
 
-/// What somebody wants to write.
+/// A requested write.
 pub(crate) struct Wish<'a> {
     /// Identifies the document in memory.
     pub(crate) id: u128,
@@ -266,16 +271,16 @@ pub(crate) struct Wish<'a> {
     pub(crate) overwritten: &'a [ChangeId],
     /// Whether it is a new document.
     pub(crate) is_new: bool,
-    /// Whether its history is to begin anew.
+    /// Whether to start a new generation.
     pub(crate) begins_anew: bool,
     /// Unix milliseconds; none if this node does not know the time.
     pub(crate) time_ms: Option<u64>,
-    /// The fields that somebody has written, be it with the same value; none if all were.
+    /// The fields that the request wrote, even with an unchanged value; none if it wrote all.
     pub(crate) written: Option<&'a Map<String, Value>>,
 }
 
 impl Wish<'_> {
-    /// Whether somebody has written this field, or one that contains it.
+    /// Whether the request wrote this field, or one that contains it.
     fn writes(&self, path: &[String]) -> bool {
         let Some(written) = self.written else { return false };
         let mut names = path.iter();
@@ -328,7 +333,7 @@ fn edit_operations(
         return Some(Operations::default());
     }
     let Merged { document, present, .. } = &mut merged;
-    // Whoever writes a contested value decides for it, even if it is the present one.
+    // Writing a contested field resolves the conflict, even if the value stays the same.
     decided.iter().for_each(|path| forget(present, path));
     let edit = edit::edit(document, present, wish.time_ms, target).ok()?;
     memory.note_edit(wish.id, merged.changes, edit.as_slice(), merged.document);

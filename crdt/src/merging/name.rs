@@ -1,8 +1,8 @@
 //! Gives each change an automerge actor of its own.
 //!
 //! automerge numbers the changes of an actor, and is stuck for good if two different ones have the
-//! same number. That happens when a disk is set back, or if somebody does it on purpose. So the
-//! actor follows from the change's own bytes, and each actor makes one change.
+//! same number. That happens when a disk is restored to an earlier state, or in an attack. So the
+//! actor is derived from the change's own bytes, and each actor makes one change.
 
 use std::panic::catch_unwind;
 
@@ -18,7 +18,7 @@ pub(super) const HASH_BYTES: usize = 32;
 /// The length of an actor's ID, in bytes.
 pub(super) const ACTOR_BYTES: usize = 16;
 
-/// Stands for the actor as long as it is not known.
+/// A placeholder until the actor is known.
 pub(super) const NO_ACTOR: [u8; ACTOR_BYTES] = [0; ACTOR_BYTES];
 
 /// Where a chunk has the first bytes of its hash, and where its kind, which the hash covers too.

@@ -12,7 +12,7 @@ pub(crate) use twin::{Bugs, without_bases};
 pub enum Planted {
     /// A change is taken though one that it builds on is missing, which then counts as known.
     LosesBases,
-    /// The history of a document begins anew with each write, whoever has not seen the old one.
+    /// Every write starts a new generation, even if some members have not seen the old one.
     BeginsAnewEarly,
     /// A delete names only as many changes as fit into one.
     ShortDeletes,

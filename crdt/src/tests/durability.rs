@@ -280,7 +280,7 @@ proptest! {
             let last = (0..writes).rev().find(|number| number % 3 == device);
             last.map_or(Value::Null, |number| json!({ "number": number }))
         });
-        // The write that failed may have been kept: nobody was told that it was not.
+        // The failed write may have been kept: an error does not promise otherwise.
         prop_assert!(found == after(acknowledged) || found == after(acknowledged + 1));
         member.write(&store, "afterwards", create(json!({})));
     }

@@ -1,5 +1,5 @@
-//! Until automerge merges documents, a store is as the first release wrote it: whoever goes back to
-//! that release can do so.
+//! Until automerge is enabled, a store keeps the first release's format, so a downgrade is
+//! possible.
 
 use std::ops::Bound;
 

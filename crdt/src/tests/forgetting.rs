@@ -168,8 +168,8 @@ fn any_step() -> impl Strategy<Value = Step> {
         1 => proptest::collection::btree_map("[x-z]", scalar.clone(), 1..3)
             .prop_map(|map| json!(map)),
     ];
-    // A new document has all fields that there are: what somebody brings back of an old one, who
-    // was away, does not show in it.
+    // A new document sets every field, so that old fields brought back by an offline node do not
+    // show in it.
     let new = proptest::collection::vec(scalar, 3).prop_map(|values| {
         let names = ["a", "b", "c"].map(str::to_owned);
         names.into_iter().zip(values).collect::<Map<String, Value>>()
@@ -193,7 +193,7 @@ fn any_step() -> impl Strategy<Value = Step> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(96))]
 
-    /// Whoever forgets what all have heard of reads the same as one who forgets nothing.
+    /// A store that forgets what all members have seen reads the same as one that forgets nothing.
     #[test]
     fn nobody_notices_what_is_forgotten(steps in proptest::collection::vec(any_step(), 1..60)) {
         let (stores, elephant) = ([store(), store(), store()], store());

@@ -1,4 +1,4 @@
-//! Values that may stand in one document only.
+//! Values that must be unique across documents.
 
 use serde_json::json;
 
@@ -41,7 +41,7 @@ fn of_two_that_took_a_number_at_the_same_time_the_earlier_has_it_until_somebody_
         let claimants = conflict.claimants.iter().map(|one| (one.document.as_str(), one.since_ms));
         assert_eq!(claimants.collect::<Vec<_>>(), [("early", 1_000), ("late", 2_000)]);
         assert_eq!(store.claimants("number", DATABASE, "1").unwrap(), conflict.claimants);
-        // Those who have it may go on with their other edits.
+        // Documents that already have the value can still be edited.
         second.write(
             store,
             "late",
