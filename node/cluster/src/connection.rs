@@ -1,4 +1,4 @@
-//! One connection to one peer: what is sent on it, and what becomes of what arrives.
+//! One connection to one peer: sending, and dispatching incoming messages.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -34,10 +34,10 @@ use crate::streams::EVENT_STREAMS;
 /// about 3 ms at 100 Mbit/s.
 pub const CONTROL_MESSAGE_MAX_BYTES: usize = 32 * 1024;
 
-/// Requests of one peer that are carried out at once; beyond, it is told to come back.
+/// Most concurrent requests from one peer. Further ones are refused as overloaded.
 pub const REQUESTS_IN_FLIGHT: usize = 1_024;
 
-/// Answers that wait until a peer has read those before them, in KiB: two of the greatest length.
+/// Most KiB of answers queued for a peer that is not reading: two of the maximum size.
 pub const UNREAD_ANSWERS_KIB: usize = 2 * fipple_protocol::limits::PEER_FRAME_MAX_BYTES / 1024;
 
 /// Why a connection is closed, for the peer to read.
@@ -55,9 +55,9 @@ pub(super) enum Close {
     Down,
     /// What was asked at the door is answered.
     Done,
-    /// The peer is not known to belong, or its certificate is too old: it may ask at the door.
+    /// The peer is not a known member, or its certificate is too old: it may ask at the door.
     Unknown,
-    /// The peer belongs no longer.
+    /// The peer has been excluded.
     Excluded,
 }
 
@@ -112,7 +112,7 @@ impl Connection {
             address: canonical(quic.remote_address()),
             dialled,
             established: Instant::now(),
-            // Who speaks as a member has a version.
+            // A member connection always has a negotiated version.
             version: wire_version(&quic).unwrap_or_default(),
             outgoing: Outgoing::new(quic.clone(), metrics.clone()),
             quic,
@@ -126,7 +126,7 @@ impl Connection {
         }
     }
 
-    /// Whether it still stands, as far as is known.
+    /// Whether the connection is still open, as far as this node knows.
     pub(super) fn is_open(&self) -> bool {
         self.quic.close_reason().is_none()
     }
@@ -146,7 +146,7 @@ impl Connection {
         self.quic.stable_id() == other.quic.stable_id()
     }
 
-    /// Ends it. What waits for answers is told at once.
+    /// Closes the connection. Pending requests fail at once.
     pub(super) fn close(&self, why: Close, reason: &str) {
         self.quic.close(why.code(), reason.as_bytes());
         self.requests.fail();
@@ -168,7 +168,7 @@ impl Connection {
         self.outgoing.try_send(StreamKind::Control, 0, frame(&ControlMessage::Facts(facts.into()))?)
     }
 
-    /// Tells the peer by a number which facts this node knows.
+    /// Sends the peer a digest of the facts that this node has.
     pub(super) fn send_comparison(&self, digest: u64) -> Result<(), Refusal> {
         self.outgoing.try_send(StreamKind::Control, 0, frame(&ControlMessage::Compare(digest))?)
     }
@@ -225,14 +225,14 @@ impl Connection {
         let _may_be_lost = self.quic.send_datagram(datagram.into());
     }
 
-    /// Sends a datagram with a packet of others. Where the link is full it is lost, rather than
-    /// what this node itself has to say; whether it was not is returned.
+    /// Sends a relayed packet, and returns whether it was sent. On a full link it is dropped, so
+    /// that it does not displace this node's own traffic.
     pub(super) fn send_relayed(&self, datagram: Bytes) -> bool {
         let has_room = self.quic.datagram_send_buffer_space() >= QUIC_DATAGRAM_BUFFER_BYTES / 2;
         has_room && self.quic.send_datagram(datagram).is_ok()
     }
 
-    /// Tells which statements this node knows and perhaps some of them, and what its clock says.
+    /// Sends the registry's digest, any given statements, and this node's clock reading.
     pub(super) fn send_statements(
         &self,
         digest: u64,
@@ -348,13 +348,13 @@ impl Connection {
         }
     }
 
-    /// Passes over what only a later version knows.
+    /// Ignores a message from a later version.
     fn pass_over(&self) {
         self.metrics.messages_unknown.inc();
     }
 
-    /// Passes over what only a later version knows. Whoever waits for an answer is told, on either
-    /// side.
+    /// Ignores a message from a later version. If it is a request or a response, the requester gets
+    /// a refusal, whichever side that is.
     fn take_unknown(&self, message: &[u8]) {
         self.pass_over();
         let refused =
@@ -365,7 +365,7 @@ impl Connection {
                 #[cfg(any(test, feature = "next"))]
                 let refused = super::next::answer(self).unwrap_or(refused);
                 let answer = frame(&ControlMessage::Response { id, response: refused });
-                // If it finds no room, the deadline tells the other.
+                // If the queue is full, the peer's request times out.
                 let _no_room = answer
                     .and_then(|answer| self.outgoing.try_send(StreamKind::Control, 0, answer));
             }
@@ -427,7 +427,7 @@ impl Connection {
             frame(&ControlMessage::Response { id, response: Response::Refused(refusal) })
         });
         let Ok(answer) = answer else { return };
-        // Whoever asks and never reads would have this node keep all that it answers.
+        // Otherwise a peer that never reads could make this node buffer all its answers.
         let size_kib = u32::try_from(answer.len() / 1024).unwrap_or(u32::MAX);
         match self.unread_kib.try_acquire_many(size_kib) {
             Ok(_room) => self.outgoing.send(by_size(&answer), 0, answer).await,
@@ -435,8 +435,8 @@ impl Connection {
         }
     }
 
-    /// Sends a peer away that asks too much at once. If even that finds no room, its deadline tells
-    /// it.
+    /// Refuses a request from a peer that sends too many. If the queue is full, the request times
+    /// out.
     fn refuse(&self, id: u32, why: &str) {
         let refusal = Refusal::Overloaded { detail: why.to_owned() };
         let answer = frame(&ControlMessage::Response { id, response: Response::Refused(refusal) });
@@ -451,8 +451,8 @@ impl Connection {
     }
 }
 
-/// Ends a connection whose reader panics. Otherwise the peer would go on sending to nobody; so it
-/// dials anew.
+/// Closes the connection if its reader panics, so that the peer reconnects instead of sending
+/// messages that are never read.
 struct CloseOnPanic<'a>(&'a Connection);
 
 impl Drop for CloseOnPanic<'_> {
@@ -468,7 +468,7 @@ impl Drop for CloseOnPanic<'_> {
     }
 }
 
-/// The address as everybody knows it: on a socket for both, IPv4 looks like IPv6.
+/// The address in its usual form: a dual-stack socket reports IPv4 addresses as IPv6.
 fn canonical(address: SocketAddr) -> SocketAddr {
     match address.ip().to_canonical() {
         IpAddr::V4(ip) => SocketAddr::from((ip, address.port())),

@@ -1,8 +1,8 @@
-//! The door: what is spoken with those who are no members, or cannot show that they are.
+//! The door: the protocol for nodes that are not members, or cannot prove that they are.
 //!
-//! A connection at the door carries one [`Ask`] and one [`Answer`]. A newcomer asks to be let in; a
-//! member whose certificate has ended, whom the other does not know yet, or who was away while the
-//! authority changed, asks for a [`Renewal`].
+//! A connection at the door carries one [`Ask`] and one [`Answer`]. A newcomer asks to join. A
+//! member asks for a [`Renewal`] if its certificate has expired, the other node does not know it
+//! yet, or it was offline while the authority changed.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -27,8 +27,8 @@ use crate::Error;
 use crate::facts::FACT_TEXT_MAX_BYTES;
 use std::time::Duration;
 
-/// The longest question at the door, in bytes: what shows that a member belongs. Strangers make us
-/// keep no more than this.
+/// The longest request at the door, in bytes: enough for a member's credentials. This bounds what a
+/// stranger can make the node buffer.
 pub const DOOR_ASK_MAX_BYTES: usize = 24 * 1024;
 
 /// The longest answer, in bytes: all statements of a large cluster, which only members send.
@@ -40,13 +40,13 @@ pub const DOOR_TIMEOUT: Duration = Duration::from_secs(5);
 /// The label of what ties a proof to its connection (RFC 8446 section 7.5).
 const EXPORTER_LABEL: &[u8] = b"EXPORTER-fipple-enrolment";
 
-/// What somebody wants who stands at the door.
+/// A request at the door.
 #[derive(Encode, Decode)]
 pub(super) enum Ask {
     /// To be let in.
     #[n(0)]
     Enrol(#[n(0)] Enrolment),
-    /// A full member has a newcomer at its door whose token this node has issued.
+    /// A full member forwards a newcomer's request, because this node issued the token.
     #[n(1)]
     Redeem {
         #[n(0)]
@@ -58,18 +58,18 @@ pub(super) enum Ask {
         #[n(2)]
         enrolment: Enrolment,
     },
-    /// News, and a new certificate: here is why I belong.
+    /// A member presents its credentials, and asks for registry updates and a new certificate.
     #[n(2)]
     Renew {
         #[n(0)]
         credentials: Vec<ByteVec>,
     },
-    /// Which versions do you speak? None that I do.
+    /// A node with no protocol version in common asks which ones this node supports.
     #[n(3)]
     Compare(#[n(0)] Release),
 }
 
-/// A newcomer's wish.
+/// A newcomer's request to join.
 #[derive(Clone, Encode, Decode)]
 pub(super) struct Enrolment {
     #[n(0)]
@@ -85,21 +85,21 @@ pub(super) struct Enrolment {
     /// What its operator calls it.
     #[n(3)]
     pub(super) name: String,
-    /// What it wants to be; whatever the token says if none.
+    /// The requested role; none for the token's.
     #[n(4)]
     pub(super) role: Option<Role>,
-    /// Where it wants to stand; wherever the token says if none.
+    /// The requested zone; none for the token's.
     #[n(5)]
     pub(super) zone: Option<String>,
-    /// What it runs: it may be too new or too old to take part.
+    /// Its release, which may be too new or too old to join.
     #[n(6)]
     pub(super) release: Option<Release>,
 }
 
-/// What is answered.
+/// A response at the door.
 #[derive(Encode, Decode)]
 pub(super) enum Answer {
-    /// Come in.
+    /// The newcomer is admitted.
     #[n(0)]
     Welcome {
         #[n(0)]
@@ -107,16 +107,16 @@ pub(super) enum Answer {
         /// Where members are, `host:port`.
         #[n(1)]
         members: Vec<String>,
-        /// The only zone in which it may stand; any if none.
+        /// The only zone that it may join; none for any.
         #[n(2)]
         zone: Option<String>,
     },
-    /// Here is what is new.
+    /// Registry updates for a member.
     #[n(1)]
     Renewed {
         #[n(0)]
         statements: Vec<ByteVec>,
-        /// None for one that belongs no longer, or if this node is no full member.
+        /// None for an excluded node, or if this node is not a full member.
         #[n(1)]
         renewal: Option<Renewal>,
     },
@@ -130,12 +130,12 @@ pub(super) enum Answer {
         #[n(1)]
         for_good: bool,
     },
-    /// This is what I speak.
+    /// The versions that this node supports.
     #[n(3)]
     Compared(#[n(0)] Release),
 }
 
-/// What ties a proof to this connection: both ends have it, and nobody between them.
+/// The value that binds a proof to this connection. Only its two ends know it.
 pub(super) fn exporter(quic: &quinn::Connection) -> Result<[u8; 32], String> {
     let mut exporter = [0; 32];
     let exported = quic.export_keying_material(&mut exporter, EXPORTER_LABEL, b"");
@@ -144,7 +144,7 @@ pub(super) fn exporter(quic: &quinn::Connection) -> Result<[u8; 32], String> {
 
 /// Asks at another's door, and closes the connection.
 pub(super) async fn knock(quic: &quinn::Connection, ask: &Ask) -> Result<Answer, String> {
-    // Whoever asks has seen who answers, and answers of members are long.
+    // The requester has already checked the responder, and members send long answers.
     make_room(quic);
     let exchange = async {
         send(quic, ask).await?;
@@ -164,7 +164,7 @@ async fn send<M: Encode<()>>(quic: &quinn::Connection, message: &M) -> Result<()
     stream.finish().map_err(|error| error.to_string())
 }
 
-/// Takes one message, piece by piece as they come: QUIC remembers only what nobody has taken.
+/// Reads one message chunk by chunk as it arrives, so that QUIC does not have to buffer it.
 async fn receive(quic: &quinn::Connection, max_bytes: usize) -> Result<Vec<u8>, String> {
     let mut stream = quic.accept_uni().await.map_err(|error| error.to_string())?;
     let mut bytes = Vec::new();
@@ -182,14 +182,14 @@ async fn receive(quic: &quinn::Connection, max_bytes: usize) -> Result<Vec<u8>, 
     Ok(bytes)
 }
 
-/// Sends somebody away, and says why.
+/// Closes the connection with a reason.
 fn refuse(quic: &quinn::Connection, why: &str) -> String {
     quic.close(Close::Refused.code(), why.as_bytes());
     why.to_owned()
 }
 
 impl Peers {
-    /// Deals with whoever stands at the door.
+    /// Serves one connection at the door.
     pub(super) async fn open_the_door(
         self: &Arc<Self>,
         quic: &quinn::Connection,
@@ -259,8 +259,7 @@ impl Peers {
         Answer::Compared(own)
     }
 
-    /// Asks a node that speaks nothing this one does what it speaks; why they cannot speak, in
-    /// words.
+    /// Asks an incompatible node for its versions, and returns an explanation of the mismatch.
     pub(super) async fn compare_versions(&self, address: SocketAddr) -> String {
         let own = Release::own(self.endpoint().versions());
         match self.knock_at(address, &Ask::Compare(own.clone())).await {
@@ -365,8 +364,8 @@ impl Peers {
         }
     }
 
-    /// The use is counted before the newcomer is told. One that comes again with the same key,
-    /// because the answer was lost, is not counted again.
+    /// The use is counted before the newcomer gets the answer. A retry with the same key, after a
+    /// lost answer, is not counted again.
     fn try_redeem(
         self: &Arc<Self>,
         newcomer: PublicKey,
@@ -385,7 +384,7 @@ impl Peers {
             Ok(terms) => terms.clone(),
             Err(invalid) => return Ok(Err(invalid)),
         };
-        // Whoever is in already stays what it is, whatever tokens it finds.
+        // An existing member keeps its role, whatever token it presents.
         if let Some(role) = enrolled.or(enrolment.role).filter(|role| *role != terms.role) {
             return Ok(Err(Invalid::OtherRole(terms.role, role)));
         }
@@ -397,7 +396,8 @@ impl Peers {
             // An edge commands the switches of its zone: it cannot choose another one later.
             (None, wanted) if terms.role == Role::Edge => {
                 let wanted = wanted.clone().unwrap_or_else(|| DEFAULT_ZONE.into());
-                // It would get the accounts and passwords of a site that nobody has given it.
+                // It would receive the accounts and passwords of a site that it was not assigned
+                // to.
                 if !is_in && wanted != DEFAULT_ZONE && self.inbox.handler.is_zone_in_use(&wanted) {
                     return Ok(Err(Invalid::ZoneInUse(wanted)));
                 }
@@ -422,7 +422,7 @@ impl Peers {
         Ok(Ok(Answer::Welcome { welcome, members, zone }))
     }
 
-    /// Tells a full member that this node leaves for ever, which tells the others.
+    /// Notifies a full member that this node is leaving for good; that member notifies the others.
     pub(super) async fn say_farewell(self: &Arc<Self>) -> Result<(), Error> {
         let ask = Ask::Renew { credentials: vec![self.trust().farewell()?.into()] };
         for (node, address) in self.connected_peers() {
@@ -444,7 +444,7 @@ impl Peers {
         Err(Error::NotDecided(why.into()))
     }
 
-    /// Gives a member what it needs to be spoken with again.
+    /// Gives a member what it needs to be accepted again.
     fn renew_for(self: &Arc<Self>, asker: &Peer, credentials: &[ByteVec]) -> Answer {
         let credentials: Vec<_> = credentials.iter().map(|signed| signed.as_slice()).collect();
         let merged = self.trust().merge(&credentials);

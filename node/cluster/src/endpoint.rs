@@ -48,12 +48,11 @@ pub const QUIC_STREAM_WINDOW_BYTES: u32 = 1024 * 1024;
 /// others.
 pub const QUIC_CONNECTION_WINDOW_BYTES: u32 = 4 * 1024 * 1024;
 
-/// The same for somebody who has not shown yet to be a member: what is asked at the door, and no
-/// more.
+/// The same for a peer that has not yet proved its membership: one request at the door.
 pub const QUIC_STRANGER_WINDOW_BYTES: u32 = DOOR_ASK_MAX_BYTES as u32;
 
-/// Streams that such a one may open: the question. Each further one could be cut into pieces that
-/// have to be remembered.
+/// Streams that such a peer may open: one, for its request. Each extra stream could be sent in
+/// fragments that have to be buffered.
 pub const QUIC_STRANGER_STREAMS: u32 = 1;
 
 /// Bytes of datagrams that wait to be read or sent, per connection: some 50 packets that are
@@ -176,9 +175,8 @@ impl Endpoint {
         self.quic.close(code, reason);
     }
 
-    /// Connections and handshakes of which QUIC still knows, but for those that go through others:
-    /// one that was closed is kept for three probe time-outs, in which its end is told again if
-    /// need be.
+    /// Connections and handshakes that QUIC still tracks, except relayed ones. A closed connection
+    /// is kept for three probe timeouts, so that the close can be retransmitted.
     pub(super) fn open_connections(&self) -> usize {
         self.quic.open_connections()
     }
@@ -189,12 +187,12 @@ impl Endpoint {
         self.time.by_others_ms().saturating_add(before_end_ms) >= self.certificate_expires_at_ms()
     }
 
-    /// When the certificate ends that the node shows, in Unix milliseconds.
+    /// When the node's certificate expires, in Unix milliseconds.
     pub(super) fn certificate_expires_at_ms(&self) -> u64 {
         self.current().expires_ms
     }
 
-    /// Shows the newest certificate from now on. Connections that stand keep theirs.
+    /// Uses the newest certificate for new connections. Existing ones keep theirs.
     pub(super) fn renew(&self) -> Result<(), Error> {
         let (shown, expires_ms) = self.trust.shown()?;
         let server = server_config(&self.time, &self.identity, &shown, self.versions)?;
@@ -265,7 +263,7 @@ pub(super) fn client_config(shown: &Shown, protocols: Vec<Vec<u8>>) -> Result<Cl
     Ok(config)
 }
 
-/// Gives a connection the room that members need, once its other end is known to be one.
+/// Raises a connection's limits once the peer is known to be a member.
 pub(super) fn make_room(quic: &quinn::Connection) {
     if let Some(negotiated) = Negotiated::of(quic) {
         negotiated.lift_bounds();
@@ -274,7 +272,7 @@ pub(super) fn make_room(quic: &quinn::Connection) {
     quic.set_max_concurrent_uni_streams(VarInt::from_u32(QUIC_STREAMS));
 }
 
-/// What everybody is given who has shown nothing yet: see [`make_room`].
+/// The limits for a peer that has proved nothing yet: see [`make_room`].
 fn transport_config() -> TransportConfig {
     let mut config = TransportConfig::default();
     config

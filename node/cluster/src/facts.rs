@@ -1,7 +1,7 @@
 //! What a node says about itself, signed by it.
 //!
-//! A node tells its peers itself, and they tell those whom it does not reach. So who brings facts
-//! proves nothing: they count only if they carry the signature of the node that they are about.
+//! A node sends its facts to its peers, which pass them on to nodes it cannot reach. So the sender
+//! proves nothing: facts are valid only with the signature of the node they describe.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -32,7 +32,7 @@ pub const FACTS_SIGNED_MAX_BYTES: usize = FACTS_MAX_BYTES + 128;
 /// The longest of a node's texts: its name, zone, version and addresses.
 pub const FACT_TEXT_MAX_BYTES: usize = 128;
 
-/// Facts that are remembered as refused, so that who repeats a lie costs nothing: a few of each
+/// How many refused facts are cached, so that repeating a forgery costs no verification: a few per
 /// member.
 pub const REFUSED_FACTS: usize = 1_024;
 
@@ -162,7 +162,7 @@ impl Facts {
     }
 }
 
-/// Refuses a text of the node's own that is too long to be told.
+/// Refuses a setting that is too long to publish in the node's facts.
 pub(super) fn check_text(setting: &str, text: &str) -> Result<(), Error> {
     if text.len() <= FACT_TEXT_MAX_BYTES {
         return Ok(());
@@ -173,8 +173,7 @@ pub(super) fn check_text(setting: &str, text: &str) -> Result<(), Error> {
 }
 
 impl SignedFacts {
-    /// Reads what somebody has brought. Nobody has checked the signature yet, which costs more than
-    /// all else.
+    /// Parses received facts without checking the signature, which is the most expensive step.
     fn read(bytes: &[u8]) -> Result<(Self, NodeId, Facts), &'static str> {
         if bytes.len() > FACTS_SIGNED_MAX_BYTES {
             return Err("they are too long");
@@ -201,7 +200,7 @@ fn digest_of(bytes: &[u8]) -> [u8; SHA256_OUTPUT_LEN] {
     copy
 }
 
-/// A number that is the same where facts of the same ages are known.
+/// A digest that is equal on nodes with the same versions of all facts.
 pub(super) fn digest_of_ages(ages: &[FactsAge]) -> u64 {
     let [a, b, c, d, e, f, g, h, ..] = digest_of(&encode(&ages));
     u64::from_be_bytes([a, b, c, d, e, f, g, h])
@@ -233,7 +232,7 @@ impl FactBook {
         Self { bugs, ..Self::default() }
     }
 
-    /// Takes facts that somebody has brought, if their node `belongs`.
+    /// Accepts received facts if their node `belongs`.
     pub(super) fn hear(&mut self, signed: &[u8], belongs: impl FnOnce(NodeId) -> bool) -> Heard {
         let digest = digest_of(signed);
         if self.refused.contains(&digest) {
@@ -337,7 +336,7 @@ mod tests {
         (directory, identity)
     }
 
-    /// Whoever it is belongs.
+    /// Treats every node as a member.
     fn hear(book: &mut FactBook, signed: &[u8]) -> Heard {
         book.hear(signed, |_| true)
     }

@@ -1,9 +1,9 @@
-//! TLS that bears only so much of strangers.
+//! TLS with limits on what an unauthenticated peer may send.
 //!
-//! rustls collects a message of up to 64 KiB before it looks at it, and a chain of certificates is
-//! one. QUIC remembers each piece that comes out of order, in 50 times its size if it is one byte.
-//! Whoever is at the other end has shown nothing by then, so nothing is taken beyond what a node
-//! sends, until it is known to be a member.
+//! rustls buffers a message of up to 64 KiB, such as a certificate chain, before it looks at it.
+//! QUIC stores each out-of-order fragment, at 50 times its size if it is one byte. The peer has
+//! proved nothing at that point, so it may send no more than a real node would until it is known to
+//! be a member.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -29,11 +29,11 @@ pub const QUIC_HANDSHAKE_MAX_BYTES: usize = 4 * 1024;
 /// and is given up after four rounds. Each may keep a packet in memory.
 pub const QUIC_HANDSHAKE_PIECES: u32 = 24;
 
-/// The pieces of streams, and datagrams, that somebody may send who has not shown yet to be a
-/// member: a question of the greatest length twice over.
+/// Stream fragments and datagrams that a peer may send before it proves its membership: twice the
+/// longest request.
 pub const QUIC_STRANGER_PIECES: u32 = 48;
 
-/// TLS of one side, of whose handshakes only so much is read.
+/// One side's TLS configuration, with a limit on handshake size.
 pub(super) struct Bounded<C>(pub(super) Arc<C>);
 
 impl ServerConfig for Bounded<QuicServerConfig> {
@@ -90,7 +90,7 @@ impl Negotiated {
         connection.handshake_data()?.downcast().ok().map(|negotiated| *negotiated)
     }
 
-    /// Takes whatever comes from now on: the other end is a member.
+    /// Lifts the limits, because the peer is a member.
     pub(super) fn lift_bounds(&self) {
         self.allowance.is_lifted.store(true, Ordering::Relaxed);
     }
@@ -212,7 +212,7 @@ impl Session for BoundedSession {
     }
 }
 
-/// Opens packets, and takes one with too many pieces of anything for one that somebody has forged.
+/// Decrypts packets, and rejects one with too many fragments as forged.
 struct CountingKey {
     key: Box<dyn PacketKey>,
     allowance: Arc<Allowance>,

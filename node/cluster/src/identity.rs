@@ -65,8 +65,8 @@ impl Identity {
         PrivatePkcs8KeyDer::from(self.key.serialize_der()).into()
     }
 
-    /// The node's key for signatures over anything else that is the node's own word. Whoever signs
-    /// puts its purpose first.
+    /// The node's key for its other signatures. The caller must prefix the signed bytes with their
+    /// purpose.
     ///
     /// # Errors
     /// If the key cannot be used, which was tried when it was loaded.

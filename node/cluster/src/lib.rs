@@ -1,12 +1,11 @@
 //! A node's part in its cluster, and the seam between fipple and the machine ([`net`]).
 //!
-//! From the bottom up: `identity` says who a node is, and `registry` who belongs together; `tls`
-//! and `endpoint` make connections of that, which `trust` judges, `peers` keeps one to each node,
-//! and `connection` carries requests, events and probes on it, through a `relay` to those that
-//! cannot be dialled. At the `door` stand those who are no members yet, and `strangers` says how
-//! much they may cost. Each node says about itself what others need to know (`facts`, signed),
-//! probes find out who is alive, and `membership` makes of both the list of [`Members`] that the
-//! rest of the node acts upon.
+//! From the bottom up: `identity` is a node's key, and `registry` records the membership. `tls` and
+//! `endpoint` make connections, `trust` authorises them, and `peers` keeps one to each node.
+//! `connection` carries requests, events and probes, through a `relay` for nodes that cannot be
+//! dialled. Non-members use the `door`, and `strangers` limits what they may cost. Each node
+//! publishes signed `facts` about itself, probes detect failures, and `membership` combines both
+//! into the list of [`Members`] that the rest of the node uses.
 
 mod allowance;
 mod authority;
@@ -100,7 +99,7 @@ pub use time::EARLIEST_UNIX_MS;
 pub use token::{InvalidToken, IssuedToken, JoinToken, Terms};
 pub use watchdog::Watchdog;
 
-/// Statements of members that wait to be taken in. What is lost is told again.
+/// Most registry statements waiting to be merged. Dropped ones are resent.
 pub const STATEMENT_QUEUE: usize = 64;
 
 /// How long a node that stops waits until its peers know.
@@ -155,7 +154,7 @@ impl Default for ClusterConfig {
     }
 }
 
-/// The zone of those whose operator names none.
+/// The zone of a node that has none configured.
 pub const DEFAULT_ZONE: &str = "default";
 
 /// What the rest of the node does for the cluster.
@@ -362,8 +361,8 @@ impl Cluster {
         sent
     }
 
-    /// Sends a message of the replication of documents without waiting. Those to one node arrive in
-    /// their order, as long as the connection stands.
+    /// Sends a document replication message without waiting. Messages to one node arrive in order
+    /// as long as the connection lasts.
     ///
     /// # Errors
     /// If it could not be queued: there is no connection, or too much waits already.
@@ -405,19 +404,19 @@ impl Cluster {
     }
 
     /// How far this machine's clock is ahead of the other members', in milliseconds; none until one
-    /// of them has told.
+    /// has reported its time.
     pub fn clock_skew_ms(&self) -> Option<i64> {
         self.inner.peers.endpoint().time().skew_ms()
     }
 
-    /// How far the clock that all members go by is ahead of this machine's, in milliseconds; none
-    /// until another full member has told its time.
+    /// How far the clock that all members use is ahead of this machine's, in milliseconds; none
+    /// until another full member has reported its time.
     pub fn agreed_ahead_ms(&self) -> Option<i64> {
         self.inner.peers.agreed_ahead_ms()
     }
 
-    /// The version in which this node speaks with another; none while they are not connected. Of
-    /// itself it tells the newest that it speaks.
+    /// The protocol version used with another node; none while not connected. For this node itself,
+    /// the newest it supports.
     pub fn wire_version(&self, node: NodeId) -> Option<u16> {
         if node == self.inner.local {
             return Some(self.inner.peers.endpoint().versions().newest());
@@ -430,8 +429,8 @@ impl Cluster {
         self.inner.peers.is_copied()
     }
 
-    /// Whether a node belongs as a full member. One that has left belongs no more, though what it
-    /// asked for may still arrive.
+    /// Whether a node is a full member. One that has left is not, though its requests may still
+    /// arrive.
     pub fn is_full(&self, node: NodeId) -> bool {
         self.inner.peers.trust().standing(node) == Standing::Enrolled(Role::Full)
     }
@@ -446,8 +445,7 @@ impl Cluster {
         self.inner.peers.trust().cluster_name()
     }
 
-    /// Makes the key known by which this node's operator decides. To be called whenever the node
-    /// starts.
+    /// Publishes the key with which this node's operator signs. Call it on every start.
     ///
     /// # Errors
     /// If the disk cannot be written.
@@ -458,9 +456,8 @@ impl Cluster {
     /// Excludes a member for ever, in the operator's name: all members disconnect it and do not
     /// take it back.
     ///
-    /// # Errors
-    /// If it does not count; or if the disk cannot be written, in which case it counts as long as
-    /// anybody runs who has heard of it.
+    /// # Errors If the exclusion is invalid, or the disk cannot be written. In the latter case it
+    /// holds as long as a node that has received it keeps running.
     pub fn exclude(&self, node: NodeId, reason: Exclusion, admin_key: &str) -> Result<(), Error> {
         self.stated(self.inner.peers.trust().exclude(node, reason, admin_key)?)
     }
@@ -468,14 +465,13 @@ impl Cluster {
     /// Leaves the cluster for ever, once a full member has taken note of it. The node has to stop
     /// then.
     ///
-    /// # Errors
-    /// If no full member has: the node belongs on.
+    /// # Errors If no full member has; the node then remains a member.
     pub async fn leave(&self) -> Result<(), Error> {
         self.inner.peers.say_farewell().await
     }
 
-    /// Makes a new certificate authority, in the operator's name. Members take it up within a
-    /// minute; whoever is away does when it is back.
+    /// Creates a new certificate authority, in the operator's name. Members adopt it within a
+    /// minute, and offline ones when they reconnect.
     ///
     /// # Errors
     /// If this node has not the key of the newest authority, or the disk cannot be written.
@@ -484,8 +480,8 @@ impl Cluster {
         self.inner.peers.endpoint().renew()
     }
 
-    /// What names the authority that this node issues certificates with, as the first part of a
-    /// join token does.
+    /// The id of the authority that this node issues certificates with, as in the first part of a
+    /// join token.
     ///
     /// # Errors
     /// If it has no key of any.
@@ -516,7 +512,7 @@ fn wire_versions(_: &Host) -> fipple_protocol::peer::WireVersions {
     fipple_protocol::peer::WireVersions::OURS
 }
 
-/// Whether this node belongs, and may stand in its zone.
+/// Checks that this node is not excluded, and is allowed in its zone.
 fn check_own_standing(trust: &Trust, zone: &str) -> Result<(), Error> {
     if let Standing::Excluded(reason) = trust.standing(trust.node()) {
         return Err(Error::Excluded(reason));
@@ -577,8 +573,8 @@ fn own_facts(
 async fn resolve(host: &Host, advertise: &str) -> Result<SocketAddr, Error> {
     let wrong = |detail: String| Error::Configuration { origin: "advertise".into(), detail };
     let addresses = host.network.resolve(advertise).await;
-    // After a power cut the name server may come up later than this node: whoever starts it tries
-    // again.
+    // After a power cut the name server may come up later than this node, so the error is one that
+    // the service manager retries.
     let addresses =
         addresses.map_err(Error::io(format!("resolve the advertised address {advertise}")))?;
     addresses.into_iter().next().ok_or_else(|| wrong(format!("{advertise} resolves to no address")))

@@ -75,9 +75,9 @@ pub struct Member {
     pub weight: u16,
     /// The version of fipple that it runs.
     pub version: String,
-    /// When it was started, in Unix milliseconds by its own clock. It tells its lives apart.
+    /// When it was started, in Unix milliseconds by its own clock. It changes with each restart.
     pub started_at_ms: u64,
-    /// When the certificate ends that it shows, in Unix milliseconds. It has a new one long before.
+    /// When its certificate expires, in Unix milliseconds. It renews it long before.
     pub certificate_expires_at_ms: u64,
     /// The latest version of the channel variables that it understands; 0 in a release without
     /// callflows, and until it has been heard of.
@@ -148,7 +148,8 @@ pub struct Load {
 pub struct Link {
     /// How long a packet takes there and back.
     pub round_trip: Duration,
-    /// How far the other's clock is ahead of this node's, in milliseconds; none until it has told.
+    /// How far the other's clock is ahead of this node's, in milliseconds; none until it has
+    /// reported its time.
     pub clock_skew_ms: Option<i64>,
 }
 
@@ -189,7 +190,7 @@ pub struct SwitchFact {
     /// Where this node reaches it, `host:port`.
     #[n(2)]
     pub address: String,
-    /// How the node stands to it.
+    /// The state of the node's link to it.
     #[n(3)]
     #[cbor(decode_with = "known_link")]
     pub link: SwitchLink,
@@ -197,7 +198,7 @@ pub struct SwitchFact {
     #[n(4)]
     #[cbor(decode_with = "known")]
     pub fence: Option<Fence>,
-    /// Why it cannot be reached from there, where it cannot.
+    /// Why the node cannot reach it, if it cannot.
     #[n(5)]
     #[cbor(decode_with = "known")]
     pub trouble: Option<SwitchTrouble>,
@@ -211,8 +212,8 @@ pub struct SwitchFact {
     pub restarted_at_ms: Option<u64>,
 }
 
-/// Reads what a node says in a word. One that only a later version knows counts as none: facts
-/// reach nodes of all versions, and the rest of them is worth hearing.
+/// Decodes an enum in a node's facts. A variant from a later version becomes none, because facts
+/// reach nodes of all versions and the rest is still useful.
 fn known<'b, C, T: Decode<'b, C>>(
     decoder: &mut Decoder<'b>,
     context: &mut C,
@@ -228,12 +229,12 @@ fn known<'b, C, T: Decode<'b, C>>(
     }
 }
 
-/// A link that only a later version knows is none that this one could use.
+/// A link state from a later version counts as unusable.
 fn known_link<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<SwitchLink, Error> {
     Ok(known(decoder, context)?.unwrap_or(SwitchLink::Unreachable))
 }
 
-/// How a node stands to a switch.
+/// The state of a node's link to a switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(index_only)]
 pub enum SwitchLink {
@@ -255,8 +256,7 @@ pub enum SwitchTrouble {
     /// It has said that it is shut down (`SHUTDOWN`, or in its last words).
     #[n(0)]
     ShutDown,
-    /// The connection ended without a word: the process was killed, or something between has reset
-    /// it.
+    /// The connection ended without notice: the process was killed, or a middlebox reset it.
     #[n(1)]
     Crashed,
     /// It does not answer in time: its power or the network is gone, or it is frozen.
@@ -307,8 +307,8 @@ impl SwitchTrouble {
         }
     }
 
-    /// What is known of a switch of which this was known, after another attempt to connect has
-    /// failed like this. How it ended says more than that nothing is there any more.
+    /// The trouble to report after another connection attempt fails with `next`. How the switch
+    /// ended is more useful than the fact that it is gone.
     #[must_use]
     pub fn then(self, next: Self) -> Self {
         match (self, next) {

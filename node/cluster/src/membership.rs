@@ -1,5 +1,4 @@
-//! The task that keeps the list of members: of what they say about themselves, and of what the
-//! prober finds.
+//! The task that maintains the member list from the members' facts and the prober's verdicts.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -28,12 +27,12 @@ use super::{Load, Members, SwitchFact, view};
 /// How often a node looks after its connections and its list of members.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How often a node tells its peers what it says about itself in the long run, at most. What
-/// changes meanwhile is told together.
+/// The shortest sustained interval between updates of a node's own facts. Changes in between are
+/// batched.
 pub const FACTS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Changes that are told at once though they follow each other: a node that starts learns where it
-/// is, finds its relays, and attaches to its switches, all within a second.
+/// How many updates may be sent back to back: a starting node learns its address, finds its relays,
+/// and attaches to its switches, all within a second.
 pub const FACTS_BURST: u32 = 5;
 
 /// How long a member that went down is listed.
@@ -42,12 +41,11 @@ pub const DOWN_MEMBER_MEMORY: Duration = Duration::from_secs(24 * 3600);
 /// Members that are known, with those that are down: twice the largest cluster.
 pub const MEMBERS: usize = 256;
 
-/// What an edge may say about members in a second, in the long run: it compares what it knows once
-/// a second, and tells news about as often.
+/// The sustained rate of membership messages allowed from an edge, per second. It compares facts
+/// once a second, and sends updates about as often.
 pub const EDGE_MESSAGES_PER_SECOND: u64 = 50;
 
-/// What it may say at once: when it is back after a while, it may know something new of all
-/// members.
+/// An edge's burst allowance: after an outage it may have news of every member.
 pub const EDGE_MESSAGES_BURST: u64 = 2 * MEMBERS as u64;
 
 const EDGE_RATE: Rate = Rate { per_second: EDGE_MESSAGES_PER_SECOND, burst: EDGE_MESSAGES_BURST };
@@ -76,10 +74,9 @@ pub(super) struct Membership {
     is_address_hearsay: bool,
     /// The same, signed; none before the node knows where it is.
     signed: Option<Vec<u8>>,
-    /// When all that the peers were told about this node would have been told at the rate of
-    /// [`FACTS_INTERVAL`].
+    /// When the updates sent so far would have ended at one per [`FACTS_INTERVAL`].
     told_until: Instant,
-    /// Whether that has changed since.
+    /// Whether the facts have changed since the last update.
     has_news: bool,
     publication: watch::Receiver<Publication>,
     registry: watch::Receiver<Arc<Registry>>,
@@ -147,7 +144,8 @@ impl Membership {
                 tick.as_mut().reset(self.next_tick());
             }
             tokio::select! {
-                // Others decide how many signals come: what they hold up comes first.
+                // Peers control how many signals arrive, so the work that they could starve goes
+                // first.
                 biased;
                 () = &mut tick => {
                     self.probe(Input::Tick);
@@ -200,7 +198,7 @@ impl Membership {
             Signal::Compared { peer, digest } if self.may_say(peer) => self.compared(peer, digest),
             Signal::Known { peer, mut ages } if self.may_say(peer) => {
                 self.find_copy(peer, &ages);
-                // chitchat would keep a place for everybody that it is told of.
+                // chitchat would allocate state for every node id it sees.
                 ages.retain(|age| {
                     age.node == self.identity.id() || self.book.get(age.node).is_some()
                 });
@@ -211,7 +209,7 @@ impl Membership {
         }
     }
 
-    /// Notices that somebody else has started as this node, and later. An edge may lie.
+    /// Detects another machine that started later under this node's identity. An edge may lie.
     fn find_copy(&self, peer: NodeId, ages: &[FactsAge]) {
         if self.peers.trust().standing(peer) != Standing::Enrolled(Role::Full) {
             return;
@@ -227,8 +225,8 @@ impl Membership {
         }
     }
 
-    /// Whether a peer has not said more than an edge may. Each message can cost this node a copy of
-    /// what it knows of all members.
+    /// Whether a peer is within the rate limit for edges. Each message can cost this node a copy of
+    /// all members' facts.
     fn may_say(&mut self, peer: NodeId) -> bool {
         if self.peers.trust().standing(peer) == Standing::Enrolled(Role::Full) {
             return true;
@@ -278,7 +276,7 @@ impl Membership {
         }
     }
 
-    /// Says to a peer what chitchat wants it to be told.
+    /// Sends a message from chitchat to a peer.
     fn say(&mut self, outgoing: Outgoing) {
         match outgoing {
             // One that is not connected is dialled: it may have been taken for dead, or have died
@@ -315,7 +313,7 @@ impl Membership {
         }
     }
 
-    /// A number that is the same in members that know the same of all that live.
+    /// A digest that is equal on members with the same facts about all live nodes.
     fn digest(&self) -> u64 {
         let others = self.living().map(|(node, facts)| facts.age(node));
         let mut ages: Vec<_> = others.chain(self.own_age()).collect();
@@ -328,8 +326,8 @@ impl Membership {
         self.signed.is_some().then(|| self.own.age(self.identity.id()))
     }
 
-    /// The others that live, and what they say. The dead are forgotten in the end, and nobody is to
-    /// be reminded of them.
+    /// The other live members and their facts. Dead ones are eventually forgotten, and gossip must
+    /// not bring them back.
     fn living(&self) -> impl Iterator<Item = (NodeId, &Facts)> {
         self.book.iter().filter(|(node, _)| self.is_alive(*node))
     }
@@ -338,7 +336,7 @@ impl Membership {
         self.prober.verdict(node) == Some(Verdict::Alive)
     }
 
-    /// Takes what somebody has brought that a member is said to say about itself.
+    /// Handles a member's facts, received from the peer `by`.
     fn hear(&mut self, by: NodeId, facts: &[u8]) {
         let (local, trust) = (self.identity.id(), self.peers.trust());
         let belongs = |node| node != local && matches!(trust.standing(node), Standing::Enrolled(_));
@@ -397,8 +395,8 @@ impl Membership {
         self.tell_news();
     }
 
-    /// When the peers may be told what is new about this node; none if nothing is, or if it does
-    /// not know where it is.
+    /// When the next update of this node's facts may be sent; none if nothing has changed, or the
+    /// node does not know its address.
     fn news_due(&self) -> Option<Instant> {
         let is_told = self.has_news && !self.own.address.is_empty();
         is_told.then(|| {
@@ -406,8 +404,8 @@ impl Membership {
         })
     }
 
-    /// Tells all peers at once what is new about this node, unless they were told a lot just now.
-    /// They tell those who are not connected.
+    /// Sends this node's changed facts to all peers, subject to the rate limit. They pass them on
+    /// to nodes that are not connected.
     fn tell_news(&mut self) {
         let now = Instant::now();
         if self.news_due().is_none_or(|due| due > now) {
@@ -428,7 +426,7 @@ impl Membership {
 
     fn send_facts(&self, peer: NodeId, signed: &[u8]) {
         if let Some(connection) = self.peers.connection(peer) {
-            // What finds no room is told when the two compare what they know.
+            // If the queue is full, the next comparison delivers them.
             let _next_time = connection.send_facts(signed.to_vec());
         }
     }
@@ -487,8 +485,8 @@ impl Membership {
         }
     }
 
-    /// Forgets those who belong no longer, members that went down long ago, and the longest gone
-    /// where there are too many.
+    /// Forgets excluded nodes, members that went down long ago, and the longest gone if there are
+    /// too many.
     fn forget_the_long_gone(&mut self) {
         let belongs =
             |node: &NodeId| matches!(self.peers.trust().standing(*node), Standing::Enrolled(_));
@@ -535,10 +533,10 @@ impl Membership {
     }
 }
 
-/// Whether a node that learnt from peers where it is has moved, now that one sees it elsewhere:
-/// what it knew is good for its own machine only, or its machine has the new address and the old
-/// one no more. Behind a NAT peers may see several addresses, none of which is the machine's: the
-/// first stands.
+/// Whether a node that learnt its address from peers has moved, given that a peer sees it
+/// elsewhere. It has if the known address is loopback, or if the machine has the new address and
+/// not the old one. Behind a NAT peers may see several addresses, none of them the machine's; the
+/// first is kept.
 fn has_moved(known: IpAddr, observed: IpAddr, is_ours: impl Fn(IpAddr) -> bool) -> bool {
     match (known.is_loopback(), observed.is_loopback()) {
         (true, false) => true,

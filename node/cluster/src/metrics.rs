@@ -1,4 +1,4 @@
-//! What the cluster's room counts.
+//! The cluster's metrics.
 
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::StreamKind;
@@ -17,8 +17,8 @@ pub struct Metrics {
     pub peers_connected: Gauge,
     /// Handshakes that ended well, dialled or accepted.
     pub handshakes: Counter,
-    /// Packets of strangers that wanted to begin a handshake when their address had begun enough,
-    /// or there were too many.
+    /// Handshake attempts by strangers that were ignored because of the per-address or the total
+    /// limit.
     pub handshakes_ignored: Counter,
     /// Dials that failed.
     pub dials_failed: Counter,
@@ -36,7 +36,7 @@ pub struct Metrics {
     pub statements_refused: Counter,
     /// Messages of a kind that this version does not know.
     pub messages_unknown: Counter,
-    /// How often this node found a member to be down, or was told so.
+    /// How often this node found a member down, or was notified that one is.
     pub members_lost: Counter,
     /// Connections that were closed because the peer broke the protocol.
     pub malformed: Counter,
@@ -168,8 +168,8 @@ impl Metrics {
         self.bytes.get_or_create(&labels).inc_by(bytes as u64);
     }
 
-    /// Counts the members anew. Whoever is enrolled and was never heard since this node was started
-    /// is down too.
+    /// Recounts the members. An enrolled member that has not been heard since this node started
+    /// counts as down.
     pub(super) fn count_members(&self, members: &Members, enrolled: usize) {
         let unheard = enrolled.saturating_sub(members.all.len());
         for state in MemberState::ALL {

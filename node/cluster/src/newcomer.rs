@@ -32,18 +32,18 @@ pub const JOIN_STAGGER: Duration = Duration::from_millis(250);
 /// Addresses of one seed's name that a newcomer tries in a round.
 pub const SEED_ADDRESSES_MAX: usize = 8;
 
-/// What a newcomer brings.
+/// A newcomer's request to join.
 #[derive(Clone)]
 pub struct Newcomer {
-    /// What lets it in.
+    /// The token that admits it.
     pub token: JoinToken,
     /// Whom to ask, `host:port`. One that answers is enough.
     pub seeds: Vec<String>,
     /// What its operator calls it.
     pub name: String,
-    /// What it wants to be; whatever the token says if none.
+    /// The requested role; none for the token's.
     pub role: Option<Role>,
-    /// Where it wants to stand; wherever the token says if none.
+    /// The requested zone; none for the token's.
     pub zone: Option<String>,
 }
 
@@ -182,7 +182,7 @@ impl Newcomer {
         let connecting = connecting.map_err(|error| Failure::NotNow(error.to_string()))?;
         let quic = match timeout(QUIC_HANDSHAKE_TIMEOUT, connecting).await {
             Ok(Ok(quic)) => quic,
-            // It shows a certificate of somebody else, whose key it has not.
+            // It presents another node's certificate without having the key.
             Ok(Err(quinn::ConnectionError::TransportError(error))) => {
                 let why = format!("it cannot prove its identity: {error}");
                 return Err(Failure::Never(Refused::Stranger(why)));
@@ -190,8 +190,8 @@ impl Newcomer {
             Ok(Err(error)) => return Err(Failure::NotNow(format!("{address}: {error}"))),
             Err(_) => return Err(Failure::NotNow(diagnose(host, address).await)),
         };
-        // Nothing has been said yet, and nothing is said to anybody but a full member of the
-        // token's cluster.
+        // Nothing has been sent yet, and only a full member of the token's cluster gets the
+        // request.
         if let Err(why) = self.recognise(&quic, &time) {
             quic.close(
                 super::connection::Close::Refused.code(),
@@ -265,7 +265,7 @@ fn endpoint(host: &Host, identity: &Identity, to: SocketAddr) -> Result<quinn::E
     Ok(endpoint)
 }
 
-/// What silence means: TCP tells whether the machine is there at all.
+/// Explains a timeout: TCP shows whether the machine is there at all.
 async fn diagnose(host: &Host, address: SocketAddr) -> String {
     let port = address.port();
     match timeout(QUIC_HANDSHAKE_TIMEOUT, host.network.connect_tcp(address)).await {

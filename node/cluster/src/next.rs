@@ -1,9 +1,9 @@
-//! A later version of what nodes say to each other, before there is one: something more of
-//! everything that may be added. So a cluster can be upgraded node by node, and back, in tests.
+//! A made-up later version of the peer protocol, which uses every extension point. It lets tests
+//! upgrade and downgrade a cluster node by node.
 //!
-//! A node speaks it whose data directory holds a file `speaks` with the number of a version. All of
-//! this exists only in tests and with the feature `next`, which nothing but the simulator enables;
-//! CI looks for [`MARK`] in what is released.
+//! A node speaks it if its data directory holds a file `speaks` with the number of a version. All
+//! of this exists only in tests and with the feature `next`, which nothing but the simulator
+//! enables; CI looks for [`MARK`] in what is released.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -16,19 +16,19 @@ use super::connection::Connection;
 use crate::net::Host;
 use crate::peers::QUIC_HANDSHAKE_TIMEOUT;
 
-/// Stands in every program that can speak a later version, and in no other.
+/// A marker present in exactly those binaries that can speak the later version.
 pub const MARK: &str = "fipple-that-speaks-a-later-version";
 
 /// Holds the version that a node speaks instead of its own.
 const VERSION_FILE: &str = "speaks";
 
-/// The number of every kind of message, and of everything else, that no version has.
+/// A tag, for messages and everything else, that no real version uses.
 const UNKNOWN: u8 = 0x7e;
 
 /// What a later version may say on the control stream.
 #[derive(Encode)]
 enum LaterMessage {
-    /// A request, as there is one, for something that there is not.
+    /// A well-formed request for an unknown operation.
     #[n(1)]
     Request {
         #[n(0)]
@@ -36,7 +36,7 @@ enum LaterMessage {
         #[n(1)]
         request: LaterRequest,
     },
-    /// A kind of message that there is not.
+    /// An unknown kind of message.
     #[n(100)]
     Rumour(#[n(0)] String),
 }

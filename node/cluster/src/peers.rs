@@ -29,18 +29,17 @@ use crate::membership::MEMBERS;
 use crate::net::Random;
 use std::time::Duration;
 
-/// The pause between two questions for a renewal: whoever is refused by all members asks no more
-/// than this.
+/// The pause between two renewal requests. It limits the rate of a node that all members refuse.
 pub const RENEWAL_PAUSE: Duration = Duration::from_secs(1);
 
-/// A handshake takes two round trips; whoever needs longer than this is not there.
+/// A handshake takes two round trips; a peer that needs longer than this counts as unreachable.
 pub const QUIC_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How often a node that stops looks whether its peers know: on one network they do within some 100
 /// ms.
 pub const QUIC_CLOSE_TICK: Duration = Duration::from_millis(10);
 
-/// How long a connection that lost against another stays open, for what is under way on it.
+/// How long a superseded duplicate connection stays open for its messages in flight.
 pub const DUPLICATE_LINGER: Duration = Duration::from_secs(1);
 
 /// The longest pause between dials, and so how late a healed link is noticed.
@@ -64,7 +63,7 @@ pub(super) struct Peers {
     changes: watch::Sender<()>,
 }
 
-/// What became of the wish to dial.
+/// The outcome of a request to dial.
 enum Dialling {
     /// A dial is under way, perhaps since earlier.
     InFlight,
@@ -262,7 +261,7 @@ impl Peers {
         }
     }
 
-    /// Takes those who dial, until the endpoint is closed.
+    /// Accepts incoming connections until the endpoint is closed.
     pub(super) async fn accept(self: Arc<Self>) {
         while let Some(incoming) = self.endpoint.accept().await {
             match self.admit(&incoming) {
@@ -280,7 +279,7 @@ impl Peers {
                         }
                     }
                 }
-                // Whoever forges addresses does not see this, and costs no more.
+                // A sender with a spoofed address never sees the retry, and costs nothing more.
                 Admission::Prove => drop(incoming.retry()),
                 Admission::Ignore => {
                     self.metrics.handshakes_ignored.inc();
@@ -296,8 +295,7 @@ impl Peers {
             let table = self.lock();
             (table.direct(), table.is_member_near(from))
         };
-        // QUIC remembers for a while those who were sent away: they count as long as they cost
-        // something.
+        // QUIC tracks refused connections for a while, so they count until it frees them.
         let crowd = self.endpoint.open_connections().saturating_sub(ours);
         self.strangers().admit(Instant::now(), from, is_proved, is_known, crowd)
     }
@@ -483,8 +481,8 @@ impl Peers {
     pub(super) fn count(&self) {
         let connected = self.connected_peers();
         self.metrics.peers_connected.set(connected.len() as u64);
-        // Certificates are not judged before it is known what time it is for those who would renew
-        // them.
+        // Certificates are only judged once the clocks of the members that would renew them are
+        // known.
         let is_met = |node| {
             self.trust.standing(node) == Standing::Enrolled(Role::Full)
                 && self.lock().clocks.ahead_ms(node).is_some()
@@ -504,15 +502,14 @@ impl Peers {
 
     // --- Who belongs ---
 
-    /// Tells a peer statements; without any, only whether it knows the same, and what time it is
-    /// here.
+    /// Sends a peer statements. With none, it sends only the digest and this node's time.
     pub(super) fn tell(&self, connection: &Connection, statements: Vec<ByteVec>) {
         let unix_ms = self.endpoint.time().clock_ms();
-        // What finds no room is told when the two compare what they know.
+        // If the queue is full, the next comparison delivers them.
         let _later = connection.send_statements(self.trust.digest(), statements, unix_ms);
     }
 
-    /// Tells all connected peers statements, but for the one that told them.
+    /// Forwards statements to all connected peers except their sender.
     pub(super) fn pass_on(&self, statements: &[Vec<u8>], from: Option<NodeId>) {
         if statements.is_empty() {
             return;
@@ -524,7 +521,7 @@ impl Peers {
         }
     }
 
-    /// Ends connections with those who belong no longer.
+    /// Closes the connections to excluded nodes.
     pub(super) fn disconnect_the_excluded(&self) {
         for (node, _) in self.connected_peers() {
             if let (Standing::Excluded(why), Some(connection)) =
@@ -539,7 +536,7 @@ impl Peers {
         }
     }
 
-    /// Asks at the door of whoever is at an address.
+    /// Sends a request to the door of the node at an address.
     pub(super) async fn knock_at(
         &self,
         address: SocketAddr,

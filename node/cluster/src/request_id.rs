@@ -1,7 +1,7 @@
-//! The id of a client's request, under which the logs of all nodes tell what they did for it.
+//! The id of a client's request, which all nodes log with the work they do for it.
 //!
-//! It goes with the work: from REST into what is asked of other nodes, and there into what these
-//! ask in turn.
+//! It follows the work: from REST into requests to other nodes, and on into the requests that those
+//! make.
 
 use tracing::Instrument;
 
@@ -18,8 +18,8 @@ pub fn current() -> Option<String> {
     CURRENT.try_with(Clone::clone).ok()
 }
 
-/// Does something for a request: the log names the id beside all that is said meanwhile. One that
-/// is not fit for a log counts as none.
+/// Runs work for a request, adding its id to every log line. An id that is unsafe to log is
+/// ignored.
 pub async fn done_for<W: Future>(id: Option<String>, work: W) -> W::Output {
     match id.filter(|id| is_fit(id)) {
         Some(id) => {
@@ -30,7 +30,7 @@ pub async fn done_for<W: Future>(id: Option<String>, work: W) -> W::Output {
     }
 }
 
-/// Whether an id can stand in a log, whoever has made it up.
+/// Whether an id from an untrusted source is safe to log.
 pub fn is_fit(id: &str) -> bool {
     !id.is_empty()
         && id.len() <= API_REQUEST_ID_MAX_BYTES

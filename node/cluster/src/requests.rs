@@ -36,7 +36,7 @@ impl Requests {
         }
     }
 
-    /// Makes room for an answer. Whoever drops what this returns no longer waits.
+    /// Registers a request. Dropping the result stops waiting for the answer.
     pub(super) fn begin(&self) -> Result<Pending<'_>, Refusal> {
         let mut state = self.lock();
         let id = state.next_id;
@@ -57,7 +57,7 @@ impl Requests {
         Ok(Pending { id, answered, requests: self })
     }
 
-    /// Hands an answer to who waits for it. One that came too late is dropped.
+    /// Hands an answer to its requester. A late one is dropped.
     pub(super) fn complete(&self, id: u32, response: Response) {
         let answer = self.lock().waiting.as_mut().and_then(|waiting| waiting.remove(&id));
         if let Some(answer) = answer {
@@ -65,8 +65,8 @@ impl Requests {
         }
     }
 
-    /// The connection is lost: whoever waits learns that the outcome is not known, and nothing more
-    /// is sent.
+    /// Marks the connection as lost: pending requests fail with an unknown outcome, and no more are
+    /// sent.
     pub(super) fn fail(&self) {
         self.lock().waiting = None;
     }

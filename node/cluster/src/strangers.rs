@@ -1,8 +1,8 @@
-//! How much those may ask of this node who have not shown yet that they belong.
+//! Rate limits for peers that have not yet proved their membership.
 //!
-//! A handshake costs two signatures and some memory, a question at the door more. Each source of
-//! them has an allowance, which comes back with time; what members cost is given back at once, so
-//! that a whole site behind one address is not held up.
+//! A handshake costs two signatures and some memory, a request at the door more. Each source has an
+//! allowance that refills over time. Members are refunded at once, so that a whole site behind one
+//! address is not throttled.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -15,10 +15,10 @@ use tokio::time::Instant;
 /// them.
 pub const QUIC_HANDSHAKES: usize = 128;
 
-/// So many more for those who dial from where members are: strangers cannot keep them out.
+/// Extra slots for connections from members' addresses, so that strangers cannot lock them out.
 pub const QUIC_HANDSHAKES_KNOWN: usize = 32;
 
-/// From so many strangers on, those who dial first have to prove that their address is theirs.
+/// With this many strangers or more, a new one must first validate its address.
 pub const QUIC_HANDSHAKES_UNVALIDATED: usize = 32;
 
 /// Handshakes, and questions at the door, that strangers of one address (in IPv6: of one site) may
@@ -29,16 +29,16 @@ pub const STRANGER_BURST: u32 = 64;
 /// of its time at most.
 pub const STRANGER_INTERVAL: Duration = Duration::from_millis(125);
 
-/// Addresses of strangers that are told apart; further ones share one allowance. They are forgotten
+/// Most source addresses tracked separately; further ones share one allowance. They are forgotten
 /// within 8 s.
 pub const STRANGER_SOURCES: usize = 1_024;
 
-/// What becomes of a handshake that somebody wants to begin.
+/// The decision on an incoming handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Admission {
     /// It begins.
     Begin,
-    /// Whoever dials has to show first that the address is theirs, which costs this node nothing.
+    /// The peer must validate its address first, which costs this node nothing.
     Prove,
     /// It gets no answer. QUIC asks again by itself.
     Ignore,
@@ -49,7 +49,7 @@ pub(super) enum Admission {
 enum Source {
     V4(u32),
     V6(u64),
-    /// All for whom there is no room to tell them apart.
+    /// All sources that do not fit into the table.
     Others,
 }
 
@@ -70,14 +70,14 @@ pub(super) fn is_one_source(one: SocketAddr, other: SocketAddr) -> bool {
 /// What each source has cost lately.
 #[derive(Debug, Default)]
 pub(super) struct Strangers {
-    /// When its cost will be forgotten, by source and by whether it has shown that the address is
-    /// its own. Whoever forges an address uses up what is allowed without that, and nothing else.
+    /// When each source's allowance is full again, kept separately for validated and unvalidated
+    /// addresses. Spoofing an address only uses up its unvalidated allowance.
     costs: BTreeMap<(Source, bool), Instant>,
 }
 
 impl Strangers {
-    /// Judges a handshake, with so many strangers being dealt with. `is_known`: a member was seen
-    /// at that address, for whom there is room when all else is taken.
+    /// Decides on a handshake, given how many strangers are being served. `is_known` means that a
+    /// member was seen at that address, so it may use the reserved slots.
     pub(super) fn admit(
         &mut self,
         now: Instant,
@@ -96,12 +96,12 @@ impl Strangers {
         }
     }
 
-    /// Whether somebody may ask something at the door.
+    /// Whether this source may make a request at the door.
     pub(super) fn may_ask(&mut self, now: Instant, from: SocketAddr) -> bool {
         self.charge(now, from, true, false)
     }
 
-    /// Gives back what somebody has cost who has turned out to belong.
+    /// Refunds the cost of a peer that turned out to be a member.
     pub(super) fn forgive(&mut self, from: SocketAddr) {
         for is_proved in [false, true] {
             if let Some(until) = self.costs.get_mut(&(Source::of(from), is_proved)) {

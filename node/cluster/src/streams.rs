@@ -97,7 +97,7 @@ impl Outgoing {
             let (sender, queue) = mpsc::channel(queue_frames(slot.0));
             let (quic, metrics) = (self.quic.clone(), self.metrics.clone());
             crate::spawn(async move {
-                // The connection has ended, as whoever reads from it is told.
+                // The connection has ended, which its reader notices too.
                 let _connection_ended = write(&quic, slot.0, queue, &metrics).await;
             });
             sender

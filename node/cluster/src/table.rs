@@ -54,14 +54,14 @@ impl Table {
         self.connections.get(&node).filter(|connection| connection.is_open()).cloned()
     }
 
-    /// The connection to whoever is at an address: is seen there, or else says so.
+    /// The connection to the peer that is seen at an address, or else to one that advertises it.
     pub(super) fn connection_at(&self, address: SocketAddr) -> Option<Arc<Connection>> {
         let claimed = self.addresses.iter().filter(|(_, known)| **known == address);
         self.connected_from(address)
             .or_else(|| claimed.filter_map(|(node, _)| self.connection(*node)).next())
     }
 
-    /// The connection to whoever is seen at an address.
+    /// The connection to the peer that is seen at an address.
     pub(super) fn connected_from(&self, address: SocketAddr) -> Option<Arc<Connection>> {
         let mut open = self.connections.values().filter(|connection| connection.is_open());
         open.find(|connection| connection.address == address).cloned()
@@ -104,7 +104,7 @@ impl Table {
 
     /// Adds a connection; of two the one to close.
     pub(super) fn add(&mut self, local: NodeId, new: &Arc<Connection>) -> Option<Arc<Connection>> {
-        // Whoever dialled us is there: no need to wait before dialling it again.
+        // A peer that dialled us is up, so reset its backoff.
         let addresses = [Some(&new.address), self.addresses.get(&new.peer)];
         for address in addresses.into_iter().flatten() {
             if let Some(dial) = self.dials.get_mut(address) {
@@ -122,7 +122,7 @@ impl Table {
         let crossed =
             old.dialled != new.dialled && new.established - old.established < SIMULTANEOUS_DIAL;
         let new_has_lower_dialler = new.dialled == (local < new.peer);
-        // One that goes through no other node is the better one, whoever dialled it.
+        // A direct connection beats a relayed one, whichever side dialled.
         let old_is_better = match (old.is_relayed(), new.is_relayed()) {
             (true, false) => false,
             (false, true) => true,

@@ -1,4 +1,4 @@
-//! Starts tasks. tokio's code for a task is compiled anew for each kind of future, which takes 5 KB
+//! Starts tasks. tokio's code for a task is instantiated for each kind of future, which takes 5 KB
 //! on a router. Boxed futures share it.
 
 use futures_util::future::BoxFuture;

@@ -124,7 +124,7 @@ impl AsyncUdpSocket for CableSocket {
     }
 }
 
-/// Answers requests in ways that tests can tell apart, and keeps what it is told.
+/// Answers requests in ways that tests can distinguish, and records incoming messages.
 #[derive(Default)]
 struct Answers {
     events: Mutex<Vec<(NodeId, CallEvent)>>,

@@ -1,5 +1,4 @@
-//! The time of day as certificates see it: never earlier than it can be, and in doubt as it suits
-//! all members.
+//! The time used for certificates: never impossibly early, and tolerant of the members' clock skew.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -23,16 +22,16 @@ const STARTED_FILE: &str = "started";
 /// The machine's clock, held above what is certainly past. A router without a battery boots in
 /// 1970, where no certificate is valid yet.
 ///
-/// A clock may as well be a month ahead, or stand still because this node was once started in the
-/// future. So the other members' clocks are known here, and a certificate is judged by whichever
-/// suits it: what keeps those out who belong no longer is the registry, and no member is to be shut
-/// out for its clock, or ours.
+/// A clock may also be a month ahead, or be stuck because this node once started with a future
+/// date. So the other members' clocks are tracked too, and a certificate is judged by whichever is
+/// more favourable. The registry keeps excluded nodes out; no member should be locked out by its
+/// clock or ours.
 #[derive(Clone)]
 pub(super) struct Time {
     clock: Arc<dyn Clock>,
     not_before_ms: u64,
     /// How far the others' clocks are ahead of this machine's, in milliseconds; none until one of
-    /// them has told.
+    /// them has reported its time.
     others_ahead_ms: Arc<Mutex<Option<i64>>>,
 }
 
@@ -46,9 +45,9 @@ impl Time {
         Self { clock: host.clock.clone(), not_before_ms, others_ahead_ms: Arc::default() }
     }
 
-    /// Marks the start of a node: its start's time, later than that of every earlier start whatever
-    /// the clock says (it is the node's incarnation, by which others tell its lives apart), and the
-    /// time from then on.
+    /// Records the start of a node, and returns the start time and the clock to use. The start time
+    /// is later than all earlier ones whatever the clock says, because peers use it as the node's
+    /// incarnation.
     pub(super) fn start(host: &Host) -> Result<(u64, Self), Error> {
         let bytes =
             host.disk.read(STARTED_FILE).map_err(Error::io(format!("read {STARTED_FILE}")))?;
@@ -98,7 +97,7 @@ impl Time {
         self.others_ahead_ms.lock().unwrap_or_else(PoisonError::into_inner).map(i64::wrapping_neg)
     }
 
-    /// What time it is for the other members; by this clock until one of them has told.
+    /// The time according to the other members; this node's until one has reported its time.
     pub(super) fn by_others_ms(&self) -> u64 {
         match self.skew_ms() {
             Some(skew_ms) => self.clock_ms().saturating_add_signed(skew_ms.wrapping_neg()),

@@ -29,9 +29,9 @@ use crate::Error;
 /// What members speak with each other; a version follows.
 const MEMBERS: &str = "fipple/";
 
-/// What is spoken with those who want to become members, or whose certificate is too old: see
-/// `door`. It stays for ever, and grows by what others may pass over: nodes that can speak nothing
-/// else tell each other so.
+/// The protocol for nodes that want to join, or whose certificate is too old: see `door`. It never
+/// changes except by optional additions, so that otherwise incompatible nodes can report the
+/// mismatch.
 pub(super) const DOOR: &[u8] = b"fipple-door/1";
 
 /// What an Ed25519 key looks like in a certificate, up to the key itself (RFC 8410 section 4).
@@ -41,7 +41,7 @@ const ED25519_SPKI_PREFIX: &[u8] = b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x2
 /// AES, and others take longer for it, a MIPS half as long again.
 const PREFERS_CHACHA20: bool = cfg!(not(any(target_arch = "x86_64", target_arch = "aarch64")));
 
-/// The name in a node's certificate, which tells newcomers a full member.
+/// The name in a node's certificate, by which newcomers recognise a full member.
 pub(super) fn server_name(role: Role) -> &'static str {
     match role {
         Role::Full => "full.fipple",
@@ -84,7 +84,7 @@ pub(super) fn server_config(
         .with_client_cert_verifier(verifier)
         .with_single_cert(shown.chain.clone(), shown.key.clone_key())
         .map_err(unusable)?;
-    // Otherwise whoever dials decides.
+    // Otherwise the client's cipher order wins.
     server.ignore_client_order = PREFERS_CHACHA20;
     // The first of these that the other speaks too is taken.
     server.alpn_protocols = members(versions);
@@ -126,8 +126,7 @@ fn unusable(error: impl std::fmt::Display) -> Error {
     Error::Certificate { what: "the node's certificate".into(), detail: error.to_string() }
 }
 
-/// Believes that whoever is at the other end holds the key that its certificate names, and nothing
-/// else of the certificate.
+/// Verifies only that the peer holds the key in its certificate, and trusts nothing else in it.
 #[derive(Debug)]
 struct ProofOfKey(WebPkiSupportedAlgorithms);
 
@@ -252,7 +251,7 @@ pub(super) fn is_at_the_door(connection: &quinn::Connection) -> bool {
     Negotiated::of(connection).is_some_and(|negotiated| negotiated.protocol == DOOR)
 }
 
-/// How a certificate stands that an authority has issued.
+/// The issuer and validity of a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Issued {
     /// The authority.

@@ -14,7 +14,7 @@ use super::registry::{PublicKey, Role};
 use crate::Error;
 use crate::net::Host;
 
-/// Tokens that a node keeps. Who has more of them has forgotten what they were for.
+/// Most tokens that a node keeps: more than an operator can keep track of.
 pub const TOKENS_MAX: usize = 1_024;
 
 /// Newcomers that one token lets in at most: the largest cluster, many times over.
@@ -23,8 +23,8 @@ pub const TOKEN_USES_MAX: u32 = 10_000;
 /// The tokens that this node has issued, without their secrets.
 const TOKENS_FILE: &str = "tokens";
 
-/// A join token, `<CA>::<secret>`: by the first part a newcomer knows the cluster, by the second
-/// the cluster knows it.
+/// A join token, `<CA>::<secret>`. The first part identifies the cluster to the newcomer, and the
+/// second authenticates the newcomer.
 #[derive(Clone, PartialEq, Eq)]
 pub struct JoinToken {
     /// A hash of the key of the cluster's certificate authority.
@@ -74,7 +74,7 @@ impl fmt::Display for JoinToken {
     }
 }
 
-/// It may stand in a log or an error by mishap: the secret does not.
+/// Omits the secret, in case a token ends up in a log or an error.
 impl fmt::Debug for JoinToken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}::...", self.authority)
@@ -110,7 +110,7 @@ pub struct Terms {
     /// What its bearers may do as members.
     #[n(0)]
     pub role: Role,
-    /// The only zone in which they may stand; any if none.
+    /// The only zone that they may join; none for any.
     #[n(1)]
     pub zone: Option<String>,
     /// How many may still come.
@@ -135,7 +135,7 @@ pub struct IssuedToken {
     pub terms: Terms,
 }
 
-/// Why a token lets nobody in, and what does.
+/// Why a token is refused, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Invalid {
     #[error(
@@ -165,9 +165,9 @@ pub(super) enum Invalid {
 /// What to do where a token is of no use.
 pub(super) const NEW_TOKEN: &str = "Create a new one with `fipple token create` on a full member";
 
-/// The tokens that this node has issued. They are read anew each time, which is seldom: so
-/// `fipple token create` works whether the node runs or not. How long they are good is told by the
-/// machine's clock alone, right or wrong.
+/// The tokens that this node has issued. They are rarely needed, and are read from disk each time
+/// so that `fipple token create` works whether the node runs or not. Expiry uses only the machine's
+/// clock, right or wrong.
 pub(super) struct Tokens<'a> {
     host: &'a Host,
     all: Vec<IssuedToken>,
@@ -191,7 +191,7 @@ impl<'a> Tokens<'a> {
             Some(bytes) => minicbor::decode(&bytes).map_err(damaged)?,
             None => Vec::new(),
         };
-        // An expired one is kept for a day, so that whoever comes too late is told so.
+        // An expired token is kept for a day, so that a late newcomer gets the right error.
         let now_ms = host.clock.unix_ms();
         let all = all
             .into_iter()

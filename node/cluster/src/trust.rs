@@ -1,5 +1,5 @@
-//! What this node shows of itself, and whom it believes: the registry, the keys of the cluster's
-//! certificate authority where it has them, and its own certificate.
+//! This node's credentials and trust: the registry, the keys of the cluster's certificate authority
+//! if it has them, and its own certificate.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -28,8 +28,8 @@ use std::time::Duration;
 /// A certificate is renewed after two thirds of its life, which leaves 56 hours to try again.
 pub const CERTIFICATE_RENEWAL_BEFORE_END: Duration = Duration::from_secs(56 * 3600);
 
-/// How long after a new certificate authority its key may still be on its way, in milliseconds.
-/// Whoever lacks it after that makes the next one without it.
+/// How long the key of a new certificate authority may take to arrive, in milliseconds. After that,
+/// a node that still lacks it may create the next authority without it.
 pub const AUTHORITY_LOST_AFTER_MS: u64 = 3_600_000;
 
 /// The keys of the cluster's certificate authorities, PKCS #8 in PEM. Full members have it.
@@ -38,7 +38,7 @@ const AUTHORITY_FILE: &str = "ca.key";
 /// The node's certificate and its issuer's: a list of bytes in CBOR.
 const CERTIFICATE_FILE: &str = "node.certificate";
 
-/// Why a node is not spoken with as a member.
+/// Why a peer is not accepted as a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Distrust {
     /// It belonged once.
@@ -47,8 +47,8 @@ pub(super) enum Distrust {
         .0.phrase()
     )]
     Excluded(Exclusion),
-    /// Nobody who belongs has let it in, or its certificate is of an authority that is not known,
-    /// as far as is known here.
+    /// As far as this node knows, no member has admitted it, or its certificate is from an unknown
+    /// authority.
     #[error(
         "it is not a known member: either it belongs to another cluster, or this node has not \
          heard yet that it joined"
@@ -110,7 +110,8 @@ pub(super) struct Renewal {
 }
 
 impl Welcome {
-    /// Writes it to the disk, and then the newcomer's identity: where that is, everything is.
+    /// Writes it to the disk, then the newcomer's identity: if the identity exists, so does the
+    /// rest.
     pub(super) fn settle(
         &self,
         host: &Host,
@@ -180,7 +181,7 @@ impl Trust {
         self.registry.subscribe()
     }
 
-    /// How a node stands to the cluster.
+    /// The membership status of a node.
     pub(super) fn standing(&self, node: NodeId) -> Standing {
         self.registry.borrow().standing(node)
     }
@@ -211,10 +212,10 @@ impl Trust {
         self.meets_full_member.store(does, Ordering::Relaxed);
     }
 
-    /// Whether the other end of a connection is spoken with as a member.
+    /// Whether the peer is accepted as a member.
     ///
-    /// A certificate that has ended is good enough while no full member can be reached that would
-    /// renew it: a site that is cut off has to go on.
+    /// An expired certificate is accepted while no full member is reachable to renew it: a site
+    /// that is cut off must keep working.
     pub(super) fn check(&self, peer: &Peer) -> Result<(), Distrust> {
         let registry = self.registry.borrow();
         match registry.standing(peer.id) {
@@ -232,7 +233,7 @@ impl Trust {
         }
     }
 
-    /// Whether the other end may hear who belongs: it does itself, or its certificate is of this
+    /// Whether the peer may see the registry: it is a member, or its certificate is from this
     /// cluster.
     pub(super) fn may_be_told(&self, peer: &Peer) -> bool {
         let registry = self.registry.borrow();
@@ -247,9 +248,9 @@ impl Trust {
 
     // --- The node's own certificate ---
 
-    /// What the node shows in handshakes from now on, and when it ends in Unix milliseconds. A full
-    /// member issues it anew; one that has nothing shows its key, and is given a certificate at the
-    /// door.
+    /// The certificate for new handshakes, and its expiry in Unix milliseconds. A full member
+    /// issues itself a fresh one. A node without any presents its key, and gets a certificate at
+    /// the door.
     pub(super) fn shown(&self) -> Result<(Shown, u64), Error> {
         let state = self.state();
         let (chain, expires_ms) = match (state.issuer(), &state.certificate) {
@@ -260,8 +261,8 @@ impl Trust {
                     self.identity.public_key(),
                     Role::Full,
                 )?;
-                // Where the clock is far behind, what the node issues to itself has ended for
-                // others, who have given it another.
+                // If the clock is far behind, the node's self-issued certificate has expired for
+                // its peers, and they have given it another.
                 let lasts_longer = |given: &&OwnCertificate| {
                     given.expires_ms > expires_ms && given.issuer() == Some(authority.public_key())
                 };
@@ -292,9 +293,9 @@ impl Trust {
         })
     }
 
-    /// Takes what another member has sent. What is not over this node's key, or not of this
-    /// cluster, is refused; and who sent it may have missed a new authority, of which this node
-    /// keeps what it has.
+    /// Accepts a renewal from another member. A certificate for another key or from another cluster
+    /// is refused. The sender may have missed a new authority, so this node keeps what it has from
+    /// that one.
     pub(super) fn renewed(&self, renewal: &Renewal) -> Result<(), Error> {
         let refused = |detail: &str| Error::Certificate {
             what: "the certificate that a member sent".into(),
@@ -331,7 +332,7 @@ impl Trust {
 
     // --- Statements ---
 
-    /// A number that is the same where the same statements are known.
+    /// A digest that is equal on nodes with the same statements.
     pub(super) fn digest(&self) -> u64 {
         self.state().book.digest()
     }
@@ -341,12 +342,12 @@ impl Trust {
         self.state().book.all().map(<[u8]>::to_vec).collect()
     }
 
-    /// The statements by which a stranger can see how a node stands to the cluster.
+    /// The statements that prove a node's membership status to a stranger.
     pub(super) fn credentials(&self, node: NodeId) -> Vec<Vec<u8>> {
         self.state().book.credentials(node)
     }
 
-    /// Takes statements that somebody has sent; what was news.
+    /// Merges received statements, and returns the new ones.
     pub(super) fn merge(&self, statements: &[impl AsRef<[u8]>]) -> Merged {
         let mut state = self.state();
         let merged = state.book.merge(self.time.by_others_ms(), statements);
@@ -389,7 +390,7 @@ impl Trust {
         Ok(self.merge(&[Signed::new(&self.identity.signing_key()?, statement).bytes]))
     }
 
-    /// Confirms what stands only if a member does: see [`Book::to_confirm`].
+    /// Confirms statements that need a member's confirmation: see [`Book::to_confirm`].
     pub(super) fn confirm(&self) -> Result<Merged, Error> {
         let key = self.identity.signing_key()?;
         let confirmations: Vec<_> =
@@ -510,7 +511,7 @@ impl Trust {
                 return Err(no_authority());
             }
             let newest = state.book.registry().authorities().last().copied();
-            // Whoever made the newest may have died before anybody else had its key.
+            // The creator of the newest authority may have died before sharing its key.
             let may_come = |newest: AuthorityKey| {
                 self.time.by_others_ms() < newest.since_ms.saturating_add(AUTHORITY_LOST_AFTER_MS)
             };

@@ -1,4 +1,4 @@
-//! Keeps in step with the other members about who belongs, and the node's certificate fresh.
+//! Keeps the registry in sync with the other members, and renews the node's certificate.
 
 use std::sync::Arc;
 
@@ -18,12 +18,12 @@ use std::time::Duration;
 /// News travel at once.
 pub const REGISTRY_COMPARISON_INTERVAL: Duration = Duration::from_secs(2);
 
-/// After so many comparisons the certificate's age is looked at, rather than slept for: on a router
-/// the clock jumps by decades.
+/// The certificate's age is checked after this many comparisons. A timer would not do: a router's
+/// clock jumps by decades.
 pub const CERTIFICATE_CHECK_TICKS: u32 = 15;
 
-/// How often a member that brings what cannot be believed is named in the log, at most. All of it
-/// is counted.
+/// The shortest interval between log entries about one member's invalid data. The metrics count all
+/// of it.
 pub const ACCUSATION_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Takes what others state, compares with one peer after the other, and renews the certificate,
@@ -100,8 +100,7 @@ impl Peers {
         }
     }
 
-    /// Names in the log who has brought what cannot be believed; each from time to time only, or
-    /// liars would fill the disk.
+    /// Logs a peer that sent invalid data. Rate-limited, or an attacker could fill the disk.
     pub(super) fn accuse(&self, liar: NodeId, what: &str) {
         let (name, now) = (self.trust().name_of(liar), Instant::now());
         let mut table = self.lock();
@@ -113,7 +112,7 @@ impl Peers {
     }
 }
 
-/// Stands by what others have stated, where that is needed.
+/// Confirms other members' statements if needed.
 pub(super) fn confirm(peers: &Arc<Peers>) {
     if !is_full(peers.trust(), peers.local()) {
         return;

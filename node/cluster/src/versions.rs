@@ -1,9 +1,9 @@
-//! Which releases speak with each other, and what is said where they cannot.
+//! Which releases are compatible, and the error for those that are not.
 
 use fipple_protocol::peer::WireVersions;
 use minicbor::{Decode, Encode};
 
-/// A release, as another one is told of it.
+/// A release, as described to another node.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub(super) struct Release {
     /// Its number, for people.

@@ -10,9 +10,8 @@ use super::registry::{Registry, Role};
 use super::relay::node_at;
 use super::{Member, MemberState, Members};
 
-/// All who belong and whose facts are believed, with the verdict of the probes, and this node
-/// itself. Whoever nobody has heard yet is left out: to call it down would invite others to take
-/// over its calls.
+/// This node and all members with valid facts, with the prober's verdicts. A member that has not
+/// been heard yet is left out, because listing it as down would trigger a takeover of its calls.
 pub(super) fn members(
     local: NodeId,
     own: &Facts,
@@ -31,8 +30,8 @@ pub(super) fn members(
     members
 }
 
-/// An edge speaks for the switches of its own zone. One that a full member or this node knows is in
-/// the zone that this says.
+/// An edge may only report switches of its own zone. If a full member or this node knows a switch,
+/// its view of the zone wins.
 fn leave_out_usurped_switches(local: NodeId, members: &mut Members) {
     let believed =
         members.all.values().filter(|member| member.role == Role::Full || member.id == local);
@@ -48,7 +47,7 @@ fn leave_out_usurped_switches(local: NodeId, members: &mut Members) {
     }
 }
 
-/// None for one that belongs no longer.
+/// None for an excluded node.
 fn member(id: NodeId, facts: &Facts, registry: &Registry, alive: bool) -> Option<Member> {
     let enrolled = registry.member(id)?;
     let state = match (alive, facts.leaving) {

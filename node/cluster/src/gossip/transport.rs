@@ -1,5 +1,9 @@
-//! chitchat's transport. chitchat talks only to the task that keeps the list of members. That task
-//! sends peers fipple's own messages, and passes on to chitchat what it has checked.
+//! chitchat's transport. chitchat talks only to the membership task, which sends peers fipple's own
+//! messages and passes only checked input on to chitchat.
+//!
+//! chitchat must never see a peer's raw messages. Going by its source, a `SetMaxVersion` below a
+//! key's version fails an assertion and ends gossip; a peer can overwrite this node's own state;
+//! about 900 invented members overflow the digest; and zstd blocks expand without a total limit.
 
 use std::net::SocketAddr;
 use std::sync::{Mutex, PoisonError};
@@ -18,7 +22,7 @@ use crate::relay::node_at;
 /// those that are dropped.
 pub const GOSSIP_QUEUE: usize = 256;
 
-/// What chitchat wants to say to a peer.
+/// A message from chitchat to a peer.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Outgoing {
     /// Compares what the two know.
@@ -27,7 +31,7 @@ pub(crate) enum Outgoing {
     Facts(NodeId, Vec<(NodeId, Vec<u8>)>),
 }
 
-/// What chitchat is told, as if a member with this address had sent it.
+/// A message for chitchat, with the address of the member that it appears to come from.
 pub(super) type Incoming = (SocketAddr, ChitchatMessage);
 
 /// Holds the socket until chitchat opens it.
@@ -38,7 +42,7 @@ struct GossipSocket {
     incoming: mpsc::Receiver<Incoming>,
 }
 
-/// A transport, with what chitchat says through it and the way to tell chitchat something.
+/// Creates a transport, with the channels from and to chitchat.
 pub(super) fn transport() -> (GossipTransport, mpsc::Receiver<Outgoing>, mpsc::Sender<Incoming>) {
     let (outgoing, says) = mpsc::channel(GOSSIP_QUEUE);
     let (tell, incoming) = mpsc::channel(GOSSIP_QUEUE);

@@ -12,13 +12,13 @@ use redb::backends::FileBackend;
 
 use super::capacity::{self, Room};
 
-/// How often a file is replaced once more after Windows has refused it because somebody reads the
-/// old one: a command of ours does for less than a millisecond, a virus scanner for some ten.
+/// How often to retry replacing a file that Windows reports as in use. A fipple command holds it
+/// for less than a millisecond, a virus scanner for some ten.
 #[cfg(windows)]
 pub const FILE_BUSY_RETRIES: u32 = 25;
 
-/// The pause before. The node stands still meanwhile: with all of them for a quarter of a second, a
-/// third of what others take for its death.
+/// The pause before each retry. It blocks the node: a quarter of a second for all retries, a third
+/// of the time after which peers declare it dead.
 #[cfg(windows)]
 pub const FILE_BUSY_PAUSE: Duration = Duration::from_millis(10);
 
@@ -84,7 +84,7 @@ impl DataDirectory {
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        // Nobody else can open it until it is closed, and by then only who may.
+        // No other process can open it until it is closed, and by then its permissions are set.
         #[cfg(windows)]
         std::os::windows::fs::OpenOptionsExt::share_mode(&mut options, 0);
         let file = options.open(&path)?;
@@ -142,9 +142,8 @@ impl Disk for DataDirectory {
         // The rename itself lasts only once the directory is on the disk.
         #[cfg(unix)]
         File::open(&self.path)?.sync_all()?;
-        // Windows flushes no directories, but with a file the log in which its renames stand. Where
-        // a virus scanner holds the file, that is left to Windows, which does it some seconds
-        // later.
+        // Windows cannot flush a directory, but flushing the file also flushes the journal with its
+        // rename. If a virus scanner holds the file, Windows does that itself some seconds later.
         #[cfg(windows)]
         if let Ok(renamed) = OpenOptions::new().write(true).open(new_path) {
             renamed.sync_all()?;
@@ -195,7 +194,7 @@ impl Disk for DataDirectory {
     }
 }
 
-/// Windows replaces no file that somebody reads at this moment.
+/// Windows cannot replace a file while another process reads it.
 #[cfg(windows)]
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
 fn rename_when_unread(path: &Path, new_path: &Path) -> io::Result<()> {

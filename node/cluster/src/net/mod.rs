@@ -146,7 +146,7 @@ pub trait StoreThread: Send + Sync {
         self.run(job)
     }
 
-    /// Queues a job that hashes a password. Somebody waits for it, perhaps to find out why the
+    /// Queues a job that hashes a password. A user waits for it, perhaps to find out why the
     /// machine is busy, so it has the priority of REST and waits for no sound.
     ///
     /// # Errors
@@ -182,7 +182,7 @@ impl Host {
     ) -> io::Result<T> {
         let (result, done) = oneshot::channel();
         self.store_thread.serve(Box::pin(async move {
-            // Whoever asked may be gone.
+            // The caller may be gone.
             let _ = result.send(work.await);
         }));
         done.await.map_err(|_| io::Error::other("the thread for REST has ended"))

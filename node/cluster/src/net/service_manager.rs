@@ -1,9 +1,9 @@
-//! Who has started this process and watches over it: systemd, where there is one.
+//! The service manager that started and supervises this process: systemd, if present.
 
 use std::time::Duration;
 
-/// The service manager, which is told how the process is (`sd_notify(3)`). Where there is none,
-/// nobody is told.
+/// Reports the process's state to the service manager (`sd_notify(3)`). Does nothing if there is
+/// none.
 #[derive(Debug, Default)]
 pub struct ServiceManager {
     #[cfg(unix)]
@@ -12,8 +12,8 @@ pub struct ServiceManager {
 }
 
 impl ServiceManager {
-    /// The service manager that the environment names. One that cannot be reached is none: a node
-    /// that nobody is told of serves calls all the same.
+    /// The service manager named in the environment. An unreachable one is ignored, because the
+    /// node can serve calls without it.
     #[cfg(unix)]
     pub fn from_environment() -> Self {
         let variable = |name| std::env::var(name).ok();
@@ -32,20 +32,20 @@ impl ServiceManager {
         Self { socket: socket.ok(), watchdog: micros.map(Duration::from_micros) }
     }
 
-    /// There is none that can be told.
+    /// This platform has no service manager to notify.
     #[cfg(not(unix))]
     pub fn from_environment() -> Self {
         Self::default()
     }
 
-    /// After how long without `WATCHDOG=1` the process is taken for hung and started anew; none if
-    /// nobody watches.
+    /// How long without `WATCHDOG=1` until the process is considered hung and restarted; none if
+    /// there is no watchdog.
     pub fn watchdog(&self) -> Option<Duration> {
         self.watchdog
     }
 
-    /// Tells `state`, lines of `NAME=value`. What cannot be sent is lost: it never holds the node
-    /// up.
+    /// Sends `state`, lines of `NAME=value`. It never blocks: a message that cannot be sent is
+    /// dropped.
     pub fn notify(&self, state: &str) {
         #[cfg(unix)]
         if let Some(socket) = &self.socket

@@ -22,14 +22,14 @@ use super::{
 };
 
 /// Store jobs that may wait for the disk. A job is a document's write or a page of replication; at
-/// the 10 ms that a slow flash disk takes for an fsync this is 2.5 s of work, after which writers
-/// are told to come back.
+/// the 10 ms that a slow flash disk takes for an fsync this is 2.5 s of work, after which further
+/// writes are refused.
 pub const STORE_QUEUE_JOBS: usize = 256;
 
-/// How long what was sent over TCP, to a switch above all, may go unacknowledged before the system
-/// throws it away and ends the connection, in milliseconds: a node has given its gate up by then.
-/// Otherwise TCP delivers it whenever the network is back, even of a node that is dead, whose
-/// renewal of the leases then keeps callers waiting for nobody. Linux alone can do so.
+/// How long TCP data, above all to a switch, may stay unacknowledged before the system drops it and
+/// closes the connection, in milliseconds. The node has given up its gate by then. Otherwise TCP
+/// would deliver it once the network is back, even from a dead node, whose lease renewal would keep
+/// callers waiting in vain. Only Linux supports this.
 pub const TCP_UNACKNOWLEDGED_MAX_MS: u64 = fipple_protocol::limits::GATE_UNREAD_MS;
 
 impl Host {
@@ -42,7 +42,7 @@ impl Host {
         Self::with_disk(Arc::new(DataDirectory::open(data_directory)?))
     }
 
-    /// This machine for who is no node: there is nothing on its disk, and nothing can be put there.
+    /// This machine for a program that is not a node: its disk is empty and cannot be written.
     ///
     /// # Errors
     /// If the store thread cannot be started.
@@ -126,8 +126,8 @@ impl Network for SystemNetwork {
     }
 }
 
-/// The address by which this machine speaks to `host:port`. Behind a router that changes addresses
-/// the other one sees another.
+/// The local address that this machine uses to reach `host:port`. Behind a NAT the other side sees
+/// a different one.
 ///
 /// # Errors
 /// If the name is unknown, or no way leads there.
@@ -145,7 +145,7 @@ pub fn address_towards(host_and_port: &str) -> io::Result<IpAddr> {
 fn bind_udp(address: SocketAddr) -> io::Result<std::net::UdpSocket> {
     let socket = Socket::new(Domain::for_address(address), Type::DGRAM, None)?;
     if address.is_ipv6() {
-        // [::] stands for every address, those of IPv4 too, whatever the machine's default.
+        // [::] means all addresses, including IPv4, whatever the machine's default.
         socket.set_only_v6(!address.ip().is_unspecified())?;
     }
     // Without it, the node only loses more packets when it is busy.
@@ -170,7 +170,7 @@ impl Listener for SystemListener {
     }
 }
 
-/// The disk of who has no data directory.
+/// The disk of a program without a data directory.
 struct NoDisk;
 
 impl Disk for NoDisk {

@@ -22,7 +22,7 @@ pub enum Planted {
     AcknowledgesEarly,
     /// A node forgets deleted documents before every member has heard that they were deleted.
     ForgetsEarly,
-    /// A node that takes over a call begins its callflow anew.
+    /// A node that takes over a call restarts its callflow.
     LosesCursor,
     /// An owner decides the second step of a callflow again when it has run.
     DecidesTwice,
@@ -62,7 +62,8 @@ pub enum Planted {
     OneOrder,
     /// A node notes that lines are in the index before they are.
     IndexAhead,
-    /// A node gives its places to whoever comes first, and keeps none for switches.
+    /// A node hands out its connection slots first come, first served, and reserves none for
+    /// switches.
     NoReserve,
     /// A node changes what others have signed about themselves before it passes it on, and believes
     /// such facts.

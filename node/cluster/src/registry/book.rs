@@ -21,8 +21,7 @@ use crate::net::Host;
 /// largest cluster.
 pub const REGISTRY_STATEMENTS_MAX: usize = 4_096;
 
-/// Exclusions and confirmations by one key for which there is room besides: ten generations of the
-/// largest cluster.
+/// Extra room for exclusions and confirmations by one key: ten generations of the largest cluster.
 pub const REGISTRY_EXCLUSIONS_MAX: usize = 1_280;
 
 /// Statements of a member that its exclusion keeps: as many as fit into `STATEMENT_MAX_BYTES`, at
@@ -39,13 +38,14 @@ pub(crate) const REGISTRY_FILE: &str = "registry";
 /// Why a statement is refused that would otherwise count.
 pub(crate) const NO_ROOM: &str = "there is no room for more";
 
-/// The statements, and what follows from them.
+/// The statements, and the registry derived from them.
 pub(crate) struct Book {
     cluster_name: String,
     founder: NodeId,
     statements: BTreeMap<StatementId, Recorded>,
     registry: Arc<Registry>,
-    /// What full members keep or confirm: it counts whatever has become of its author.
+    /// Statements that full members keep or confirm. They are valid even if their author is
+    /// excluded.
     vouched: BTreeSet<StatementId>,
     /// Tells whether two books hold the same.
     digest: u64,
@@ -53,11 +53,11 @@ pub(crate) struct Book {
 
 struct Recorded {
     signed: Signed,
-    /// When it came to this node, by the members' clocks: what it confirms if the author is
-    /// excluded later.
+    /// When this node received it, by the members' clocks. This decides whether the node confirms
+    /// it if the author is excluded later.
     received_at_ms: u64,
-    /// Whether others are told. What an exclusion has made void is kept only in case that this node
-    /// confirms it.
+    /// Whether it is valid, and so sent to peers. A statement voided by an exclusion is kept only
+    /// in case this node confirms it.
     stands: bool,
 }
 
@@ -80,10 +80,10 @@ struct KeptStatement {
     signed: ByteVec,
 }
 
-/// What came of statements that somebody has sent.
+/// The result of merging received statements.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Merged {
-    /// What was not known, to be passed on.
+    /// The new statements, to be forwarded.
     pub(crate) news: Vec<Vec<u8>>,
     /// Why some were refused.
     pub(crate) refused: Vec<&'static str>,
@@ -137,7 +137,7 @@ impl Book {
         &self.cluster_name
     }
 
-    /// The cluster's first node, with which all belonging begins.
+    /// The cluster's first node, the root of all admissions.
     pub(crate) fn founder(&self) -> NodeId {
         self.founder
     }
@@ -160,8 +160,8 @@ impl Book {
             .map(|recorded| &*recorded.signed.bytes)
     }
 
-    /// The statements that show to somebody who knows little that a node was let in, or is
-    /// excluded, and which authorities there are.
+    /// The statements that prove to an out-of-date node that a node was admitted or excluded, and
+    /// which authorities exist.
     pub(crate) fn credentials(&self, node: NodeId) -> Vec<Vec<u8>> {
         let is_about = |signed: &Signed| match &signed.statement {
             Statement::Admission { node: key, .. } => node_id(key) == node,
@@ -172,7 +172,7 @@ impl Book {
         let all = || self.statements.values().map(|recorded| &recorded.signed);
         let mut chosen: BTreeMap<_, _> =
             all().filter(|signed| is_about(signed)).map(|signed| (signed.id, signed)).collect();
-        // Whatever was chosen needs what makes its author a member.
+        // Each chosen statement needs the ones that make its author a member.
         loop {
             let introduces = |signed: &Signed| {
                 chosen.values().any(|one| match &signed.statement {
@@ -194,16 +194,16 @@ impl Book {
         }
     }
 
-    /// What an exclusion of this node keeps of what it and its operator have stated: the oldest, if
-    /// there is too much. Nobody states so much before its keys are in other hands.
+    /// The statements by this node and its operator that its exclusion keeps valid: the oldest, if
+    /// there are too many. Only a stolen key produces that many.
     pub(crate) fn kept_of(&self, node: NodeId) -> Vec<StatementId> {
         let mut kept = self.stated_by(node);
         kept.truncate(REGISTRY_KEPT_MAX);
         kept
     }
 
-    /// What a node has to state so that its operator signs with this key and with no other; none if
-    /// it has.
+    /// The statement that makes this key the only one of the node's operator; none if it already
+    /// is.
     pub(crate) fn operator_statement(&self, node: NodeId, key: PublicKey) -> Option<Statement> {
         let own = self.statements.values().map(|recorded| &recorded.signed);
         let stated: Vec<_> = own
@@ -259,7 +259,7 @@ impl Book {
         stated.into_iter().map(|one| one.signed.id).collect()
     }
 
-    /// Takes statements of whomever, and keeps those of members and of their operators.
+    /// Merges statements from any source, keeping those by members and their operators.
     pub(crate) fn merge(
         &mut self,
         now_ms: u64,
@@ -283,7 +283,7 @@ impl Book {
         // An admission may come before that of its author: those whose author is known by now are
         // taken until none is left.
         loop {
-            // Who says twice in one breath that it leaves has left after the first time.
+            // If one batch has two farewells from a node, it has left after the first.
             let mut leaving = BTreeSet::new();
             let mut is_first =
                 |signed: &Signed| !signed.is_farewell() || leaving.insert(signed.author);
@@ -306,8 +306,7 @@ impl Book {
                         self.statements.insert(recorded.signed.id, recorded);
                     }
                     Err(why) => {
-                        // Each one costs as much as a handshake: whoever brings one that is forged
-                        // is heard no further.
+                        // Each check costs as much as a handshake, so one forgery ends the batch.
                         merged.refused.push(why);
                         self.judge();
                         return merged;
@@ -320,12 +319,13 @@ impl Book {
         merged
     }
 
-    /// What this node has to confirm, so that it stands.
+    /// The confirmations that this node must sign to keep statements valid.
     ///
-    /// Statements that it has known since before their author was excluded, and that the exclusion
-    /// forgot: an operator may have excluded it at a site that was cut off. And exclusions for
-    /// which nobody else stands yet: whoever was excluded cannot have their author excluded in
-    /// turn, as if it had been first; and those whom a member let in that has left belong on.
+    /// It confirms statements that it had before their author was excluded and that the exclusion
+    /// omits, perhaps because the operator's site was cut off. It also confirms exclusions that no
+    /// member has confirmed yet. That keeps the excluded node from excluding their author in return
+    /// and claiming to have been first, and keeps nodes enrolled that were admitted by a member
+    /// that has left.
     pub(crate) fn to_confirm(&self, key: &Ed25519KeyPair) -> Vec<Signed> {
         let mut confirmations = self.unwitnessed(key);
         for exclusion in self.statements.values() {
@@ -375,8 +375,8 @@ impl Book {
         self.statements.values().any(confirms)
     }
 
-    /// Whether there is room for a statement. Whoever has filled the book with a member's keys can
-    /// be excluded all the same.
+    /// Whether there is room for a statement. A member whose keys were used to fill the book can
+    /// still be excluded.
     fn has_room_for(&self, signed: &Signed) -> bool {
         let excludes = |one: &Signed| {
             matches!(one.statement, Statement::Exclusion { .. } | Statement::Confirmation { .. })
@@ -389,9 +389,9 @@ impl Book {
 
     /// Whether a statement can count, if its author has signed it.
     ///
-    /// Full members may state what they want. An edge may say that it leaves; and of what a former
-    /// member signs only that counts for which a full member stands. So nobody fills the book who
-    /// has got hold of their keys.
+    /// Full members may state anything. An edge may only announce that it leaves, and a former
+    /// member's statements count only if a full member vouches for them. So their stolen keys
+    /// cannot fill the book.
     fn is_worth_keeping(&self, signed: &Signed) -> bool {
         let author = signed.author_id();
         let founds = signed.admits(author) && author == self.founder;
@@ -404,7 +404,7 @@ impl Book {
     fn judge(&mut self) {
         let all: Vec<_> = self.statements.values().map(|recorded| &recorded.signed).collect();
         self.registry = Arc::new(judge(self.founder, &all));
-        // What a former member stands for counts only if somebody stands for that in turn.
+        // A former member's endorsement counts only if it is vouched for in turn.
         let mut vouched = BTreeSet::new();
         let standing = loop {
             self.vouched = vouched;

@@ -1,5 +1,5 @@
-//! What follows from a set of statements: a pure function, so that whoever knows the same comes to
-//! the same.
+//! Derives the registry from a set of statements. It is a pure function, so nodes with the same
+//! statements agree.
 
 use std::collections::BTreeMap;
 
@@ -26,15 +26,15 @@ struct Said<'a> {
 #[derive(Clone, Copy)]
 enum KeyState<'a> {
     Present,
-    /// Of all that it has signed, only this stands.
+    /// The key was replaced. Only these of its statements stay valid.
     Replaced(&'a [StatementId]),
 }
 
-/// The exclusions that count, by whom they exclude: why, and which of its statements stand.
+/// The valid exclusions by excluded node: the reason, and which of its statements stay valid.
 type Exclusions<'a> = BTreeMap<NodeId, Vec<(Exclusion, &'a [StatementId])>>;
 
-/// Those who belong or once did, and by which admission, in the order in which they were let in:
-/// first the founder, then those whom it let in, and so on.
+/// Current and former members with their admissions, in order of admission: the founder, then the
+/// nodes it admitted, and so on.
 struct Family<'a> {
     order: Vec<NodeId>,
     admissions: BTreeMap<NodeId, &'a Signed>,
@@ -42,11 +42,11 @@ struct Family<'a> {
 
 /// Judges who belongs.
 ///
-/// Others are excluded by an operator, never by a node on its own. An exclusion counts if its
-/// author's node was let in, whatever became of it since; what an excluded member has stated
-/// besides counts only if its exclusion lists it, or a member confirms to have known it before. So
-/// exclusions that a member confirms come first: whoever is excluded by one of them cannot strike
-/// back. Of two others that exclude each other, the one prevails that was let in earlier.
+/// Only an operator can exclude another node. An exclusion counts if its author's node was ever
+/// admitted. An excluded member's other statements count only if its exclusion lists them, or a
+/// member confirms that it knew them earlier. Confirmed exclusions are applied first, so a node
+/// excluded by one cannot retaliate. If two nodes exclude each other without confirmation, the one
+/// admitted earlier wins.
 pub(super) fn judge(founder: NodeId, statements: &[&Signed]) -> Registry {
     let said = Said::new(founder, statements);
     let mut exclusions = Exclusions::new();
@@ -144,7 +144,7 @@ impl<'a> Said<'a> {
             }
     }
 
-    /// Whether a statement of this node stands though the node may have been excluded.
+    /// Whether a statement by this node is valid, even if the node was excluded.
     fn stands(
         &self,
         signed: &Signed,
@@ -176,8 +176,8 @@ impl<'a> Said<'a> {
         let founding = founding.into_iter().find(|signed| admitted(signed) == Some(self.founder));
         let Some(founding) = founding else { return family };
         let mut generation = BTreeMap::from([(self.founder, *founding)]);
-        // A confirmation may come from somebody who is found later than what it confirms: so all
-        // are looked through anew until nobody is found any more.
+        // A confirmation may come from a member found later than the statement it confirms, so
+        // repeat until no more members are found.
         while !generation.is_empty() {
             family.order.extend(generation.keys());
             family.admissions.append(&mut generation);

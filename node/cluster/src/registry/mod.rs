@@ -1,10 +1,9 @@
-//! Who belongs to the cluster, whether it answers or not.
+//! The cluster's enrolled members, whether they are up or not.
 //!
-//! The registry is a set of [`Statement`]s, each signed by its author, that only grows: members
-//! pass on what they know, in any order, and whoever has the same set [judges](judgement) the same.
-//! It is no document: documents are believed because of who wrote them, which is for the registry
-//! to say; a revocation must not be undone by a later edit; and the handshake asks without waiting
-//! for a disk.
+//! The registry is a grow-only set of [`Statement`]s, each signed by its author. Members pass them
+//! on in any order, and nodes with the same set reach the same [judgement]. It is not a document,
+//! for three reasons: documents are trusted by author, which the registry decides; a later edit
+//! must not undo a revocation; and the handshake consults it without waiting for a disk.
 
 pub(crate) mod book;
 mod judgement;
@@ -32,7 +31,7 @@ pub enum Role {
     #[default]
     #[n(0)]
     Full,
-    /// It stands at a site of its own, for the switches of its zone, and lets nobody in.
+    /// It runs at a site of its own, serves the switches of its zone, and cannot admit nodes.
     #[n(1)]
     Edge,
 }
@@ -52,7 +51,7 @@ impl Role {
     }
 }
 
-/// Who belongs, as far as the statements say that are known here.
+/// The membership, according to the statements that this node has.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Registry {
     members: BTreeMap<NodeId, Enrolled>,
@@ -61,7 +60,7 @@ pub struct Registry {
     voices: BTreeMap<PublicKey, Voice>,
 }
 
-/// Whose key it is that somebody signs with.
+/// The owner of a signing key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Voice {
     /// Of a full member that was excluded, or of its operator.
@@ -77,11 +76,11 @@ pub struct Enrolled {
     pub(crate) key: PublicKey,
     /// What it may do.
     pub role: Role,
-    /// The only zone in which it may stand; any if none.
+    /// The only zone that it may join; none for any.
     pub zone: Option<String>,
     /// What its operator called it then.
     pub name: String,
-    /// When, in Unix milliseconds by the clock of who let it in.
+    /// When it was admitted, in Unix milliseconds by the admitting member's clock.
     pub enrolled_at_ms: u64,
     /// Who let it in.
     pub enrolled_by: NodeId,
@@ -98,14 +97,14 @@ pub(crate) struct AuthorityKey {
     pub(crate) since_ms: u64,
 }
 
-/// How a node stands to the cluster.
+/// A node's membership status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It belongs.
+    /// It is a member.
     Enrolled(Role),
-    /// It did once.
+    /// It is a former member.
     Excluded(Exclusion),
-    /// Nobody who belongs has let it in, as far as is known here.
+    /// No member has admitted it, as far as this node knows.
     Unknown,
 }
 
@@ -122,7 +121,7 @@ impl Registry {
         Self { members: members.iter().map(enrolled).collect(), voices, ..Self::default() }
     }
 
-    /// How this node stands to the cluster.
+    /// The membership status of a node.
     pub fn standing(&self, node: NodeId) -> Standing {
         match (self.excluded.get(&node), self.members.get(&node)) {
             (Some(reason), _) => Standing::Excluded(*reason),
@@ -141,7 +140,7 @@ impl Registry {
         self.members.get(&node)
     }
 
-    /// Those who belong no longer, and why.
+    /// The excluded nodes, with the reasons.
     pub fn excluded(&self) -> impl Iterator<Item = (NodeId, Exclusion)> {
         self.excluded.iter().map(|(node, reason)| (*node, *reason))
     }
@@ -157,8 +156,8 @@ impl Registry {
         self.authorities.iter().map(|authority| (node_id(&authority.key), authority.since_ms))
     }
 
-    /// Whether certificates of this authority are believed: the newest, and the one before it, so
-    /// that nobody is shut out who was away when it came.
+    /// Whether certificates from this authority are trusted. The newest and its predecessor are, so
+    /// that a node that missed the rotation is not locked out.
     pub(crate) fn trusts(&self, key: &PublicKey) -> bool {
         let mut numbers: Vec<_> =
             self.authorities.iter().map(|authority| authority.number).collect();

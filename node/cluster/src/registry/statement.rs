@@ -10,8 +10,8 @@ use crate::encode;
 use crate::facts::FACT_TEXT_MAX_BYTES;
 use crate::identity::node_id;
 
-/// The longest statement about who belongs, in bytes: an exclusion that keeps what a member has
-/// stated who let all others in, twice over.
+/// The longest statement, in bytes: twice the size of an exclusion that keeps the statements of a
+/// member that admitted all the others.
 pub const STATEMENT_MAX_BYTES: usize = 16 * 1024;
 
 /// An Ed25519 public key.
@@ -44,13 +44,13 @@ pub(crate) enum Statement {
         /// What it may do.
         #[n(1)]
         role: Role,
-        /// The only zone in which it may stand; any if none.
+        /// The only zone that it may join; none for any.
         #[n(2)]
         zone: Option<String>,
         /// What its operator called it then.
         #[n(3)]
         name: String,
-        /// When, in Unix milliseconds by the clock of who lets it in. For people.
+        /// When, in Unix milliseconds by the admitting member's clock. For display only.
         #[n(4)]
         at_ms: u64,
     },
@@ -65,8 +65,7 @@ pub(crate) enum Statement {
         #[n(1)]
         replaces: Option<Replaced>,
     },
-    /// This node belongs no longer, and never will again. By an operator's key of a full member, or
-    /// by the node itself.
+    /// This node is excluded for good. Signed by a full member's operator, or by the node itself.
     #[n(2)]
     Exclusion {
         /// The node.
@@ -75,8 +74,8 @@ pub(crate) enum Statement {
         /// Why.
         #[n(1)]
         reason: Exclusion,
-        /// What it and its operator have stated so far and what stands. Anything else that they
-        /// have signed is void: nobody can tell when that was.
+        /// The statements by the node and its operator that stay valid. Anything else they signed
+        /// is void, because there is no proof of when it was signed.
         #[n(2)]
         keeps: Vec<StatementId>,
         /// When, in Unix milliseconds.
@@ -105,7 +104,7 @@ pub(crate) enum Statement {
         #[n(0)]
         of: StatementId,
     },
-    /// What only a later version knows. It is kept for others, and says nothing here.
+    /// A statement from a later version. It is kept for other nodes, and has no effect here.
     #[n(1000)]
     Later,
 }
@@ -116,12 +115,12 @@ pub(crate) struct Replaced {
     /// Higher than that of the key before, which has 0 if it was the first.
     #[n(0)]
     pub(super) number: u32,
-    /// What was signed with these keys and stands. Anything else is void.
+    /// The statements signed with these keys that stay valid. All others are void.
     #[n(1)]
     pub(super) keeps: Vec<StatementId>,
 }
 
-/// Why a node belongs no longer.
+/// Why a node was excluded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Exclusion {
@@ -156,8 +155,8 @@ impl Exclusion {
     }
 }
 
-/// A statement with the signature that somebody has sent, which nobody has checked yet: that costs
-/// more than all else, and most often it is known already, or not worth it.
+/// A received statement whose signature is not checked yet. That is the most expensive step, and
+/// most statements are already known or not worth keeping.
 pub(super) struct Unverified {
     /// What it is if the signature is right.
     pub(super) claimed: Signed,
@@ -228,7 +227,7 @@ impl Signed {
         matches!(self.statement, Statement::Exclusion { node, .. } if node == self.author_id())
     }
 
-    /// The statements that are to stand whatever becomes of their authors.
+    /// The statements that this one keeps valid even if their authors are excluded.
     pub(super) fn vouches_for(&self) -> &[StatementId] {
         match &self.statement {
             Statement::Exclusion { keeps, .. } => keeps,
@@ -254,8 +253,8 @@ impl Unverified {
         if !statement.is_sound() {
             return Err("one of its texts is too long or contains control characters");
         }
-        // Written anew: what one can encode in many ways, or put bytes behind, would be as many
-        // statements.
+        // Re-encode it, or each alternative encoding or trailing byte would make a distinct
+        // statement.
         let bytes = encode(&envelope);
         let claimed = Signed { id: id_of(&bytes), author: envelope.author, statement, bytes };
         Ok(Self { claimed, encoded: envelope.statement, signature: envelope.signature })

@@ -246,7 +246,7 @@ fn a_replaced_admin_key_decides_nothing_more_and_what_it_decided_stands() {
     let merged = book.merge(3, [a.excludes(&c, &[], 0).bytes]);
     assert_eq!(merged.news.len(), 0);
     assert_eq!(standings(&book, &[&a, &b, &c, &d]), [FULL, REVOKED, FULL, FULL]);
-    // Whoever hears all of it in another order comes to the same.
+    // A node that receives it all in another order reaches the same result.
     let mut newcomer = Book::new("lab", a.id());
     newcomer.merge(4, [a.excludes(&c, &[], 0).bytes]);
     newcomer.merge(4, book.all());

@@ -1,4 +1,4 @@
-//! Addresses that stand for nodes, wherever these are.
+//! Virtual addresses that identify nodes regardless of their location.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -11,7 +11,7 @@ const PREFIX: u8 = 0xf0;
 /// The upper byte of the port, which therefore is never 0.
 const PORT: u8 = 0x1d;
 
-/// The address that stands for a node. The id fills it and the lower byte of the port.
+/// A node's virtual address. The id fills the IP address and the lower byte of the port.
 pub(crate) fn address_of(node: NodeId) -> SocketAddr {
     let mut bytes = *node.as_bytes();
     let port = u16::from_be_bytes([PORT, bytes[0]]);
@@ -19,7 +19,7 @@ pub(crate) fn address_of(node: NodeId) -> SocketAddr {
     SocketAddr::from((bytes, port))
 }
 
-/// The node for which an address stands; none for that of a machine.
+/// The node behind a virtual address; none for a real address.
 pub(crate) fn node_at(address: SocketAddr) -> Option<NodeId> {
     let IpAddr::V6(ip) = address.ip() else { return None };
     let mut bytes = ip.octets();

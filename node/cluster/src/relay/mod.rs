@@ -1,16 +1,16 @@
-//! Nodes that nobody can dial, and how they are spoken with.
+//! Relaying for nodes that cannot be dialled.
 //!
-//! An edge at a site of its own most often stands behind a router that lets nobody in: it can only
-//! dial out. It keeps connections to two full members, its relays (`reach`). Whoever has no
-//! connection to it dials it through one of them: the two have a QUIC connection of their own, with
-//! its own TLS, whose packets travel as datagrams on the connections that both have to the relay.
-//! Nothing above knows the difference: the node has an `address` made of its id, and the `socket`
-//! of a second QUIC endpoint takes packets to and from such addresses. The relay can change at any
-//! moment without the connection noticing more than some lost packets.
+//! An edge at its own site is usually behind a router that blocks incoming connections, so it can
+//! only dial out. It stays connected to two full members, its relays (`reach`). A node without a
+//! connection to it dials it through one of them: the two get their own QUIC connection, with its
+//! own TLS, whose packets travel as datagrams on their connections to the relay. Higher layers see
+//! no difference: the node has an `address` made of its id, and the `socket` of a second QUIC
+//! endpoint carries packets to and from such addresses. The relay can change at any moment, at the
+//! cost of a few lost packets.
 //!
-//! Datagrams and no stream: a stream would keep for later what QUIC has long sent again, some
-//! seconds of it on a slow uplink, and hold up everything behind one lost packet. A full packet
-//! does not fit a datagram, and travels in `halves`.
+//! Datagrams are used because a stream would queue packets that QUIC has long since resent, seconds
+//! of them on a slow uplink, and block everything behind one lost packet. A full packet does not
+//! fit a datagram, and travels in `halves`.
 
 mod address;
 pub(crate) mod halves;
@@ -40,9 +40,9 @@ pub(super) use reach::{Reach, whereabouts};
 pub(super) use socket::{TunnelSocket, tunnel};
 use std::time::Duration;
 
-/// A node that was silent for so long is looked for through another relay, if this many packets
-/// went unanswered: a packet that asks for no answer most often goes out last. QUIC sends the first
-/// packet of a handshake again after 0.3 and 0.9 s.
+/// Another relay is tried once a node has been silent for this long and several packets went
+/// unanswered; one is not enough, because the last packet often needs no answer. QUIC resends the
+/// first packet of a handshake after 0.3 and 0.9 s.
 pub const RELAY_SILENCE: Duration = Duration::from_millis(500);
 
 /// See [`RELAY_SILENCE`].
@@ -127,8 +127,8 @@ impl Relay {
         }
     }
 
-    /// Hands a packet to the node that it is for. Whoever sends it speaks for itself only, and
-    /// within its allowance.
+    /// Forwards a packet to its destination. The sender may only send in its own name, and within
+    /// its allowance.
     fn forward(&mut self, by: NodeId, from: NodeId, to: NodeId, datagram: Bytes) {
         let size_bytes = datagram.len() as u64;
         let may_send = self.is_full(self.peers.local())

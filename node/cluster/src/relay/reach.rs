@@ -16,9 +16,8 @@ use crate::registry::Role;
 /// Where others reach a node, and where those of its site do, if it listens at `bound` rather than
 /// everywhere.
 ///
-/// An edge that is told no address of its own stands behind a router, as far as anybody knows. If
-/// it is told where it listens, though, the other edges of its site find it there, also when the
-/// site is cut off.
+/// An edge without an advertised address is assumed to be behind a NAT. If it listens on a specific
+/// address, the other edges of its site reach it there, even when the site is cut off.
 pub(crate) fn whereabouts(
     node: NodeId,
     role: Role,
@@ -122,8 +121,8 @@ impl Peers {
         relays
     }
 
-    /// All other full members in an order of the node's own, so that nodes spread over their
-    /// relays, and others can tell whom it takes.
+    /// All other full members in a per-node order, so that nodes spread over the relays and peers
+    /// can predict which ones a node uses.
     fn full_members_for(&self, node: NodeId) -> Vec<NodeId> {
         let registry = self.trust().registry();
         let registry = registry.borrow();

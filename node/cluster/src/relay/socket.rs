@@ -20,7 +20,7 @@ pub const RELAY_QUEUE_PACKETS: usize = 256;
 /// A packet, and the node that it is for or comes from.
 pub(super) type Packet = (NodeId, Vec<u8>);
 
-/// A socket whose addresses stand for nodes.
+/// A socket that uses the nodes' virtual addresses.
 #[derive(Debug)]
 pub(crate) struct TunnelSocket {
     local: NodeId,
@@ -47,7 +47,7 @@ impl AsyncUdpSocket for TunnelSocket {
         Box::pin(AlwaysWritable)
     }
 
-    /// Never waits. What finds no room is lost, as on any network.
+    /// Never blocks. If the queue is full the packet is dropped, as on any network.
     fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
         if let Some(node) = node_at(transmit.destination) {
             let _lost = self.outward.try_send((node, transmit.contents.to_vec()));

@@ -60,7 +60,7 @@ pub(super) fn trust(node: &Node) -> &Trust {
     node.cluster.inner.peers.trust()
 }
 
-/// What a newcomer is told that is not let in.
+/// The error that a refused newcomer gets.
 pub(super) async fn refused(token: JoinToken, seed: &Node, role: Option<Role>) -> String {
     let directory = TestDirectory::new("refused");
     let refused = join(&directory.host(), token, &[seed], role).await.unwrap_err();
@@ -79,7 +79,7 @@ async fn a_newcomer_joins_by_any_full_member_and_the_issuer_redeems_its_token() 
         .await
         .unwrap();
     assert!(joined.members.contains(&first.cluster.address().to_string()), "{joined:?}");
-    // The seed is gone, and the newcomer finds the others by what it was told.
+    // The seed is gone, and the newcomer finds the others by the addresses it got when it joined.
     second.cluster.shutdown().await;
     let third = Node::start(directory, config("newcomer", &[])).await;
     assert_eq!(third.id(), joined.node);
@@ -337,7 +337,7 @@ async fn what_a_thief_states_after_his_exclusion_is_confirmed_by_no_clock_that_i
     first.cluster.exclude(thief.id(), Exclusion::Revoked, ADMIN_KEY).unwrap();
     // On a busy machine the others' clocks are known to some 100 ms.
     tokio::time::sleep(Duration::from_secs(1)).await;
-    // Later he finds one who has not heard of it.
+    // Later the attacker finds a member that has not heard of it.
     let mole = [7; 32];
     let (_, admitted) = trust(&thief).admit(mole, Role::Full, None, "mole".into()).unwrap();
     assert_eq!(trust(&behind).merge(&admitted.news).news.len(), 1);
@@ -455,7 +455,7 @@ async fn a_node_goes_on_while_its_disk_takes_a_new_member() {
     let second = Node::start_on(Host { disk, ..host }, directory, seed).await;
     second.sees_alive(&[&first]).await;
     is_stuck.store(true, Ordering::Relaxed);
-    // All nodes of this test share a thread, so it would stand still if one waited for its disk.
+    // All nodes of this test share a thread, so the test would hang if one waited for its disk.
     let third = first.join("slow-disk-3", &first).await;
     second.sees_alive(&[&first, &third]).await;
     is_stuck.store(false, Ordering::Relaxed);
@@ -471,7 +471,7 @@ async fn an_address_that_cannot_be_resolved_yet_is_no_wrong_setting() {
     host.network = Arc::new(Cable { network: host.network, pulled: Arc::default() });
     let advertise = Some(format!("{UNKNOWN_NAME}:7400"));
     let config = ClusterConfig { advertise, ..config("power-cut", &[]) };
-    // Whoever starts the node tries again after this one, and after a wrong setting does not.
+    // The service manager retries after this error, but not after a wrong setting.
     let started = Cluster::start(host, config, identity, Arc::new(Answers::default())).await;
     assert!(matches!(started.err(), Some(Error::Io { .. })));
 }

@@ -1,4 +1,4 @@
-//! Who answers at a seed's address, and is somebody else.
+//! Impostors at a seed's address.
 
 #![expect(clippy::disallowed_methods, reason = "whoever keeps to no rules opens his own sockets")]
 
@@ -23,7 +23,7 @@ use crate::tls::{DOOR, resuming_client_config};
 #[tokio::test]
 async fn a_man_in_the_middle_learns_no_secret() {
     let first = Node::first("honest").await;
-    // Somebody answers at the seed's address who has a cluster of his own, and listens.
+    // A node of another cluster answers at the seed's address, and eavesdrops.
     let liar = Node::first("liar").await;
     let token = token(&first, Role::Full, 1, 60_000);
     let said = refused(token.clone(), &liar, None).await;
@@ -34,7 +34,7 @@ async fn a_man_in_the_middle_learns_no_secret() {
     join(&directory.host(), token, &[&first], None).await.unwrap();
 }
 
-/// Answers at an address of his own in the name of others, and counts what he is told.
+/// Impersonates other nodes at its own address, and counts what it receives.
 struct Impostor {
     address: SocketAddr,
     told: Arc<AtomicUsize>,
@@ -109,7 +109,7 @@ async fn nobody_comes_back_through_an_earlier_session() {
     let second = first.join("session-2", &first).await;
     first.sees_alive(&[&second]).await;
     second.cluster.shutdown().await;
-    // Somebody has its keys, and would remember sessions.
+    // An attacker has its keys, and would resume sessions.
     let shown = trust(&second).shown().unwrap().0;
     let mut tls = resuming_client_config(&shown, tls::members(WireVersions::OURS)).unwrap();
     let sessions = Arc::new(ClientSessionMemoryCache::new(8));
