@@ -123,8 +123,8 @@ enum Group {
 }
 
 impl Switch {
-    /// Begins to dial. If nothing of it can be dialled, gives the reason and nobody is told
-    /// otherwise; else the purpose hears of the end.
+    /// Starts dialling. If no leg can be dialled, returns the reason and notifies no one; otherwise
+    /// the outcome is reported later, according to `purpose`.
     pub(crate) fn begin_attempt(
         &mut self,
         mut dial_string: DialString,
@@ -313,7 +313,7 @@ impl Switch {
         }
     }
 
-    /// A group has failed: the next one is dialled, or whoever wanted it is told.
+    /// A group has failed: dials the next one, or reports the failure to the originator.
     fn try_next_group(&mut self, id: AttemptId) {
         if let Some(failure) = self.dial_next_group(id) {
             self.end_attempt(id, failure);

@@ -221,9 +221,9 @@ impl Bus {
         }
     }
 
-    /// A listener's queue is full. If it only had no time to look yet, it does so now; else whoever
-    /// notices tells the controller and ends the connection. Where the socket takes no more the
-    /// telling does not end, and the whole switch waits for it.
+    /// A listener's queue is full. The listener first gets a chance to drain it; if it is still
+    /// full, the switch sends a disconnect notice and closes the connection. If the socket is full
+    /// too, writing the notice blocks, and that freezes the whole switch.
     fn queue_is_full(&mut self, connection: ConnectionId) {
         self.flush(connection);
         let (queue_max, room_bytes) = (self.queue_max, self.room_bytes);

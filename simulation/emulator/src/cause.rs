@@ -68,8 +68,8 @@ impl Cause {
     /// The usual end of a call.
     pub const NORMAL_CLEARING: Self = cause("NORMAL_CLEARING", 16, 480, "Temporarily Unavailable");
 
-    /// The cause of this name or Q.850 number. What is unknown becomes `NORMAL_CLEARING`, as
-    /// FreeSWITCH does it (freeswitch README "Commands that bite").
+    /// The cause with this name or Q.850 number. An unknown one becomes `NORMAL_CLEARING`, as in
+    /// FreeSWITCH (`tests/fixtures/freeswitch/README.md`, "Commands that bite").
     pub fn named(text: &str) -> Self {
         Self::known(text).unwrap_or(Self::NORMAL_CLEARING)
     }

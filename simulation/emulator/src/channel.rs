@@ -208,7 +208,7 @@ pub(crate) struct Frame {
     pub(crate) since: Time,
     /// When it ends by itself.
     pub(crate) until: Option<Time>,
-    /// It was told to end (uuid_break).
+    /// Whether `uuid_break` has interrupted it.
     pub(crate) interrupted: bool,
     /// No private command runs while it does.
     pub(crate) event_lock: bool,
@@ -287,7 +287,7 @@ pub(crate) enum Doing {
     },
 }
 
-/// A state that a channel was told to go to; its applications unwind first.
+/// A pending state change of a channel; its applications unwind first.
 #[derive(Debug, Clone)]
 pub(crate) enum Next {
     /// Run the dialplan for the profile's (new) destination.
@@ -372,11 +372,11 @@ pub(crate) struct Channel {
     pub(crate) next: Option<Next>,
     pub(crate) dialling: Option<Dialling>,
     pub(crate) on_hold: bool,
-    /// Whom it talks to in a bridge that stands.
+    /// The other leg of its established bridge.
     pub(crate) bridged_to: Option<Uuid>,
     /// The other half of a loopback leg.
     pub(crate) loopback_half: Option<Uuid>,
-    /// The uuid that it had before `origination_uuid` renamed it, until that is told.
+    /// Its uuid before `origination_uuid` renamed it; kept until the rename is reported.
     pub(crate) first_uuid: Option<Uuid>,
     /// What its far end has still to do.
     pub(crate) script: Script,
@@ -432,7 +432,7 @@ impl Channel {
         self.hangup.is_none() && self.next.is_none()
     }
 
-    /// The partner in a bridge that stands.
+    /// The other leg of its established bridge.
     pub(crate) fn bridge_partner(&self) -> Option<&str> {
         self.bridged_to.as_deref()
     }

@@ -64,8 +64,8 @@ pub(crate) struct Member {
     pub(crate) kicked: bool,
 }
 
-/// Where an action of a conference is told from, its name in the events, and what else they have at
-/// their end.
+/// An action of a conference: the source location that fires its event, its name in the event, and
+/// the extra headers at the event's end.
 pub(crate) struct Deed<'a> {
     pub(crate) origin: Origin,
     pub(crate) action: &'a str,

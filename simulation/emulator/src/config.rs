@@ -12,12 +12,13 @@ use crate::sofia_profile::SofiaProfile;
 use crate::xml_curl::Binding;
 use crate::xml_dialplan::XmlDialplan;
 
-/// Events queued for one listener, and lines of the log beside them (FreeSWITCH's MAX_QUEUE_LEN,
-/// freeswitch README "A slow reader"). A listener that falls further behind freezes the switch.
+/// Events queued for one listener, and likewise log lines (FreeSWITCH's MAX_QUEUE_LEN). A listener
+/// that falls further behind freezes the switch (`tests/fixtures/freeswitch/README.md`, "A slow
+/// reader freezes the switch").
 pub const LISTENER_QUEUE_MAX: usize = 100_000;
 
-/// Events that wait to get into the listeners' queues (FreeSWITCH's SWITCH_CORE_QUEUE_LEN); then
-/// whoever fires one waits.
+/// Events waiting for dispatch to the listeners' queues (FreeSWITCH's SWITCH_CORE_QUEUE_LEN).
+/// Beyond this, a thread that fires an event blocks.
 pub const DISPATCH_QUEUE_MAX: usize = 100_000;
 
 /// Bytes of one connection that its carrier holds and has not written. A socket has buffers of its
@@ -77,8 +78,9 @@ pub struct Config {
     pub files: Vec<(String, Duration)>,
     /// Concurrent sessions; more calls are refused.
     pub sessions_max: usize,
-    /// How far `show channels` and `show calls` lag behind a channel's birth and death, in
-    /// milliseconds; drawn for each anew (freeswitch README: 90 to 400).
+    /// How far `show channels` and `show calls` lag behind a channel's creation and destruction, in
+    /// milliseconds; drawn each time (`tests/fixtures/freeswitch/README.md`, "Commands that bite":
+    /// 90 to 400).
     pub show_lag_ms: RangeInclusive<u64>,
     /// The time between two HEARTBEAT events (FreeSWITCH: 20 s).
     pub heartbeat: Duration,
@@ -95,17 +97,16 @@ pub struct Config {
     pub mod_lua: bool,
     /// Lua scripts, by the name under which `lua` runs them.
     pub lua_scripts: BTreeMap<String, String>,
-    /// How long a script is held up, in milliseconds, whenever it asks something of the switch;
-    /// drawn anew each time. With 0 it goes on at once, and nothing comes between what it does
-    /// unless it sleeps or executes an application. On a real switch scripts run in threads, and
-    /// anything may come between.
+    /// How long a script is delayed on each call into the switch, in milliseconds; drawn each time.
+    /// With 0 it continues at once, and nothing interleaves with it unless it sleeps or executes an
+    /// application. On a real switch scripts run in threads, and anything may interleave.
     pub lua_pause_ms: RangeInclusive<u64>,
     /// How many cores its machine has. Each command then takes as long as on a real switch, and
     /// longer the more calls wait. With 0 the switch answers at once.
     pub cores: u32,
-    /// How long a listener that had nothing to do takes to see an event, in milliseconds; drawn for
-    /// each anew (`tests/fixtures/freeswitch/README.md`, "Takeover": 17 to 54). With 0 to 0 it sees
-    /// every event at once.
+    /// How long an idle listener takes to see an event, in milliseconds; drawn each time
+    /// (`tests/fixtures/freeswitch/README.md`, "Takeover": 17 to 54). With 0 to 0 it sees every
+    /// event at once.
     pub event_lag_ms: RangeInclusive<u64>,
     /// How rarely events overtake each other.
     pub disorder: Disorder,
@@ -117,7 +118,7 @@ pub struct Config {
     pub unwritten_max_bytes: usize,
     /// Events that a frozen switch still takes before the threads of its calls wait.
     pub dispatch_queue_max: usize,
-    /// How long after the connections of a frozen switch its calls stand still too, at the latest.
+    /// The longest time until a freeze of the switch's connections also stalls its calls.
     pub freeze_reaches_calls_after: Duration,
 }
 
@@ -325,7 +326,7 @@ pub enum Answer {
         /// When it is answered.
         after: Duration,
     },
-    /// It rings until whoever dialled gives up: `NO_ANSWER`.
+    /// It rings until the caller gives up: `NO_ANSWER`.
     Rings {
         /// When it begins to ring.
         ring_after: Duration,

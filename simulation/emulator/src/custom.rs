@@ -8,7 +8,7 @@ use fipple_protocol::esl::encode::EventSource;
 /// Which part of FreeSWITCH fires an event: file, function and line.
 pub(crate) type Origin = (&'static str, &'static str, &'static str);
 
-/// What stands in an event between its core headers and its end.
+/// The contents of an event after its core headers.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Contents<'a> {
     /// Headers before those of the channel.

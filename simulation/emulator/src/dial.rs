@@ -9,8 +9,8 @@ use crate::switch::Switch;
 use crate::variables::PREFIX;
 
 impl Switch {
-    /// Creates a leg of a dial string, up to CHANNEL_ORIGINATE. An `origination_uuid` that is taken
-    /// is not used (freeswitch README "Order").
+    /// Creates a leg of a dial string, up to CHANNEL_ORIGINATE. An `origination_uuid` that is
+    /// already in use is ignored (`tests/fixtures/freeswitch/README.md`, "Order").
     pub(crate) fn create_leg(
         &mut self,
         leg: &DialLeg,

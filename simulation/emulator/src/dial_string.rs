@@ -202,8 +202,8 @@ fn split_outside(text: &str, separator: char) -> Vec<&str> {
     parts
 }
 
-/// `name=value` pairs, separated by commas, which `\` or single quotes protect, or by the character
-/// that stands after `^^` at the beginning.
+/// `name=value` pairs, separated by commas (which `\` or single quotes escape), or by the character
+/// that follows a leading `^^`.
 fn assignments(text: &str) -> Vec<(String, String)> {
     let split = |pair: &String| {
         let (name, value) = pair.split_once('=')?;

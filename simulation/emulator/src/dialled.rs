@@ -192,7 +192,7 @@ impl Switch {
         }
     }
 
-    /// Whoever waits for the leg hears what it does: ringing, or early media.
+    /// Passes the leg's ringing or early media on to its originator.
     fn tell_originator(&mut self, uuid: &Uuid, media: bool) {
         let attempt = self.channels.get(uuid).and_then(|channel| channel.dialling.as_ref());
         let Some(attempt) = attempt.map(|dialling| dialling.attempt) else { return };
@@ -215,7 +215,7 @@ impl Switch {
         }
     }
 
-    /// A dialled phone replies, and does not refuse: whoever dials it forgets an earlier refusal.
+    /// A dialled phone replies without refusing: clears an earlier refusal on the caller's leg.
     fn forget_refusal(&mut self, uuid: &Uuid) {
         let caller =
             self.channels.get(uuid).and_then(|channel| channel.variables.get("signal_bond"));

@@ -21,7 +21,7 @@ impl Action {
 /// An extension: the destinations that it serves and what it does.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Extension {
-    /// A destination number; with a `*` at its end it stands for every destination that begins so.
+    /// A destination number; with a trailing `*` it matches every destination with that prefix.
     pub destination: String,
     /// What a call to it runs, in this order. After the last the call is hung up.
     pub actions: Vec<Action>,
@@ -59,7 +59,7 @@ impl Dialplan {
     }
 }
 
-/// Whether `text` is the pattern, or begins with what stands before its final `*`.
+/// Whether `text` equals the pattern, or starts with the part before its trailing `*`.
 pub(crate) fn matches_pattern(pattern: &str, text: &str) -> bool {
     match pattern.strip_suffix('*') {
         Some(prefix) => text.starts_with(prefix),

@@ -177,7 +177,7 @@ pub(crate) struct Event<'a> {
     pub(crate) body: Option<String>,
 }
 
-/// A header's value. Most numbers are moments, which are told in every event and seldom looked at.
+/// A header's value. Most numbers are timestamps, which every event carries and few readers use.
 #[derive(Debug)]
 enum Value<'a> {
     Text(Cow<'a, str>),

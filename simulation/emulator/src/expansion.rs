@@ -143,7 +143,7 @@ fn has_escapes(text: &str) -> bool {
     ["\\\\", "\\n", "\\s", "\\t", "\\'"].iter().any(|escape| text.contains(escape))
 }
 
-/// What stands before the bracket that closes, and what comes after it. Inner pairs are skipped.
+/// Splits `text` at the matching closing bracket. Nested pairs are skipped.
 pub(crate) fn until_closed(text: &str, open: char, close: char) -> (&str, &str) {
     let mut depth = 1_usize;
     for (index, character) in text.char_indices() {

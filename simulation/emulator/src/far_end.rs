@@ -45,9 +45,9 @@ pub enum Act {
     Holds,
     /// Takes the call off hold.
     Resumes,
-    /// Transfers whoever it talks to to this number (a blind REFER).
+    /// Transfers the other party to this number (a blind REFER).
     Transfers(String),
-    /// Connects whoever it talks to with another call that it makes, by the uuid of that leg (a
+    /// Connects the other party to another of this phone's calls, given by the uuid of that leg (a
     /// REFER with `Replaces`).
     Connects(String),
     /// Loses power: it says nothing any more, not even that it is gone.
@@ -90,7 +90,7 @@ impl Script {
         self.due.is_some_and(|due| due <= now)
     }
 
-    /// Whether it confirms the answer when it is told to, rather than at once.
+    /// Whether its script has a step that sends the ACK; otherwise the ACK is sent at once.
     pub(crate) fn acknowledges(&self) -> bool {
         self.steps.iter().any(|step| step.act == Act::Acknowledges)
     }

@@ -90,10 +90,10 @@ pub struct Fence {
 }
 
 impl Fence {
-    /// What must never happen and did: a step that ran in another epoch than the channel's, unseen
-    /// by whoever raised it; a step that ran again, or before the one before it was done; an epoch
-    /// that went back; a command that ran in another epoch, or ran again. Of steps, those of the
-    /// present flow are looked at.
+    /// Violations of the fence: a step that ran in an epoch other than the channel's, unseen by the
+    /// controller that raised the epoch; a step that ran twice, or before the previous one was
+    /// done; an epoch that decreased; a command that ran in another epoch, or twice. Only the steps
+    /// of the current flow are checked.
     pub fn violations(&self) -> Vec<String> {
         let mut violations = Vec::new();
         let mut last = 0;

@@ -1,5 +1,5 @@
-//! How one slow reader freezes the whole switch (freeswitch README "A slow reader freezes the
-//! switch").
+//! How one slow reader freezes the whole switch (`tests/fixtures/freeswitch/README.md`, "A slow
+//! reader freezes the switch").
 //!
 //! When a listener's queue is full, FreeSWITCH writes a disconnect notice to that listener's
 //! socket, which takes no more, while it holds the lock of all listeners. Every other connection
@@ -12,7 +12,7 @@ use crate::bus::Deliveries;
 use crate::switch::{ConnectionId, Switch, Timer};
 use crate::time::Time;
 
-/// How long FreeSWITCH tries to write the notice (freeswitch README: up to 10 minutes).
+/// How long FreeSWITCH tries to write the notice: up to 10 minutes.
 const PATIENCE: Duration = Duration::from_secs(600);
 
 /// A switch that is frozen.
@@ -46,7 +46,7 @@ impl Switch {
         self.bus.freeze.is_some()
     }
 
-    /// Whether even the threads of calls stand still.
+    /// Whether the freeze has reached the calls' threads too.
     pub(crate) fn calls_stand_still(&self) -> bool {
         self.bus.freeze.as_ref().is_some_and(|freeze| {
             freeze.undelivered >= self.config.dispatch_queue_max

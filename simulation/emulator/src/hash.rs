@@ -42,8 +42,7 @@ impl Hash {
                     self.values.remove(&key);
                     "+OK\n".into()
                 }
-                // The races of the recordings show only the other: whoever comes second finds
-                // nothing.
+                // The recorded races show only `Not found`: the loser finds the key deleted.
                 Some(_) => "-ERR Doesn't match\n".into(),
                 None => NOT_FOUND.into(),
             },

@@ -1,8 +1,8 @@
 //! What happens to calls, in the order in which it happens: for checkers that look on while a
 //! switch works.
 //!
-//! The [`Ledger`](crate::Ledger) says how everything stands; the journal says what is new. A switch
-//! keeps none unless [`Switch::keep_journal`](crate::Switch::keep_journal) asks for it.
+//! The [`Ledger`](crate::Ledger) holds the current state; the journal lists the changes. A switch
+//! keeps a journal only after [`Switch::keep_journal`](crate::Switch::keep_journal).
 
 use std::collections::VecDeque;
 

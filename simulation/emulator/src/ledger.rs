@@ -1,4 +1,4 @@
-//! What really happened to every call, for checkers: independent of what any controller was told.
+//! What really happened to every call, for checkers: independent of what any controller saw.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -400,7 +400,7 @@ impl Switch {
         }
     }
 
-    /// Whoever was called is a call of its own again.
+    /// Makes a called leg a call of its own again, by resetting its `call_uuid`.
     pub(crate) fn is_its_own_call(&mut self, uuid: &Uuid) {
         let own = Arc::clone(uuid);
         self.modify(uuid, |channel| {
@@ -459,7 +459,7 @@ impl Switch {
         self.remove_channel(uuid);
     }
 
-    /// Whoever waits for a channel that hung up is told.
+    /// Releases everything that waits for a channel that has hung up.
     fn release_others(&mut self, uuid: &Uuid) {
         let Some(channel) = self.channels.get_mut(uuid) else { return };
         let Some(cause) = channel.hangup.map(|hangup| hangup.cause) else { return };

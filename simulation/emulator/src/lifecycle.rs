@@ -23,7 +23,7 @@ use crate::variables::Variables;
 const SHUTDOWN_AFTER: Duration = Duration::from_millis(725);
 const GONE_AFTER: Duration = Duration::from_millis(3_445);
 
-/// How long a switch that was told to restart is gone.
+/// How long a switch is down during a requested restart.
 const RESTART_AFTER: Duration = Duration::from_secs(5);
 
 /// The last word to every connection.
@@ -53,7 +53,7 @@ pub(crate) enum Life {
     Ordered {
         restarts: bool,
     },
-    /// SHUTDOWN was told, and the last word is to come.
+    /// SHUTDOWN has been fired; the last message to the connections is still to come.
     Stopping {
         restarts: bool,
     },
@@ -139,8 +139,8 @@ impl Switch {
         "+OK\n".into()
     }
 
-    /// A shutdown by whoever runs the machine, as `fsctl shutdown` does it: calls are hung up with
-    /// SYSTEM_SHUTDOWN, and every connection hears a last word some seconds later.
+    /// A shutdown by the operator, as with `fsctl shutdown`: calls are hung up with
+    /// SYSTEM_SHUTDOWN, and every connection gets a last message some seconds later.
     pub fn shutdown(&mut self, now: Time) {
         self.advance(now);
         self.begin_shutdown(false);
@@ -167,7 +167,7 @@ impl Switch {
         }
     }
 
-    /// SHUTDOWN was told.
+    /// Whether SHUTDOWN has been fired.
     pub(crate) fn is_stopping(&self) -> bool {
         matches!(self.life, Life::Stopping { .. } | Life::Stopped { .. })
     }

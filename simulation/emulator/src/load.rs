@@ -34,8 +34,8 @@ impl Switch {
         self.slowness = times;
     }
 
-    /// How long whoever gives an API command waits for its result; none if no time at all. Times of
-    /// less than a millisecond, the finest that timers know, are added up until they make one.
+    /// How long the caller of an API command waits for its result; `None` for no delay. Delays
+    /// below a millisecond, the timers' resolution, accumulate until they reach one.
     pub(crate) fn time_for(&mut self, command: &str) -> Option<Duration> {
         let (cores, times) = (u64::from(self.config.cores), u64::from(self.slowness));
         if cores == 0 && times == 0 {

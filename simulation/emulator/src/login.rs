@@ -1,5 +1,5 @@
-//! Phones that log in, as sofia lets them: a phone sends its request again with a digest of its
-//! password, the directory is asked, and the phone is told the outcome.
+//! Authentication of phones, as in sofia: a phone repeats its request with a digest of its
+//! password, the switch looks it up in the directory, and the phone gets the result.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::xml_curl::{Asker, Found};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);
 
-/// What a phone is told in the end.
+/// The final reply to a phone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reply {
     /// The request.

@@ -114,7 +114,7 @@ pub fn run(duration: Duration) -> io::Result<Measured> {
     })
 }
 
-/// How things stood at one moment, seen from the switch's thread.
+/// A sample of the counters, taken in the switch's thread.
 struct Tick {
     at: Instant,
     cpu_seconds: Option<f64>,

@@ -59,7 +59,8 @@ pub(crate) enum Prefix {
     OtherLeg,
 }
 
-/// A name with its prefix: an event has some fifty of them, too many to put each together anew.
+/// A name with its prefix, joined at compile time: an event has some fifty of them, too many to
+/// build for each event.
 macro_rules! name {
     ($prefix:ident, $name:literal) => {
         match $prefix {

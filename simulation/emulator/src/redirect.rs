@@ -92,7 +92,7 @@ impl Switch {
         }
     }
 
-    /// The leg calls the other address, wherever that is. Whoever is there rings and answers.
+    /// The leg calls the new address. Any address rings and answers.
     fn follow_redirect(&mut self, uuid: &Uuid, address: &str) {
         let address = address.trim_start_matches("sip:");
         self.set_variable(uuid, "sip_destination_url", format!("sip:{address}"));

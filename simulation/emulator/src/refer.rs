@@ -1,4 +1,4 @@
-//! REFER: a phone sends whoever it talks to to a number, or connects him with another of its calls.
+//! REFER: a phone transfers the other party to a number, or connects it to another of its calls.
 
 use crate::cause::Cause;
 use crate::channel::{Next, State, Uuid};
@@ -66,7 +66,7 @@ impl Switch {
         format!("<sip:{}>", name.rsplit('/').next().unwrap_or_default())
     }
 
-    /// The phone connects its partner with whoever its call `other` is with: a REFER with
+    /// The phone connects its partner to the other party of its call `other`: a REFER with
     /// `Replaces`.
     pub(crate) fn far_end_connects(&mut self, uuid: &Uuid, other: &Uuid) {
         if self.profile_of(uuid).is_set("disable-transfer") {
@@ -106,7 +106,7 @@ impl Switch {
                 self.make_runnable(other);
             }
             None => {
-                // The other call talks to an application: the partner gets it anew.
+                // The other call is with an application: the partner starts it from the beginning.
                 let number =
                     self.channels.get(other).map(|channel| channel.destination().to_owned());
                 self.transfer(&partner, &number.unwrap_or_default(), "XML", "");

@@ -89,7 +89,7 @@ impl Phone {
 /// one login.
 pub(crate) type RegistrationKey = (String, String, String);
 
-/// A registration that stands.
+/// An active registration.
 #[derive(Debug)]
 pub(crate) struct Registration {
     pub(crate) phone: Phone,
@@ -121,7 +121,7 @@ impl Registrations {
         (!urls.is_empty()).then(|| urls.join(","))
     }
 
-    /// Those that stand, by user and domain.
+    /// The active registrations, ordered by user and domain.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Registration> {
         self.table.values()
     }
@@ -153,8 +153,8 @@ impl Switch {
         Ok(())
     }
 
-    /// A phone has sent a digest, and the directory knows it as `user` if that was right. Gives the
-    /// status that the phone is told.
+    /// Handles a phone's digest; `user` is its directory entry if the digest was correct. Returns
+    /// the SIP status for the phone.
     pub(crate) fn registration_of(&mut self, phone: &Phone, user: Option<&DirectoryUser>) -> u16 {
         let seconds = phone.expires.as_secs();
         let is_full = self.registrations.table.len() >= REGISTRATIONS_MAX;

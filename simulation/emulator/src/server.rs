@@ -30,8 +30,8 @@ pub const SERVER_INPUT_MAX: usize = 256;
 /// Looks on in the task that serves a switch, so that nothing else happens to the switch meanwhile:
 /// for tests that have to act at one exact moment of a call.
 pub trait Watcher: Send + 'static {
-    /// Bytes of a controller are about to be taken. They are lost if this says `false`, as if
-    /// whoever wrote them had died just before.
+    /// The switch is about to read bytes from a controller. If this returns `false` they are lost,
+    /// as if the controller had died just before writing them.
     fn receives(&mut self, switch: &Switch, bytes: &[u8]) -> bool;
 
     /// Something has happened to the switch, of which nobody has been told yet.
@@ -144,7 +144,7 @@ impl SwitchHandle {
         self.ask(|reply| Request::Register(Box::new(phone), reply)).await?
     }
 
-    /// A phone registers with its password; gives the SIP status that it is told.
+    /// Registers a phone with its password; returns the SIP status that it gets.
     pub async fn log_in(&self, phone: Phone) -> Result<u16, Error> {
         let reply = self.ask(|reply| Request::LogIn(Box::new(phone), None, reply)).await?;
         Ok(reply.status)
@@ -177,7 +177,7 @@ impl SwitchHandle {
         self.ask(|reply| Request::Unregister(Box::new(phone), reply)).await
     }
 
-    /// The switch is shut down by whoever runs the machine: see [`Switch::shutdown`].
+    /// Shuts the switch down as an operator would: see [`Switch::shutdown`].
     pub async fn shutdown(&self) -> Result<(), Error> {
         self.ask(Request::Shutdown).await
     }
@@ -283,7 +283,7 @@ impl Server {
 
     fn serve_request(&mut self, request: Request) {
         let now = self.now();
-        // Whoever asked may be gone; what was asked for has happened all the same.
+        // The requester may be gone; the request is carried out anyway.
         match request {
             Request::Watch(watcher, reply) => {
                 self.switch.keep_journal();

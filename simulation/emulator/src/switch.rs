@@ -34,7 +34,7 @@ use crate::xml_curl::{Directory, LookupId};
 /// end of what the clock can count, which a controller can name.
 pub const WAIT_MAX: Duration = Duration::from_secs(365 * 86_400);
 
-/// A connection's number, given by whoever carries its bytes and never used twice.
+/// A connection's number, assigned by the transport and never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConnectionId(pub u64);
 
@@ -55,10 +55,10 @@ pub enum Input<'a> {
     Received(ConnectionId, &'a [u8]),
     /// A controller is gone. Its jobs and its calls go on.
     Closed(ConnectionId),
-    /// A controller connected from an address that may not: it is told so and cut off.
+    /// A controller connected from a forbidden address: it gets a rejection and is disconnected.
     Refused(ConnectionId),
-    /// The connection's socket took this many bytes of what it was sent. Whoever carries a
-    /// connection reports every byte, or the switch believes that the socket is full.
+    /// The connection's socket accepted this many bytes. The transport must report every byte, or
+    /// the switch assumes that the socket is full.
     Written(ConnectionId, usize),
     /// The connection that [`Output::Connect`] wanted is open, under this number.
     Opened(ConnectId, ConnectionId),
@@ -193,7 +193,7 @@ pub struct Switch {
     pub(crate) last_connect: u64,
     /// What the last event had in common with all of its second.
     pub(crate) second: Option<Arc<Second>>,
-    /// What happened to calls while their threads stood still.
+    /// What happened to calls while their threads were frozen.
     pub(crate) unheard: Vec<Unheard>,
     pub(crate) hash: Hash,
     pub(crate) database: Database,

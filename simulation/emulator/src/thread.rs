@@ -67,7 +67,7 @@ impl Switch {
                 }
             }
         }
-        // Whoever wakes it before that finds it has no turn left.
+        // If it is woken before the pause is over, it has no turns left.
         self.modify(uuid, |channel| channel.turns.use_up());
         self.wake_at(uuid, self.now + TURN_PAUSE);
     }

@@ -3,8 +3,8 @@
 use std::ops::Add;
 use std::time::Duration;
 
-/// A moment, in microseconds since the switch started. It never goes back: whoever drives the
-/// switch sees to that.
+/// A point in time, in microseconds since the switch started. The code that drives the switch must
+/// ensure that it never decreases.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Time(pub u64);
 

@@ -21,8 +21,8 @@ const PING_TIMEOUT: Duration = Duration::from_secs(83);
 pub(crate) const VANISHED_MAX: usize = 10_000;
 
 impl Switch {
-    /// Whoever calls a phone that vanishes gets no reply, until it registers again. A call that it
-    /// was in ends when the switch has heard nothing for long enough.
+    /// Calls to a phone that has vanished get no reply until it registers again. A call that it was
+    /// in ends when the switch has received nothing for long enough.
     pub(crate) fn far_end_vanishes(&mut self, uuid: &Uuid) {
         let Some(channel) = self.channels.get(uuid) else { return };
         let address = channel.name.rsplit('/').next().unwrap_or_default().to_owned();

@@ -5,7 +5,7 @@ use crate::scope::VARIABLES_MAX;
 /// Bytes of one variable's value: what a command's body can carry is far less in any real use.
 pub const VARIABLE_MAX_BYTES: usize = 64 << 10;
 
-/// What an array begins with; `|:` stands between its elements.
+/// The prefix of an array; `|:` separates its elements.
 const ARRAY: &str = "ARRAY::";
 
 /// The highest index of an element that can be set (FreeSWITCH: 4000).

@@ -17,8 +17,8 @@ use crate::login::RequestId;
 use crate::switch::{ConnectId, ConnectionId, JobId, Output, Switch, Timer};
 use answer::Answer;
 
-/// Users that are looked up at the same time. A phone whose request comes on top of these is told
-/// that the switch is busy, as when sofia's queue is full.
+/// Concurrent user lookups. Beyond this, a phone gets the reply that the switch is busy, as when
+/// sofia's queue is full.
 pub const LOOKUPS_MAX: usize = 1_000;
 
 /// Users that are kept. FreeSWITCH has no bound; a large switch has as many phones.

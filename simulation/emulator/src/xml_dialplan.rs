@@ -158,7 +158,7 @@ impl XmlDialplan {
         Ok(())
     }
 
-    /// What a context includes stands in it.
+    /// Inserts included XML at the end of a context.
     fn write_into(&mut self, context: &str, included: &str) {
         let empty = || format!("<context name=\"{context}\">\n</context>\n");
         let text = self.texts.entry(context.to_owned()).or_insert_with(empty);
@@ -167,7 +167,7 @@ impl XmlDialplan {
     }
 }
 
-/// The context of this name as it stands in a file.
+/// The text of the context with this name in a file.
 fn written_context(text: &str, name: &str) -> String {
     let from = text.find(&format!("<context name=\"{name}\"")).and_then(|start| text.get(start..));
     let context = from.and_then(|from| from.split_inclusive("</context>").next());

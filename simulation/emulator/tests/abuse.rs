@@ -10,7 +10,7 @@ use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::random::Random;
 use fipple_emulator::registrar::Phone;
 
-/// Commands about calls; `U` and `V` stand for channels.
+/// Commands about calls; `U` and `V` are placeholders for channels.
 const COMMANDS: &[&str] = &[
     "originate {origination_uuid=U}null/x &park()",
     "originate sofia/e/1@h,sofia/e/busy@h|null/y V",

@@ -27,7 +27,7 @@ fn text_is_evaluated_and_commands_are_expanded() {
     ] {
         assert_eq!(bench.ask(&format!("api {command}")), reply, "{command}");
     }
-    // Whoever nests without end gets an end.
+    // Very deep nesting is cut off, and the switch survives.
     bench.say(FIRST, &format!("api {} echo x", "expand ".repeat(200)));
     assert_eq!(bench.ask("api echo alive"), "alive");
 }

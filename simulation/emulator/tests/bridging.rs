@@ -39,8 +39,8 @@ fn a_bridge_ends_with_its_b_leg_and_the_caller_waits_again() {
         .collect();
     assert_eq!(of_a, ["CHANNEL_UNBRIDGE", "CHANNEL_EXECUTE_COMPLETE", "PRIVATE_COMMAND"]);
     assert_eq!(bench.ask(&format!("api uuid_getvar {a} bridge_hangup_cause")), "NORMAL_CLEARING");
-    // Who it talked to stays in bridge_uuid; bridge_to is only there while it does
-    // (takeover/dumps).
+    // The former partner stays in bridge_uuid; bridge_to exists only during the bridge
+    // (tests/fixtures/freeswitch/takeover_dumps).
     assert_eq!(bench.ask(&format!("api uuid_getvar {a} bridge_uuid")), "b");
     assert_eq!(bench.ask(&format!("api uuid_getvar {a} bridge_to")), "_undef_");
 }
@@ -147,7 +147,7 @@ fn a_dialplan_that_goes_in_circles_ends() {
     assert_eq!(bench.switch.ledger().call("u").unwrap().cause, "EXCHANGE_ROUTING_ERROR");
 }
 
-/// Two inbound calls in a bridge by `uuid_bridge`, with what was told so far forgotten.
+/// Two inbound calls bridged by `uuid_bridge`, with all output so far discarded.
 fn bridged(bench: &mut Bench) -> [String; 2] {
     let mut call = |number: &str| {
         let uuid = bench.switch.inbound_call(bench.now, &InboundCall::new(number, "9")).unwrap();

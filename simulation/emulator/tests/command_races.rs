@@ -1,6 +1,6 @@
 //! Controllers that race with commands: each key runs once and in its epoch, commands for two legs
-//! wait for each other in one order, whoever raises an epoch is the only one who has it, and a node
-//! has one watchdog. Without the locks, or their order, the same races go wrong.
+//! wait for each other in one order, each epoch goes to only one controller, and a node has one
+//! watchdog. Without the locks, or their order, the same races go wrong.
 #![allow(clippy::unwrap_used, reason = "it is test code, which clippy sees only in #[test]")]
 
 use crate::common::race::{Race, hex, unlocked};
@@ -133,8 +133,8 @@ fn commands_for_two_legs_do_not_wait_for_each_other_in_a_circle() {
     assert!(stuck.sum::<usize>() > 0, "the order makes no difference");
 }
 
-/// Whoever holds the gate raises, another takes, a third sends steps of the epoch that it was given
-/// first. Gives what went wrong, and how many epochs were given.
+/// Two controllers raise the epoch, a third takes the call, and a fourth sends steps in the epoch
+/// that the third asked for. Returns the violations, and how many epochs were granted.
 fn raise_and_take(seed: u64, fence: &str) -> (Vec<String>, usize) {
     let mut race = Race::new(seed, config(seed, STEP, fence));
     race.ask("uuid_setvar u fipple_owner n1");
@@ -176,7 +176,7 @@ fn raise_and_take(seed: u64, fence: &str) -> (Vec<String>, usize) {
     wrong.extend(
         given.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| format!("{} twice", pair[0])),
     );
-    // Every epoch that was set was set once, whoever was told.
+    // Each epoch was set only once, regardless of which controller got the reply.
     let set: Vec<u64> = ledger.epochs.iter().map(|change| change.epoch).collect();
     wrong.extend(set.windows(2).filter(|pair| pair[1] <= pair[0]).map(|pair| format!("{pair:?}")));
     (wrong, count)

@@ -35,7 +35,7 @@ fn members_come_and_go() {
     bench.wait_ms(50);
     let left = ["kick-member 2", "floor-change", "del-member 2", "floor-change 1"];
     assert_eq!(actions(&mut bench), left);
-    // Whoever was kicked goes on where it was.
+    // The kicked member continues where it left off.
     assert_eq!(bench.ask("api uuid_exists b"), "true");
     bench.ask("api uuid_kill a");
     assert_eq!(actions(&mut bench), ["floor-change", "del-member 1", "conference-destroy"]);

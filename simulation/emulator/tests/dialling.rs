@@ -172,7 +172,7 @@ fn the_halves_of_a_loopback_leg_live_and_die_together() {
     assert!(causes.iter().all(|(_, cause)| *cause == "NORMAL_CLEARING"), "{causes:?}");
     assert_eq!(bench.ask("api originate loopback/refuse &park()"), "-ERR USER_BUSY\n");
     assert_eq!(bench.ask("api originate loopback/nowhere &park()"), "-ERR NO_ROUTE_DESTINATION\n");
-    // A half that parks unanswered lets whoever dialled wait.
+    // A half that parks unanswered keeps the originator waiting.
     bench.say(
         FIRST,
         "bgapi originate {origination_uuid=c,originate_timeout=5}loopback/park &park()",

@@ -1,4 +1,4 @@
-//! Phones that register, what is told of them, and who can be dialled because of it.
+//! Phones that register, the events about them, and who can be dialled as a result.
 #![allow(clippy::unwrap_used, reason = "it is test code, which clippy sees only in #[test]")]
 
 use std::time::Duration;

@@ -42,7 +42,7 @@ fn a_call_that_nobody_claims_goes_to_the_operators_fallback() {
     assert_eq!(place(&mut bench, &unclaimed), ["_undef_", "1", "fipple_fallback"]);
 }
 
-/// The first second of a call's life, as whoever takes it sees it: before it executed anything.
+/// The first second of a call, as the node that takes it sees it: before it has executed anything.
 #[test]
 fn a_call_is_complete_before_it_executes_anything() {
     let mut bench = Bench::connected(deployed());

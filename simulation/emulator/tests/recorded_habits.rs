@@ -174,7 +174,7 @@ struct Stage {
 
 impl Stage {
     fn new(legs: Vec<(String, String)>) -> Self {
-        // The second is for whoever takes over a call.
+        // The second park is for the party that takes over a call.
         let actions = vec![Action::new("park", ""), Action::new("park", "")];
         let config = Config {
             internal_profile: SofiaProfile::default().with("manual-redirect", "true"),
@@ -195,7 +195,7 @@ impl Stage {
 
     fn does(&mut self, name: &str, act: Act) {
         let uuid = self.uuid(name);
-        // Whoever has hung up does nothing.
+        // A phone that has hung up does nothing.
         let _ = self.bench.switch.far_end_does(self.bench.now, &uuid, act);
         self.bench.collect();
     }
@@ -323,7 +323,7 @@ fn play(moments: &[Moment]) -> Told {
                 stage.bridges(moment, is_silent);
             }
             "CHANNEL_BRIDGE" if !is_leg => {
-                // Whoever was asked for a key has pressed it.
+                // If the callee was asked for a key, it has pressed it.
                 stage.does(moment.get("Other-Leg-Unique-ID"), Act::Presses("1".into()));
             }
             _ if is_leg => {

@@ -245,7 +245,7 @@ fn what_would_get_around_the_fence_is_not_run_through_it() {
     );
     assert!(run("uuid_Setvar", "u fipple_epoch 0").starts_with("-ERR only uuid_"));
     assert!(run("uuid_kill", "v u").starts_with("-ERR the command is about another call"));
-    // It gets through, and is told that the call is not held.
+    // It passes the fence, and fails because the call is not on hold.
     assert_eq!(run("uuid_hold", "off u"), "-ERR Operation failed\n");
     assert_eq!(run("uuid_setvar", "u colour blue"), "+OK\n");
     assert_eq!(get(&mut bench, "u", "fipple_epoch"), "3");

@@ -84,7 +84,7 @@ async fn connections_end_with_exit_with_a_cut_and_with_a_crash() {
     assert_eq!(switch.caller_hangup(&uuid).await, Err(Error::Stopped));
 }
 
-/// freeswitch README "A slow reader freezes the switch".
+/// See `tests/fixtures/freeswitch/README.md`, "A slow reader freezes the switch".
 #[tokio::test(start_paused = true)]
 async fn a_reader_that_stopped_freezes_the_others_until_it_is_gone() {
     let config =

@@ -27,8 +27,8 @@ const FLOW: [(&str, &str); 7] = [
 enum Mode {
     Script,
     Snippet,
-    /// A variable that names the step, then the application: whoever takes over runs the named step
-    /// again.
+    /// A variable that names the step, then the application: the next controller runs the named
+    /// step again.
     Marker,
 }
 
@@ -61,7 +61,7 @@ struct Controller {
 }
 
 impl Controller {
-    /// Takes the call over: subscribes, raises the epoch, then reads how it stands.
+    /// Takes the call over: subscribes, raises the epoch, then reads the call's state.
     fn take(
         bench: &mut Bench,
         number: u64,
@@ -301,7 +301,7 @@ fn lead(mode: Mode, faults: &[(Point, u64)], mut random: Random) -> (Vec<u64>, u
     (steps.collect(), number)
 }
 
-/// The caller enters a code a second after being asked for it, whoever controls the call.
+/// The caller enters a code a second after the prompt, whichever controller has the call.
 fn press_keys(bench: &mut Bench, uuid: &str) {
     let record = bench.switch.ledger().call(uuid).unwrap();
     let asked = record.executions.iter().find(|run| run.application == "play_and_get_digits");

@@ -12,7 +12,7 @@ use crate::time::Time;
 const FLAGS: &str =
     "running|answered|enforce_min|dynamic|exit_sound|enter_sound|livearray_sync|json_status";
 
-/// What a member can be told to do, with where it is told from.
+/// Commands for a member, each with its event's action and the source location that fires it.
 const MEMBER_DEEDS: &[(&str, &str, Origin)] = &[
     ("mute", "mute-member", ("conference_api.c", "conference_api_sub_mute", "339")),
     ("unmute", "unmute-member", ("conference_api.c", "conference_api_sub_unmute", "492")),
@@ -370,7 +370,7 @@ impl Switch {
     }
 }
 
-/// Does to a member what it is told, and gives the reply.
+/// Applies a command to a member and returns the reply.
 fn change(member: &mut Member, command: &str, number: u64, value: &str) -> String {
     let level = value.trim().parse().unwrap_or(0);
     match command {

@@ -102,7 +102,7 @@ impl Switch {
                 break;
             }
             let (name, remainder) = until_closed(after, '{', '}');
-            // Each of many small words may stand for a large one.
+            // Many short references may each expand to a long value.
             if evaluated.len() > EVALUATED_MAX_BYTES {
                 return "-ERR the result is too long\n".into();
             }

@@ -117,9 +117,9 @@ impl Switch {
         );
     }
 
-    /// `<name>=<value>[=<old value>]`: with the old value it is set only if it still has that; the
-    /// reply is the same (freeswitch README "Compare-and-set on the switch"). Without a value the
-    /// variable is deleted.
+    /// `<name>=<value>[=<old value>]`: with an old value, the variable is set only if it still has
+    /// that value; the reply is the same either way (`tests/fixtures/freeswitch/README.md`,
+    /// "Compare-and-set on the switch"). Without a value the variable is deleted.
     fn set_global(&mut self, argument: &str) -> String {
         let parts = separate::fields(argument, '=', 3);
         let part = |index: usize| parts.get(index).map(String::as_str).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! API commands: how one is run, and how its result gets to whoever asked.
+//! API commands: how one is run, and how its result is returned to the caller.
 
 mod audio;
 mod chat;

@@ -71,8 +71,8 @@ impl Switch {
         match command {
             "uuid_getvar" => self.variable(&uuid, rest.trim()).unwrap_or_else(|| "_undef_".into()),
             "uuid_setvar" => {
-                // The value has quotes and escapes taken out, `\n` for one (freeswitch README
-                // "Encoding").
+                // Quotes are removed and escapes such as `\n` are resolved
+                // (`tests/fixtures/freeswitch/README.md`, "Encoding").
                 let mut words = separate::words(rest, 2).into_iter();
                 let (name, value) =
                     (words.next().unwrap_or_default(), words.next().unwrap_or_default());

@@ -1,4 +1,4 @@
-//! Bridges: the application, what stands while two legs talk, and how it ends.
+//! Bridges: the application, the state while two legs talk, and how a bridge ends.
 
 use super::Started;
 use crate::attempt::{AttemptId, Failure};
@@ -179,7 +179,7 @@ impl Switch {
         });
     }
 
-    /// Tells that a bridge stands, on its A leg.
+    /// Marks two legs as bridged and reports the bridge on its A leg.
     pub(super) fn bridge_stands(&mut self, first: &Uuid, second: &Uuid) {
         let wall = self.wall_micros();
         for (uuid, other) in [(first, second), (second, first)] {
@@ -264,7 +264,7 @@ impl Switch {
         self.fire_channel(uuid, "CHANNEL_UNBRIDGE", &before, &[]);
         let Some(channel) = self.channels.get_mut(uuid) else { return };
         if let Some(outer) = channel.stack.iter().rev().find_map(|frame| frame.bridged_leg()) {
-            // An attended transfer is over: the bridge from which it was begun stands again.
+            // An attended transfer is over: restore the bridge from which it was started.
             channel.bridged_to = Some(outer.clone());
         }
         if channel.hangup.is_some() || channel.next.is_some() {

@@ -231,8 +231,8 @@ impl Switch {
         });
     }
 
-    /// A recording whose file cannot be opened hangs the call up (freeswitch README "Commands that
-    /// bite").
+    /// A recording whose file cannot be opened hangs the call up
+    /// (`tests/fixtures/freeswitch/README.md`, "Commands that bite").
     fn cannot_record(&mut self, uuid: &Uuid, path: &str) -> bool {
         let cannot = path.is_empty() || self.is_missing(path);
         if cannot {

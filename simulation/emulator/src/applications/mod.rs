@@ -296,7 +296,7 @@ impl Switch {
         self.command_done(uuid, &command);
     }
 
-    /// A file stood still while something else ran inside it since `since` (transcript
+    /// Resumes a playback that a nested application has paused since `since` (transcript
     /// d_sendmsg/execute_basic).
     fn resume_playback(&mut self, uuid: &Uuid, since: Time) {
         let stood = Duration::from_micros(self.now.micros_since(since));

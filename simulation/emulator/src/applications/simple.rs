@@ -111,8 +111,7 @@ impl Switch {
         Some(self.now + Duration::from_secs(seconds))
     }
 
-    /// A park that its time-out ends ends the call: it can do nothing else (freeswitch README "No
-    /// call is trapped").
+    /// When `park_timeout` expires, FreeSWITCH can only hang the call up.
     pub(super) fn end_of_park(&mut self, uuid: &Uuid, frame: &Frame) {
         let over = !frame.interrupted && frame.until.is_some_and(|until| until <= self.now);
         let Some(channel) = self.channels.get(uuid).filter(|_| over) else { return };

@@ -90,8 +90,8 @@ impl Switch {
         }
     }
 
-    /// `connect`: the channel's data as one block of headers, at whose end those of the reply
-    /// stand; `None` for a connection that was not opened by the switch.
+    /// The reply to `connect`: one block of headers, with the channel's data first and the reply's
+    /// own headers last. `None` for a connection that the switch did not open.
     pub(crate) fn connect_reply(&mut self, id: ConnectionId) -> Option<Vec<u8>> {
         let session = self.bus.connections.get_mut(&id)?.session.as_mut()?;
         if session.control == Control::Inbound {
@@ -120,7 +120,7 @@ impl Switch {
         self.make_runnable(&uuid);
     }
 
-    /// The controller's connection has ended, whoever ended it: the dialplan goes on (transcripts
+    /// Either side has closed the controller's connection: the dialplan continues (transcripts
     /// f_outbound/async_noresume_exit_watch and async_tcp_drop_watch).
     pub(crate) fn socket_ended(&mut self, id: ConnectionId, uuid: &Uuid) {
         let own = |outbound: &&mut Outbound| match outbound.stage {

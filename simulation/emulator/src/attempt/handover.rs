@@ -1,5 +1,5 @@
-//! A phone dials, and transfers somebody to the phone that still rings. The attempt goes on
-//! although the phone that began it is gone, and whoever is held gets its outcome.
+//! A phone dials, and transfers its held party to the phone that is still ringing. The attempt
+//! continues without the phone that started it, and the held party gets its outcome.
 
 use super::AttemptId;
 use crate::attempt::Failure;

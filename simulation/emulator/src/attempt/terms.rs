@@ -6,7 +6,7 @@ use crate::channel::Channel;
 use crate::dial_string::DialString;
 use crate::variables::is_true;
 
-/// Variables that a leg gets from whoever dials it, unless the dial string has them.
+/// Variables that a leg inherits from its originator, unless the dial string sets them.
 const INHERITED: [&str; 20] = [
     "group_confirm_key",
     "group_confirm_file",
@@ -88,7 +88,7 @@ impl Terms {
     }
 }
 
-/// Adds what legs get from whoever dials them.
+/// Adds the variables that legs inherit from their originator.
 pub(super) fn inherit(dial_string: &mut DialString, originator: &Channel) {
     for name in INHERITED {
         let value = originator.variables.get(name);

@@ -109,7 +109,7 @@ impl Switch {
         let sent = channel.stack.iter().rev().find_map(|frame| {
             let mut words = frame.action.argument.split_ascii_whitespace().skip(1);
             let epoch = words.next()?;
-            // For a leg its call stands before it.
+            // For a leg, the epoch is prefixed with its call.
             let epoch = epoch.rsplit(':').next()?;
             (words.next() == Some(key)).then(|| epoch.parse().ok())
         });
@@ -130,7 +130,8 @@ impl Switch {
         self.add_command_run(uuid, run);
     }
 
-    /// What a script asks is the command that `fipple_fence.lua run` was told to give.
+    /// Describes a script's API call if it is the command that was passed to
+    /// `fipple_fence.lua run`.
     pub(crate) fn fenced_command(
         &self,
         script: &[String],

@@ -1,6 +1,5 @@
-//! Lua scripts, as mod_lua runs them: for the application `lua` in the channel's own thread, for
-//! the API command `lua` in whoever asked. What runs here is the very text that an operator
-//! installs.
+//! Lua scripts, as mod_lua runs them: the application `lua` in the channel's own thread, the API
+//! command `lua` in its caller's. The scripts are exactly those that an operator installs.
 //!
 //! A script is a Lua coroutine. Whatever it wants from the switch is a [`Question`] that suspends
 //! it; the switch answers at once, or after an application that it executes has ended. So a long

@@ -1,9 +1,10 @@
 //! What the emulated switch said otherwise than the real one, in lines that can be listed.
 //!
-//! Answers are compared one by one. Events are compared channel by channel, and those of no channel
-//! name by name: the order of the real switch's threads among each other is chance (fixtures README
-//! "Order"). Where in the row of answers a channel is first heard of is compared, because events
-//! never overtake the answer to the command that caused them.
+//! Answers are compared one by one. Events are compared channel by channel, and those without a
+//! channel name by name, because the real switch's threads interleave at random
+//! (`tests/fixtures/freeswitch/README.md`, "Order"). The position among the answers at which a
+//! channel first appears is compared, because events never overtake the answer to the command that
+//! caused them.
 
 use std::collections::BTreeMap;
 

@@ -75,7 +75,7 @@ fn counted(line: &str) -> (String, usize) {
     }
 }
 
-/// Writes the list anew; a reason goes with the last difference below it.
+/// Rewrites the list; a reason is removed together with the last difference below it.
 fn take_off(gone: &[String], fewer: &BTreeMap<String, String>) {
     let mut output = String::new();
     for section in LIST.split("\n\n") {

@@ -1,4 +1,4 @@
-//! The recordings of a real switch: what it said when, and what it was told.
+//! The recordings of a real switch: what it sent and when, and what it received.
 
 use std::fs;
 use std::path::{Path, PathBuf};

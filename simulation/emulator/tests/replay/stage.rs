@@ -1,5 +1,5 @@
-//! The emulated switch on stage: plays the cues of a scenario and hears what each connection is
-//! told.
+//! The emulated switch on stage: plays the cues of a scenario and records what each connection
+//! receives.
 
 use std::collections::BTreeMap;
 

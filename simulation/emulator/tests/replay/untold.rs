@@ -19,7 +19,7 @@ const CALLS: &[(&str, u64, &str, &str)] = &[
 /// dialled. The conference of one recording counts on from the members of another.
 const GONE: &[(&str, usize, &str)] = &[("g_custom_events/conference_json", 3, "9004")];
 
-/// Channels of earlier recordings that still stood parked.
+/// Channels of earlier recordings that were still parked.
 const PARKED: &[(&str, &str)] = &[
     ("d_sendmsg/execute_while_dialplan_app", "4586ba63-60de-46b1-9d2b-baaba69bb0e9"),
     ("d_sendmsg/execute_while_dialplan_app", "b515b75f-0b2f-45ed-bce2-37d619291e92"),
