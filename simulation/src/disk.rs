@@ -23,7 +23,7 @@ pub(crate) struct MemoryDisk {
     full: Arc<AtomicBool>,
     /// How long it takes for what was written to be on it, in milliseconds.
     delay_ms: Arc<AtomicUsize>,
-    /// How long the node stands still because it waits for the disk itself, in milliseconds.
+    /// How long the node is blocked because it waits for the disk itself, in milliseconds.
     awaited_ms: Arc<AtomicUsize>,
     /// How many programs have had the disk. What one of them has open is closed when it is killed.
     life: Arc<AtomicUsize>,
@@ -80,8 +80,7 @@ impl MemoryDisk {
         Duration::from_millis(self.delay_ms.load(Ordering::Relaxed) as u64)
     }
 
-    /// For how long the node has to stand still, because it did not leave a write to its store
-    /// thread.
+    /// How long the node must block for writes that it did not hand to its store thread.
     pub(crate) fn take_awaited(&self) -> Duration {
         Duration::from_millis(self.awaited_ms.swap(0, Ordering::Relaxed) as u64)
     }

@@ -69,7 +69,8 @@ impl Filing {
         self.listed.iter().flatten().copied()
     }
 
-    /// What has to be there in the end, and what must not: of what nobody was told it is neither.
+    /// Whether each document must exist in the end, or must not. Documents whose last write has an
+    /// unknown outcome are left out.
     pub(crate) fn filed(&self) -> &BTreeMap<String, bool> {
         &self.filed
     }

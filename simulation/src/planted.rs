@@ -87,7 +87,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
     }
 }
 
-/// Where the script of steps and commands executes what it is told to.
+/// The place where the step script executes the requested step or command.
 const EXECUTES: &str = "local ran, problem = pcall(function()";
 
 /// Plants a bug in the scripts of a switch, if that is where it belongs, or if they would keep it

@@ -1,5 +1,5 @@
-//! Who commands a switch when nodes do not see each other, or stand still: in the simulator, so
-//! that every delay is decided by a seed and nothing depends on how fast this machine is.
+//! Which node controls a switch when nodes are partitioned or frozen. This runs in the simulator,
+//! so that a seed decides every delay and nothing depends on this machine's speed.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 

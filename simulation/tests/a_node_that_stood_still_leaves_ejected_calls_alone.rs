@@ -1,6 +1,6 @@
-//! A node that controls calls stands still for longer than its lease. The switch sends the calls
-//! that wait to the operator's fallback, and the node commands nothing of them when it goes on,
-//! whatever it still believes.
+//! A node that controls calls is frozen for longer than its lease. The switch sends the waiting
+//! calls to the operator's fallback, and when the node resumes, it controls none of them, whatever
+//! its stale state says.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
@@ -38,7 +38,7 @@ fn one_node_and_a_switch() -> World {
         fallback: Fallback::default(),
         fence: None,
     };
-    // The script leaves after ten seconds, while the node stands still. The hangup is next then.
+    // The script exits after ten seconds, while the node is frozen. The next step is the hangup.
     let step = |application: &str, argument: &str| Step {
         application: application.to_owned(),
         argument: argument.to_owned(),

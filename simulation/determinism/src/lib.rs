@@ -17,8 +17,8 @@ use std::time::Duration;
 
 pub use stream::Stream;
 
-/// Whether this platform's libc can be stood in for. Elsewhere simulations run, but a seed gives
-/// more than one run.
+/// Whether this platform's libc functions can be overridden. Elsewhere simulations run, but a seed
+/// does not reproduce a run.
 pub const SUPPORTED: bool = cfg!(target_os = "linux");
 
 /// What a thread that simulates tells those who ask libc.

@@ -1,4 +1,4 @@
-//! The functions of libc that this crate stands in for.
+//! The libc functions that this crate overrides.
 
 use std::cell::Cell;
 use std::ffi::CStr;
@@ -78,7 +78,7 @@ unsafe fn fill(buffer: *mut c_void, len: size_t) -> bool {
 /// As libc's.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn getrandom(buffer: *mut c_void, len: size_t, flags: c_uint) -> ssize_t {
-    // SAFETY: whoever calls it promises that the buffer holds `len` bytes.
+    // SAFETY: the caller guarantees that the buffer holds `len` bytes.
     if unsafe { fill(buffer, len) } {
         return len as ssize_t;
     }
@@ -133,7 +133,7 @@ unsafe extern "C" fn syscall(
 unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
     if let Some(now) = simulated(clock) {
         let tv_sec = now.as_secs() as libc::time_t;
-        // SAFETY: whoever calls it promises that `time` can be written to.
+        // SAFETY: the caller guarantees that `time` is writable.
         unsafe { time.write(timespec { tv_sec, tv_nsec: now.subsec_nanos() as c_long }) };
         return 0;
     }

@@ -16,7 +16,7 @@ use crate::office::MAILBOX_FOLDER;
 /// a node that has just attached fetches it and the recording, and another node stores a copy.
 const DELIVERY: Duration = Duration::from_secs(30);
 
-/// Whoever hangs up earlier may have left no message.
+/// A caller who hangs up earlier may have left no message.
 const SPOKEN: Duration = Duration::from_secs(1);
 
 #[derive(Default)]

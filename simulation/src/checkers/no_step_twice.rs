@@ -168,7 +168,7 @@ impl Checker for NoStepTwice {
                 Ok(())
             }
             Entry::HungUp { uuid, cause: "CRASH", .. } => {
-                // This is told only once the switch runs again.
+                // The journal reports this only after the switch has restarted.
                 let crashed_at = self.crashes.get(&seen.switch).copied().unwrap_or(seen.at);
                 self.crashed.insert((seen.switch, uuid.to_string()), crashed_at);
                 Ok(())

@@ -1,4 +1,4 @@
-//! Whoever was transferred hears somebody or something, unless something has just been disturbed.
+//! A transferred party hears another party or some audio, except just after a fault.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

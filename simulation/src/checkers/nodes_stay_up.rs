@@ -1,4 +1,4 @@
-//! A node starts, ends only if it is told to, and then soon.
+//! A node starts, exits only when asked to, and then exits promptly.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

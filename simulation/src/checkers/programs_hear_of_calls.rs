@@ -1,4 +1,5 @@
-//! A program that listens at any full member hears of each leg, or is told that events are missing.
+//! A program that listens at any full member gets events for each leg, or a notice that events are
+//! missing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -5,7 +5,7 @@
 pub(super) enum Deed<'a> {
     /// It lists all channels.
     List,
-    /// It asks how this call stands.
+    /// It reads the state of this call.
     Read(&'a str),
     /// It raises the epoch of this call.
     Claim(&'a str),

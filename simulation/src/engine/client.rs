@@ -1,4 +1,4 @@
-//! A machine from which programs use the nodes' REST, as any client does: over TCP, with HTTP.
+//! A machine whose programs use the nodes' REST API like any client: with HTTP over TCP.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -35,11 +35,11 @@ pub(crate) const REST_ANSWER_MAX_BYTES: usize = 16 << 20;
 pub struct RestRequest {
     /// `GET`, `POST` and so on.
     pub method: &'static str,
-    /// Where.
+    /// The request's path.
     pub path: String,
-    /// What is sent; nothing for none.
+    /// The request's body, if any.
     pub body: Option<String>,
-    /// What it is for; the answer bears it too.
+    /// The request's purpose, which is copied to the answer.
     pub purpose: Purpose,
 }
 
@@ -52,28 +52,28 @@ pub enum Purpose {
     Streams,
     /// A list of all channels.
     List,
-    /// A document of the office, by its place in the list of all.
+    /// A document of the office, by its index in the list of documents.
     SetUp(usize),
-    /// A call that somebody starts, with this `Idempotency-Key`.
+    /// A request to originate a call, with this `Idempotency-Key`.
     Originate(String),
-    /// A question about a phone, with the name and the password of the first switch.
+    /// A directory lookup of a phone, with the name and the password of the first switch.
     Fetch,
-    /// Something about prepaid credit, by its number in the customer's list.
+    /// A request about prepaid credit, by its number in the customer's list.
     Credit(usize),
-    /// A text message, with what it says.
+    /// A text message with this text.
     Text(String),
 }
 
-/// What became of a request.
+/// The result of a request.
 #[derive(Debug, Clone)]
 pub struct RestAnswer {
-    /// When it came.
+    /// When the result arrived.
     pub at: Time,
     /// When the request was sent.
     pub asked: Time,
     /// The node that was asked, by its number.
     pub node: usize,
-    /// What it was for.
+    /// The request's purpose.
     pub purpose: Purpose,
     /// Status and body, or why there is none.
     pub outcome: Result<(u16, Bytes), String>,
@@ -112,7 +112,7 @@ impl ClientHost {
         self.running.enter(|runtime| runtime.spawn(work));
     }
 
-    /// Sends a request to the REST of a node; what becomes of it comes in [`Self::next_answer`].
+    /// Sends a request to a node's REST API; [`Self::next_answer`] returns the result.
     pub(super) fn send(
         &mut self,
         node: usize,
@@ -139,7 +139,7 @@ impl ClientHost {
         });
     }
 
-    /// From now on keeps so many connections open, each with a request whose body never comes.
+    /// Keeps this many connections open, each with a request whose body never arrives.
     pub(super) fn flood(&mut self, address: SocketAddr, connections: u64) {
         const HEAD: &[u8] = b"PUT /v2/user_auth HTTP/1.1\r\nhost: x\r\ncontent-length: 9\r\n\r\n";
         for _ in 0..connections {
@@ -158,7 +158,7 @@ impl ClientHost {
         }
     }
 
-    /// What the web server has accepted.
+    /// The events that the web server has accepted.
     pub(super) fn heard(&self) -> Vec<Heard> {
         lock(&self.accepted).clone()
     }
@@ -199,7 +199,7 @@ async fn exchange(
     let body = Limited::new(answer.into_body(), REST_ANSWER_MAX_BYTES).collect().await;
     let body = body.map_err(|error| error.to_string())?.to_bytes();
     drop(sender);
-    // It ends with its sender; what it says then is of no interest.
+    // The connection ends when its sender is dropped; its result does not matter.
     let _ = driver.await;
     Ok((status, body))
 }

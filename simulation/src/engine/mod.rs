@@ -1,8 +1,8 @@
-//! The engine: machines with clocks of their own, which agree on what came first.
+//! The engine: machines with their own clocks that still agree on the order of events.
 //!
-//! Time goes in steps of the shortest latency. Within a step every machine runs by itself, since
-//! nothing that another does in the same step can reach it before the next; in which order they
-//! run, the seed decides anew for every step.
+//! Time advances in steps of the shortest latency. Within a step each machine runs independently,
+//! since nothing that another sends in that step can reach it before the next. The order in which
+//! they run is drawn from the seed for each step.
 
 mod client;
 mod node_host;
@@ -42,10 +42,10 @@ pub use seen::{Observer, Seen};
 pub(crate) use switch_host::EVENT_SOCKET_PORT;
 pub(crate) use web_server::{HANGING_PORT, Heard};
 
-/// Nodes of one simulation: their addresses are 10.0.0.1 and on. A cluster serves up to about 128.
+/// Nodes of one simulation, at 10.0.0.1 and up. A cluster supports up to about 128.
 pub const NODES_MAX: usize = 128;
 
-/// Switches of one simulation, at 10.0.1.1 and on.
+/// Switches of one simulation, at 10.0.1.1 and up.
 pub const SWITCHES_MAX: usize = 64;
 
 /// The address of the machine with programs: REST clients, and a customer's web server.
@@ -98,14 +98,14 @@ struct SwitchSite {
     config: SwitchConfig,
     lives: u64,
     host: Option<SwitchHost>,
-    /// The switch of a program that has crashed: what it had written to disk is there.
+    /// The switch after a crash, kept for the data that it had written to disk.
     crashed: Option<SwitchHost>,
 }
 
 impl World {
-    /// A world without nodes and switches, whose whole fate follows from `seed`. From now on this
-    /// thread's time and chance are the world's; see [`simulate`](crate::simulate) for why it
-    /// should be a fresh one.
+    /// A world without nodes or switches, fully determined by `seed`. The world takes over this
+    /// thread's clocks and randomness; see [`simulate`](crate::simulate) for why the thread should
+    /// be a fresh one.
     ///
     /// # Errors
     /// [`Error::Runtime`].
@@ -134,8 +134,8 @@ impl World {
         })
     }
 
-    /// Adds a switch, which works from now on. It is found as `fs1` and so on, in the order of
-    /// adding. Gives its number.
+    /// Adds a switch and starts it. Switches are named `fs1`, `fs2` and so on, in the order in
+    /// which they are added. Returns its number.
     ///
     /// # Errors
     /// [`Error::Scenario`] if there are too many.
@@ -161,8 +161,8 @@ impl World {
         Ok(number)
     }
 
-    /// Adds a node's machine, which is off. It is found as `node1` and so on; the others join by
-    /// the first. Its name, addresses and seeds are set here. Gives its number.
+    /// Adds a node's machine, switched off. Nodes are named `node1`, `node2` and so on, and join
+    /// through the first. Its name, addresses and seeds are set here. Returns its number.
     ///
     /// # Errors
     /// [`Error::Prepare`]; [`Error::Scenario`] if there are too many.
@@ -170,8 +170,8 @@ impl World {
         self.add_node_as(Role::Full, config)
     }
 
-    /// Adds the machine of an edge, as [`World::add_node`] does, behind a router of its own that
-    /// lets in only what answers.
+    /// Adds the machine of an edge, as [`World::add_node`] does, behind its own NAT router that
+    /// admits only replies.
     ///
     /// # Errors
     /// [`Error::Prepare`]; [`Error::Scenario`] if there are too many.
@@ -213,7 +213,7 @@ impl World {
         self.switches.len()
     }
 
-    /// How a node's machine stands.
+    /// The state of a node's machine.
     pub fn node_state(&self, node: usize) -> NodeState {
         self.nodes.get(node).map_or(NodeState::Off, NodeHost::state)
     }
@@ -223,18 +223,17 @@ impl World {
         self.nodes.get(node).map_or("", |host| &host.node_id)
     }
 
-    /// A switch; `None` while it does not work.
+    /// A switch; `None` while it is down.
     pub fn switch(&self, switch: usize) -> Option<&Switch> {
         Some(self.switches.get(switch)?.host.as_ref()?.switch())
     }
 
-    /// When a switch was started, from which its own time counts; `None` while it does not work.
+    /// When a switch was started, which is the zero of its own clock; `None` while it is down.
     pub fn switch_started(&self, switch: usize) -> Option<Time> {
         Some(self.switches.get(switch)?.host.as_ref()?.started())
     }
 
-    /// What a node's machine has sent and received by UDP so far, which is all that nodes say to
-    /// each other.
+    /// The UDP traffic of a node's machine so far, which is all of its traffic with other nodes.
     pub fn udp_traffic(&self, node: usize) -> UdpTraffic {
         self.nodes.get(node).map(|host| self.fabric.udp_traffic(host.id)).unwrap_or_default()
     }
@@ -244,8 +243,8 @@ impl World {
         &self.fabric
     }
 
-    /// Gives a node another port, and so another address, from its next start on. Seeds name the
-    /// first node at its first port.
+    /// Gives a node another port, and so another address, from its next start. The seeds keep the
+    /// first node's original port.
     pub fn set_node_port(&mut self, node: usize, port: u16) {
         self.with_node(node, |host, _, _| host.set_port(port));
     }
@@ -264,28 +263,28 @@ impl World {
         self.with_node(node, |host, _, _| host.stop());
     }
 
-    /// Kills a node, as SIGKILL does; its machine goes on and closes its sockets.
+    /// Kills a node, as SIGKILL does; its machine stays up and closes its sockets.
     pub fn kill_node(&mut self, node: usize) {
         self.with_node(node, |host, _, _| host.kill());
     }
 
-    /// Cuts the power of a node's machine: nobody is told, and what was not synced to the disk may
-    /// be lost.
+    /// Cuts the power of a node's machine: peers are not notified, and data that was not synced to
+    /// disk may be lost.
     pub fn power_off_node(&mut self, node: usize) {
         self.with_node(node, |host, _, power| host.power_off(power));
     }
 
-    /// From now on each write to a node's disk takes so long.
+    /// Sets how long each write to a node's disk takes.
     pub(crate) fn set_disk_delay_ms(&mut self, node: usize, delay_ms: u32) {
         self.with_node(node, |host, _, _| host.set_disk_delay_ms(delay_ms));
     }
 
-    /// From now on a node's disk has no room for documents, or has some again.
+    /// Sets whether a node's disk is too full to store documents.
     pub(crate) fn set_disk_full(&mut self, node: usize, full: bool) {
         self.with_node(node, |host, _, _| host.set_disk_full(full));
     }
 
-    /// A node's disk changes some bits of what it holds.
+    /// Flips some bits on a node's disk.
     pub(crate) fn flip_bits(&mut self, node: usize) {
         self.with_node(node, |host, _, chance| host.flip_bits(chance));
     }
@@ -295,7 +294,7 @@ impl World {
         self.with_node(node, |host, _, _| host.pause());
     }
 
-    /// Lets a paused node go on.
+    /// Resumes a paused node.
     pub fn resume_node(&mut self, node: usize) {
         self.with_node(node, |host, now, _| host.resume(now));
     }
@@ -305,14 +304,14 @@ impl World {
         self.with_node(node, |host, _, _| host.set_offset_ms(offset_ms));
     }
 
-    /// Sets how much too fast a node's clocks run from its next start on, in millionths.
+    /// Sets how fast a node's clocks gain time from its next start, in parts per million.
     pub fn set_clock_drift_ppm(&mut self, node: usize, drift_ppm: i32) {
         self.with_node(node, |host, _, _| host.set_drift_ppm(drift_ppm));
     }
 
-    /// From its next start on a node speaks a later version than there is.
+    /// Makes a node speak a future protocol version from its next start.
     pub fn upgrade_node(&mut self, node: usize) {
-        // A disk in memory has nothing to fail, while its power is on.
+        // A disk in memory cannot fail while it has power.
         self.with_node(node, |host, _, _| drop(host.upgrade()));
     }
 
@@ -322,7 +321,7 @@ impl World {
         }
     }
 
-    /// Starts a switch that does not work: another Core-UUID, and no calls.
+    /// Starts a switch that is down, with a new Core-UUID and no calls.
     pub fn start_switch(&mut self, switch: usize) {
         let Some(site) = self.switches.get_mut(switch).filter(|site| site.host.is_none()) else {
             return;
@@ -345,7 +344,7 @@ impl World {
         }
     }
 
-    /// Kills a switch whose disk will be there when it is started again.
+    /// Kills a switch, but keeps its disk for the restart.
     pub fn crash_switch(&mut self, switch: usize) {
         let Some(site) = self.switches.get_mut(switch) else { return };
         let Some(mut host) = site.host.take() else { return };
@@ -368,8 +367,8 @@ impl World {
         }
     }
 
-    /// Starts a switch again that has crashed: another Core-UUID, and those of its calls that come
-    /// back if they are to. One that was not crashed, or was killed since, is started anew.
+    /// Restarts a crashed switch with a new Core-UUID and, if `recover` is set, the calls that it
+    /// can recover. A switch that is down for another reason starts from scratch.
     pub fn restart_switch(&mut self, switch: usize, recover: bool) {
         let site = self.switches.get_mut(switch).filter(|site| site.host.is_none());
         let Some((site, mut host)) =
@@ -385,7 +384,7 @@ impl World {
         site.host = Some(host);
     }
 
-    /// Cuts the power of a switch's machine: nobody is told.
+    /// Cuts the power of a switch's machine: peers are not notified.
     pub fn power_off_switch(&mut self, switch: usize) {
         let Some(site) = self.switches.get_mut(switch) else { return };
         if site.host.take().is_some() {
@@ -393,34 +392,33 @@ impl World {
         }
     }
 
-    /// Does something to a switch, such as letting a call come in. `None` while it does not work.
+    /// Acts on a switch, for example to start an inbound call. `None` while it is down.
     pub fn act<R>(&mut self, switch: usize, act: impl FnOnce(&mut Switch, Time) -> R) -> Option<R> {
         let host = self.switches.get_mut(switch)?.host.as_mut()?;
         clock::set_world(self.now);
         Some(host.act(self.now, act))
     }
 
-    /// What a switch has told a phone, oldest first.
+    /// The next reply from a switch to a phone, oldest first.
     pub fn next_reply(&mut self, switch: usize) -> Option<Reply> {
         self.switches.get_mut(switch)?.host.as_mut()?.next_reply()
     }
 
-    /// Cuts the network from one machine to another, in this direction, or heals what was cut.
+    /// Cuts the link from one machine to another, in this direction only, or heals one cut.
     pub fn set_cut(&mut self, from: Place, to: Place, cut: bool) {
         if let (Some(from), Some(to)) = (self.host_id(from), self.host_id(to)) {
             self.fabric.set_cut(from, to, cut);
         }
     }
 
-    /// Starts the router before an edge again: what was open through it is closed, and the edge has
-    /// other ports from then on.
+    /// Restarts an edge's router: its NAT mappings are lost, and the edge gets new external ports.
     pub fn restart_router(&mut self, node: usize) {
         if let Some(id) = self.host_id(Place::Node(node)) {
             self.fabric.restart_router(id);
         }
     }
 
-    /// Sets how one direction between two machines treats packets; `None` for as all others.
+    /// Sets the link quality in one direction between two machines; `None` for the default.
     pub fn set_link(&mut self, from: Place, to: Place, quality: Option<LinkQuality>) {
         if let (Some(from), Some(to)) = (self.host_id(from), self.host_id(to)) {
             self.fabric.set_link(from, to, quality);
@@ -434,7 +432,7 @@ impl World {
         }
     }
 
-    /// From their next start on all nodes have this bug.
+    /// Plants this bug in all nodes, from their next start.
     pub(crate) fn plant(&mut self, planted: Planted) {
         self.nodes.iter_mut().for_each(|node| node.plant(planted));
     }
@@ -444,12 +442,12 @@ impl World {
         self.with_node(node, |host, _, _| host.plant(planted));
     }
 
-    /// From their next start on the documents of all nodes have this bug.
+    /// Plants this bug in the documents of all nodes, from their next start.
     pub(crate) fn plant_in_documents(&mut self, planted: fipple_crdt::Planted) {
         self.nodes.iter_mut().for_each(|node| node.plant_in_documents(planted));
     }
 
-    /// From now on the disks of all nodes only say that they have synced.
+    /// Makes the disks of all nodes acknowledge syncs without performing them.
     pub(crate) fn ignore_syncs(&self) {
         self.nodes.iter().for_each(NodeHost::ignore_syncs);
     }
@@ -462,8 +460,7 @@ impl World {
         }
     }
 
-    /// Asks a node something that it can answer at once; `None` where it does not work or would
-    /// have to wait.
+    /// Runs a query on a node; `None` if the node is not running or cannot answer at once.
     pub fn ask<T>(&mut self, node: usize, ask: impl AsyncFnOnce(&Node) -> T) -> Option<T> {
         self.nodes.get_mut(node)?.ask(ask)
     }
@@ -476,7 +473,7 @@ impl World {
         self.client.send(node, address, key, request);
     }
 
-    /// Lets a program on the clients' machine keep so many connections to a node's REST busy.
+    /// Has a program on the clients' machine keep this many connections to a node's REST API busy.
     pub(crate) fn flood(&mut self, node: usize, connections: u64) {
         if let Some(host) = self.nodes.get(node) {
             self.client.flood(SocketAddr::new(host.address, API_PORT), connections);
@@ -498,12 +495,12 @@ impl World {
         network.bind_udp(SocketAddr::new(site.address, 0)).ok()
     }
 
-    /// What became of a request, oldest first.
+    /// The next result of a request, oldest first.
     pub fn next_answer(&mut self) -> Option<RestAnswer> {
         self.client.next_answer()
     }
 
-    /// What a customer's web server has accepted, oldest first.
+    /// The events that a customer's web server has accepted, oldest first.
     pub(crate) fn heard_by_web_server(&self) -> Vec<Heard> {
         self.client.heard()
     }
@@ -519,7 +516,7 @@ impl World {
         self.fabric.trace_lines()
     }
 
-    /// Ends the trace and gives it.
+    /// Ends the trace and returns it.
     pub fn take_trace(&self) -> Trace {
         self.fabric.take_trace()
     }
@@ -588,7 +585,7 @@ impl World {
 }
 
 impl SwitchSite {
-    /// The chance of the switch's next life.
+    /// The seed for the switch's next start.
     fn next_seed(&mut self, seed: u64) -> u64 {
         self.lives += 1;
         Stream::new(seed, &format!("{}.{}", self.name, self.lives)).next_u64()

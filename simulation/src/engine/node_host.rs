@@ -21,16 +21,16 @@ use crate::error::Error;
 use crate::machine::Machine;
 use crate::network::{Fabric, HostId};
 
-/// Where every simulated node speaks QUIC.
+/// The QUIC port of every simulated node.
 pub(crate) const QUIC_PORT: u16 = 7400;
-/// Where every simulated node serves REST.
+/// The REST port of every simulated node.
 pub(crate) const API_PORT: u16 = 8000;
 
 /// The version after the present one, as a node reads it from its data directory.
 const LATER_VERSION: &[u8] = b"2";
 
-/// Writes and syncs that one write of a document takes at most: the power fails before, between and
-/// after all of them.
+/// The most writes and syncs needed to store one document, so that the power can fail before,
+/// between or after any of them.
 const OPERATIONS_OF_A_WRITE: u64 = 40;
 
 /// What the process on the machine is doing.
@@ -38,24 +38,24 @@ enum Process {
     Starting,
     Up(Box<Node>),
     Stopping,
-    /// It ended by itself: it could not start, or was asked to stop and did.
+    /// It exited by itself: it could not start, or it stopped on request.
     Ended(Option<String>),
 }
 
-/// How a machine stands.
+/// The state of a node's machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodeState {
     /// Switched off, or killed.
     Off,
     /// The node is starting.
     Starting,
-    /// The node works.
+    /// The node is running.
     Up,
     /// The node was asked to stop, and hands over its work.
     Stopping,
-    /// The node's process does nothing for a while.
+    /// The node's process is suspended.
     Paused,
-    /// The node ended by itself; with what it said, if that was an error.
+    /// The node exited by itself, with its error message if it failed.
     Ended(Option<String>),
 }
 
@@ -74,7 +74,7 @@ pub(super) struct NodeHost {
     running: Option<RuntimeHost>,
     process: Arc<Mutex<Process>>,
     paused: bool,
-    /// The node waits for its disk until then.
+    /// The time until which the node is blocked on its disk.
     waits_until: Option<Time>,
     planted: Option<Planted>,
     planted_in_documents: Option<fipple_crdt::Planted>,
@@ -83,8 +83,8 @@ pub(super) struct NodeHost {
 }
 
 impl NodeHost {
-    /// A machine with an identity on its disk: the cluster's first, or one that `first` has let in,
-    /// in this role.
+    /// A machine with an identity on its disk: the cluster's founder, or a member that `first` has
+    /// admitted in the given role.
     pub(super) fn prepare(
         fabric: &Fabric,
         id: HostId,
@@ -100,7 +100,7 @@ impl NodeHost {
             None => found(&host, "simulation", name),
             Some((first, role)) => let_in(&first.machine.host(fabric, first.id), &host, role, name),
         };
-        // An edge does not know where others see it, nor whether anybody can dial it.
+        // An edge knows neither its public address nor whether peers can dial it.
         let listen = match first {
             Some((_, Role::Edge)) => IpAddr::V4(Ipv4Addr::UNSPECIFIED),
             _ => address,
@@ -135,7 +135,7 @@ impl NodeHost {
         })
     }
 
-    /// The key with which its REST lets one in.
+    /// The admin key for its REST API.
     pub(super) fn admin_key(&self) -> Option<String> {
         fipple::api::read_admin_key(&self.machine.host(&self.fabric, self.id)).ok()?
     }
@@ -153,7 +153,7 @@ impl NodeHost {
         }
     }
 
-    /// Has the node speak QUIC at another port from its next start on.
+    /// Sets the node's QUIC port, from its next start.
     pub(super) fn set_port(&mut self, port: u16) {
         self.config.listen.set_port(port);
     }
@@ -211,67 +211,67 @@ impl NodeHost {
     /// Kills the process, as SIGKILL does: the system closes its sockets.
     pub(super) fn kill(&mut self) {
         let Some(mut running) = self.running.take() else { return };
-        // What destructors still do reaches neither the disk nor, since nothing runs any more, the
-        // network.
+        // Side effects of destructors must not reach the disk. They cannot reach the network,
+        // because no task runs any more.
         self.machine.disk.end_life();
         let process = std::mem::replace(&mut *lock(&self.process), Process::Ended(None));
         running.enter(|_| {
-            // Replication holds the node that holds it.
+            // Break the reference cycle between the node and its replication.
             if let Process::Up(node) = &process {
                 node.documents().shutdown();
             }
             drop(process);
         });
         drop(running);
-        // What a node that was not shut down keeps alive by itself is the system's to close.
+        // Without a shutdown the node may leak sockets, which the operating system would close.
         self.fabric.close_all(self.id);
     }
 
-    /// The power fails while the node writes something: nobody is told anything, and what was not
-    /// synced may be lost.
+    /// Cuts the power during a write: peers are not notified, and data that was not synced may be
+    /// lost.
     pub(super) fn power_off(&mut self, chance: &mut Stream) {
         self.fabric.switch_off(self.id);
         let last_operation = chance.in_range(0..=OPERATIONS_OF_A_WRITE) as usize;
         self.machine.disk.fail_after(last_operation);
         let number = chance.next_u64() >> 32;
-        // Nobody is there any more to be told what came of it.
+        // The node is about to die, so the result does not matter.
         let _ = self.ask(async |node| write_own_document(node, "interrupted", number).await);
         self.machine.disk.end_life();
         self.machine.disk.lose_power(chance);
         self.kill();
     }
 
-    /// From its next start on the node has this bug.
+    /// Plants this bug in the node, from its next start.
     pub(super) fn plant(&mut self, planted: Planted) {
         self.planted = Some(planted);
     }
 
-    /// From its next start on the node's documents have this bug.
+    /// Plants this bug in the node's documents, from its next start.
     pub(super) fn plant_in_documents(&mut self, planted: fipple_crdt::Planted) {
         self.planted_in_documents = Some(planted);
     }
 
-    /// From its next start on the node speaks a later version than there is.
+    /// Makes the node speak a future protocol version from its next start.
     pub(super) fn upgrade(&self) -> io::Result<()> {
         self.machine.disk.replace("speaks", LATER_VERSION)
     }
 
-    /// From now on each write to its disk takes so long.
+    /// Sets how long each write to its disk takes.
     pub(super) fn set_disk_delay_ms(&self, delay_ms: u32) {
         self.machine.disk.set_delay_ms(delay_ms as usize);
     }
 
-    /// From now on its disk has no room for documents, or has some again.
+    /// Sets whether its disk is too full to store documents.
     pub(super) fn set_disk_full(&self, full: bool) {
         self.machine.disk.set_full(full);
     }
 
-    /// The disk changes some bits of what it holds.
+    /// Flips some bits on the disk.
     pub(super) fn flip_bits(&self, chance: &mut Stream) {
         self.machine.disk.flip_bits(chance);
     }
 
-    /// From now on the disk only says that it has synced.
+    /// Makes the disk acknowledge syncs without performing them.
     pub(super) fn ignore_syncs(&self) {
         self.machine.disk.ignore_syncs();
     }
@@ -295,7 +295,7 @@ impl NodeHost {
         }
     }
 
-    /// Sets how much too fast its clocks run from its next start on, in millionths.
+    /// Sets how fast its clocks gain time from its next start, in parts per million.
     pub(super) fn set_drift_ppm(&mut self, drift_ppm: i32) {
         self.clock.drift_ppm = drift_ppm;
     }
@@ -318,8 +318,7 @@ impl NodeHost {
         }
     }
 
-    /// Asks the node something that it can answer at once; `None` where it does not work or would
-    /// have to wait.
+    /// Runs a query on the node; `None` if it is not running or cannot answer at once.
     pub(super) fn ask<T>(&mut self, ask: impl AsyncFnOnce(&Node) -> T) -> Option<T> {
         let running = self.running.as_mut().filter(|_| !self.paused)?;
         let process = lock(&self.process);
@@ -334,8 +333,8 @@ impl Drop for NodeHost {
     }
 }
 
-/// A node writes a number into the document about itself, which every member may write, and makes
-/// it if there is none yet.
+/// Writes a number into the node's own document, which even an edge may write, and creates the
+/// document if it does not exist.
 pub(crate) async fn write_own_document(
     node: &Node,
     field: &str,

@@ -18,9 +18,9 @@ pub(super) struct RuntimeHost {
     name: String,
     runtime: Runtime,
     clock: LocalClock,
-    /// What libc draws from while this machine runs; `None` while it does.
+    /// This machine's source of randomness for libc; `None` while the machine runs and libc has it.
     libc: Option<Stream>,
-    /// How far tokio's clock has come.
+    /// The time elapsed on tokio's clock.
     elapsed: Duration,
 }
 
@@ -29,12 +29,13 @@ pub(super) struct RuntimeHost {
 pub(super) struct ClockError {
     /// How far the time of day is ahead, in milliseconds.
     pub(super) offset_ms: i64,
-    /// How much too fast all its clocks run, in millionths.
+    /// How fast all its clocks gain time, in parts per million.
     pub(super) drift_ppm: i32,
 }
 
 impl RuntimeHost {
-    /// Switches a machine on at `now`. Whatever libc draws on it comes from `libc`.
+    /// Switches a machine on at `now`. The stream `libc` supplies the randomness that its programs
+    /// get from libc.
     pub(super) fn start(
         fabric: &Fabric,
         id: HostId,
@@ -70,8 +71,7 @@ impl RuntimeHost {
     pub(super) fn enter<R>(&mut self, act: impl FnOnce(&Runtime) -> R) -> R {
         let outer = self.libc.take().and_then(exchange);
         clock::set_local(Some(self.clock), &self.name);
-        // tokio's clock is the machine's only inside its runtime; elsewhere it would be the real
-        // machine's.
+        // tokio's clock is simulated only inside the runtime; outside it would be the real clock.
         let context = self.runtime.enter();
         let result = act(&self.runtime);
         drop(context);
@@ -80,7 +80,8 @@ impl RuntimeHost {
         result
     }
 
-    /// Lets the machine run until the world's time is `until`, and delivers what arrives before.
+    /// Runs the machine until the world's time is `until`, and delivers packets that arrive by
+    /// then.
     pub(super) fn run(&mut self, until: Time) {
         let target = self.clock.elapsed_at(until);
         if target <= self.elapsed {
@@ -91,8 +92,8 @@ impl RuntimeHost {
         self.enter(|runtime| {
             runtime.block_on(async {
                 while let Some(at) = fabric.next_arrival(id) {
-                    // Rounded up: tokio's clock stands at whole milliseconds, and nothing arrives
-                    // before its time.
+                    // Rounded up: tokio's clock ticks in whole milliseconds, and no packet may
+                    // arrive early.
                     let due = clock.elapsed_at(at + Duration::from_micros(999));
                     if due > target {
                         break;
@@ -105,14 +106,14 @@ impl RuntimeHost {
         });
     }
 
-    /// Lets time pass in which the machine's processes do nothing, as under SIGSTOP; its network
-    /// card goes on.
+    /// Lets time pass while the machine's processes are frozen, as under SIGSTOP; its network stack
+    /// still receives packets.
     pub(super) fn stand_still(&mut self, until: Time) {
         while self.fabric.deliver(self.id, until).is_some() {}
     }
 
-    /// Sets the clocks to the world's time after the machine stood still: all that was due
-    /// meanwhile is late.
+    /// Advances the clocks to the world's time after a freeze: timers that were due meanwhile fire
+    /// late.
     pub(super) fn catch_up(&mut self, now: Time) {
         let target = self.clock.elapsed_at(now);
         let missed = target.saturating_sub(self.elapsed);

@@ -1,4 +1,4 @@
-//! What is seen of a switch, and by whom.
+//! Observers of switches, and the view that they get.
 
 use std::net::IpAddr;
 
@@ -7,24 +7,24 @@ use fipple_emulator::{ConnectionId, Switch, Time};
 
 use super::switch_host::SwitchHost;
 
-/// Sees what happens at the switches, each thing right after it has happened.
+/// Is notified of everything that happens at the switches, right after it happens.
 pub trait Observer {
     /// Something happened at a switch.
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry);
 }
 
-/// Nobody looks.
+/// An observer that ignores everything.
 impl Observer for () {
     fn happened(&mut self, _: &Seen<'_>, _: &Entry) {}
 }
 
 /// A switch right after something happened there.
 pub struct Seen<'a> {
-    /// When.
+    /// The world's time.
     pub at: Time,
     /// The switch's number.
     pub switch: usize,
-    /// When a command that has come was written by its controller; nothing else was.
+    /// For a command, the time when its controller wrote it; `None` for other entries.
     pub written_at: Option<Time>,
     /// The switch itself.
     pub state: &'a Switch,

@@ -1,5 +1,5 @@
-//! A machine on which an emulated FreeSWITCH runs. It is driven as the state machine that it is, at
-//! exact moments, and so can be looked into after every single thing that happens.
+//! A machine on which an emulated FreeSWITCH runs. The switch is driven directly as a state
+//! machine, at exact times, so it can be inspected after every input and timeout.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, SocketAddr};
@@ -11,7 +11,7 @@ use fipple_emulator::{Config, ConnectId, ConnectionId, Input, Output, Reply, Swi
 use crate::clock;
 use crate::network::{Arrived, ConnectionEnd, Fabric, HostId, Readable};
 
-/// Where the Event Socket of every simulated switch listens.
+/// The Event Socket port of every simulated switch.
 pub(crate) const EVENT_SOCKET_PORT: u16 = 8021;
 
 /// A switch and its sockets.
@@ -20,25 +20,25 @@ pub(super) struct SwitchHost {
     id: HostId,
     address: SocketAddr,
     switch: Switch,
-    /// When it was started: its own time counts from there.
+    /// When it was started: the zero of its own clock.
     started: Time,
     connections: BTreeMap<ConnectionId, Socket>,
     ends: BTreeMap<ConnectionEnd, ConnectionId>,
     /// Connections to controllers that have not answered yet.
     connecting: BTreeMap<ConnectionEnd, ConnectId>,
-    /// Where controllers came from, those that are gone too.
+    /// The controllers' addresses, including those of closed connections.
     controllers: BTreeMap<ConnectionId, IpAddr>,
-    /// When the commands were written that the switch has not begun to carry out, oldest first.
+    /// The times when controllers wrote the commands that the switch has not started, oldest first.
     written: BTreeMap<ConnectionId, VecDeque<Time>>,
     last_connection: u64,
-    /// What phones were told, oldest first.
+    /// Replies to phones, oldest first.
     replies: VecDeque<Reply>,
 }
 
-/// Sees the switch, and when it is.
+/// A callback that gets the time and the switch.
 type Observe<'a> = dyn FnMut(Time, &mut SwitchHost) + 'a;
 
-/// Bytes cut behind every empty line, where a command ends.
+/// Splits bytes after every empty line, which ends a command.
 fn commands(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     let mut rest = bytes;
     std::iter::from_fn(move || {
@@ -53,9 +53,9 @@ fn commands(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
 /// One Event Socket connection.
 struct Socket {
     end: ConnectionEnd,
-    /// What the network has not taken yet.
+    /// Bytes that the network has not accepted yet.
     unwritten: VecDeque<Bytes>,
-    /// To be closed when all is written.
+    /// Whether to close it once everything is written.
     closing: bool,
 }
 
@@ -89,7 +89,7 @@ impl SwitchHost {
         host
     }
 
-    /// Takes connections from now on.
+    /// Starts accepting connections.
     pub(super) fn listen(&self) {
         self.fabric.lock().listen(self.id, self.address);
     }
@@ -103,17 +103,17 @@ impl SwitchHost {
         self.started
     }
 
-    /// Where a connection's controller is.
+    /// The address of a connection's controller.
     pub(super) fn controller(&self, connection: ConnectionId) -> Option<IpAddr> {
         self.controllers.get(&connection).copied()
     }
 
-    /// When the controller wrote the oldest command that was not asked for yet.
+    /// Takes the time when the controller wrote its oldest command that is still on record.
     pub(super) fn take_written(&mut self, connection: ConnectionId) -> Option<Time> {
         self.written.get_mut(&connection)?.pop_front()
     }
 
-    /// The world's time, by the switch's clock.
+    /// Converts the world's time to the switch's own.
     fn own_time(&self, now: Time) -> Time {
         Time(now.micros_since(self.started))
     }
@@ -122,10 +122,10 @@ impl SwitchHost {
         self.switch.next_timeout().map(|at| Time(self.started.0 + at.0))
     }
 
-    /// Lets the switch run until the world's time is `until`; `observe` sees it after every single
-    /// thing that happens.
+    /// Runs the switch until the world's time is `until`, and calls `observe` after every input and
+    /// timeout.
     pub(super) fn run(&mut self, until: Time, observe: &mut Observe<'_>) {
-        // What was done to the switch between two steps has happened by now.
+        // Report the effects of anything that was done to the switch between two steps.
         observe(clock::now(), self);
         loop {
             let arrival = self.fabric.next_arrival(self.id);
@@ -147,7 +147,7 @@ impl SwitchHost {
         }
     }
 
-    /// Does something to the switch, such as letting a call come in.
+    /// Acts on the switch, for example to start an inbound call.
     pub(super) fn act<R>(&mut self, now: Time, act: impl FnOnce(&mut Switch, Time) -> R) -> R {
         let own = self.own_time(now);
         let result = act(&mut self.switch, own);
@@ -155,12 +155,12 @@ impl SwitchHost {
         result
     }
 
-    /// What a phone was told that has not been taken yet.
+    /// Takes the oldest reply to a phone.
     pub(super) fn next_reply(&mut self) -> Option<Reply> {
         self.replies.pop_front()
     }
 
-    /// What happened and was not taken yet, oldest first.
+    /// Takes the oldest entry of the journal.
     pub(super) fn take_journal(&mut self) -> Option<Entry> {
         self.switch.take_journal()
     }
@@ -187,7 +187,7 @@ impl SwitchHost {
         }
     }
 
-    /// Takes what a connection has to say, one command after the other, and shows each.
+    /// Reads a connection's input one command at a time, and calls `observe` after each.
     fn receive(
         &mut self,
         at: Time,
@@ -223,7 +223,7 @@ impl SwitchHost {
         self.write(id);
     }
 
-    /// Does what the switch wants done.
+    /// Carries out the switch's pending outputs.
     fn carry_out(&mut self) {
         while let Some(output) = self.switch.poll_output() {
             match output {
@@ -258,7 +258,7 @@ impl SwitchHost {
         }
     }
 
-    /// Takes note of whether a controller has answered.
+    /// Checks whether an outbound connection to a controller has been established or has failed.
     fn connected(
         &mut self,
         at: Time,
@@ -303,7 +303,7 @@ impl SwitchHost {
         let mut taken_bytes = 0;
         while let Some(first) = socket.unwritten.front_mut() {
             let Ok(written) = state.write(socket.end, first) else {
-                // The peer is gone; that is told by what is read.
+                // The peer is gone; the next read reports that.
                 socket.unwritten.clear();
                 break;
             };
@@ -337,7 +337,7 @@ impl SwitchHost {
         self.close();
     }
 
-    /// Ends all connections, and takes no more.
+    /// Closes all connections and stops listening.
     pub(super) fn close(&mut self) {
         let ids: Vec<ConnectionId> = self.connections.keys().copied().collect();
         ids.into_iter().for_each(|id| self.let_go(id));

@@ -32,7 +32,7 @@ struct Lab {
     now: Time,
 }
 
-/// What a program has come to; shared with the test.
+/// A program's result, shared with the test.
 type Result<T> = Arc<Mutex<Option<T>>>;
 
 fn address(host: usize, port: u16) -> SocketAddr {
@@ -60,7 +60,7 @@ impl Lab {
         Self { fabric, ids, hosts, now: Time(0) }
     }
 
-    /// Starts a program on a machine; gives the place where its result will be.
+    /// Starts a program on a machine; returns the slot for its result.
     fn spawn<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
         &mut self,
         host: usize,
@@ -184,8 +184,8 @@ fn where_nobody_listens_a_connection_is_refused_after_a_round_trip() {
     );
 }
 
-/// Writes one second after the link has been cut, for so long; what was received and what the
-/// writer was told.
+/// Cuts the link for `cut_ms` and writes one second into the cut. Returns the results of the reader
+/// and of the writer.
 fn write_into_a_cut(cut_ms: u64) -> (Option<io::Result<Vec<u8>>>, io::Result<usize>) {
     let mut lab = Lab::new(LinkQuality::default());
     let received = lab.spawn(0, read_all);
@@ -313,7 +313,7 @@ async fn send_datagrams(network: HostNetwork, count: u32) {
     }
 }
 
-/// Everything that has come to a socket.
+/// All datagrams that a socket has received.
 fn received(socket: &Arc<dyn AsyncUdpSocket>) -> Vec<u32> {
     let mut numbers = Vec::new();
     let waker = std::task::Waker::noop();

@@ -1,4 +1,4 @@
-//! A customer's web server, which webhooks reach. Now and then it fails, as real ones do.
+//! A customer's web server that receives webhooks. It fails occasionally, as real ones do.
 
 use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
@@ -18,25 +18,25 @@ use serde_json::Value;
 use crate::clock;
 use crate::network::HostNetwork;
 
-/// Where it listens.
+/// The server's port.
 pub(crate) const WEB_PORT: u16 = 80;
 
-/// Where another one accepts connections, and never answers.
+/// The port of a second server, which accepts connections and never answers.
 pub(crate) const HANGING_PORT: u16 = 81;
 
-/// Each so many events about calls fail, the first of them at once.
+/// One in this many requests about calls fails, starting with the first.
 const FAILS_EACH: usize = 5;
 
 /// An event that the server has accepted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Heard {
-    /// When.
+    /// When it was accepted.
     pub(crate) at: Time,
     /// The leg or the document that it is about.
     pub(crate) subject: String,
 }
 
-/// What the server has accepted.
+/// The events that the server has accepted.
 pub(super) type Accepted = Arc<Mutex<Vec<Heard>>>;
 
 /// Serves until the machine is switched off.

@@ -81,7 +81,7 @@ struct Network {
     ids: Vec<NodeId>,
     /// None for those that are dead.
     probers: Vec<Option<Prober>>,
-    /// Their incarnations, which gossip tells whoever comes.
+    /// Their incarnations, which a joining member learns through gossip.
     incarnations: Vec<u64>,
     /// What arrives in each of the next milliseconds, from the present one on, in a ring.
     under_way: Vec<Vec<Arrival>>,
@@ -113,7 +113,7 @@ impl Network {
             false_deaths: 0,
         };
         (0..plan.members).for_each(|member| network.join(member));
-        // Whoever has just come is not expected to have been heard by all.
+        // A member that has just joined may not have reached all others yet: do not count that.
         network.run(BETWEEN_DEATHS_MS);
         network.false_deaths = 0;
         network

@@ -14,8 +14,8 @@ use quinn::{AsyncUdpSocket, UdpPoller};
 
 use super::{Fabric, HostId};
 
-/// Datagrams that wait at one simulated UDP socket. A system's socket holds about 200 KB, some 150
-/// full datagrams; what comes beyond is lost, as it is there.
+/// Datagrams queued at one simulated UDP socket. A real socket holds about 200 KB, some 150 full
+/// datagrams. Both drop the excess.
 pub(crate) const UDP_QUEUE_DATAGRAMS: usize = 256;
 
 /// The datagrams that have arrived at one socket.
@@ -26,7 +26,7 @@ pub(super) struct Mailbox {
 }
 
 impl Mailbox {
-    /// Takes a datagram, or loses it if too many wait.
+    /// Queues a datagram, or drops it if the queue is full.
     pub(super) fn deliver(&mut self, from: SocketAddr, bytes: Bytes) {
         if self.arrived.len() < UDP_QUEUE_DATAGRAMS {
             self.arrived.push_back((from, bytes));
@@ -100,14 +100,14 @@ impl AsyncUdpSocket for DatagramSocket {
         Ok(self.address)
     }
 
-    /// As the socket that nodes use on real machines says: quinn then leaves path MTU discovery
+    /// Matches the socket that nodes use on real machines: quinn then leaves path MTU discovery
     /// off.
     fn may_fragment(&self) -> bool {
         true
     }
 }
 
-/// A network never makes a sender of datagrams wait: it loses them.
+/// Sending a datagram never blocks: the network drops it instead.
 #[derive(Debug)]
 struct AlwaysWritable;
 

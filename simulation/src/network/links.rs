@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::HostId;
 use crate::scenario::within;
 
-/// The longest latency of a link, and pause of a script, in milliseconds: a minute is past every
-/// time-out.
+/// The longest latency of a link or pause of a script, in milliseconds: a minute exceeds every
+/// timeout.
 pub(crate) const LATENCY_MAX_MS: u64 = 60_000;
 
 /// How a link treats packets, in one direction.
@@ -23,14 +23,14 @@ pub struct LinkQuality {
     /// The longest time. Packets of one UDP flow overtake each other within these bounds, those of
     /// a TCP connection do not.
     pub latency_max_ms: u64,
-    /// How many of a million packets are lost.
+    /// Packet loss, in parts per million.
     pub loss_ppm: u32,
-    /// How many of a million datagrams arrive twice.
+    /// Duplicated datagrams, in parts per million.
     pub duplication_ppm: u32,
 }
 
 impl Default for LinkQuality {
-    /// Between cities, and nothing is lost.
+    /// A link between cities, without loss.
     fn default() -> Self {
         Self { latency_min_ms: 5, latency_max_ms: 20, loss_ppm: 0, duplication_ppm: 0 }
     }
@@ -57,27 +57,27 @@ impl LinkQuality {
 #[derive(Debug)]
 pub(super) struct Links {
     seed: u64,
-    /// Each direction has chance of its own: one packet more here changes nothing elsewhere.
+    /// One random stream for each direction, so that an extra packet on one link affects no other.
     chances: BTreeMap<(HostId, HostId), Stream>,
     default: LinkQuality,
     special: BTreeMap<(HostId, HostId), LinkQuality>,
-    /// Cut directions, and by how many faults each.
+    /// Cut directions, each with the number of faults that cut it.
     cut: BTreeMap<(HostId, HostId), u32>,
     /// Machines that are switched off.
     off: BTreeSet<HostId>,
 }
 
-/// When a packet arrives, in time from now on.
+/// When a packet arrives, as a delay after sending.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Passage {
     /// `None` if it is lost.
     pub(super) arrives: Option<Duration>,
-    /// When it arrives once more, if it does.
+    /// The delay of its duplicate, if there is one.
     pub(super) again: Option<Duration>,
 }
 
 impl Links {
-    /// Links whose whole chance follows from `seed`.
+    /// Links whose randomness is determined by `seed`.
     pub(super) fn new(seed: u64) -> Self {
         Self {
             seed,
@@ -100,7 +100,7 @@ impl Links {
         };
     }
 
-    /// Cuts one direction, or heals what was cut once.
+    /// Cuts one direction, or heals one cut.
     pub(super) fn set_cut(&mut self, from: HostId, to: HostId, cut: bool) {
         let times = self.cut.entry((from, to)).or_default();
         *times = if cut { *times + 1 } else { times.saturating_sub(1) };
@@ -127,7 +127,7 @@ impl Links {
         Duration::from_millis(all.map(|quality| quality.latency_min_ms).min().unwrap_or(1).max(1))
     }
 
-    /// What becomes of a packet that is sent now.
+    /// Decides whether and when a packet that is sent now arrives.
     pub(super) fn pass(&mut self, from: HostId, to: HostId) -> Passage {
         let quality = self.quality(from, to);
         let closed = self.cut.contains_key(&(from, to))
@@ -137,8 +137,7 @@ impl Links {
         let chance = self.chances.entry((from, to));
         let chance =
             chance.or_insert_with(|| Stream::new(seed, &format!("link.{}.{}", from.0, to.0)));
-        // All is drawn, whatever is used: what the link does to this packet changes nothing for the
-        // next.
+        // Always draw all values, so that the fate of this packet does not affect the next.
         let (lost, doubled) =
             (chance.happens(quality.loss_ppm), chance.happens(quality.duplication_ppm));
         let [first, second] = [(); 2].map(|()| latency(quality, chance));

@@ -1,7 +1,7 @@
 //! The network between simulated machines.
 //!
-//! Every packet takes a time that its link draws, and waits in its receiver's inbox until the
-//! engine delivers it: that is how machines with clocks of their own agree on what came first.
+//! Every packet gets a random latency from its link, and waits in the receiver's inbox until the
+//! engine delivers it. That is how machines with their own clocks agree on the order of events.
 
 pub(crate) mod datagram;
 pub(crate) mod links;
@@ -36,20 +36,20 @@ pub(crate) use packet::Arrived;
 pub(crate) use system::HostNetwork;
 pub(crate) use tcp::{ConnectionEnd, Readable};
 
-/// The first port given where none is asked for, as RFC 6335 sets dynamic ports apart.
+/// The first port assigned to a socket that asks for none: the start of RFC 6335's dynamic range.
 pub(crate) const FIRST_DYNAMIC_PORT: u16 = 49_152;
 
 /// A machine on the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HostId(pub usize);
 
-/// The network, and what happened on it. Clones are the same network.
+/// The network and its trace. Clones share the same network.
 #[derive(Clone)]
 pub struct Fabric {
     state: Arc<Mutex<State>>,
 }
 
-/// All of the network.
+/// The state of the whole network.
 pub(crate) struct State {
     hosts: Vec<HostPorts>,
     addresses: BTreeMap<IpAddr, HostId>,
@@ -59,30 +59,30 @@ pub(crate) struct State {
     tcp: Tcp,
     sequence: u64,
     trace: Trace,
-    /// What is done to the bytes of TCP on their way from one machine to another.
+    /// Functions that rewrite TCP data on its way from one machine to another.
     rewriting: BTreeMap<(HostId, HostId), Rewrite>,
 }
 
-/// What becomes of bytes on their way; `None` for nothing.
+/// Rewrites bytes in transit; returns `None` to leave them unchanged.
 pub(crate) type Rewrite = fn(&[u8]) -> Option<Vec<u8>>;
 
-/// One machine's place on the network.
+/// One machine's address, inbox and sockets.
 struct HostPorts {
     address: IpAddr,
     inbox: BinaryHeap<Reverse<Packet>>,
     udp: BTreeMap<SocketAddr, Mailbox>,
     listening: BTreeMap<SocketAddr, Listening>,
     next_port: u16,
-    /// How many programs have run on the machine: a socket of one that was killed is not one of the
-    /// next.
+    /// The number of programs that have run on the machine, to tell the sockets of a killed program
+    /// from those of its successor.
     life: u64,
     traffic: UdpTraffic,
 }
 
-/// What a machine has sent and received by UDP, in bytes with the headers of IPv4 and UDP.
+/// A machine's UDP traffic. Byte counts include the IPv4 and UDP headers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct UdpTraffic {
-    /// Bytes sent, those included that were lost.
+    /// Bytes sent, including lost ones.
     pub sent_bytes: u64,
     /// Bytes received.
     pub received_bytes: u64,
@@ -90,12 +90,12 @@ pub struct UdpTraffic {
     pub sent_packets: u64,
 }
 
-/// What IPv4 (20) and UDP (8) put before each datagram, in bytes.
+/// The IPv4 (20) and UDP (8) headers of each datagram, in bytes.
 const HEADER_BYTES: u64 = 28;
 
 impl Fabric {
-    /// A network without machines. All its chance follows from `seed`, and all that happens is told
-    /// to `trace`.
+    /// A network without machines. `seed` determines its randomness, and `trace` records everything
+    /// that happens.
     pub fn new(seed: u64, trace: Trace) -> Self {
         let state = State {
             hosts: Vec::new(),
@@ -129,12 +129,12 @@ impl Fabric {
         id
     }
 
-    /// What a machine has sent and received by UDP so far.
+    /// A machine's UDP traffic so far.
     pub fn udp_traffic(&self, host: HostId) -> UdpTraffic {
         self.lock().hosts[host.0].traffic
     }
 
-    /// Sets how all links treat packets that nothing else is said of.
+    /// Sets the quality of all links that have no setting of their own.
     pub fn set_quality(&self, quality: LinkQuality) {
         self.lock().links.set_default(quality);
     }
@@ -149,18 +149,18 @@ impl Fabric {
         self.lock().links.quality(from, to)
     }
 
-    /// Cuts one direction between two machines, or takes back one cut.
+    /// Cuts one direction between two machines, or heals one cut.
     pub fn set_cut(&self, from: HostId, to: HostId, cut: bool) {
         self.lock().links.set_cut(from, to, cut);
     }
 
-    /// Puts a router of this address before a machine: other nodes reach it only where it has sent
-    /// something itself.
+    /// Puts a machine behind a NAT router with this address: only nodes that it has sent something
+    /// to can reach it.
     pub(crate) fn add_router(&self, host: HostId, address: IpAddr) {
         self.lock().routers.add(host, address);
     }
 
-    /// Starts the router before a machine again. It knows nothing of what was open.
+    /// Restarts a machine's router, which loses its NAT mappings.
     pub(crate) fn restart_router(&self, host: HostId) {
         self.lock().routers.restart(host);
     }
@@ -170,7 +170,8 @@ impl Fabric {
         self.lock().links.latency_min()
     }
 
-    /// Switches a machine off: its sockets are gone without a word, and packets to it are lost.
+    /// Switches a machine off: its sockets vanish without notice to peers, and packets to it are
+    /// lost.
     pub(crate) fn switch_off(&self, host: HostId) {
         let mut state = self.lock();
         state.links.set_off(host, true);
@@ -180,7 +181,7 @@ impl Fabric {
         self.close_all(host);
     }
 
-    /// Closes whatever a machine's program has left open, as its system does when it is killed.
+    /// Closes all sockets of a machine's program, as the operating system does after a kill.
     pub(crate) fn close_all(&self, host: HostId) {
         let mut state = self.lock();
         let ports = &mut state.hosts[host.0];
@@ -190,7 +191,7 @@ impl Fabric {
         state.close_all(host);
     }
 
-    /// Switches a machine on again. It knows of nothing that was before.
+    /// Switches a machine on again, without any of its earlier connections.
     pub(crate) fn switch_on(&self, host: HostId) {
         self.lock().links.set_off(host, false);
     }
@@ -210,7 +211,7 @@ impl Fabric {
         self.lock().trace.lines()
     }
 
-    /// Ends the trace; what happens from now on is in none.
+    /// Ends the trace and returns it; later events are not part of it.
     pub(crate) fn take_trace(&self) -> Trace {
         std::mem::take(&mut self.lock().trace)
     }
@@ -220,13 +221,13 @@ impl Fabric {
         self.lock().hosts[host.0].inbox.peek().map(|packet| packet.0.at)
     }
 
-    /// Delivers the next packet that has arrived at a machine by now, and says what came. `None`
-    /// when all have been.
+    /// Delivers the next packet that has reached a machine by `now`, and returns its effect. `None`
+    /// if there is no such packet.
     pub(crate) fn deliver(&self, host: HostId, now: Time) -> Option<Arrived> {
         self.lock().deliver(host, now)
     }
 
-    /// Sends once more what TCP has not got through, where it is time to.
+    /// Retransmits the lost TCP segments that are due before `before`.
     pub(crate) fn retransmit(&self, before: Time) {
         self.lock().retransmit(before);
     }
@@ -277,8 +278,8 @@ impl State {
         Err(in_use())
     }
 
-    /// Sends a datagram. Where nobody listens, or a router lets nothing in, it vanishes, as on any
-    /// network.
+    /// Sends a datagram. If no socket is bound or a router blocks it, it is dropped silently, as on
+    /// any network.
     fn send_datagram(&mut self, from: SocketAddr, to: SocketAddr, bytes: Bytes) {
         let now = clock::now();
         let Some(source) = self.host_of(from.ip()) else { return };

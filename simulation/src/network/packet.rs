@@ -8,8 +8,7 @@ use fipple_emulator::Time;
 
 use super::tcp::{ConnectionEnd, ConnectionNumber, Segment, Side};
 
-/// A packet on its way, in the order of arrival; packets that arrive at once, in the order of
-/// sending.
+/// A packet in transit. Packets are ordered by arrival time, then by the order of sending.
 #[derive(Debug)]
 pub(super) struct Packet {
     pub(super) at: Time,
@@ -25,7 +24,7 @@ pub(super) enum Payload {
         to: SocketAddr,
         bytes: Bytes,
     },
-    /// For the end of a TCP connection that is called `side`.
+    /// A TCP segment addressed to the end `side` of a connection.
     Segment {
         connection: ConnectionNumber,
         side: Side,
@@ -33,14 +32,14 @@ pub(super) enum Payload {
     },
 }
 
-/// What has been delivered, for machines that are no runtimes and are woken by nothing else.
+/// The effect of a delivery, for machines that have no async runtime and thus no wakers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Arrived {
-    /// A datagram went into its mailbox, or nobody wanted it.
+    /// A datagram was queued at its socket, or dropped.
     Datagram,
-    /// A peer has connected to a port that is listened on.
+    /// A peer has connected to a listening port.
     Connected(ConnectionEnd),
-    /// There is something new about this end: bytes, room for bytes, or its end.
+    /// This end has changed: it has bytes to read or room to write, or it was opened or closed.
     Changed(ConnectionEnd),
     /// Nothing that a machine would notice.
     Nothing,

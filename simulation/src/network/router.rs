@@ -1,9 +1,9 @@
-//! Routers with network address translation, each before one machine.
+//! NAT routers, each in front of one machine.
 //!
-//! They let in only what answers: a packet comes through if the machine has lately sent something
-//! to exactly where it comes from. That is what most routers at home do (RFC 4787 calls it address
-//! and port-dependent filtering). Only nodes speak UDP, so TCP passes by: the switches and REST
-//! clients of a site stand on its side of the router.
+//! They admit only replies: a packet passes if the machine has recently sent something to exactly
+//! its source address and port. Most home routers do this (RFC 4787 calls it address and
+//! port-dependent filtering). Only nodes use UDP, and TCP bypasses the router: a site's switches
+//! and REST clients are on the inside.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -14,8 +14,8 @@ use super::HostId;
 use crate::network::FIRST_DYNAMIC_PORT;
 use std::time::Duration;
 
-/// How long a router keeps open what nobody uses: 30 s is what the strictest homes have (RFC 4787
-/// asks for 2 minutes).
+/// How long a router keeps an idle mapping: 30 s, as the strictest home routers do (RFC 4787 asks
+/// for 2 minutes).
 pub(crate) const ROUTER_IDLE: Duration = Duration::from_secs(30);
 
 /// All routers of a network.
@@ -24,26 +24,26 @@ pub(super) struct Routers {
     routers: BTreeMap<HostId, Router>,
 }
 
-/// A router, and what it remembers.
+/// A router and its NAT state.
 #[derive(Debug)]
 struct Router {
-    /// Its address outside.
+    /// Its external address.
     address: IpAddr,
     next_port: u16,
-    /// What the machine's sockets are outside.
+    /// The external port of each of the machine's sockets.
     ports: BTreeMap<SocketAddr, u16>,
-    /// When something last went from such a port to an address, or came back.
+    /// The time of the last packet, in either direction, for each external port and remote address.
     flows: BTreeMap<(u16, SocketAddr), Time>,
 }
 
 impl Routers {
-    /// Puts a router before a machine.
+    /// Puts a machine behind a router.
     pub(super) fn add(&mut self, host: HostId, address: IpAddr) {
         let (ports, flows) = (BTreeMap::new(), BTreeMap::new());
         self.routers.insert(host, Router { address, next_port: FIRST_DYNAMIC_PORT, ports, flows });
     }
 
-    /// A router forgets everything: what the machine sends from now on comes from other ports.
+    /// Clears a router's mappings: the machine's next packets get new external ports.
     pub(super) fn restart(&mut self, host: HostId) {
         if let Some(router) = self.routers.get_mut(&host) {
             router.ports.clear();
@@ -51,7 +51,7 @@ impl Routers {
         }
     }
 
-    /// A machine sends something; where it comes from as others see it.
+    /// Translates an outgoing packet; returns the source address that others see.
     pub(super) fn leave(
         &mut self,
         host: HostId,
@@ -70,8 +70,8 @@ impl Routers {
         SocketAddr::new(router.address, port)
     }
 
-    /// Something is sent to an address outside: to which machine's socket it comes. `None` if no
-    /// router has this address. What a router does not let in comes to none.
+    /// Translates an incoming packet; returns the machine and socket that it is for. `None` if no
+    /// router has this address, `Some(None)` if the router drops the packet.
     pub(super) fn enter(
         &mut self,
         from: SocketAddr,
@@ -87,14 +87,14 @@ impl Routers {
         Some(socket.map(|(socket, _)| (*host, *socket)))
     }
 
-    /// Whether a machine stands behind a router, and cannot be sent anything under its own address.
+    /// Whether a machine is behind a router, and so unreachable at its own address.
     pub(super) fn hide(&self, host: HostId) -> bool {
         self.routers.contains_key(&host)
     }
 }
 
 impl Router {
-    /// Flows that nobody has used for long are closed, and ports without flows are given to others.
+    /// Expires idle flows, and frees the ports that have no flows left.
     fn forget_idle(&mut self, now: Time) {
         self.flows.retain(|_, last| *last + ROUTER_IDLE > now);
         let flows = &self.flows;

@@ -38,7 +38,7 @@ impl TcpStream {
         .await
     }
 
-    /// Where the other end is.
+    /// The address of the other end.
     pub(super) fn peer_address(&self) -> io::Result<SocketAddr> {
         self.fabric.lock().peer_address(self.end).ok_or_else(|| io::ErrorKind::NotConnected.into())
     }

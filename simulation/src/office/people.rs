@@ -167,7 +167,7 @@ impl People {
         let Some(state) = world.switch(switch) else { return };
         let here = self.switches.entry(switch).or_default();
         if here.core_uuid != state.core_uuid() {
-            // It has been started anew, and nobody waits for the answers of the old one.
+            // The switch has restarted, so requests to its old process will get no answer.
             *here = Registered { core_uuid: state.core_uuid().to_owned(), ..Registered::default() };
             self.asked.retain(|(of, _), _| *of != switch);
         }

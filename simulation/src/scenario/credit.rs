@@ -93,7 +93,7 @@ impl Scenario {
             4 => vec![Fault::Crash { place, recover: draw.happens(700_000) }],
             5 | 6 => vec![Fault::PowerCut { place, lost_ms: draw.in_range(0..=5_000) }],
             7 if std::mem::take(may_destroy) => vec![Fault::Destroy { place }],
-            // The switch is installed anew.
+            // The switch is reinstalled.
             7 | 8 => vec![Fault::Kill { place }],
             _ => nodes.chain([Fault::Crash { place, recover: true }]).collect(),
         }

@@ -47,7 +47,7 @@ pub enum Fault {
         /// A node or a switch.
         place: Place,
     },
-    /// The power fails: no other machine is told, and data that was not synced may be lost.
+    /// The power fails: no other machine is notified, and data that was not synced may be lost.
     /// Repaired by starting the machine again.
     PowerOff {
         /// A node or a switch.

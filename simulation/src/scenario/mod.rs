@@ -194,7 +194,7 @@ pub enum PlantedBug {
     EarlyForgetting,
     /// A node merges a change of a document though one that it builds on is lost.
     LostBase,
-    /// The history of a document begins anew before all members have seen the old one.
+    /// The history of a document is restarted before all members have seen the old one.
     EarlyGeneration,
     /// A node deletes the record of a call, but does not store the message that the caller left
     LostMessages,
@@ -210,7 +210,7 @@ pub enum PlantedBug {
     OneOrder,
     /// A node notes that records are in the index before they are
     IndexAhead,
-    /// A node gives its places for requests to whoever comes first
+    /// A node serves requests first come, first served, and reserves no slots
     NoReserve,
     /// The delete of a very long history names only the changes that fit into one
     ShortDeletes,

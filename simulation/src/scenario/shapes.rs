@@ -14,7 +14,7 @@ pub(super) enum Shape {
     NodeLosesPower,
     NodeIsDrained,
     NodeStandsStill,
-    /// So long that the lease of whoever it was runs out.
+    /// A node is frozen for so long that its lease expires.
     NodeStandsStillForLong,
     /// Two nodes, often those that own and attach, or all.
     NodesDieTogether,

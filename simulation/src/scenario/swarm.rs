@@ -35,7 +35,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
     let script_pause_ms = *draw.choose(&[0, 0, 1, 3]).unwrap_or(&0);
     let shapes: Vec<Shape> =
         Shape::ALL.into_iter().filter(|shape| draw.happens(shape.per_million())).collect();
-    // One that stands still for so long does not fit into less.
+    // Such a long freeze does not fit into a shorter period.
     let disturbed_s =
         if shapes.contains(&Shape::NodeStandsStillForLong) { 60 } else { disturbed_s };
     let mut troubles = Vec::new();
@@ -109,8 +109,8 @@ const QUIET_S: u64 = 60;
 /// How long callers wait, in seconds.
 const PATIENCE_S: u64 = 40;
 
-/// How many of a million seeds have callers most of whom wait to the end of the run: who hangs up
-/// is owed nothing any more, which would hide a call that stands still.
+/// How many of a million seeds have mostly callers who wait until the run ends. Nothing is checked
+/// for a caller who has hung up, which would hide a stalled call.
 const ENDLESS_PATIENCE_PPM: u32 = 300_000;
 
 /// How long those wait, in seconds: half of it is longer than a run.

@@ -1,5 +1,5 @@
-//! Simulated TCP: ordered, with a window, resent where the link loses it, and reset where nobody
-//! knows it.
+//! Simulated TCP: ordered delivery, a window, retransmission of lost segments, and resets for
+//! unknown connections.
 
 mod segments;
 
@@ -14,15 +14,15 @@ use fipple_emulator::Time;
 use super::{HostId, Rewrite, State};
 use crate::{clock, history};
 
-/// Bytes under way in one direction of a simulated TCP connection: Linux' default send buffer and
-/// receive window together are of this order. A writer waits beyond.
+/// Bytes in flight in one direction of a simulated TCP connection: roughly Linux's default send
+/// buffer and receive window together. Beyond this, the writer blocks.
 pub(crate) const TCP_WINDOW_BYTES: usize = 256 * 1024;
 
-/// Bytes that a reader takes before it tells the writer: a quarter of the window, so that telling
-/// costs little and the writer never waits for long.
+/// Bytes that a reader consumes before it sends a window update: a quarter of the window, so that
+/// updates are cheap and the writer never waits for long.
 pub(crate) const TCP_WINDOW_UPDATE_BYTES: usize = TCP_WINDOW_BYTES / 4;
 
-/// A connection, which both ends call by the same number.
+/// A connection's number, the same at both ends.
 pub(super) type ConnectionNumber = u64;
 
 /// One of the two ends of a connection.
@@ -56,13 +56,13 @@ impl ConnectionEnd {
     }
 }
 
-/// What one end says to the other.
+/// A message from one end to the other.
 #[derive(Debug, Clone)]
 pub(super) enum Segment {
     Connect,
     Accept,
     Data(Written),
-    /// So many bytes have been read, and as many more may be sent.
+    /// A window update: this many bytes have been read, so as many more may be sent.
     Window(usize),
     End,
     Reset,
@@ -72,7 +72,7 @@ pub(super) enum Segment {
 #[derive(Debug, Clone)]
 pub(super) struct Written {
     bytes: Bytes,
-    /// When it did.
+    /// The time of the write.
     at: Time,
 }
 
@@ -81,41 +81,40 @@ pub(super) struct Written {
 pub(super) struct Tcp {
     connections: BTreeMap<ConnectionNumber, [End; 2]>,
     last: ConnectionNumber,
-    /// Ends whose oldest unsent segment is tried again, and when.
+    /// Scheduled retransmissions: the time, and the end whose oldest unsent segment is retried.
     retries: BTreeSet<(Time, ConnectionEnd)>,
 }
 
-/// A port that is listened on.
+/// A listening port.
 #[derive(Default)]
 pub(super) struct Listening {
     pub(super) backlog: VecDeque<ConnectionEnd>,
     pub(super) acceptor: Option<Waker>,
 }
 
-/// What one machine knows of a connection.
+/// One machine's state of a connection.
 pub(super) struct End {
     host: HostId,
     pub(super) address: SocketAddr,
-    /// The machine has heard of the connection: the accepting one has not before it is connected
-    /// to.
+    /// Whether the machine knows of the connection; a server does not until `Connect` arrives.
     is_known: bool,
     established: bool,
-    /// The program has let go of it, or the machine was switched off.
+    /// Whether the program has closed it, or the machine was switched off.
     gone: bool,
-    /// Why it is over, if it did not end in peace.
+    /// The error, if it did not close cleanly.
     failure: Option<io::ErrorKind>,
     inbound: VecDeque<Written>,
-    /// The peer has said all, behind `inbound`.
+    /// Whether the peer has finished writing: end of file follows `inbound`.
     peer_ended: bool,
     ended: bool,
     /// Bytes read and not yet reported.
     read_bytes: usize,
     /// Bytes sent that the peer has not reported as read.
     unread_bytes: usize,
-    /// Segments that wait behind one that has to be sent again.
+    /// A lost segment that awaits retransmission, and the segments queued behind it.
     unsent: VecDeque<Segment>,
     attempts: u32,
-    /// When the first of them was tried.
+    /// When the first of them was first sent.
     lost_since: Time,
     last_arrival: Time,
     reader: Option<Waker>,
@@ -158,13 +157,13 @@ impl End {
     }
 }
 
-/// What there is to read.
+/// The result of a read.
 pub(crate) enum Readable {
     /// Nothing yet.
     Nothing,
     /// These bytes.
     Bytes(Bytes),
-    /// The peer has said all.
+    /// The peer has finished writing.
     End,
     /// The connection is broken.
     Failed(io::ErrorKind),
@@ -175,7 +174,7 @@ impl Tcp {
         self.connections.get_mut(&end.connection).map(|ends| &mut ends[end.side as usize])
     }
 
-    /// Forgets every end on a machine, without a word to the other ends.
+    /// Drops every end on a machine without notifying the peers.
     pub(super) fn forget_host(&mut self, host: HostId) {
         for end in
             self.connections.values_mut().flatten().filter(|end| end.host == host && end.is_known)
@@ -194,7 +193,7 @@ impl Tcp {
 }
 
 impl State {
-    /// Begins to connect; the result comes to the end that is returned.
+    /// Starts connecting; the outcome is reported at the returned end.
     pub(crate) fn connect(&mut self, host: HostId, to: SocketAddr) -> io::Result<ConnectionEnd> {
         let wanted = SocketAddr::new(self.hosts[host.0].address, 0);
         let from = self
@@ -210,7 +209,7 @@ impl State {
         Ok(end)
     }
 
-    /// Takes bytes for sending, as many as there is room for; none where the writer has to wait.
+    /// Accepts as many bytes for sending as the window has room for; 0 if the writer has to wait.
     pub(crate) fn write(
         &mut self,
         end: ConnectionEnd,
@@ -246,12 +245,12 @@ impl State {
         self.rewriting.get(&hosts).copied()
     }
 
-    /// When the other program wrote what is to be read next; `None` where there is nothing.
+    /// When the peer wrote the bytes that are next to be read; `None` if there are none.
     pub(crate) fn written_at(&mut self, end: ConnectionEnd) -> Option<Time> {
         self.tcp.end(end)?.inbound.front().map(|written| written.at)
     }
 
-    /// Takes up to `limit` bytes that have come.
+    /// Reads up to `limit` bytes.
     pub(crate) fn read(&mut self, end: ConnectionEnd, limit: usize) -> Readable {
         let Some(own) = self.tcp.end(end) else {
             return Readable::Failed(io::ErrorKind::NotConnected);
@@ -283,8 +282,8 @@ impl State {
         }
     }
 
-    /// The program lets go of its end, or has been killed: what it wrote is still sent. If
-    /// something is there that it has not read, the other end is told by a reset.
+    /// The program closes its end, or has been killed: data that it wrote is still sent. If it
+    /// leaves data unread, the peer gets a reset.
     pub(crate) fn close(&mut self, end: ConnectionEnd) {
         self.end_writing(end);
         let unread = |own: &&mut End| !own.gone && !own.inbound.is_empty();
@@ -298,7 +297,7 @@ impl State {
         }
     }
 
-    /// Listens on an address. There is nothing to wake: the engine sees who connects.
+    /// Listens on an address. No waker is needed: the engine sees incoming connections.
     pub(crate) fn listen(&mut self, host: HostId, address: SocketAddr) {
         self.hosts[host.0].listening.insert(address, Listening::default());
     }
@@ -308,7 +307,7 @@ impl State {
         self.hosts[host.0].listening.get_mut(&address)?.backlog.pop_front()
     }
 
-    /// Refuses whoever connects from now on, and those who wait.
+    /// Refuses new connections, and closes those in the backlog.
     pub(crate) fn stop_listening(&mut self, host: HostId, address: SocketAddr) {
         if let Some(listening) = self.hosts[host.0].listening.remove(&address) {
             listening.backlog.into_iter().for_each(|end| self.close(end));
@@ -321,7 +320,7 @@ impl State {
         own.failure.map_or(Ok(own.established), Err)
     }
 
-    /// Where the other end is.
+    /// The address of the other end.
     pub(crate) fn peer_address(&mut self, end: ConnectionEnd) -> Option<SocketAddr> {
         self.tcp.end(end.peer()).map(|peer| peer.address)
     }
@@ -340,7 +339,7 @@ impl State {
         open.into_iter().for_each(|end| self.close(end));
     }
 
-    /// Registers who is to be woken when there is something to read, or room to write.
+    /// Registers the wakers for when there is data to read or room to write.
     pub(super) fn wait(
         &mut self,
         end: ConnectionEnd,

@@ -1,5 +1,4 @@
-//! The segments of simulated TCP: sent in their order, sent again where the link loses them, and
-//! delivered.
+//! The segments of simulated TCP: sending in order, retransmission after a loss, and delivery.
 
 use std::io;
 use std::time::Duration;
@@ -13,7 +12,7 @@ use crate::network::State;
 use crate::network::packet::{Arrived, Payload};
 use crate::{clock, history};
 
-/// Connections that wait to be accepted at one listener: Linux' `somaxconn` before it grew.
+/// Connections that wait to be accepted at one listener: the old default of Linux's `somaxconn`.
 pub(crate) const TCP_BACKLOG_CONNECTIONS: usize = 128;
 
 /// The pause before a lost segment is sent again; it doubles each time. Linux: TCP_RTO_MIN.
@@ -27,7 +26,7 @@ pub(crate) const TCP_RETRANSMIT_MAX: Duration = Duration::from_secs(120);
 pub(crate) const TCP_RETRIES_MAX: u32 = 15;
 
 impl State {
-    /// Sends a segment behind all others of its direction.
+    /// Sends a segment after all earlier ones in its direction.
     pub(super) fn transmit(&mut self, end: ConnectionEnd, segment: Segment) {
         let is_reset = matches!(segment, Segment::Reset);
         let speaks = |own: &&mut End| own.failure.is_none() || is_reset;
@@ -39,7 +38,7 @@ impl State {
         }
     }
 
-    /// Sends a segment; gives it back if the link has lost it.
+    /// Sends a segment; returns it if the link has lost it.
     fn try_send(&mut self, end: ConnectionEnd, segment: Segment) -> Option<Segment> {
         let ends = self.tcp.connections.get(&end.connection)?;
         let (from, to) = (&ends[end.side as usize], &ends[end.side.other() as usize]);
@@ -71,7 +70,7 @@ impl State {
         }
         let tried = Duration::from_micros(now.micros_since(own.lost_since));
         let left = match end.side {
-            // Nodes set it for the connections that they make.
+            // Nodes set this timeout on the connections that they open.
             Side::Client => Duration::from_millis(TCP_UNACKNOWLEDGED_MAX_MS).saturating_sub(tried),
             Side::Server => TCP_RETRANSMIT_MAX,
         };
@@ -99,7 +98,7 @@ impl State {
         self.tcp.drop_finished();
     }
 
-    /// A segment has come to this end.
+    /// Handles a segment that has arrived at this end.
     pub(in crate::network) fn deliver_segment(
         &mut self,
         at: Time,
@@ -158,8 +157,7 @@ impl State {
     fn deliver_other(&mut self, end: ConnectionEnd, segment: Segment) -> Arrived {
         let Some(own) = self.tcp.end(end) else { return Arrived::Nothing };
         if own.gone {
-            // Whoever is told of bytes that it can give to nobody says so; the end of a peer needs
-            // no answer.
+            // A closed end answers data with a reset; other segments need no answer.
             return if matches!(segment, Segment::Data(_)) {
                 self.refuse(end)
             } else {
