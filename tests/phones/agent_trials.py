@@ -37,7 +37,7 @@ def trial(scene, number, strike):
     wait_for("the speech goes on", lambda: heard(call)[-1][0] > struck + 1)
     frames = heard(call)
     assert not scene.program.streams and not stream.has_ended, "the program has noticed"
-    # The callflow goes on, whoever has died.
+    # The callflow continues, whichever process has died.
     stream.send("clear")
     stream.socket.close()
     scene.talks_to(call, "102")

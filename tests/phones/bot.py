@@ -36,7 +36,7 @@ def tone(frequency, seconds):
 
 
 class Bot(FrameProcessor):
-    """Stands where speech recognition, a language model and a voice would."""
+    """Takes the place of speech recognition, a language model and a voice."""
 
     repeats = False
 

@@ -137,7 +137,7 @@ class DeskPhone:
         return call
 
     def connect(self, first, second):
-        """Connects whoever is in two calls with each other, and leaves."""
+        """Connects the other parties of two calls with each other, and leaves."""
         tag = re.search(r"tag=([^;]+)", second.remote)[1]
         replaces = quote(f"{second.id};to-tag={tag};from-tag={second.tag}", safe="")
         target = re.search(r"<([^>]*)>", second.remote)[1]

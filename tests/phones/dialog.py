@@ -68,7 +68,7 @@ class Dialog:
         self.refer(f"sip:{number}@{self.peer.domain}")
 
     def connect(self, other):
-        """Connects whoever is in this call and in another one, which may still ring."""
+        """Connects the other parties of this call and another one, which may still ring."""
         tag = re.search(r"tag=([^;]+)", other.remote)[1]
         replaces = quote(f"{other.id};to-tag={tag};from-tag={other.tag}", safe="")
         self.refer(f"{re.search(r'<([^>]*)>', other.remote)[1]}?Replaces={replaces}")

@@ -92,7 +92,7 @@ class Lab:
         return self.call(lambda call: relay(call, call, delay_s, loses_every))
 
     def has_notice(self, about):
-        """Whether a probe's notice stands."""
+        """Whether a probe's notice is active."""
         return any(one["key"].startswith(f"probe/{about}") for one in self.cluster.run("notices"))
 
 

@@ -29,7 +29,7 @@ class Telco:
         threading.Thread(target=self.serve, daemon=True).start()
 
     def serve(self):
-        """Answers requests, and keeps answers for whoever calls."""
+        """Answers requests, and keeps responses for the code that places calls."""
         while True:
             data, sender = self.socket.recvfrom(65536)
             message = Message(data.decode(errors="replace"))

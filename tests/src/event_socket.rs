@@ -81,7 +81,7 @@ impl EventSocket {
     }
 }
 
-/// `name: value` lines up to the first empty one, as they stand: not decoded.
+/// `name: value` lines up to the first empty one, not decoded.
 fn headers(text: &str) -> BTreeMap<String, String> {
     let lines = text.lines().take_while(|line| !line.is_empty());
     let pairs = lines.filter_map(|line| line.split_once(": "));

@@ -270,8 +270,8 @@ fn command() -> Command {
     without_settings(Command::new(NodeProcess::program()))
 }
 
-/// Takes the settings away that stand in the environment of who runs the tests: they are not the
-/// test's, and a variable that is meant for the test itself would be no setting of the node.
+/// Removes the `FIPPLE_` variables inherited from the test runner's environment: its settings do
+/// not belong to the test, and a variable meant for the test is not a valid setting of the node.
 fn without_settings(mut command: Command) -> Command {
     for (name, _) in
         std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"FIPPLE_"))

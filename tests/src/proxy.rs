@@ -1,4 +1,4 @@
-//! Stands between a node and a real switch, and sees what they say before it passes.
+//! A proxy between a node and a real switch, which sees their traffic before forwarding it.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};

@@ -38,8 +38,7 @@ impl RealSwitch {
 
 /// The address and the password.
 fn parse(text: &str) -> Option<(String, String)> {
-    // An IPv6 address stands in brackets, and so the port comes after them; a password may hold
-    // colons.
+    // An IPv6 address is in brackets, and the port follows them; a password may contain colons.
     let host_ends = if text.starts_with('[') { text.find(']')? + 1 } else { text.find(':')? };
     let (host, rest) = text.split_at(host_ends);
     let rest = rest.strip_prefix(':')?;

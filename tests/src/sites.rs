@@ -98,8 +98,8 @@ impl Sites {
         added.expect("an address can be added");
     }
 
-    /// Runs a program in a namespace. The process becomes the program, so that whoever kills it
-    /// kills that.
+    /// Runs a program in a namespace. `ip` execs the program, so killing the child process kills
+    /// the program.
     pub fn command(namespace: &str, program: &Path) -> Command {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", namespace]).arg(program);

@@ -16,7 +16,7 @@ use crate::steps::step_of;
 /// ends what hangs.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Traps and calls that may wait for whoever looks after them: more than there are calls in a test.
+/// The capacity of the queues of sprung traps and of calls: more than there are calls in a test.
 const WAITING: usize = 4_096;
 
 /// When, in the life of a step, nodes are killed.
@@ -88,8 +88,8 @@ struct Watching {
 }
 
 impl Watch {
-    /// What looks on, to be given to a switch; whoever awaits its traps; and the calls that begin
-    /// to collect digits.
+    /// Returns the watcher to give to a switch, the handle that awaits its traps, and the calls
+    /// that begin to collect digits.
     pub fn new() -> (impl Watcher, Self, Receiver<String>) {
         let armed = Arc::default();
         let (report, sprung) = sync_channel(WAITING);

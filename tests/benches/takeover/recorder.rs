@@ -91,7 +91,7 @@ impl Recorder {
         self.read(|log| calls.iter().filter_map(|uuid| waited(log, uuid)).collect())
     }
 
-    /// Kills a node while the switch stands still. When that was, in milliseconds.
+    /// Kills a node while the switch is paused. Returns the time of the kill, in milliseconds.
     pub(crate) fn kill(&self, switch: &TestSwitch, node: &NodeProcess) -> f64 {
         {
             let mut log = lock(&self.0);

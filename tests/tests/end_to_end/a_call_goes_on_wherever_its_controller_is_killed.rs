@@ -71,7 +71,7 @@ impl Drop for Stop<'_> {
     }
 }
 
-/// Calls come in until they are told to stop.
+/// Makes inbound calls until `stop` is set.
 fn calls(switch: &TestSwitch, stop: &AtomicBool) -> Vec<Uuid> {
     let mut calls = Vec::new();
     while !stop.load(Ordering::Relaxed) {

@@ -116,7 +116,7 @@ fn each_wrong_token_is_refused_in_words() {
     assert!(metrics.contains("fipple_doors_opened_total 0"), "{metrics}");
 }
 
-/// Stands in front of a seed like a firewall that drops UDP until it is opened.
+/// A relay in front of a seed, like a firewall that drops UDP until it is opened.
 fn firewall(seed: SocketAddr, is_open: Arc<AtomicBool>) -> SocketAddr {
     let bind = || UdpSocket::bind("127.0.0.1:0").expect("loopback has a free port");
     let (outside, inside) = (bind(), bind());

@@ -1,6 +1,6 @@
-//! A full member that is told to keep one database gives up the others, says who has them, fetches
-//! a copy of one when it is asked, and has all again when it is told so. In the same way, a full
-//! member or an edge keeps some documents of a database.
+//! A full member that is configured to keep one database drops the others, says which nodes have
+//! them, fetches a copy of one on request, and gets all back when it is configured to. In the same
+//! way, a full member or an edge keeps some documents of a database.
 
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually, own_address};
 use serde_json::Value;

@@ -123,7 +123,7 @@ impl Bench {
         passes
     }
 
-    /// Calls come in until they are told to stop.
+    /// Makes inbound calls until `stop` is set.
     fn call_in(&self, stop: &AtomicBool) -> Vec<String> {
         let mut socket = self.connect();
         let mut calls = Vec::new();
@@ -193,8 +193,8 @@ fn sent(text: &str, step: u32) -> Option<String> {
     uuids.filter_map(call_and_step).find(|(_, sent)| *sent == step).map(|(call, _)| call.to_owned())
 }
 
-/// The call whose step's end is told here: by the channel, or by the switch where the channel does
-/// not tell.
+/// The call for which these events report the end of `step`, either in the step script's own event
+/// or in the switch's CHANNEL_EXECUTE_COMPLETE.
 fn completed(text: &str, step: u32) -> Option<String> {
     for event in text.split("\n\n") {
         let header =

@@ -1,5 +1,5 @@
-//! Whoever knows Crossbar finds its shapes; no tenant gets at another's documents, by whatever
-//! route; and what one node has taken, sessions included, is good at the others when it is dead.
+//! Responses have Crossbar's shapes; no tenant can reach another's documents by any route; and data
+//! that one node has accepted, including sessions, is valid at the others after it has died.
 
 use fipple_tests::{Answer, Client, NodeProcess, TestCluster, eventually};
 use serde_json::{Value, json};
@@ -154,7 +154,7 @@ fn requests_and_answers_have_the_shapes_that_crossbar_made_known() {
     );
     golden(&admin, "DELETE", &below("devices"), Value::Null, 405, failure("405", "invalid_method"));
 
-    // Whoever can only send GET and POST says in the body what is meant.
+    // A client that can only send GET and POST names the real method in the body.
     let tunnelled =
         |body: Value| admin.send("POST", &desk, &body.to_string()).expect("the node answers");
     let patched = tunnelled(json!({ "data": { "own": null }, "verb": "PATCH" }));

@@ -197,8 +197,8 @@ impl Bench {
         assert_ne!(self.api(&format!("uuid_getvar {leg} test")), "late");
     }
 
-    /// Two legs that have come together, the second one from another call, are controlled as one
-    /// call whoever dies.
+    /// Two joined legs, the second from another call, are controlled as one call, whichever node
+    /// dies.
     fn are_controlled(&mut self, first: &Call, second: &str, former: &Call) {
         let legs = [first.uuid.as_str(), second];
         assert_eq!(

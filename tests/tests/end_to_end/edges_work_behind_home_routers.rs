@@ -28,7 +28,7 @@ impl Drop for Process {
     }
 }
 
-/// A machine: where it stands, and where its node keeps its data.
+/// A machine: its network namespace, and its node's data directory.
 struct Machine {
     namespace: String,
     data_directory: PathBuf,

@@ -294,7 +294,7 @@ fn transfer_after_asking(town: &Town) {
     town.ends(&desk);
 }
 
-/// Whoever is called through a carrier can neither transfer nor forward.
+/// A party that is called through a carrier can neither transfer nor forward.
 fn carriers_send_nobody_elsewhere(town: &Town) {
     let call = town.dials("101", MOBILE);
     let leg = town.hears(&call, MOBILE);

@@ -24,8 +24,8 @@ fn follow(client: &Client, path: &str) -> impl Iterator<Item = Value> + use<> {
     let token = &client.token;
     write!(stream, "GET {path} HTTP/1.1\r\nHost: node\r\nX-Auth-Token: {token}\r\n\r\n")
         .expect("it is sent");
-    // Between them stand the answer's header, the lengths of chunks, and empty lines to show that
-    // somebody is there.
+    // Skip the lines between them: the response's headers, chunk lengths, and empty keep-alive
+    // lines.
     BufReader::new(stream)
         .lines()
         .map_while(Result::ok)
