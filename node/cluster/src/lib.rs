@@ -456,8 +456,9 @@ impl Cluster {
     /// Excludes a member for ever, in the operator's name: all members disconnect it and do not
     /// take it back.
     ///
-    /// # Errors If the exclusion is invalid, or the disk cannot be written. In the latter case it
-    /// holds as long as a node that has received it keeps running.
+    /// # Errors
+    /// If the exclusion is invalid, or the disk cannot be written. In the latter case it holds as
+    /// long as a node that has received it keeps running.
     pub fn exclude(&self, node: NodeId, reason: Exclusion, admin_key: &str) -> Result<(), Error> {
         self.stated(self.inner.peers.trust().exclude(node, reason, admin_key)?)
     }
@@ -465,7 +466,8 @@ impl Cluster {
     /// Leaves the cluster for ever, once a full member has taken note of it. The node has to stop
     /// then.
     ///
-    /// # Errors If no full member has; the node then remains a member.
+    /// # Errors
+    /// If no full member has; the node then remains a member.
     pub async fn leave(&self) -> Result<(), Error> {
         self.inner.peers.say_farewell().await
     }

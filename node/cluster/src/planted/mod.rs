@@ -62,8 +62,7 @@ pub enum Planted {
     OneOrder,
     /// A node notes that lines are in the index before they are.
     IndexAhead,
-    /// A node hands out its connection slots first come, first served, and reserves none for
-    /// switches.
+    /// A node admits API requests first come, first served, and reserves no slots for switches.
     NoReserve,
     /// A node changes what others have signed about themselves before it passes it on, and believes
     /// such facts.
