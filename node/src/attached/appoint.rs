@@ -1,4 +1,4 @@
-//! The attached node's duty: every claimed call has an owner that lives.
+//! The attached node makes sure that every claimed call has a live owner.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,22 +21,21 @@ use crate::cluster::{MemberState, Members};
 use crate::switch::fence::Taken;
 use crate::switch::takeover::SCRIPT_CALLS_MAX;
 
-/// The pause after which calls are looked at again that no node would take, in milliseconds.
+/// The pause before calls that no node accepted are offered again, in milliseconds.
 pub const APPOINT_RETRY_MS: u64 = 1_000;
 
-/// Appointments that are on their way at once on one switch: 5,000 calls of a dead owner then take
-/// 80 rounds of about 2 ms.
+/// Concurrent appointments on one switch: 5,000 calls of a dead owner take 80 rounds of about 2 ms.
 pub const APPOINT_CONCURRENCY: usize = 64;
 
-/// Calls that wait for an owner at the same time up to which each is taken by a command of its own,
-/// which is quickest for a call that has just come in; more are taken together.
+/// Up to this many waiting calls are taken with one command each, which is fastest for a new call.
+/// More are taken in batches.
 pub const APPOINT_SINGLY_MAX: usize = 8;
 
 /// How long a node may take to accept a call, in milliseconds, before the next one is asked.
 pub const APPOINT_TIMEOUT_MS: u64 = 2_000;
 
-/// Appoints owners for as long as it is polled: for calls that have just parked, and for those
-/// whose owner died, left or was restarted.
+/// Appoints owners for calls that have just parked, and for those whose owner died, left or
+/// restarted. Runs until it is dropped.
 pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
     let mut members = switch.peers.members();
     let mut look = interval(Duration::from_millis(APPOINT_RETRY_MS));
@@ -73,8 +72,8 @@ pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
     }
 }
 
-/// Begins to appoint owners for all calls that wait for one. A single call goes its own, quickest
-/// way; many go together, in one command of the switch for each owner.
+/// Starts appointing owners for all calls that need one. A single call takes the fast path; many
+/// are batched into one switch command per owner.
 async fn appoint_all(switch: &Arc<Switch>, started: Instant, working: &mut JoinSet<()>) {
     if switch.is_behind() {
         switch.table().defer_new_calls();
@@ -101,7 +100,7 @@ async fn appoint_all(switch: &Arc<Switch>, started: Instant, working: &mut JoinS
         waiting = singly;
     }
     for (owner, mut group) in groups {
-        // A batch each, so that the first calls go on while the last are being taken.
+        // In batches, so that the first calls continue while the last are being taken.
         while !group.is_empty() {
             let rest = group.split_off(group.len().min(SCRIPT_CALLS_MAX));
             let batch = std::mem::replace(&mut group, rest);
@@ -133,7 +132,7 @@ async fn appoint_group(switch: Arc<Switch>, owner: NodeId, group: Vec<(Appointin
     };
     let taken = match result {
         Ok(taken) => taken,
-        // The next look at all calls tries again.
+        // The next scan of all calls retries.
         Err(refusal) => {
             let (switch, calls) = (&switch.config.name, group.len());
             return tracing::warn!(
@@ -154,7 +153,7 @@ async fn appoint_group(switch: Arc<Switch>, owner: NodeId, group: Vec<(Appointin
     while offering.join_next().await.is_some() {}
 }
 
-/// An appointment that is on its way, until it has ended well, badly or in a panic.
+/// An appointment in progress, until it succeeds, fails or panics.
 struct Appointing {
     switch: Arc<Switch>,
     started: Instant,
@@ -250,7 +249,7 @@ impl Appointing {
         let why = self.why(appointment);
         let before = switch.table().written(call, appointment);
         switch.note_owner(call, appointment, why, before);
-        // A line a call would be most of the log on a busy switch.
+        // One line per call would dominate the log of a busy switch.
         tracing::debug!(
             switch = switch.config.name, call, %owner, epoch,
             "assigned the call to an owner"
@@ -263,13 +262,13 @@ impl Appointing {
             tell_loser(switch, before, call);
         }
         if *renewed {
-            // What was running when the epoch was raised, only the channel knows.
+            // Only the channel knows which step was running when the epoch was raised.
             switch.read_progress(call).await;
         }
         true
     }
 
-    /// Why the call gets the owner that is about to be written.
+    /// The reason for the appointment that is about to be recorded.
     fn why(&self, appointment: &Appointment) -> Why {
         let before =
             self.switch.table().get(&self.call).and_then(|channel| channel.claim.as_ref()?.owner);
@@ -285,13 +284,13 @@ impl Appointing {
         }
     }
 
-    /// Remembers that nobody was appointed.
+    /// Records that the appointment failed.
     fn note_failure(&self, epoch: u64, why: &str) {
         self.switch.note(&self.call, What::NotAppointed { epoch, why: short(why) });
     }
 
-    /// Offers the call to its owner. False if that one does not take it; a call that is gone is
-    /// nobody's.
+    /// Offers the call to its owner. Returns false if the owner does not take it. A call that has
+    /// ended needs no owner.
     async fn offer_to(&mut self, appointment: &Appointment) -> bool {
         let Appointment { owner, epoch, written, .. } = *appointment;
         match offer(&self.switch, &self.call, owner).await {

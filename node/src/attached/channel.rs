@@ -17,31 +17,31 @@ use crate::switch::variables::{
     running_mark,
 };
 
-/// The mark of a running step where it is a variable of a scope, as the dialplan snippet makes it.
+/// The marker of a running step as a scoped variable, which is how the dialplan snippet sets it.
 const SCOPED_RUN: &str = "scope_variable_fipple_run";
 
 /// A channel, as the attached node knows it.
 #[derive(Debug)]
 pub(crate) struct Channel {
-    /// What other nodes see of it, except the owner, which is in the claim.
+    /// The state that other nodes see, except for the owner, which is in the claim.
     pub(crate) info: ChannelInfo,
-    /// Fipple's control of the call, where the channel is the A leg of a call that it controls.
+    /// Fipple's control of the call, if the channel is the A leg of a controlled call.
     pub(crate) claim: Option<Claim>,
     /// The channel is in the state or the application `park`, whatever runs on top of it.
     pub(crate) in_park: bool,
-    /// This node has seen the channel's first event, or has read it from the switch. Later events
-    /// do not say who controls the call.
+    /// This node has seen the channel's first event, or has read the channel from the switch. Later
+    /// events do not show who controls the call.
     pub(crate) whole: bool,
-    /// When the switch last said something about the channel, in microseconds since 1970 by its
+    /// The time of the switch's last report on the channel, in microseconds since 1970 by its
     /// clock.
     pub(crate) heard_at_us: u64,
-    /// Which execution `info.application` is.
+    /// The UUID of the execution of `info.application`.
     pub(crate) application_uuid: Option<String>,
     /// Steps and commands that are queued on the channel but have not started, with the time.
     pub(crate) unstarted: Vec<(String, Instant)>,
-    /// The call that the channel itself names (`fipple_call`), by whose epoch it is fenced.
+    /// The call that the channel names in `fipple_call`. That call's epoch fences the channel.
     pub(crate) fenced_by: Option<String>,
-    /// The channel has ended, and its owner has been told.
+    /// The channel has ended, and its owner has been notified.
     pub(crate) hung_up: bool,
     /// The application `record` has run on it.
     pub(crate) recorded: bool,
@@ -55,14 +55,14 @@ pub(crate) struct Claim {
     /// The owner that the switch names.
     pub(crate) owner: Option<NodeId>,
     pub(crate) control: Control,
-    /// The step that the switch has taken and not ended, and the epoch under which it was sent.
+    /// The running step, and the epoch under which it was sent.
     pub(crate) running: Option<(u32, u64)>,
     pub(crate) runs: Runs,
-    /// The epoch has to rise before any owner goes on, so that the switch refuses older steps.
+    /// The epoch must be raised before any owner continues, so that the switch refuses older steps.
     pub(crate) needs_new_epoch: bool,
     /// See [`CallSnapshot::saved_epoch`](fipple_protocol::peer::CallSnapshot::saved_epoch).
     pub(crate) saved_epoch: Option<u64>,
-    /// Somebody else has raised the epoch, and this node leaves the call alone until then.
+    /// After another party has raised the epoch, this node leaves the call alone until this time.
     pub(crate) not_before: Option<Instant>,
     /// The switch's reply when the dialplan set the fallback timer. A different reply means a new
     /// timer, which only a higher epoch stops.
@@ -80,13 +80,13 @@ pub(crate) struct Claim {
     pub(crate) is_being_moved: bool,
     /// The channel that this one was commanded to intercept.
     pub(crate) intercepts: Option<String>,
-    /// Who makes the call, if it belongs to an account.
+    /// The origin of the call, if it belongs to an account.
     pub(crate) origin: Option<Box<Origin>>,
-    /// Where it is in its callflow, if it runs one.
+    /// Its position in its callflow, if it runs one.
     pub(crate) place: Option<Box<Place>>,
 }
 
-/// How far the attached node is in giving a call to its owner.
+/// The attached node's progress in handing a call to its owner.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Control {
     /// No node has accepted the call in its present state.
@@ -94,7 +94,7 @@ pub(crate) enum Control {
     Unowned,
     /// The call is being offered to a node.
     Offered {
-        /// Who had accepted it before.
+        /// The previous acceptance, if any.
         former: Option<Acceptance>,
     },
     /// A node has accepted it.
@@ -127,7 +127,7 @@ impl Control {
         Self::Offered { former: self.acceptance() }
     }
 
-    /// The state when the owner's knowledge of the call is outdated.
+    /// The state when the owner's view of the call is outdated.
     pub(crate) fn unaccepted(self) -> Self {
         if self.is_offered() { Self::Offered { former: None } } else { Self::Unowned }
     }
@@ -179,10 +179,11 @@ impl Channel {
         // The states of a leg that uuid_bridge took, and of every B leg.
         let exchanges = ["CS_SOFT_EXECUTE", "CS_EXCHANGE_MEDIA", "CS_HIBERNATE"].contains(&&*state);
         let named_park = application.as_deref() == Some("park");
-        // uuid_park is a state and no application, and the last application's name stays.
+        // uuid_park sets a state rather than running an application, so the last application's name
+        // remains.
         channel.in_park = !exchanges && (named_park || state == "CS_PARK");
-        // It is there as long as the bridge stands; signal_bond and bridge_uuid stay when it is
-        // over.
+        // It is set only during the bridge; signal_bond and bridge_uuid keep their values
+        // afterwards.
         let bridged_to = dump.variable("bridge_to").filter(|other| !other.is_empty());
         channel.info.bridged_to = bridged_to.map(bounded);
         channel.info.parked = channel.in_park && channel.info.bridged_to.is_none();
@@ -201,18 +202,18 @@ impl Channel {
         }
     }
 
-    /// Notes that the channel is bridged no more. No event says that it is back in `park` after an
-    /// application that bridged it.
+    /// Notes that the bridge has ended. No event reports that the channel is back in `park` after
+    /// an application that bridged it.
     pub(crate) fn end_bridge(&mut self) {
         self.info.bridged_to = None;
         self.info.parked = self.in_park && !self.hung_up;
-        // What was run inside the bridge has taken the bridge's place here, and has ended.
+        // An application that ran inside the bridge has replaced it here, and has ended.
         if self.info.parked && self.application_uuid.is_none() {
             self.info.application = Some("park".to_owned());
         }
     }
 
-    /// Whether somebody has sent the call elsewhere since it parked to follow a flow.
+    /// Whether the call has been transferred since it parked to run a flow.
     pub(crate) fn has_left_flow(&self, event: &Event<'_>) -> bool {
         let (Some(claim), Some(transfer)) = (&self.claim, event.get(TRANSFER_SOURCE)) else {
             return false;
@@ -250,8 +251,8 @@ impl Channel {
         let mark = data.variable(RUN_VARIABLE).or_else(|| data.header(SCOPED_RUN));
         let running = mark.and_then(|mark| running_mark(&mark, self.info.done));
         let core = data.variable(CORE_VARIABLE);
-        // `sofia recover` has brought the channel back. Nothing of what it was doing goes on,
-        // except a conversation: then the script that sets the new epoch leaves the mark.
+        // `sofia recover` has restored the channel. Nothing that it was doing continues, except a
+        // conversation: in that case the script that sets the new epoch leaves the marker.
         let recovered =
             core.is_some_and(|core| data.header(names::CORE_UUID).is_some_and(|now| now != core));
         let saved_epoch = data.variable(SAVED_VARIABLE).and_then(|epoch| epoch.parse().ok());
@@ -270,7 +271,7 @@ impl Channel {
         });
     }
 
-    /// Takes over who controls the call from a description that is older in everything else.
+    /// Copies the call's control state from a description that is otherwise older.
     pub(crate) fn take_claim_of(&mut self, older: Self) {
         self.whole = true;
         self.claim = older.claim;
@@ -279,8 +280,8 @@ impl Channel {
         self.info.flow = older.info.flow;
     }
 
-    /// Takes over the number that the channel was last sent to. An inline transfer has applications
-    /// in its place.
+    /// Records the number that the channel was last sent to. An inline transfer has applications
+    /// instead of a number.
     pub(crate) fn follow_number(&mut self, event: &Event<'_>) {
         if let Some(number) = event.get(names::CALLER_DESTINATION_NUMBER)
             && !number.is(&self.info.destination_number)
@@ -290,7 +291,7 @@ impl Channel {
         }
     }
 
-    /// Takes over the caller ID that the dialplan has set, before fipple controls the call.
+    /// Records the caller ID that the dialplan sets before fipple controls the call.
     pub(crate) fn follow_caller(&mut self, event: &Event<'_>) {
         let ChannelInfo { direction, caller_id_name, caller_id_number, .. } = &mut self.info;
         for (header, own) in [
@@ -304,7 +305,7 @@ impl Channel {
         }
     }
 
-    /// Takes over what every event of a channel says.
+    /// Updates the fields that every channel event carries.
     pub(crate) fn hear(&mut self, event: &Event<'_>) {
         if let Some(at_us) = event.get(names::EVENT_DATE_TIMESTAMP).and_then(|value| value.parse())
         {
@@ -321,7 +322,8 @@ impl Channel {
         {
             self.info.call = bounded(call.text());
         }
-        // Of a call from a carrier, it is only known when a node has looked for the number.
+        // For a call from a carrier, the account is known only after a node has looked up the
+        // number.
         if self.info.account.is_none() {
             let account = event.variable("fipple_account").map(|account| bounded(account));
             self.info.account = account.filter(|account| !account.is_empty());
@@ -329,7 +331,7 @@ impl Channel {
     }
 }
 
-/// The A leg of the call that a channel belongs to. A B leg bears the uuid of the channel that
+/// The A leg of the call that a channel belongs to. A B leg carries the uuid of the channel that
 /// dialled it.
 fn call_of(uuid: &str, data: &impl ChannelData) -> String {
     match data.header(names::CHANNEL_CALL_UUID) {
@@ -338,8 +340,8 @@ fn call_of(uuid: &str, data: &impl ChannelData) -> String {
     }
 }
 
-/// Who makes a call, from the variables that the switch set before it parked; none if the call does
-/// not belong to an account.
+/// The origin of a call, from the variables that the switch set before it parked; none if the call
+/// does not belong to an account.
 fn origin(flow: Option<&str>, data: &impl ChannelData) -> Option<Box<Origin>> {
     if flow != Some(Flow::ACCOUNT) {
         return None;
@@ -364,7 +366,7 @@ pub(crate) fn fenced_by(uuid: &str, data: &impl ChannelData) -> Option<String> {
     data.variable(CALL_VARIABLE).filter(|call| !call.is_empty() && call != uuid).map(bounded)
 }
 
-/// Refuses what another node says of a channel if it is longer than what any node keeps of one.
+/// Rejects another node's description of a channel if a text is longer than any node would store.
 pub(crate) fn check_texts(info: &ChannelInfo) -> Result<(), Refusal> {
     let needed = [&info.uuid, &info.switch, &info.call, &info.direction, &info.state];
     let caller = [&info.caller_id_name, &info.caller_id_number, &info.destination_number];

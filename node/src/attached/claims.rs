@@ -1,5 +1,5 @@
-//! Who owns the calls of an attached switch: the attached node appoints, and writes it into the
-//! switch first.
+//! Ownership of the calls on an attached switch. The attached node picks each owner, and records it
+//! on the switch first.
 
 use std::collections::BTreeSet;
 
@@ -17,39 +17,39 @@ use crate::cluster::{MemberState, Members};
 /// below 2^53.
 pub const EPOCH_MAX: u64 = (1 << 53) - 1;
 
-/// Names the nodes that can decide the steps of an account's call; none if all can.
+/// Returns the nodes that can decide the steps of an account's call; none if all can.
 pub(crate) type Deciders = dyn Fn(&Origin) -> Option<BTreeSet<NodeId>> + Send + Sync;
 
-/// Where and under which epoch a call is to be owned from now on.
+/// The new owner and epoch of a call.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Appointment {
     pub(crate) owner: NodeId,
     pub(crate) epoch: u64,
     /// The switch names this owner and epoch already.
     pub(crate) written: bool,
-    /// The owner may stay the same, and the epoch is raised all the same.
+    /// The epoch is raised even if the owner stays the same.
     pub(crate) renewed: bool,
-    /// Since when the channel had been parked when this was decided: see [`Claim::since_us`].
+    /// The time at which the channel had parked, as of this decision: see [`Claim::since_us`].
     pub(crate) parked_us: u64,
 }
 
-/// What an appointment is decided by.
+/// The inputs for choosing an owner.
 pub(crate) struct OwnerSelection<'a> {
     pub(crate) now: Instant,
     pub(crate) members: &'a Members,
     pub(crate) zone: &'a str,
-    /// The attached node itself, which owns where nobody else can.
+    /// The attached node itself, which is the owner of last resort.
     pub(crate) local: NodeId,
-    /// A node that nobody has heard of may still come; later on it counts as dead.
+    /// An unknown node may still appear. After a grace period it counts as dead.
     pub(crate) unknown_may_live: bool,
-    /// Which of the living the attached node reaches.
+    /// The live owners that the attached node can reach.
     pub(crate) reach: &'a OwnerReach,
     /// Which nodes can own the calls of accounts.
     pub(crate) deciders: Option<&'a Deciders>,
 }
 
 impl OwnerSelection<'_> {
-    /// Whether a node of which no more is known than its name may be alive and keep what it owns.
+    /// Whether a node that is known only by name may be alive and keep its calls.
     fn may_keep(&self, node: NodeId) -> bool {
         if self.reach.has_lost(node) {
             return false;
@@ -72,7 +72,7 @@ impl OwnerSelection<'_> {
         self.members.all.get(&node).map_or(0, |member| member.started_at_ms)
     }
 
-    /// Whether the call has an owner that knows of it and lives.
+    /// Whether the call has a live owner that has accepted it.
     fn is_settled(&self, claim: &Claim) -> bool {
         !claim.needs_new_epoch
             && claim.control.acceptance().is_some_and(|Acceptance { node, started_at_ms }| {
@@ -100,8 +100,8 @@ impl Table {
         }
     }
 
-    /// Leaves calls that have never had an owner for the next round. They wait, at worst until
-    /// their timer sends them to the fallback, so that those in progress go on.
+    /// Defers calls that have never had an owner to the next round, so that calls in progress
+    /// continue. At worst, their timer sends them to the fallback.
     pub(super) fn defer_new_calls(&mut self) {
         let channels = &self.channels;
         self.unowned.retain(|call| channels.get(call).is_some_and(|known| known.info.epoch > 0));
@@ -127,8 +127,9 @@ impl Table {
         None
     }
 
-    /// Decides who is to own a call. An owner that lives keeps it; `refused` have said no. None if
-    /// the call is gone, or if nobody can own it: then its timer sends it to the fallback.
+    /// Chooses the owner of a call. A live owner keeps it; the nodes in `refused` have declined.
+    /// None if the call has ended, or if no node can own it: its timer then sends it to the
+    /// fallback.
     pub(crate) fn decide(
         &self,
         call: &str,
@@ -169,15 +170,14 @@ impl Table {
         Some(Appointment { owner: next?, epoch: next_epoch, written, renewed, parked_us })
     }
 
-    /// Notes what has been written into the switch. Returns the owner that the call has been taken
-    /// from.
+    /// Notes the appointment that was recorded on the switch. Returns the owner that lost the call.
     pub(crate) fn written(&mut self, call: &str, appointment: &Appointment) -> Option<NodeId> {
         let channel = self.channels.get_mut(call)?;
         let claim = channel.claim.as_mut()?;
         channel.info.epoch = appointment.epoch;
         claim.control = claim.control.unaccepted();
-        // Where the call has parked anew meanwhile, its timer may know this epoch already: only the
-        // next one stops it.
+        // If the call has parked again meanwhile, its timer may already know this epoch, and only
+        // the next epoch stops it.
         claim.needs_new_epoch &= claim.since_us != appointment.parked_us;
         claim.not_before = None;
         let before = claim.owner.replace(appointment.owner);
@@ -203,7 +203,7 @@ impl Table {
     }
 }
 
-/// The epoch after that one. A dialplan may set any; at the highest there is no other to give.
+/// The next epoch. A dialplan may set any value, so this saturates at the maximum.
 pub(super) fn next_epoch(epoch: u64) -> u64 {
     epoch.saturating_add(1).min(EPOCH_MAX).max(epoch)
 }

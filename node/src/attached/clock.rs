@@ -1,14 +1,14 @@
-//! The clock of a switch, by which the table tells old news from new.
+//! The switch's clock, which the table uses to recognize outdated information.
 
 use super::table::Table;
 
-/// How far back events must be dated before the switch's clock counts as set back, in microseconds.
-/// Events overtake each other by some milliseconds.
+/// How far an event's time must go backwards before the switch's clock counts as set back, in
+/// microseconds. Events overtake each other by a few milliseconds.
 pub const CLOCK_SET_BACK_US: u64 = 5_000_000;
 
 impl Table {
-    /// Notes the time of an event. After the clock was set back, everything that the switch says
-    /// would look older than what is known.
+    /// Notes the time of an event. Otherwise, after the clock is set back, every report from the
+    /// switch would look older than the table.
     pub(super) fn follow_clock(&mut self, now_us: u64) {
         if self.clock_us.saturating_sub(now_us) > CLOCK_SET_BACK_US {
             tracing::warn!(

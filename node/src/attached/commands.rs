@@ -22,7 +22,7 @@ pub const CONVERSATION_LEFT_MS: u64 = 1_000;
 /// How often the node checks that, in milliseconds.
 pub const CONVERSATION_LOOK_MS: u64 = 10;
 
-/// Makes the ID of the command that parks a channel from that of the command which follows.
+/// Derives the ID of the command that parks a channel from the ID of the command that follows.
 const LEAVES_CONVERSATION: u64 = 0x7061_726b;
 
 /// Runs a command once for its ID, and waits until the switch shows whether it worked.
@@ -86,7 +86,7 @@ async fn command_channel(
     result
 }
 
-/// Carries a command to a channel, and ends the flow of its call if it sends that elsewhere.
+/// Sends a command to a channel, and ends the call's flow if the command moves the call.
 async fn carry_command(
     switch: &Switch,
     attachment: &Arc<Attachment>,
@@ -99,7 +99,7 @@ async fn carry_command(
         leave_conversation(switch, attachment, channel, command, id).await?;
         return attachment.command(id, channel, command, &facts).await;
     }
-    // What the switch will not be asked to do does not touch the flow.
+    // A command that cannot be translated must not affect the flow.
     translate(channel, command, &facts)?;
     let begun = { switch.table().begin_move(channel) }?;
     let Some((epoch, flow)) = begun else {
@@ -108,8 +108,8 @@ async fn carry_command(
     };
     let mut moving = Move { switch, attachment, channel, epoch, flow, stage: Stage::Begun };
     if attachment.keeps_keys() && keyed::is_kept(switch, attachment, channel, id).await? {
-        // An earlier attempt, whose answer was lost, has moved the channel. It may follow another
-        // flow there, which has to go on.
+        // An earlier attempt, whose answer was lost, has moved the channel. It may be running
+        // another flow there, which must continue.
         return Err(Refusal::Repeated { id, started: None });
     }
     // End the flow first. A flow that the channel names afterwards is then a new one, and the next
@@ -129,8 +129,8 @@ async fn carry_command(
     result
 }
 
-/// Takes a channel out of its conversation before it dials somebody else. Otherwise it would run
-/// the second bridge inside the first one, and the phone there would stay connected to nobody.
+/// Takes a channel out of its conversation before it dials another party. Otherwise the second
+/// bridge would run inside the first, and the first party would stay connected to a dead line.
 async fn leave_conversation(
     switch: &Switch,
     attachment: &Attachment,
@@ -178,9 +178,9 @@ struct Move<'a> {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// The switch has not been told anything that counts.
+    /// Nothing that has an effect has been sent to the switch.
     Begun,
-    /// The switch is told that the flow is over.
+    /// The request to end the flow is being sent to the switch.
     EndsFlow,
     /// The command itself has been sent, or is about to be.
     Sent,
@@ -192,8 +192,8 @@ impl Drop for Move<'_> {
         if self.stage == Stage::EndsFlow
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {
-            // The switch may still end the flow of a call that nobody moves. It carries out
-            // commands in their order.
+            // The switch may still end the flow although the call is not moved. It runs commands in
+            // order.
             let (attachment, channel) = (self.attachment.clone(), self.channel.to_owned());
             let (epoch, flow) = (self.epoch, std::mem::take(&mut self.flow));
             runtime.spawn(async move {

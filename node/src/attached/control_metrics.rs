@@ -1,4 +1,4 @@
-//! What Prometheus learns of who controls calls.
+//! Prometheus metrics for call control.
 
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::histogram::Histogram;
@@ -8,7 +8,7 @@ use super::trace::Why;
 use crate::metrics::{Counter, Family, Gauge};
 use crate::switch::Fence;
 
-/// Of all switches of this node. Cloning yields the same figures.
+/// The metrics for all switches of this node. Clones share the same values.
 #[derive(Clone, Debug)]
 pub(crate) struct ControlMetrics {
     takeovers: Family<ReasonLabel, Counter>,
@@ -18,7 +18,7 @@ pub(crate) struct ControlMetrics {
     fences: Family<SwitchLabel, Gauge>,
 }
 
-/// The figures of one switch.
+/// The metrics of one switch.
 #[derive(Clone, Debug)]
 pub(crate) struct SwitchControl {
     all: ControlMetrics,
@@ -47,8 +47,8 @@ struct ResultLabel {
     result: &'static str,
 }
 
-/// From what a takeover takes once the death is known to what it takes where the attached node died
-/// as well.
+/// The buckets range from a takeover once the death is known to one in which the attached node died
+/// too.
 const TAKEOVER_SECONDS: [f64; 11] = [0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0];
 
 impl Default for ControlMetrics {
@@ -83,7 +83,7 @@ impl ControlMetrics {
         registry.register("fipple_switch_fence", help, self.fences.clone());
     }
 
-    /// The figures of one switch.
+    /// The metrics of one switch.
     pub(crate) fn switch(&self, name: &str) -> SwitchControl {
         let label = SwitchLabel { switch: name.to_owned() };
         SwitchControl {
@@ -103,12 +103,12 @@ impl SwitchControl {
         self.all.takeovers.get_or_create(&label).inc();
     }
 
-    /// Counts a step by what became of it.
+    /// Counts a step by its result.
     pub(crate) fn step(&self, result: &'static str) {
         self.all.steps.get_or_create(&ResultLabel { switch: self.switch.clone(), result }).inc();
     }
 
-    /// Which fence the switch has while this node is attached to it.
+    /// Records the switch's fence while this node is attached to it.
     pub(crate) fn fence(&self, fence: Fence) {
         self.fence.set(match fence {
             Fence::None => 0,

@@ -1,4 +1,4 @@
-//! When nodes died, as this one came to know.
+//! The times at which this node learned that other nodes had died.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -10,14 +10,14 @@ use super::lock;
 use super::peers::Peers;
 use crate::cluster::{MemberState, Members};
 
-/// Since when each member that is down has been so, as far as this node knows.
+/// For each member that is down, the time at which this node learned of it.
 #[derive(Debug, Default)]
 pub(crate) struct Deaths {
     since: Mutex<BTreeMap<NodeId, Instant>>,
 }
 
 impl Deaths {
-    /// Notes every death for as long as the cluster lasts.
+    /// Records every death until the cluster shuts down.
     pub(crate) async fn watch(self: Arc<Self>, peers: Arc<dyn Peers>) {
         let mut members = peers.members();
         loop {

@@ -1,4 +1,4 @@
-//! What a fenced channel says of its steps, and when a call starts its flow again.
+//! Step reports from fenced channels, and the rules for restarting a call's flow.
 
 use fipple_protocol::call::{Flow, Place, parse_step_application, parse_step_uuid};
 use fipple_protocol::esl::{Event, names};
@@ -9,7 +9,7 @@ use super::table::{Change, Table};
 use crate::switch::Fence;
 use crate::switch::fence::InEpoch;
 
-/// The subclass of the events by which a channel says what became of a step.
+/// The subclass of the events in which a channel reports the result of a step.
 const STEP_EVENT: &str = "fipple::step";
 
 impl Table {
@@ -36,7 +36,7 @@ impl Table {
             // As in the channel itself: a phone or the dialplan has sent the call elsewhere.
             channel.info.flow = Some(Flow::PARK.to_owned());
         }
-        // The step of a command has a key for a number, and is nobody's business here.
+        // A command's step has a key instead of a number, and is ignored here.
         let (Some(step), Some(epoch), Some(result)) = (step, number("Epoch"), result) else {
             return Change { needs_work: is_outdated, ..Change::default() };
         };
@@ -46,7 +46,7 @@ impl Table {
         let done = number("Done").and_then(|done| u32::try_from(done).ok()).unwrap_or_default();
         channel.info.done = channel.info.done.max(done);
         let done = channel.info.done;
-        // One that was refused because the same runs already says nothing of that.
+        // A refusal because the same step is already running does not end that step.
         let ended = |running: &(u32, u64)| {
             running.0 <= done || (*running == (step, epoch) && result != StepResult::Duplicate)
         };
@@ -61,15 +61,15 @@ impl Table {
         Change { needs_work: is_outdated, ..change }
     }
 
-    /// The channels that a command for these names to the fence: each itself, which keeps the
-    /// command's key, and the call that it belongs to.
+    /// The channels that a command must name to the fence: each target, which stores the command's
+    /// key, and the call that it belongs to.
     pub(super) fn in_epochs(&self, channels: &[&str]) -> Vec<InEpoch> {
         let mut all: Vec<InEpoch> = Vec::new();
         for uuid in channels {
             let Some(channel) = self.get(uuid) else { continue };
             let call = self.get(self.call_of(channel)).filter(|call| call.claim.is_some());
             let call = call.map(|call| InEpoch::new(&call.info.uuid, Some(call.info.epoch)));
-            // One that does not say itself whose it is would be refused in the epoch of that call.
+            // A leg that does not name its call would be refused under that call's epoch.
             let own = self.epoch_in(uuid).and_then(|call| call.epoch);
             for one in [InEpoch::new(uuid, own)].into_iter().chain(call) {
                 if all.iter().all(|named| named.channel != one.channel) {
@@ -80,8 +80,8 @@ impl Table {
         all
     }
 
-    /// What a channel compares with by itself: its own epoch, or that of the call which it names.
-    /// None where that is not the call that it belongs to.
+    /// The epoch that a channel checks against: its own, or that of the call that it names. None if
+    /// it names a call that it does not belong to.
     pub(super) fn epoch_in(&self, uuid: &str) -> Option<InEpoch> {
         let channel = self.get(uuid)?;
         let call = self.get(self.call_of(channel)).filter(|call| call.claim.is_some())?;
@@ -90,7 +90,7 @@ impl Table {
         says_so.then(|| InEpoch::new(&call.info.uuid, Some(call.info.epoch)))
     }
 
-    /// Lists the calls again that could not be read.
+    /// Requeues the calls that could not be read.
     pub(super) fn find_outdated(&mut self) {
         self.outdated.append(&mut self.unread);
     }
@@ -102,15 +102,15 @@ impl Table {
 }
 
 impl Channel {
-    /// Reads from a channel that has just parked whether its call is to be controlled from its
-    /// beginning. False if it only came back to where it was.
+    /// Whether a channel that has just parked starts a new flow. False if it has only returned to
+    /// where it was.
     pub(super) fn parked_anew(&mut self, event: &Event<'_>, fence: Fence) -> bool {
         let before = self.claim.take();
         let known = (self.info.epoch, self.info.done, self.info.flow.clone());
         self.read_claim(event);
         self.fenced_by = fenced_by(&self.info.uuid, event);
         let Some(claim) = &mut self.claim else {
-            // Variables may be left out of an event; a claim stands until the channel ends.
+            // An event may omit variables; a claim lasts until the channel ends.
             self.claim = before;
             return false;
         };
@@ -124,7 +124,7 @@ impl Channel {
         let known_flow = if is_over { &flow } else { &before.asked_flow };
         let other_flow =
             claim.asked_flow != *known_flow && claim.asked_flow.as_deref() != Some(Flow::PARK);
-        // The extension has set a timer again: it ends with a higher epoch, or sends the call away.
+        // The extension has set a new timer, which sends the call away unless the epoch is raised.
         let timed_anew = claim.timer.is_some() && claim.timer != before.timer;
         if self.info.done >= done && !other_flow && !claim.needs_new_epoch && !timed_anew {
             (self.info.epoch, self.info.done, self.info.flow) = (epoch, done, flow);
@@ -154,8 +154,8 @@ impl Claim {
     }
 }
 
-/// Whether an execution is only what carries a step or a command into a fenced channel: the script,
-/// or the extension with what that runs beside the step.
+/// Whether an execution only wraps a step or command for a fenced channel: the script, or the
+/// snippet's extension and its helper applications.
 pub(super) fn is_wrapper(fence: Fence, channel: &str, event: Event<'_>) -> bool {
     let Some(application) = event.get(names::APPLICATION) else { return false };
     let carries = match fence {
@@ -166,7 +166,7 @@ pub(super) fn is_wrapper(fence: Fence, channel: &str, event: Event<'_>) -> bool 
     let Some(uuid) = event.get(names::APPLICATION_UUID).filter(|_| carries) else { return false };
     let uuid = uuid.text();
     match fence {
-        // A flow's own step of these names bears the step's name.
+        // If a flow's own step uses one of these applications, it carries the step's ID.
         Fence::Snippet => parse_step_application(channel, &uuid).is_none(),
         _ => parse_step_uuid(channel, &uuid).is_some() || uuid.starts_with("command-"),
     }

@@ -1,4 +1,4 @@
-//! What Prometheus learns of gates, and of how switches stand.
+//! Prometheus metrics for gates and the state of switches.
 
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::registry::Registry;
@@ -6,7 +6,7 @@ use prometheus_client::registry::Registry;
 use crate::cluster::{SwitchLink, SwitchTrouble};
 use crate::metrics::{Counter, Family, Gauge};
 
-/// Of all switches.
+/// The metrics for all switches.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct GateMetrics {
     changes: Family<KindLabel, Counter>,
@@ -15,7 +15,7 @@ pub(crate) struct GateMetrics {
     states: Family<StateLabel, Gauge>,
 }
 
-/// Of one switch.
+/// The counters for one switch.
 #[derive(Clone, Debug)]
 pub(crate) struct GateCounters {
     /// It was taken when it was free.
@@ -26,13 +26,13 @@ pub(crate) struct GateCounters {
     pub(crate) lost: Counter,
     /// It was given back.
     pub(crate) released: Counter,
-    /// A holder that was thought to be gone was asked.
+    /// A holder that was presumed dead was probed.
     pub(crate) asked: Counter,
     /// Another node's question was answered.
     pub(crate) answered: Counter,
-    /// A holder that was asked has answered.
+    /// A probed holder has answered.
     pub(crate) refuted: Counter,
-    /// The switch was found to be another run than before.
+    /// A restart of the switch was detected.
     pub(crate) restarts: Counter,
     states: Vec<(&'static str, Gauge)>,
 }

@@ -1,8 +1,8 @@
 //! Takes over all calls of a switch in one go: a script on the switch raises their epochs and
 //! reports every channel, in events of up to 100 channels.
 //!
-//! A busy switch may take many seconds for this. Each event shows that it makes progress, and the
-//! node keeps what it has heard.
+//! A busy switch may take many seconds for this. Each event shows progress, and the node keeps the
+//! channels that it has received.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub const INVENTORY_LATE_MS: u64 = 1_000;
 /// The events that report channels.
 const SUBCLASS: &str = "fipple::channels";
 
-/// What the attached node hears of the channels that were there before it.
+/// Collects the reports on channels that existed before this node attached.
 pub(super) struct Inventory {
     switch: Arc<Switch>,
     /// The value of the gate, which the events repeat.
@@ -53,7 +53,7 @@ impl Inventory {
         Ok(Self { switch, gate, separator, events: watch::Sender::new(0) })
     }
 
-    /// Takes an event, and tells whether it reports channels.
+    /// Handles an event. Returns whether it is a channel report.
     pub(super) fn hear(&self, event: Event<'_>) -> bool {
         if !event.get(names::EVENT_SUBCLASS).is_some_and(|subclass| subclass.is(SUBCLASS)) {
             return false;
@@ -79,8 +79,8 @@ impl Inventory {
         }
     }
 
-    /// Has the switch report all channels, and waits until it has. False if its scripts are too old
-    /// for that. Renews the leases of all nodes as long as the switch makes progress.
+    /// Asks the switch to report all channels, and waits for the report. False if its scripts are
+    /// too old for that. Renews the leases of all nodes as long as the switch makes progress.
     ///
     /// # Errors
     /// If the switch does not answer, or this node has lost its gate.

@@ -1,4 +1,4 @@
-//! As the attached node: what a client asks for under a key is done once.
+//! Idempotency on the attached node: a client's request with a key runs only once.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -12,7 +12,7 @@ use crate::switch::attachment::Attachment;
 use crate::switch::commands::name;
 use crate::switch::originate::rings_one_phone;
 
-/// What came under a key lately.
+/// Recent requests with a key.
 #[derive(Debug, Default)]
 pub(super) struct Keys {
     by_id: BTreeMap<u64, Seen>,
@@ -24,17 +24,17 @@ pub(super) struct Keys {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Seen {
     fingerprint: u64,
-    /// Whether it is known that it was done.
+    /// Whether the request is known to have run.
     done: bool,
     /// The channel of a call that was started.
     started: Option<String>,
 }
 
 impl Keys {
-    /// Whether this was done under this id.
+    /// Whether this request has already run under this id.
     ///
     /// # Errors
-    /// `KeyReused` if it was something else.
+    /// `KeyReused` if the id was used for a different request.
     fn was_done(&self, id: u64, fingerprint: u64) -> Result<bool, Refusal> {
         match self.by_id.get(&id) {
             Some(seen) if seen.fingerprint != fingerprint => Err(Refusal::KeyReused { id }),
@@ -63,7 +63,8 @@ impl Keys {
 /// Carries a command, unless it has a key and ran before.
 ///
 /// # Errors
-/// `Repeated` if it ran, `KeyReused` if another one did; otherwise as `carried` says.
+/// `Repeated` if it ran before, `KeyReused` if another command used the key; otherwise the error of
+/// `carried`.
 pub(super) async fn once(
     switch: &Switch,
     id: u64,
@@ -85,7 +86,7 @@ pub(super) async fn once(
     let fingerprint = fingerprint(command);
     let was_done = switch.keys().was_done(id, fingerprint)?;
     let attachment = switch.attachment()?;
-    // What was queued may have been refused in the end, as stale: only the channel knows.
+    // A queued command may later have been refused as stale: only the channel knows.
     let ran = match attachment.keeps_keys() {
         true => is_kept(switch, &attachment, channel, id).await?,
         false => was_done,
@@ -94,7 +95,7 @@ pub(super) async fn once(
         return Err(Refusal::Repeated { id, started: None });
     }
     let answer = carried.await;
-    // What was refused may come again, in other words.
+    // After a refusal, the key may be reused for a different command.
     if let Ok(_) | Err(Refusal::Repeated { .. } | Refusal::TimedOut { .. }) = answer {
         let done = !matches!(answer, Err(Refusal::TimedOut { .. }));
         switch.keys().remember(id, Seen { fingerprint, done, started: None });
@@ -116,11 +117,11 @@ pub(super) async fn is_kept(
     attachment.ran_before(channel, id).await
 }
 
-/// Starts a call: once, if `request` is given, the uuid that the client's key stands for. The uuid
-/// of the channel that was answered.
+/// Starts a call, and returns the uuid of the channel that answered. `request` is the uuid derived
+/// from the client's key; with it, the call starts only once.
 ///
 /// # Errors
-/// `Repeated` if there is such a call or was one; otherwise why the call was not started.
+/// `Repeated` if such a call exists or existed; otherwise why the call was not started.
 pub(crate) async fn originate(
     switch: &Switch,
     originate: &OriginateCommand,
@@ -140,7 +141,7 @@ pub(crate) async fn originate(
     if let Some(channel) = { switch.table().started_as(&uuid).map(|channel| channel.info.clone()) }
     {
         if channel.answered_at_ms.is_none() {
-            // Which of its phones is answered is open.
+            // It is not known yet which of its phones will answer.
             let detail = "the same call is being started: an earlier request with this key is \
                           still ringing the phone";
             return Err(Refusal::Overloaded { detail: detail.to_owned() });
@@ -152,17 +153,17 @@ pub(crate) async fn originate(
     }
     let channel = attachment.originate(Some(&uuid), originate).await?;
     if rings_one_phone(&originate.endpoint) && channel != uuid {
-        // The uuid was taken: somebody was faster, and this call is one too many.
+        // The uuid is taken: another request won the race, and this call is a duplicate.
         attachment.api(&format!("uuid_kill {channel}")).await?;
         return Err(Refusal::Repeated { id, started: None });
     }
-    // Without an answer the switch is asked, which has the call or has not.
+    // If there was no reply, ask the switch whether the call exists.
     let started = Some(channel.clone());
     switch.keys().remember(id, Seen { fingerprint, done: true, started });
     Ok(channel)
 }
 
-/// A call that is being started, until it was, or nobody waits for it any more.
+/// Marks a call as starting, until it has started or the request is canceled.
 struct Starting<'a> {
     switch: &'a Switch,
     id: u64,
@@ -171,7 +172,7 @@ struct Starting<'a> {
 impl<'a> Starting<'a> {
     fn begin(switch: &'a Switch, id: u64) -> Option<Self> {
         let is_first = switch.keys().starting.insert(id);
-        // Not made where another one stands: its end would be taken for that one's.
+        // Never create a second guard: dropping it would clear the first one's mark.
         is_first.then(|| Self { switch, id })
     }
 }

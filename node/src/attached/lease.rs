@@ -1,11 +1,11 @@
-//! No call is trapped by a dead control plane: every node has a lease in the switch, and its calls
-//! go to the operator's fallback when nobody renews it.
+//! Leases keep calls from being trapped by a dead control plane. Every node has a lease on the
+//! switch, and its calls go to the operator's fallback when the lease is not renewed.
 //!
-//! The attached node renews the leases of all nodes that live, and so may control calls, in one
-//! command. The switch itself looks whether a lease has expired, by its own clock
-//! (`deploy/freeswitch/scripts/fipple_watchdog.lua`): it raises the epoch of every call of that
-//! node that is neither bridged nor dialling, and transfers it. The lease of a node that is dead is
-//! left to expire; its calls have another owner long before.
+//! The attached node renews the leases of all live nodes, which may all control calls, in one
+//! command. The switch checks for expiry by its own clock
+//! (`deploy/freeswitch/scripts/fipple_watchdog.lua`): it raises the epoch of each of that node's
+//! calls that is neither bridged nor dialling, and transfers it. A dead node's lease is left to
+//! expire; its calls have a new owner long before that.
 //!
 //! Renewals have a connection of their own, so that they never wait behind other commands.
 
@@ -41,7 +41,7 @@ pub(super) struct Leases {
     connection: Mutex<Option<Connection>>,
     /// When this node was started.
     started: Instant,
-    /// Whether the switch looks after leases.
+    /// Whether the switch enforces leases.
     are_kept: bool,
 }
 
@@ -51,7 +51,7 @@ impl Leases {
     /// ago.
     ///
     /// # Errors
-    /// If the switch does not say whether it looks after leases.
+    /// If the switch does not say whether it enforces leases.
     pub(super) async fn begin(switch: Arc<Switch>, started: Instant) -> Result<Self, Loss> {
         let connection = connect(&switch).await?;
         // Also with another fence: the switch may have been strict before, and its watchdog then
@@ -72,8 +72,8 @@ impl Leases {
         Ok(leases)
     }
 
-    /// Renews the leases of all nodes, the dead ones too: this node is about to give their calls to
-    /// others, and callers need not leave meanwhile.
+    /// Renews the leases of all nodes, including dead ones: this node is about to reassign their
+    /// calls, which should not go to the fallback meanwhile.
     pub(super) async fn renew_all(&self) {
         if !self.are_kept {
             return;
@@ -84,7 +84,8 @@ impl Leases {
         self.renew(&nodes, self.switch.config.fallback.lease_seconds()).await;
     }
 
-    /// Renews the leases for as long as it is polled, and at once when another node may own calls.
+    /// Renews the leases periodically, and at once when another node may own calls. Runs until it
+    /// is dropped.
     pub(super) async fn keep(&self) {
         if !self.are_kept {
             return std::future::pending().await;
@@ -110,8 +111,8 @@ impl Leases {
         }
     }
 
-    /// Lets the leases run out soon, but not before this node can have been started again: nobody
-    /// else is there to renew them.
+    /// Shortens the leases, but leaves enough time for this node to restart: no other node is left
+    /// to renew them.
     pub(super) async fn leave(&self) {
         if self.are_kept {
             self.renew(&self.living(), LEASE_LEFT_SECONDS).await;
@@ -157,8 +158,8 @@ async fn connect(switch: &Switch) -> Result<Connection, Loss> {
     Connection::open(&switch.host, &switch.config, traffic, Box::new(|_| {})).await
 }
 
-/// The nodes that may control calls: this one, the members that are not down, and of the owners of
-/// calls those that nobody has met yet.
+/// The nodes that may control calls: this one, the members that are not down, and call owners that
+/// are not known members yet.
 fn living(members: &Members, local: NodeId, owners: BTreeSet<NodeId>) -> BTreeSet<NodeId> {
     let up = members.all.values().filter(|member| member.state != MemberState::Down);
     let unknown = owners.into_iter().filter(|owner| !members.all.contains_key(owner));

@@ -1,10 +1,14 @@
-//! Legs without an epoch of their own: which call each belongs to, and how the switch is told.
+//! Legs without an epoch of their own: which call each belongs to, and how that is recorded on the
+//! switch.
 //!
-//! A leg belongs to the call that dialled it until the switch connects it with another one, as an
-//! attended transfer does; from then on it is that one's. The table knows so at once, by whom the
-//! leg talks to. The leg's own variable follows, by which the fence goes and whoever takes the
-//! switch over; where this node dies before that, the next one finds the same two legs connected.
-//! Two legs that go on talking when their calls are over become a call, which waits for commands.
+//! A leg belongs to the call that dialled it until the switch connects it to another call, as in an
+//! attended transfer. The table sees that at once from the leg's bridge partner. The leg's own
+//! variable, which the fence and the next attached node rely on, is updated afterwards; if this
+//! node dies first, the next one finds the same two legs connected. Two legs that keep talking
+//! after their calls have ended become a new call, which waits for commands.
+//!
+//! After an attended transfer, FreeSWITCH parks the transferring phone's own leg for two seconds.
+//! No flow may continue on that leg.
 
 use std::sync::Arc;
 
@@ -16,18 +20,17 @@ use super::switch::Switch;
 use super::table::Table;
 use super::trace::{What, short};
 
-/// What the switch has to be told of a leg.
+/// A change to a leg that has to be recorded on the switch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Unsettled {
     /// It belongs to this call.
     Joins {
         call: String,
         epoch: u64,
-        /// Another call than its own has reached the leg: that one's flow was for a caller who
-        /// waits.
+        /// The leg has joined a call other than its own, whose flow was meant for a waiting caller.
         ends_flow: bool,
     },
-    /// This call, which was its own, is over, and it goes on with another such leg.
+    /// Its own call has ended, and it is still talking to another such leg.
     Remains { of: String },
 }
 
@@ -41,7 +44,7 @@ pub(super) async fn settle(switch: Arc<Switch>, leg: String) {
         Some(Unsettled::Remains { of }) => remain(&switch, &leg, &of).await,
         None => Ok(()),
     };
-    // The next look at all calls finds it again.
+    // The next scan of all calls finds it again.
     if let Err(refusal) = settled {
         tracing::debug!(
             leg,
@@ -59,8 +62,8 @@ async fn join(
 ) -> Result<(), Refusal> {
     let attachment = switch.attachment()?;
     if ends_flow {
-        // First: whoever takes the call over in between must not go on with the flow on a call that
-        // talks to somebody.
+        // End the flow first: a node that takes over in between must not continue it on a bridged
+        // call.
         attachment.name_flow(call, epoch, Flow::PARK).await?;
         switch.table().end_flow(call);
         switch.work.notify_one();
@@ -73,11 +76,11 @@ async fn join(
 
 async fn remain(switch: &Switch, leg: &str, of: &str) -> Result<(), Refusal> {
     let attachment = switch.attachment()?;
-    // A table that is full lacks calls that live.
+    // A full table may be missing live calls.
     if attachment.exists(of).await? {
         return Ok(());
     }
-    // Without the name of a flow it would follow the one that new calls follow.
+    // Without a flow name it would run the default flow for new calls.
     attachment.name_flow(leg, 0, Flow::PARK).await?;
     switch.table().become_call(leg);
     switch.work.notify_one();
@@ -85,9 +88,9 @@ async fn remain(switch: &Switch, leg: &str, of: &str) -> Result<(), Refusal> {
 }
 
 impl Table {
-    /// The call that a channel belongs to: itself, where fipple controls it as a call; otherwise
-    /// that of whom it talks to, or that which has dialled it. Where none of these is under
-    /// control, what the switch says.
+    /// The call that a channel belongs to: the channel itself if fipple controls it as a call;
+    /// otherwise the call of its bridge partner, or the call that dialled it. If none of these is
+    /// controlled, the call that the switch reports.
     pub(super) fn call_of<'a>(&'a self, channel: &'a Channel) -> &'a str {
         if channel.claim.is_some() {
             return &channel.info.uuid;
@@ -95,7 +98,7 @@ impl Table {
         let partner = self.partner(channel);
         let call = match partner {
             Some(partner) if partner.claim.is_some() => partner.info.uuid.as_str().into(),
-            // Legs of two calls talk to each other: the older call has both.
+            // Legs of two calls are bridged: both belong to the older call.
             Some(partner) => {
                 let calls = [channel, partner].into_iter().filter_map(|leg| self.named_call(leg));
                 calls.min_by_key(|call| age(call)).map(|call| call.info.uuid.as_str())
@@ -105,23 +108,23 @@ impl Table {
         call.unwrap_or(&channel.info.call)
     }
 
-    /// The living channel that this one talks to.
+    /// The live channel that this one is bridged to.
     fn partner(&self, channel: &Channel) -> Option<&Channel> {
         let partner = self.channels.get(channel.info.bridged_to.as_ref()?)?;
-        // One that was taken away from this one may talk to somebody else already.
+        // A partner that was taken away may already be bridged to another channel.
         let is_mutual = partner.info.bridged_to.as_ref() == Some(&channel.info.uuid);
         Some(partner).filter(|partner| is_mutual && !partner.hung_up)
     }
 
-    /// The living call under control of which a leg is by its own word, or else by the switch's.
+    /// The live, controlled call that a leg names in its variable, or else that the switch reports.
     fn named_call(&self, leg: &Channel) -> Option<&Channel> {
         let names = leg.fenced_by.iter().chain([&leg.info.call]);
         let mut calls = names.filter_map(|call| self.channels.get(call));
         calls.find(|call| call.claim.is_some() && !call.hung_up)
     }
 
-    /// What the switch has to be told of a leg; none of what is a call itself, has ended, or says
-    /// already whose it is.
+    /// The change to record on the switch for a leg; none if it is a call itself, has ended, or
+    /// already names the right call.
     fn unsettled(&self, uuid: &str) -> Option<Unsettled> {
         let leg = self.channels.get(uuid).filter(|leg| leg.claim.is_none() && !leg.hung_up)?;
         let call = self.channels.get(self.call_of(leg)).filter(|call| !call.hung_up);
@@ -129,7 +132,7 @@ impl Table {
             && let Some(claim) = &call.claim
         {
             let is_known = leg.fenced_by.as_ref() == Some(&call.info.uuid);
-            // Until it has an owner it has no epoch that would keep anybody away.
+            // Until the call has an owner, its epoch fences nothing.
             let unsettled = !is_known && claim.owner.is_some() && !claim.needs_new_epoch;
             return unsettled.then(|| Unsettled::Joins {
                 call: call.info.uuid.clone(),
@@ -137,21 +140,21 @@ impl Table {
                 ends_flow: leg.fenced_by.is_some() && call.info.flow.as_deref() != Some(Flow::PARK),
             });
         }
-        // The older of two that were left over becomes the call, and the other one a leg of it. One
-        // that talks to a channel of which fipple never had control is that one's, and one that was
-        // sent elsewhere is its own.
+        // The older of two leftover legs becomes the call, and the other becomes its leg. A leg
+        // that talks to a channel that fipple never controlled belongs to that channel, and a
+        // transferred leg is independent.
         let (of, partner) = (self.former_call(leg)?, self.partner(leg)?);
         let becomes_call = self.former_call(partner).is_some() && age(leg) < age(partner);
         becomes_call.then(|| Unsettled::Remains { of: of.to_owned() })
     }
 
-    /// The call of which a leg was, if that is over.
+    /// The call that a leg belonged to, if that call has ended.
     fn former_call<'a>(&self, leg: &'a Channel) -> Option<&'a str> {
         let is_over = |call: &&String| self.channels.get(*call).is_none_or(|call| call.hung_up);
         leg.fenced_by.as_ref().filter(is_over).map(String::as_str)
     }
 
-    /// Notes a leg of which the switch has to be told something. Whether this is one.
+    /// Queues a leg if its call has to be recorded on the switch. Returns whether that is the case.
     pub(super) fn note_unsettled(&mut self, leg: &str) -> bool {
         let is_unsettled = self.unsettled(leg).is_some();
         if is_unsettled {
@@ -160,26 +163,26 @@ impl Table {
         is_unsettled
     }
 
-    /// Looks through all legs for those of which the switch has to be told something.
+    /// Scans all legs for changes that have to be recorded on the switch.
     pub(super) fn find_unsettled(&mut self) {
         let found = self.channels.keys().filter(|leg| self.unsettled(leg).is_some());
         let found: Vec<_> = found.cloned().collect();
         self.unsettled.extend(found);
     }
 
-    /// The next leg of which the switch has to be told something.
+    /// The next leg with a change that has to be recorded on the switch.
     pub(super) fn take_unsettled(&mut self) -> Option<String> {
         self.unsettled.pop_first()
     }
 
-    /// Notes that a leg says itself now that it belongs to this call.
+    /// Notes that a leg's variable names this call.
     fn joined(&mut self, leg: &str, call: &str) {
         if let Some(leg) = self.channels.get_mut(leg) {
             leg.fenced_by = Some(call.to_owned());
         }
     }
 
-    /// Notes that the flow of a call is over, which its owner is then told of.
+    /// Notes that a call's flow has ended, so that its owner is notified.
     pub(super) fn end_flow(&mut self, call: &str) {
         let Some(channel) = self.channels.get_mut(call) else { return };
         let Some(claim) = &mut channel.claim else { return };
@@ -200,7 +203,7 @@ impl Table {
     }
 }
 
-/// What comes first of two channels is the older one; whoever looks finds the same.
+/// Orders channels by age, in the same way on every node.
 fn age(channel: &Channel) -> (u64, &str) {
     (channel.info.created_at_ms, &channel.info.uuid)
 }
@@ -214,12 +217,12 @@ mod tests {
     use super::*;
     use crate::attached::table::tests::feed;
 
-    /// A call that talks to somebody, consults somebody else and hangs up, so that these two talk
-    /// to each other: recorded from a FreeSWITCH.
+    /// An attended transfer, recorded from a FreeSWITCH: a party in a call consults a third party
+    /// and hangs up, which connects the other two.
     const TRANSFER: &[u8] =
         include_bytes!("../../../tests/fixtures/freeswitch/m_transfer/att_xfer.s2c.bin");
 
-    /// Does to the table what a switch's answers would, and notes what there was to tell it.
+    /// Updates the table as the switch's replies would, and collects the changes that were due.
     fn settle_all(table: &mut Table, told: &mut Vec<(String, Unsettled)>) {
         while let Some(leg) = table.take_unsettled() {
             let Some(unsettled) = table.unsettled(&leg) else { continue };
@@ -250,7 +253,7 @@ mod tests {
             {
                 own(table, "at-1");
             }
-            // The recorded switch was told nothing, and its events do not say what was written.
+            // These changes were never sent to the recorded switch, so its events do not show them.
             for (leg, unsettled) in &told {
                 if let Unsettled::Joins { call, .. } = unsettled {
                     table.joined(leg, call);

@@ -1,4 +1,4 @@
-//! What this node says about its switches, all in one place.
+//! The facts that this node publishes about its switches.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,18 +7,18 @@ use super::peers::Peers;
 use super::switch::Switch;
 use crate::cluster::{SwitchFact, SwitchLink, SwitchTrouble};
 
-/// What this node says about its switches.
+/// The facts that this node publishes about its switches.
 pub(crate) struct Links {
     facts: Mutex<BTreeMap<String, SwitchFact>>,
     peers: Arc<dyn Peers>,
 }
 
-/// What is remembered of a switch from one connection to the next.
+/// The state of a switch that is kept across connections.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Known {
     /// Its last `Core-UUID`.
     pub(super) core_uuid: Option<String>,
-    /// When it was last found to be another run than before, in Unix milliseconds.
+    /// The time at which its last restart was detected, in Unix milliseconds.
     pub(super) restarted_at_ms: Option<u64>,
     /// Why it cannot be reached, while it cannot.
     pub(super) trouble: Option<SwitchTrouble>,
@@ -55,7 +55,8 @@ impl Links {
     }
 }
 
-/// A run of a switch as facts name it: the first eight bytes of its `Core-UUID`, which is random.
+/// Identifies a run of a switch in published facts: the first eight bytes of its random
+/// `Core-UUID`.
 fn run_of(core_uuid: &str) -> u64 {
     let digits = core_uuid.chars().filter_map(|digit| digit.to_digit(16)).take(16);
     digits.fold(0, |run, digit| run << 4 | u64::from(digit))

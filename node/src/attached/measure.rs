@@ -1,4 +1,4 @@
-//! What is counted of what is remembered.
+//! Derives metrics from trace entries.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -13,13 +13,13 @@ use super::deaths::Deaths;
 use super::lock;
 use super::trace::{Fate, Part, What};
 
-/// How late the first command of a call's new owner may come to count as part of the takeover, in
-/// milliseconds: a takeover takes some seconds at worst, and a caller who waits for a person's
-/// command says nothing of it.
+/// How late a new owner's first command may come and still count towards the takeover time, in
+/// milliseconds. A takeover takes a few seconds at worst; a longer wait is a caller waiting for a
+/// person's command.
 pub const TAKEOVER_COUNTED_MS: u64 = 60_000;
 
-/// Calls of dead owners that have a new one, until the switch accepts something from it: since when
-/// the death is known.
+/// Calls that were reassigned from a dead owner, with the time at which the death became known. An
+/// entry lasts until the switch accepts a step or command from the new owner.
 pub(super) struct Takeovers {
     deaths: Arc<Deaths>,
     waiting: Mutex<BTreeMap<String, Instant>>,
@@ -37,7 +37,7 @@ impl Takeovers {
         }
     }
 
-    /// Nobody waits any more.
+    /// Drops all pending measurements.
     pub(super) fn forget_all(&self) {
         lock(&self.waiting).clear();
     }
@@ -45,18 +45,18 @@ impl Takeovers {
     /// The switch has accepted something for the call, or the call is over.
     fn end(&self, call: &str) -> Option<Duration> {
         let mut waiting = lock(&self.waiting);
-        // Nearly always there is none, and nothing to compare.
+        // The map is nearly always empty, so skip the lookup.
         if waiting.is_empty() {
             return None;
         }
         waiting.remove(call).map(|died| died.elapsed())
     }
 
-    /// Counts what has been remembered of a call.
+    /// Updates the metrics for a call's trace entry.
     pub(super) fn measure(&self, metrics: &SwitchControl, call: &str, what: &What) {
         match what {
             What::Step { fate: Fate::Sent, .. } | What::Command { part: Part::Carried, .. } => {
-                // Later it was somebody's late wish, and not the takeover.
+                // A longer time measures a late command, not the takeover.
                 let counted = |took: &Duration| *took <= Duration::from_millis(TAKEOVER_COUNTED_MS);
                 if let Some(took) = self.end(call).filter(counted) {
                     metrics.takeover_seconds.observe(took.as_secs_f64());

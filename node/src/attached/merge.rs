@@ -1,10 +1,9 @@
-//! Calls that come together: of two claimed calls that are bridged to each other, one node owns
-//! both.
+//! Merging calls: when two claimed calls are bridged to each other, one node owns both.
 //!
-//! The call that somebody commanded survives, or else the one that the switch calls the A leg. The
-//! attached node takes the other one for its owner, under a higher epoch, so that nothing counts
-//! any more that a former owner has sent. The other one's flow ends: it was for a caller who waits.
-//! Where a command does not connect them after all, it goes on.
+//! The call that received the command survives, or else the one that the switch calls the A leg.
+//! The attached node gives the other call to the survivor's owner under a higher epoch, which
+//! fences everything that its former owner has sent. The other call's flow ends, because it was
+//! meant for a waiting caller. If the command fails to connect the calls, that flow continues.
 
 use std::sync::Arc;
 
@@ -20,8 +19,8 @@ use super::table::Table;
 use super::trace::Why;
 use crate::switch::fence::Taken;
 
-/// A call that comes to another one, until the command or the bridge that connects them has ended.
-/// Meanwhile nobody else is given it, and no step of it begins.
+/// A call that is joining another, until the command or bridge that connects them has finished.
+/// Meanwhile it is not reassigned, and none of its steps starts.
 pub(super) struct Joining<'a> {
     switch: &'a Switch,
     call: String,
@@ -36,7 +35,8 @@ pub(super) struct Joining<'a> {
 enum Stage {
     /// The call follows its flow.
     Follows,
-    /// The switch is told that the flow is over, and has not answered. It may do so much later.
+    /// The request to end the flow has been sent but not answered. The switch may run it much
+    /// later.
     Ending,
     /// The flow is over.
     Ended,
@@ -47,7 +47,7 @@ impl<'a> Joining<'a> {
     /// claimed calls.
     ///
     /// # Errors
-    /// If the other call cannot be taken now. The command is not to be run then.
+    /// If the other call cannot be taken at the moment. The command must not run in that case.
     pub(super) async fn begin_command(
         switch: &'a Switch,
         channel: &str,
@@ -60,11 +60,11 @@ impl<'a> Joining<'a> {
         };
         let Some(mut joining) = Self::begin(switch, channel, other).await? else { return Ok(None) };
         if matches!(command, ChannelCommand::Intercept { .. }) {
-            // An application: whether it connects them, only the bridge itself will tell.
+            // This is an application: only the bridge event will show whether it connected them.
             switch.table().note_intercept(channel, other);
         } else {
-            // Before the command: whoever takes the call over from this node must not go on with
-            // the flow on a call that talks.
+            // End the flow before the command: a node that takes over must not continue it on a
+            // bridged call.
             joining.end_flow().await?;
         }
         Ok(Some(joining))
@@ -115,13 +115,13 @@ impl<'a> Joining<'a> {
         Ok(())
     }
 
-    /// Ends it: the command `has_run`, as far as is known, or it has not, and the other call goes
-    /// on.
+    /// Finishes the join. Unless the command `has_run`, as far as is known, the other call
+    /// continues its flow.
     pub(super) async fn end(mut self, has_run: bool) {
         if self.stage == Stage::Follows || has_run {
             return;
         }
-        // Where nobody waits for this any more, it is made good below.
+        // If this future is canceled, `Drop` restores the flow.
         self.stage = Stage::Ending;
         if let Ok(attachment) = self.switch.attachment() {
             // A call that is gone already needs no flow.
@@ -139,8 +139,8 @@ impl Drop for Joining<'_> {
             && let Ok(attachment) = self.switch.attachment()
             && let Ok(runtime) = Handle::try_current()
         {
-            // The switch carries out commands in their order. If it still ended the flow of a call
-            // that nobody joins, the next owner would let the caller wait in silence.
+            // The switch runs commands in order. If it ended the flow of a call that is not joined
+            // after all, the next owner would leave the caller waiting in silence.
             let (call, epoch) = (std::mem::take(&mut self.call), self.epoch);
             let flow = std::mem::take(&mut self.flow);
             runtime.spawn(async move {
@@ -152,13 +152,13 @@ impl Drop for Joining<'_> {
     }
 }
 
-/// Gives two calls one owner that the switch itself has bridged to each other.
+/// Gives one owner to two calls that the switch has bridged by itself.
 pub(super) async fn follow_bridge(switch: Arc<Switch>, survivor: String, other: String) {
     let joined = match Joining::begin(&switch, &survivor, &other).await {
         Ok(Some(mut joining)) => {
             let ended = joining.end_flow().await;
             if matches!(ended, Err(Refusal::TimedOut { .. })) {
-                // They talk, so it is over, even if the switch says so late.
+                // They are bridged, so the flow is over even if the switch confirms it late.
                 joining.stage = Stage::Ended;
             }
             ended
@@ -166,7 +166,7 @@ pub(super) async fn follow_bridge(switch: Arc<Switch>, survivor: String, other: 
         Ok(None) => Ok(()),
         Err(refusal) => Err(refusal),
     };
-    // The next look at all calls finds them again.
+    // The next scan of all calls finds them again.
     if let Err(refusal) = joined {
         tracing::debug!(
             call = survivor,
@@ -189,9 +189,8 @@ impl Table {
         is_one
     }
 
-    /// Looks through all calls for those that are bridged to each other and do not have one owner.
-    /// No event has told which was first; the older one survives, unless the other one was
-    /// commanded.
+    /// Scans for calls that are bridged to each other but do not share an owner. No event has said
+    /// which is the A leg, so the older one survives, unless the other received the command.
     pub(super) fn find_meetings(&mut self) {
         let mut pairs = Vec::new();
         for (uuid, channel) in &self.channels {
@@ -234,8 +233,8 @@ impl Table {
             && (first.owner != second.owner || has_flow)
     }
 
-    /// Reserves the other call, which is to get the owner of the one that survives: how, and the
-    /// flow that it follows. None if they are not two claimed calls.
+    /// Reserves the other call for the surviving call's owner. Returns the appointment and the
+    /// call's flow; none unless both are claimed calls.
     fn begin_joining(
         &mut self,
         survivor: &str,
@@ -257,7 +256,7 @@ impl Table {
         Ok(Some((Appointment { owner, epoch, written: false, renewed: false, parked_us }, flow)))
     }
 
-    /// Lets go of the other call again, which its owner is then told of.
+    /// Releases the other call, so that its owner is notified.
     fn end_joining(&mut self, other: &str, flow_ended: bool) {
         let Some(channel) = self.channels.get_mut(other) else { return };
         let Some(claim) = &mut channel.claim else { return };

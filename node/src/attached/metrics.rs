@@ -1,11 +1,11 @@
-//! What Prometheus learns of one switch.
+//! Prometheus metrics for one switch.
 
 use super::control_metrics::SwitchControl;
 use super::gate_metrics::GateCounters;
 use crate::metrics::{Counter, Gauge};
 use crate::switch::connection::Traffic;
 
-/// The figures of one switch.
+/// The metrics of one switch.
 #[derive(Clone, Debug)]
 pub(crate) struct SwitchMetrics {
     pub(crate) traffic: Traffic,

@@ -1,8 +1,8 @@
-//! What becomes of a command after the switch has accepted it.
+//! The outcome of a command after the switch has accepted it.
 //!
-//! FreeSWITCH accepts an application before it runs, and a transfer before it looks for the
-//! extension. So the attached node listens a moment longer, and whoever sent the command learns
-//! that the phone is busy or the file missing. What fails later stands in the trace.
+//! FreeSWITCH accepts an application before running it, and a transfer before looking up the
+//! extension. So the attached node keeps listening briefly, and the client learns that the phone is
+//! busy or the file is missing. Later failures appear in the trace.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -23,20 +23,19 @@ use crate::switch::dump::ChannelData;
 /// registered answer in much less. The owner of the call gives up after 3 s (`COMMAND_HOP_MS`).
 pub const BRIDGE_OBSERVED_MS: u64 = 2_000;
 
-/// How long any other command is observed, in milliseconds. FreeSWITCH needs under 10 ms to miss a
-/// file or an extension, and everybody who plays a file waits for this.
+/// How long any other command is observed, in milliseconds. FreeSWITCH reports a missing file or
+/// extension in under 10 ms, and every client that plays a file waits this long.
 pub const COMMAND_OBSERVED_MS: u64 = 200;
 
 /// How long a command may take to begin, in milliseconds. A parked channel begins it within 20 ms;
 /// otherwise it waits behind something that may last for minutes.
 pub const COMMAND_BEGINS_MS: u64 = 100;
 
-/// How long a node waits at a time for digits that somebody is pressing, in milliseconds: less than
-/// whoever asks waits for the node (`COMMAND_HOP_MS`).
+/// How long one request waits for digits, in milliseconds: less than the requesting node waits for
+/// this one (`COMMAND_HOP_MS`).
 pub const DIGITS_AWAITED_MS: u64 = 2_000;
 
-/// The commands whose outcome somebody waits for, by their IDs. There are no more than there are
-/// requests.
+/// The commands whose outcome is awaited, by ID. There is at most one per request.
 #[derive(Debug, Default)]
 pub(crate) struct Outcomes(Mutex<BTreeMap<u64, Observed>>);
 
@@ -49,13 +48,13 @@ struct Observed {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    /// It succeeds when somebody answers.
+    /// It succeeds when the called party answers.
     Bridge,
     /// It succeeds when it runs.
     Application,
     /// It succeeds when the channel runs anything in its new extension.
     Transfer,
-    /// It has ended when the channel itself says so, and then names the digits.
+    /// It ends when the channel reports the digits.
     Digits,
 }
 
@@ -95,7 +94,7 @@ impl Outcomes {
         Some(self.follow(id, channel, kind))
     }
 
-    /// The digits that a command has collected, after a moment if somebody is still pressing keys;
+    /// The digits that a command has collected. Waits briefly if the party is still pressing keys;
     /// none if that takes longer.
     ///
     /// # Errors
@@ -112,7 +111,7 @@ impl Outcomes {
             return Ok(collected);
         }
         let ends = command.stage.wait_for(|stage| matches!(stage, Stage::Ended(_)));
-        // It may also have ended unheard.
+        // It may have ended without this node seeing the event.
         let _ = timeout(Duration::from_millis(DIGITS_AWAITED_MS), ends).await;
         attachment.collected(channel, id).await
     }
@@ -124,8 +123,8 @@ impl Outcomes {
         Outcome { outcomes: self, id, kind, stage }
     }
 
-    /// Takes an event. What is to be noted in the trace of the channel: a command that failed after
-    /// its client had been told that it was accepted.
+    /// Handles an event. Returns a trace entry if a command has failed after its client got a
+    /// positive reply.
     pub(super) fn hear(&self, fence: Fence, event: Event<'_>) -> Option<What> {
         let name = event.name()?;
         let is_step = name.is("CUSTOM");
@@ -155,7 +154,7 @@ impl Outcomes {
         for observed in self.lock().values().filter(|observed| observed.channel == *channel) {
             let ended = match observed.kind {
                 Kind::Bridge if is_bridged => Ok(()),
-                // Nothing has been done with the call there.
+                // The new extension did nothing with the call.
                 Kind::Transfer if is_over => Err(refused(&text(event.get(names::HANGUP_CAUSE)))),
                 Kind::Transfer if name.is("CHANNEL_EXECUTE") && !is_preparation(event) => Ok(()),
                 _ => continue,
@@ -165,7 +164,7 @@ impl Outcomes {
         None
     }
 
-    /// Whether somebody waits for this command.
+    /// Returns whether a request is waiting for this command.
     fn advance(&self, id: u64, stage: Stage, is_verdict: bool) -> bool {
         let observed = self.lock();
         let Some(observed) = observed.get(&id) else { return false };
@@ -224,8 +223,8 @@ impl Drop for Outcome<'_> {
     }
 }
 
-/// The ID of the command that an execution in this channel belongs to. Where scripts carry
-/// commands, their own execution says nothing of the application in them.
+/// The ID of the command that an execution on this channel belongs to. If scripts carry the
+/// commands, the script's own execution says nothing about the application inside.
 fn command_of(fence: Fence, channel: &str, execution: &str) -> Option<u64> {
     let id = match fence {
         Fence::Strict => {
@@ -237,11 +236,11 @@ fn command_of(fence: Fence, channel: &str, execution: &str) -> Option<u64> {
     if id.len() == 16 { u64::from_str_radix(id, 16).ok() } else { None }
 }
 
-/// Why an application has failed that has just ended.
+/// Why an application that has just ended failed, if it did.
 fn failure_of(event: Event<'_>) -> Option<Refusal> {
     if event.get(names::APPLICATION).is_some_and(|name| name.is("bridge")) {
         let cause = event.variable("originate_disposition")?.text();
-        // The caller hung up first, or somebody else took the call.
+        // The caller hung up first, or another phone picked up the call.
         let no_failure = ["SUCCESS", "ORIGINATOR_CANCEL", "PICKED_OFF"].contains(&&*cause);
         return (!no_failure).then(|| refused(&cause));
     }
@@ -254,15 +253,15 @@ fn failure_of(event: Event<'_>) -> Option<Refusal> {
     has_failed.then(|| refused(&response))
 }
 
-/// Whether an application only notes something. Dialplans have extensions that do so for each call,
-/// and go on to look for the one that was called.
+/// Whether an application only does bookkeeping. Dialplans have extensions that do so for every
+/// call, and then continue to look for the dialled one.
 fn is_preparation(event: Event<'_>) -> bool {
     let application = event.get(names::APPLICATION);
     application
         .is_some_and(|name| ["set", "unset", "export", "hash"].iter().any(|one| name.is(one)))
 }
 
-/// What the channel itself says of a command.
+/// The channel's own report on a command.
 fn verdict(id: u64, channel: &str, event: Event<'_>) -> Option<Result<(), Refusal>> {
     let number = |name: &str| event.number(name).unwrap_or_default();
     let refusal = match &*event.get("Result")?.text() {

@@ -1,8 +1,8 @@
-//! What steps and commands have put into a channel's own queue.
+//! Tracks the steps and commands in a channel's own queue.
 //!
-//! The queue holds 256; the 257th closes the connection that carried it, and with it the whole
-//! switch would be without commands for a moment. A client that commands faster than a busy channel
-//! can follow is told so.
+//! The queue holds 256. The 257th closes the connection that carried it, which would briefly cut
+//! off all commands to the switch. A client that sends commands faster than a busy channel can run
+//! them gets a refusal instead.
 
 use std::time::Duration;
 
@@ -13,14 +13,14 @@ use super::channel::Channel;
 use super::table::Table;
 
 /// Steps and commands that may wait in one channel's own queue. FreeSWITCH holds 256 there and
-/// closes the connection that brings one more (`tests/fixtures/freeswitch/README.md`, "Takeover");
-/// what waits there when its node dies still runs, or is refused, before anything that the next
-/// node sends.
+/// closes the connection that sends one more (`tests/fixtures/freeswitch/README.md`, "Takeover").
+/// Entries that are queued when their node dies still run, or are refused, before anything that the
+/// next node sends.
 pub const COMMANDS_UNSTARTED_MAX: usize = 2;
 
-/// How long something may wait in the queue of a channel that does nothing, in milliseconds. A
-/// parked channel begins the next within 20 ms; what is older was thrown away by somebody else's
-/// `uuid_break all`.
+/// How long an entry may wait in the queue of an idle channel, in milliseconds. A parked channel
+/// starts the next one within 20 ms; an older entry was dropped by another client's `uuid_break
+/// all`.
 pub const UNSTARTED_FORGOTTEN_MS: u64 = 5_000;
 
 impl Table {
@@ -44,7 +44,7 @@ impl Table {
         Ok(())
     }
 
-    /// Notes that an execution has begun, or was not taken after all.
+    /// Notes that an execution has started, or was not queued after all.
     pub(super) fn dequeue(&mut self, channel: &str, event_uuid: &str) {
         if let Some(channel) = self.channels.get_mut(channel) {
             channel.has_begun(event_uuid);
@@ -53,18 +53,18 @@ impl Table {
 }
 
 impl Channel {
-    /// Notes that something from the channel's queue has begun.
+    /// Notes that an entry of the channel's queue has started.
     pub(super) fn has_begun(&mut self, event_uuid: &str) {
         self.unstarted.retain(|(uuid, _)| uuid != event_uuid);
     }
 
-    /// Whether something waits in the channel's queue.
+    /// Whether this execution waits in the channel's queue.
     pub(super) fn is_queued(&self, event_uuid: &str) -> bool {
         self.unstarted.iter().any(|(uuid, _)| uuid == event_uuid)
     }
 
-    /// Forgets what an idle channel would have begun long ago: its queue was emptied, as
-    /// `uuid_break all` does it.
+    /// Forgets entries that an idle channel would have started long ago: its queue was emptied, for
+    /// example by `uuid_break all`.
     pub(super) fn forget_unstarted(&mut self) {
         if self.info.parked && self.application_uuid.is_none() {
             let longest = Duration::from_millis(UNSTARTED_FORGOTTEN_MS);

@@ -68,8 +68,8 @@ impl OwnerReach {
     }
 }
 
-/// Asks the living owners of the switch's calls, and those that were out of reach, for as long as
-/// it is polled.
+/// Polls the live owners of the switch's calls, and those that were unreachable. Runs until it is
+/// dropped.
 pub(crate) async fn watch_owners(switch: Arc<Switch>) {
     let mut due = interval(Duration::from_millis(OWNERS_ASKED_MS));
     due.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -84,7 +84,7 @@ pub(crate) async fn watch_owners(switch: Arc<Switch>) {
         for node in others.filter(|node| is_alive(&members, *node)) {
             let switch = switch.clone();
             asking.spawn(async move {
-                // The answer is empty, and costs nothing.
+                // The answer is empty, and therefore cheap.
                 let request = Request::Trace { call: String::new() };
                 let deadline = Duration::from_millis(OWNER_ANSWER_MS);
                 switch.reach.note(node, &switch.peers.request(node, request, deadline).await);

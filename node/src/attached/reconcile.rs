@@ -1,4 +1,4 @@
-//! The channels of a switch, read from the switch itself: what no event has told.
+//! Reads the channels from the switch, to find changes that no event has reported.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,9 +17,9 @@ use crate::switch::takeover::SNAPSHOT_CONCURRENCY;
 /// Fills the table of a switch to which this node has just attached, if its scripts cannot report
 /// all channels.
 ///
-/// The subscription to events comes first, so that what happens meanwhile is heard. Then the epochs
-/// are raised, so that nothing counts any more that a node has sent which was attached before. Only
-/// then the channels are read: a step that got past the fence before is seen running
+/// The order matters. First subscribe to events, so that no change is missed. Then raise the
+/// epochs, which fences everything that an earlier attached node has sent. Only then read the
+/// channels: a step that has already passed the fence shows up as running
 /// (`tests/fixtures/freeswitch/README.md`, "Takeover").
 ///
 /// # Errors
@@ -55,7 +55,7 @@ pub(super) async fn rebuild(
 /// forgotten end.
 ///
 /// # Errors
-/// If the switch does not answer; the table is then as far as it came.
+/// If the switch does not answer; the table is then partly updated.
 pub(super) async fn reconcile(
     switch: &Arc<Switch>,
     attachment: &Arc<Attachment>,
@@ -89,7 +89,7 @@ async fn compare(
     while !reading.is_empty() {
         finish_one(&mut reading).await?;
     }
-    // The list lags up to 400 ms behind births and deaths; this does not.
+    // The list lags up to 400 ms behind new and ended channels; this check does not.
     for uuid in doubtful {
         if !attachment.exists(&uuid).await? {
             switch.vanished(&uuid);
@@ -107,7 +107,7 @@ async fn read(
 ) -> Result<(), Refusal> {
     match attachment.dump(&uuid).await {
         Ok(Some(dump)) => switch.refresh(&uuid, &dump, raised),
-        // It has ended since, or bears a name that cannot be sent.
+        // It has ended since, or its name cannot be sent in a command.
         Ok(None) | Err(Refusal::InvalidArgument { .. }) => {}
         Err(refusal) => return Err(refusal),
     }

@@ -1,4 +1,4 @@
-//! What the owner of a call asks for to run its flow: a step, or the state of the call.
+//! The requests with which a call's owner runs its flow: for a step, or for the call's state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -97,16 +97,16 @@ pub(crate) async fn snapshot(switch: &Switch, call: &str) -> Result<Option<CallS
         switch.vanished(call);
         return Ok(None);
     };
-    // No answer would mean that the call is over: what is not known to be controlled is asked for
-    // first.
+    // An empty answer would mean that the call has ended, so ask the switch first about a call that
+    // is not known to be controlled.
     if switch.table().snapshot(call).is_none() {
         switch.learn(call).await?;
     } else if switch.table().is_outdated_by(call, &progress) {
         switch.read_again(call).await;
     } else {
         if progress.running.is_none() && switch.table().runs_step(call) {
-            // It has ended, and no event has said how. If the call was transferred meanwhile, the
-            // channel names no flow any more that could go on.
+            // The step has ended, and no event has said how. If the call was transferred meanwhile,
+            // the channel names no flow that could continue.
             let flow = attachment.flow(call).await?;
             switch.table().note_flow(call, parked_us, flow);
         }

@@ -1,9 +1,9 @@
 //! Decides how each step reaches its channel, and finds those that never arrive.
 //!
 //! A script that runs on the channel may have the step already, or wait for it (`switch/run.rs`).
-//! It may also leave at any moment, and the switch then drops the step without a word. So the node
-//! keeps each step that it leaves to a running script, and sends it again if the script ends before
-//! the step is done. The step's number keeps it from running twice.
+//! It may also exit at any moment, and the switch then silently drops the step. So the node keeps
+//! each step that it leaves to a running script, and sends it again if the script ends before the
+//! step is done. The step's number keeps it from running twice.
 
 use fipple_protocol::NodeId;
 use fipple_protocol::call::Flow;
@@ -12,7 +12,7 @@ use super::channel::Claim;
 use super::table::Table;
 use crate::switch::run::Steps;
 
-/// What the attached node remembers of the steps that it has passed on for one call.
+/// The attached node's record of the steps that it has forwarded for one call.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Runs {
     /// The latest run of the script, until it ends.
@@ -29,9 +29,9 @@ pub(super) struct Run {
     pub(super) epoch: u64,
     first: u32,
     last: u32,
-    /// What it expects of further steps; none if it takes no more.
+    /// The secret that it expects with further steps; none if it takes no more.
     pub(super) secret: Option<u64>,
-    /// It has been told to leave.
+    /// It has been asked to exit.
     is_cut: bool,
 }
 
@@ -125,7 +125,7 @@ impl Table {
         None
     }
 
-    /// The run for which something in the channel's queue waits, and which has to be told to leave.
+    /// The run that blocks a command in the channel's queue, and must be asked to exit.
     pub(super) fn take_blocking_run(&mut self, call: &str) -> Option<Run> {
         let channel = self.channels.get_mut(call)?;
         let run = channel.claim.as_mut()?.runs.present.as_mut()?;

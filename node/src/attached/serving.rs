@@ -1,4 +1,4 @@
-//! What a node does with a switch as long as it is attached to it.
+//! A node's work on a switch while it is attached to it.
 
 use std::future::{Future, pending};
 use std::pin::Pin;
@@ -30,23 +30,22 @@ use crate::switch::held_gate::HeldGate;
 use crate::switch::loss::Loss;
 use crate::switch::service::{SwitchApi, deliver};
 
-/// How often the event connection is proved alive, in milliseconds, by subscribing once more to an
-/// event that it is subscribed to: that is answered like any command, and unlike an `api` delays no
-/// event.
+/// How often the event connection is checked, in milliseconds. The check repeats an existing
+/// subscription: the switch answers that like any command, but unlike `api` it delays no events.
 pub const EVENTS_CHECK_MS: u64 = 10_000;
 
-/// How often the table of channels is compared with the switch, in milliseconds. It finds what no
-/// event told; a `show channels` of 4,000 channels is 3 MB, so once in half a minute costs 0.1
-/// MB/s.
+/// How often the table of channels is compared with the switch, in milliseconds, to find changes
+/// that no event reported. `show channels` is 3 MB for 4,000 channels, so twice a minute costs
+/// 0.1 MB/s.
 pub const RECONCILE_INTERVAL_MS: u64 = 30_000;
 
-/// How often a switch without fipple's scripts is asked whether it has them by now, in
-/// milliseconds: each time it writes an error into its log if it has not.
+/// How often a switch without fipple's scripts is checked for them again, in milliseconds. Each
+/// failed check writes an error to the switch's log.
 pub const SCRIPTS_INTERVAL_MS: u64 = 300_000;
 
-/// How long `show channels` may lag behind, in milliseconds: 90 to 400 were seen
+/// How long `show channels` may lag, in milliseconds: 90 to 400 were measured
 /// (`tests/fixtures/freeswitch/README.md`, "Commands that bite"). After this time the table is
-/// compared once more with what began just before this node attached.
+/// compared again, to find calls that began just before this node attached.
 pub const SHOW_CHANNELS_LAG_MS: u64 = 1_000;
 
 /// The events that change what is known of a channel. FreeSWITCH copies and writes up to 300
@@ -98,7 +97,7 @@ impl Serving {
         Self { work: Box::pin(serve(parts, Arc::clone(&leases))), leases }
     }
 
-    /// Works until something breaks, and says what.
+    /// Runs until something breaks, and returns the cause.
     pub(super) async fn broken(&mut self) -> Loss {
         self.work.as_mut().await
     }
@@ -204,7 +203,8 @@ async fn keep(
         biased;
         loss = events.lost() => loss,
         refusal = prove_alive(events) => refusal.into(),
-        // Before owners are appointed: whoever has just come has a lease by then.
+        // Before the appointments, so that a node that has just joined has a lease when it gets
+        // calls.
         () = leases.keep() => ended("the task that renews leases"),
         () = reconcile_forever(switch, attachment) => ended("the task that compares the channels"),
         () = Box::pin(keep_calls_owned(switch.clone(), parts.started)) => {
@@ -222,7 +222,7 @@ async fn keep(
 }
 
 /// Waits until the switch has the scripts that it lacked when this node attached, and no call that
-/// a new beginning would disturb.
+/// reattaching would disturb.
 async fn scripts_are_installed(switch: &Switch, attachment: &Attachment) {
     if attachment.fence() == Fence::Strict || switch.config.fence.is_some() {
         return pending().await;
@@ -240,8 +240,7 @@ async fn scripts_are_installed(switch: &Switch, attachment: &Attachment) {
     }
 }
 
-/// Asks the event connection for a sign of life, by something that it answers without running an
-/// API command.
+/// Probes the event connection with a request that needs no API command.
 async fn prove_alive(events: &Connection) -> Refusal {
     loop {
         sleep(Duration::from_millis(EVENTS_CHECK_MS)).await;
@@ -253,7 +252,7 @@ async fn prove_alive(events: &Connection) -> Refusal {
     }
 }
 
-/// Compares the table with the switch for as long as it is polled. If a comparison fails, the
+/// Compares the table with the switch periodically, until it is dropped. If a comparison fails, the
 /// next one makes up for it.
 async fn reconcile_forever(switch: &Arc<Switch>, attachment: &Arc<Attachment>) {
     // Calls that began just before the subscription were not in the first list. The busier the

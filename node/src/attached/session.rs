@@ -1,5 +1,5 @@
-//! One connection to a switch, for as long as it lasts: it carries bytes and time to the gate's
-//! machine ([`fipple_protocol::gate`]), and does what that asks for.
+//! One connection to a switch. It feeds input and time to the gate's state machine
+//! ([`fipple_protocol::gate`]), and carries out its effects.
 
 use std::future::{Future, pending, poll_fn, ready};
 use std::pin::{Pin, pin};
@@ -26,16 +26,16 @@ use crate::switch::held_gate::HeldGate;
 use crate::switch::identifiers::random_id;
 use crate::switch::loss::Loss;
 
-/// What was heard over a switch and waits for the gate's task, which takes microseconds for each:
-/// some rounds of questions of every node that reaches the switch. What comes beyond is lost, as
-/// hints may be.
+/// Messages received via a switch that may wait for the gate's task, which needs microseconds for
+/// each: several rounds of questions from every node that reaches the switch. Further ones are
+/// dropped; they are only hints.
 pub const GATE_HEARD_MAX: usize = 256;
 
 /// Why a session ended.
 pub(super) enum End {
     /// The node stops.
     Stopped,
-    /// Something is wrong with the switch, or with what leads to it.
+    /// The switch, or the path to it, has failed.
     Lost(Loss),
 }
 
@@ -44,8 +44,7 @@ pub(super) enum End {
 pub(super) struct GateListener(mpsc::Sender<GateMessage>);
 
 impl GateListener {
-    /// Whether the event was for the gate. In a flood of them some are lost: they are hints and no
-    /// more.
+    /// Whether the event was for the gate. In a flood some are dropped; they are only hints.
     pub(super) fn hear(&self, event: Event<'_>) -> bool {
         let message = GateMessage::read(event);
         if let Some(message) = message {
@@ -66,14 +65,14 @@ pub(super) struct Session<'a> {
     /// The gate's command that the switch has not answered yet.
     under_way: Option<Pin<Box<dyn Future<Output = Input> + Send>>>,
     releasing: bool,
-    /// The switch has refused what this node did as the attached one.
+    /// Signals that the switch has refused this node as the holder of the gate.
     refused: Arc<Notify>,
     serving: Option<Serving>,
-    /// What went wrong first.
+    /// The first failure.
     loss: Option<Loss>,
 }
 
-/// A connection, and what was learnt over it before there is a gate.
+/// A connection, and what was learned over it before the gate's machine exists.
 pub(super) struct Opened {
     connection: Arc<Connection>,
     pub(super) core_uuid: String,
@@ -81,7 +80,7 @@ pub(super) struct Opened {
     heard: mpsc::Receiver<GateMessage>,
 }
 
-/// Connects, listens for what nodes say over the switch, and asks which run of it this is.
+/// Connects, subscribes to messages that nodes send via the switch, and reads its `Core-UUID`.
 pub(super) async fn open(supervisor: &Supervisor) -> Result<Opened, Loss> {
     let switch = &supervisor.switch;
     let (sender, heard) = mpsc::channel(GATE_HEARD_MAX);
@@ -217,7 +216,7 @@ impl<'a> Session<'a> {
                 if matches!(message, GateMessage::Answer { .. }) {
                     self.supervisor.switch.metrics.gate.answered.inc();
                 }
-                // Nobody waits for the reply; its place among the replies is kept.
+                // The reply is ignored, but keeps its place in the queue of replies.
                 let _ = self.say(&message);
             }
             Effect::Believe(holder) => {
@@ -235,7 +234,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Ends everything that is done as the attached node, at once.
+    /// Immediately stops all work as the attached node.
     async fn detach(&mut self, why: Why, view: &SwitchMembers<'_>) {
         if matches!(why, Why::Lost(_))
             && self.supervisor.switch.host.bugs().has(Planted::AppointsAfterLoss)
@@ -249,7 +248,7 @@ impl<'a> Session<'a> {
         } else if !view.has_successor()
             && let Some(leases) = leases.as_ref().and_then(|leases| leases.get())
         {
-            // The gate is still this node's, and nobody else is there to do it.
+            // This node still holds the gate, and no other node is left to do this.
             leases.leave().await;
         }
         self.connection.permit_until(None);
@@ -383,7 +382,7 @@ impl Supervisor {
         }
     }
 
-    /// The gate's time, which begins with the node.
+    /// The gate's time, counted from the node's start.
     fn now_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }

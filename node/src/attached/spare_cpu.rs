@@ -30,7 +30,7 @@ impl SpareCpu {
         }
     }
 
-    /// What shows that the switch is short of time; none if it is not.
+    /// The evidence that the switch is short of CPU time; none if it is not.
     pub(crate) fn shortage(&self, pace: &Pace) -> Option<String> {
         let slow =
             pace.lasting_delay().map(|took| format!("replies take up to {} s", took.as_secs()));

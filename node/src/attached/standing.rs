@@ -1,4 +1,4 @@
-//! What the members say about a switch: who may hold its gate, and who is to take it.
+//! The membership as seen for one switch: which nodes may hold its gate, and which should take it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,9 +11,8 @@ use tokio::time::Instant;
 use super::switch::Switch;
 use crate::cluster::{Member, MemberState, Members, SwitchFact, SwitchLink};
 
-/// How long a node that nobody has heard of yet counts as alive, in milliseconds from this node's
-/// start: a gate or a call that names it may be its own. A node has met everybody within some
-/// seconds.
+/// How long an unknown node counts as alive, in milliseconds from this node's start: it may really
+/// hold a gate or own a call that names it. A node meets all members within a few seconds.
 pub const UNKNOWN_NODE_GRACE_MS: u64 = 5_000;
 
 /// The members at one moment, as far as they concern one switch.

@@ -1,4 +1,4 @@
-//! What the attached node notes about the steps of a call.
+//! The attached node's bookkeeping for the steps of a call.
 
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{Flow, Place, step_uuid};
@@ -37,8 +37,8 @@ impl Table {
             if claim.origin.is_none() {
                 return Err(Refusal::InvalidArgument { detail });
             }
-            // The owner of an account's call would send a hangup instead. It has not heard that the
-            // flow is over, and is told again.
+            // The owner of an account's call would send a hangup instead. It has missed the end of
+            // the flow, so notify it again.
             claim.control = claim.control.unaccepted();
             self.unowned.insert(call.to_owned());
             return Err(Refusal::Overloaded { detail });
@@ -46,8 +46,7 @@ impl Table {
         let done = channel.info.done;
         if self.fence.checks_steps() {
             channel.forget_unstarted();
-            // The channel itself refuses what it has had; what waits in its queue need not wait
-            // there twice.
+            // The channel refuses duplicates itself, and a queued step need not be queued twice.
             if step <= done || channel.is_queued(&step_uuid(call, step, epoch)) {
                 return Ok(false);
             }
@@ -64,8 +63,8 @@ impl Table {
             let detail = format!("step {step} cannot start: step {running} is still running");
             return Err(Refusal::InvalidArgument { detail });
         }
-        // The owner knows of all steps before this one that they are done. Where this node has
-        // attached between a step's end and its mark in the channel, it has heard of neither.
+        // The owner knows that all earlier steps are done. If this node attached between a step's
+        // end and its marker in the channel, it has seen neither.
         channel.info.done = step - 1;
         claim.running = Some((step, epoch));
         Ok(true)
@@ -106,7 +105,7 @@ impl Table {
         }
     }
 
-    /// Whether a step of the call runs, as far as this node has heard.
+    /// Whether a step of the call is running, as far as this node knows.
     pub(super) fn runs_step(&self, call: &str) -> bool {
         let claim = self.channels.get(call).and_then(|channel| channel.claim.as_ref());
         claim.is_some_and(|claim| claim.running.is_some())
@@ -118,7 +117,7 @@ impl Table {
         claim.is_some_and(|claim| claim.origin.is_some())
     }
 
-    /// Notes where the channel itself says that the call is in its callflow.
+    /// Records the callflow position that was read from the channel.
     pub(super) fn note_place(&mut self, call: &str, place: Place) {
         if let Some(claim) = self.channels.get_mut(call).and_then(|channel| channel.claim.as_mut())
             && claim.place.as_ref().is_none_or(|known| known.step < place.step)
@@ -144,13 +143,13 @@ impl Table {
         known.is_some_and(|channel| progress.epoch.is_some_and(|epoch| epoch > channel.info.epoch))
     }
 
-    /// Notes that a command is about to send the call elsewhere: meanwhile no step begins. The
-    /// call's epoch and the flow that it ends, empty if the call names none; none if the channel's
-    /// call is not under control.
+    /// Notes that a command is about to move the call; no step starts meanwhile. Returns the call's
+    /// epoch and the flow that the move ends, which is empty if the call names none. None if the
+    /// call is not controlled.
     ///
     /// # Errors
-    /// If another command is doing so: where one of two fails, it would give back the flow that the
-    /// other has ended.
+    /// If another command is moving it: if one of the two failed, it would restore the flow that
+    /// the other has ended.
     pub(super) fn begin_move(&mut self, call: &str) -> Result<Option<(u64, String)>, Refusal> {
         let Some(channel) = self.channels.get_mut(call) else { return Ok(None) };
         let Some(claim) = &mut channel.claim else { return Ok(None) };
@@ -162,8 +161,9 @@ impl Table {
         Ok(Some((channel.info.epoch, channel.info.flow.clone().unwrap_or_default())))
     }
 
-    /// Notes whether the command did so: the flow is over then. Where the channel has parked anew
-    /// since, what it asked for there counts: that event may come before the command's answer.
+    /// Notes whether the command moved the call, which ends the flow. If the channel has parked
+    /// again since, the flow that it asked for there applies: that event may arrive before the
+    /// command's reply.
     pub(super) fn end_move(&mut self, call: &str, done: bool) {
         let Some(channel) = self.channels.get_mut(call) else { return };
         let Some(claim) = &mut channel.claim else { return };

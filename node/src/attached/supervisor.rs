@@ -1,5 +1,5 @@
-//! Keeps one switch: connects, serves it while this node holds its gate, and reconnects when
-//! something breaks.
+//! Supervises one switch: connects, serves it while this node holds its gate, and reconnects after
+//! a failure.
 
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -25,13 +25,13 @@ pub(crate) use fipple_protocol::gate::Intent;
 /// takes less.
 pub const SWITCH_RECONNECT_FIRST_MS: u64 = 250;
 
-/// The longest pause before a switch is tried again that answers and cannot be used, in
-/// milliseconds, doubled up to here. Each attempt may reach the gate, and all nodes are told.
+/// The longest pause before retrying a switch that answers but is unusable, in milliseconds. The
+/// pause doubles up to this. Each attempt may reach the gate, and is published to all nodes.
 pub const SWITCH_RECONNECT_LONGEST_MS: u64 = 10_000;
 
-/// The longest pause before a switch is tried again that does not answer, or that is restarting,
-/// in milliseconds. When it is back, it has callers at once, and sends them to the fallback after
-/// 10 s. Such an attempt costs a packet or two.
+/// The longest pause before retrying a switch that is silent or restarting, in milliseconds. Once
+/// it is back it gets calls at once, and sends them to the fallback after 10 s. Such an attempt
+/// costs a packet or two.
 pub const SWITCH_RETURN_MS: u64 = 1_000;
 
 /// How long a switch may take to restart, in milliseconds. Meanwhile, it may answer before it is
@@ -41,7 +41,7 @@ pub const SWITCH_RESTART_MS: u64 = 60_000;
 /// How often the log repeats why a switch cannot be used, in milliseconds.
 const SAID_AGAIN_MS: u64 = 60_000;
 
-/// Keeps one switch until it is told to stop.
+/// Supervises one switch until the node stops.
 pub(crate) struct Supervisor {
     pub(super) switch: Arc<Switch>,
     pub(super) links: Arc<Links>,
@@ -49,11 +49,11 @@ pub(crate) struct Supervisor {
     /// When the node was started.
     pub(super) started: Instant,
     pub(super) known: Known,
-    /// The switch has taken the node's password since it was last tried.
+    /// The switch has accepted the node's password since the last attempt began.
     is_reached: bool,
     /// When the switch was last in use.
     in_use: Option<Instant>,
-    /// What the log said last, and when.
+    /// The last failure that was logged, and when.
     said: Option<(Loss, Instant)>,
 }
 
@@ -75,7 +75,7 @@ impl Supervisor {
             let begun = Instant::now();
             self.is_reached = false;
             self.links.set(&self.switch, SwitchLink::Unreachable, &self.known);
-            // A node that lives keeps its gate: without a session nobody would ever serve the
+            // A live node keeps its gate, so without a new session no node would ever serve the
             // switch again.
             let loss = match isolate(self.session()).await {
                 Some(End::Stopped) => return,
@@ -84,7 +84,7 @@ impl Supervisor {
             };
             self.switch.detach();
             self.lost(&loss);
-            // A session that lasted shows that the switch is well.
+            // A long session shows that the switch is healthy.
             if begun.elapsed() > Duration::from_millis(SWITCH_RECONNECT_LONGEST_MS) {
                 pause_ms = SWITCH_RECONNECT_FIRST_MS;
                 self.in_use = Some(Instant::now());
@@ -132,7 +132,7 @@ impl Supervisor {
         if restarts || is_absent { SWITCH_RETURN_MS } else { SWITCH_RECONNECT_LONGEST_MS }
     }
 
-    /// Notes that the switch answers, and whether it is another run of it than before.
+    /// Notes that the switch answers, and whether it has restarted.
     fn reached(&mut self, opened: &Opened) {
         (self.is_reached, self.said) = (true, None);
         self.known.trouble = None;
@@ -169,7 +169,7 @@ impl Supervisor {
     }
 }
 
-/// What came of some work; none if it panicked.
+/// The result of the work; none if it panicked.
 async fn isolate<T>(work: impl Future<Output = T>) -> Option<T> {
     let mut work = pin!(work);
     poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(context))) {
@@ -179,7 +179,7 @@ async fn isolate<T>(work: impl Future<Output = T>) -> Option<T> {
     .await
 }
 
-/// Waits until the node wants `wanted`, or is being dropped.
+/// Waits until the node's intent is `wanted`, or the node is being dropped.
 async fn intent_is(intent: &mut watch::Receiver<Intent>, wanted: Intent) {
     let _ = intent.wait_for(|intent| *intent == wanted).await;
 }

@@ -30,9 +30,9 @@ use crate::switch::service::Services;
 use crate::switch::{Fence, SwitchConfig};
 use fipple_protocol::limits::GATE_CHECK_MS;
 
-/// How long a call is left alone after somebody else has raised its epoch, in milliseconds: until
-/// then this node has read the gate twice, and knows whether the calls are still its to appoint.
-/// The scripts need no pause, because they check the gate with every new owner.
+/// How long a call is left alone after another party has raised its epoch, in milliseconds. By then
+/// this node has read the gate twice, and knows whether it may still appoint owners. The scripts
+/// need no pause, because they check the gate for every new owner.
 pub const EPOCH_RAISED_PAUSE_MS: u64 = 2 * GATE_CHECK_MS;
 
 /// One configured switch. While this node is attached, it has a table of channels and a connection.
@@ -46,13 +46,13 @@ pub(crate) struct Switch {
     keys: Mutex<Keys>,
     table: Mutex<Table>,
     attachment: Mutex<Option<Arc<Attachment>>>,
-    /// What became of commands, whichever attachment carried them.
+    /// The results of commands, across all attachments.
     pub(crate) answers: Arc<Mutex<Answers>>,
-    /// What becomes of the commands that are being carried.
+    /// The outcomes of commands in progress.
     pub(crate) outcomes: Outcomes,
     /// Wakes the task in `appoint`.
     pub(crate) work: Notify,
-    /// What other modules do with the switch.
+    /// The services that other modules run on the switch.
     pub(crate) services: Services,
     pub(crate) spare_cpu: SpareCpu,
     /// Which owners of its calls this node reaches.
@@ -98,7 +98,7 @@ impl Switch {
         self.trace.note_on(&self.config.name, call, what);
     }
 
-    /// Remembers who is to own a call, and counts it if it was taken from somebody else.
+    /// Traces the new owner of a call, and counts a takeover if the call had another owner.
     pub(super) fn note_owner(
         &self,
         call: &str,
@@ -121,7 +121,7 @@ impl Switch {
         self.trace.note_switch(&self.config.name, text);
     }
 
-    /// The commands that came under a key, whichever attachment carried them.
+    /// The commands that had an idempotency key, across all attachments.
     pub(super) fn keys(&self) -> MutexGuard<'_, Keys> {
         self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -131,7 +131,7 @@ impl Switch {
         self.table().get(call).map(|known| known.info.epoch)
     }
 
-    /// The call that a channel belongs to; the channel itself where it is not known.
+    /// The call that a channel belongs to; the channel itself if it is unknown.
     pub(super) fn call_of(&self, channel: &str) -> String {
         let table = self.table();
         table.get(channel).map_or(channel, |known| table.call_of(known)).to_owned()
@@ -141,7 +141,7 @@ impl Switch {
         self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What sends commands to the switch.
+    /// The attachment that sends commands to the switch.
     ///
     /// # Errors
     /// If this node is not attached to it.
@@ -173,7 +173,7 @@ impl Switch {
         self.work.notify_one();
     }
 
-    /// Forgets the channels: from now on another node knows more about them.
+    /// Forgets the channels, which another node will track.
     pub(crate) fn detach(&self) {
         let before = { self.attachment.lock().unwrap_or_else(PoisonError::into_inner).take() };
         if before.is_some() {
@@ -186,7 +186,7 @@ impl Switch {
         self.metrics.channels.set(0);
     }
 
-    /// Takes an event of the switch, in the task that reads the socket.
+    /// Handles an event from the switch, in the task that reads the socket.
     pub(crate) fn event(&self, event: Event<'_>) {
         let (change, channels, fence) = {
             let mut table = self.table();
@@ -210,14 +210,14 @@ impl Switch {
         Ok(())
     }
 
-    /// Takes what `uuid_dump` says of a channel, whose epoch was `raised` before if it was this
-    /// node's to raise.
+    /// Applies a channel's `uuid_dump`. `raised` says whether this node raised its epoch
+    /// beforehand.
     pub(crate) fn refresh(&self, uuid: &str, dump: &ChannelDump, raised: bool) {
         let change = self.table().refresh(uuid, dump, raised);
         self.follow(change);
     }
 
-    /// Asks the switch for a call whose epoch somebody else has raised: who controls it now?
+    /// Rereads a call whose epoch another party has raised, to learn who controls it.
     pub(crate) async fn read_again(&self, call: &str) {
         let Ok(attachment) = self.attachment() else { return };
         match attachment.dump(call).await {
@@ -248,7 +248,7 @@ impl Switch {
         }
     }
 
-    /// Asks the call's own channel how far it has come, and in which flow.
+    /// Reads the call's progress and flow from its channel.
     pub(crate) async fn read_progress(&self, call: &str) {
         let Ok(attachment) = self.attachment() else { return };
         let parked_us = self.table().parked_us(call);
@@ -259,7 +259,7 @@ impl Switch {
         match progress {
             Ok(Some(progress)) => self.table().note_progress(call, parked_us, &progress),
             Ok(None) => self.vanished(call),
-            // The owner asks as well, before long.
+            // The owner will soon ask too.
             Err(refusal) => tracing::debug!(
                 call,
                 "cannot read from the switch how far the call's flow is: {refusal}"

@@ -1,4 +1,4 @@
-//! The channels of one attached switch, as its events tell them.
+//! The channels of one attached switch, as reported by its events.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -20,8 +20,8 @@ use crate::switch::dump::{
 /// large machines carry 10,000; a table of this size takes about 100 MB.
 pub const TABLE_MAX_CHANNELS: usize = 65_536;
 
-/// Channels that are remembered after their end, so that an answer which is older than the end does
-/// not bring one back: at 300 calls/s of two legs 3 s, where answers take milliseconds.
+/// Ended channels that are remembered, so that a stale reply cannot bring one back. At 300 two-leg
+/// calls a second this covers 3 s, and replies take milliseconds.
 pub const TABLE_ENDED_CHANNELS: usize = 2_048;
 
 /// Every channel of one switch.
@@ -55,7 +55,7 @@ struct Ended {
     oldest_first: VecDeque<String>,
 }
 
-/// What follows from an event.
+/// The effects of an event.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Change {
     /// An event for the call's owner.
@@ -91,7 +91,7 @@ impl Table {
         self.fence
     }
 
-    /// Notes which fence the switch has, before anything is heard of its channels.
+    /// Sets the switch's fence, before any channel event arrives.
     pub(crate) fn fenced_by(&mut self, fence: Fence) {
         self.fence = fence;
     }
@@ -121,8 +121,8 @@ impl Table {
         self.channels.get(uuid).map(|channel| self.describe(channel))
     }
 
-    /// The channel of the call that was started under a key, which stands for this uuid: the one
-    /// that was answered, or else one that rings.
+    /// The channel of the call that was started with the key that maps to this uuid: the answered
+    /// one, or else one that is ringing.
     pub(crate) fn started_as(&self, request: &str) -> Option<&Channel> {
         let named = |channel: &&Channel| channel.request.as_deref() == Some(request);
         let living = self.all().filter(named).filter(|channel| !channel.hung_up);
@@ -140,7 +140,7 @@ impl Table {
         self.channels.range::<String, _>(rest).map(|(_, channel)| self.describe(channel))
     }
 
-    /// What a new owner of the call needs.
+    /// The state that a new owner of the call needs.
     pub(crate) fn snapshot(&self, call: &str) -> Option<CallSnapshot> {
         let claim = self.channels.get(call)?.claim.as_ref()?;
         Some(CallSnapshot {
@@ -159,9 +159,9 @@ impl Table {
         claimed.or_else(|| self.channels.get(self.call_of(channel))?.claim.as_ref())?.owner
     }
 
-    /// Takes an event. One that changes nothing costs no memory.
+    /// Applies an event. One that changes nothing allocates nothing.
     pub(crate) fn apply(&mut self, event: Event<'_>) -> Change {
-        // A client's event can bear any name and any channel.
+        // An event that a client has sent can carry any name and any channel.
         let (Some(name), Some(uuid)) = (event.name(), event.get(names::UNIQUE_ID)) else {
             return Change::default();
         };
@@ -192,7 +192,7 @@ impl Table {
         }
     }
 
-    /// Takes any event but the end of a channel.
+    /// Handles any event except the end of a channel.
     fn on_change(&mut self, name: &[u8], uuid: &str, event: Event<'_>) -> Change {
         let change = self.on_news(name, uuid, event);
         // With the scripts, the channel itself says so.
@@ -226,7 +226,7 @@ impl Table {
         }
         let Some(channel) = self.channels.get_mut(uuid) else { return Change::default() };
         channel.hear(&event);
-        // Other events show a number of its own while a bridge ends.
+        // Other events show a different number while a bridge ends.
         if name == b"CHANNEL_EXECUTE" || name == b"CHANNEL_PARK" {
             channel.follow_number(&event);
             channel.follow_caller(&event);
@@ -265,7 +265,7 @@ impl Table {
                 channel.info.parked = false;
                 return Change::default();
             }
-            // A variable that is set is no work that somebody waits for, unless it is a step of the
+            // Setting a variable is not work that anything waits for, unless it is a step of the
             // flow.
             b"CHANNEL_EXECUTE" | b"CHANNEL_EXECUTE_COMPLETE"
                 if event
@@ -307,15 +307,15 @@ impl Table {
         }
         uuid.clone_into(&mut channel.info.uuid);
         if let Some(claim) = &mut channel.claim {
-            // The owner knows the call by its old name, and an appointment may be on its way under
-            // that.
+            // The owner knows the call by its old name, and an appointment under that name may be
+            // in flight.
             claim.control = Control::Unowned;
             self.unowned.insert(uuid.to_owned());
         }
         self.channels.insert(uuid.to_owned(), channel);
     }
 
-    /// The event comes once for both legs, on the A leg.
+    /// The event arrives once for both legs, on the A leg.
     fn on_bridge(&mut self, uuid: &str, event: Event<'_>) -> Change {
         let other = text(event.get("Bridge-B-Unique-ID").or(event.get(names::OTHER_LEG_UNIQUE_ID)));
         for (one, another) in [(uuid, other.as_str()), (other.as_str(), uuid)] {
@@ -324,8 +324,8 @@ impl Table {
                 channel.info.parked = false;
             }
         }
-        // The switch names both legs by the first, and the other one may have nothing to say of it
-        // for long.
+        // The switch treats the A leg as the call of both, and the other leg may send no event for
+        // a long time.
         if let Some(channel) = self.channels.get_mut(&other) {
             uuid.clone_into(&mut channel.info.call);
         }
@@ -352,7 +352,7 @@ impl Table {
     fn on_unbridge(&mut self, uuid: &str, event: Event<'_>) -> Change {
         let other = text(event.get("Bridge-B-Unique-ID").or(event.get(names::OTHER_LEG_UNIQUE_ID)));
         for (one, another) in [(uuid, other.as_str()), (other.as_str(), uuid)] {
-            // A leg that is bridged anew hears the end of its old bridge afterwards.
+            // A leg that is bridged again gets the event for the end of its old bridge afterwards.
             if let Some(channel) = self.channels.get_mut(one)
                 && channel.info.bridged_to.as_deref() == Some(another)
             {
@@ -375,8 +375,8 @@ impl Table {
         Change { for_owner, ..Change::default() }
     }
 
-    /// Takes what `uuid_dump` says of a channel, unless an event has said something later. Its
-    /// epoch was `raised` before, or has to be.
+    /// Applies a channel's `uuid_dump`, unless a later event has been applied. Its epoch was
+    /// `raised` beforehand, or still has to be.
     pub(crate) fn refresh(&mut self, uuid: &str, dump: &ChannelDump, raised: bool) -> Change {
         let mut fresh = Channel::from_dump(&self.switch, uuid, dump);
         fresh.read_claim(dump);
@@ -386,7 +386,7 @@ impl Table {
         let unowned = fresh.claim.is_some();
         let mut lost = false;
         if let Some(known) = self.channels.get_mut(uuid) {
-            // What the channel wrote itself is right whenever it was read: it only rises, until the
+            // The channel's own counter is valid whenever it was read: it only rises, until the
             // call parks in another flow.
             if known.claim.as_ref().is_none_or(|claim| claim.since_us <= fresh.heard_at_us) {
                 known.info.done = known.info.done.max(fresh.info.done);
@@ -412,7 +412,7 @@ impl Table {
         Change { needs_work: unowned, lost, ..Change::default() }
     }
 
-    /// Takes what `uuid_dump` says of a call whose epoch somebody else has raised.
+    /// Applies the `uuid_dump` of a call whose epoch another party has raised.
     pub(crate) fn read_again(
         &mut self,
         uuid: &str,
@@ -443,8 +443,7 @@ impl Table {
         Change { needs_work: true, ..Change::default() }
     }
 
-    /// Looks through all channels for those that were bridged to one that is no more: a dump still
-    /// names it.
+    /// Clears bridges to channels that have ended: a dump still names them.
     pub(crate) fn forget_ended_partners(&mut self) {
         let is_gone = |uuid: &String| !self.channels.contains_key(uuid);
         let alone = |channel: &&Channel| channel.info.bridged_to.as_ref().is_some_and(is_gone);
@@ -457,7 +456,7 @@ impl Table {
         }
     }
 
-    /// Ends a channel of which the switch knows nothing any more.
+    /// Ends a channel that the switch does not know.
     pub(crate) fn vanished(&mut self, uuid: &str) -> Change {
         let already_told = self.channels.get(uuid).is_none_or(|channel| channel.hung_up);
         let change = if already_told {
@@ -469,10 +468,9 @@ impl Table {
         change
     }
 
-    /// Whether commands can bear a channel's name, which a caller chooses where the switch takes
-    /// the SIP Call-ID for it: FreeSWITCH keeps no longer ones, and splits its arguments at spaces
-    /// and by quotes. The fence names several channels in one word, and keeps locks under their
-    /// names.
+    /// Whether a channel's name is safe in commands. The caller chooses it if the switch uses the
+    /// SIP Call-ID as the name. FreeSWITCH limits its length, and splits arguments at spaces and
+    /// quotes. The fence lists several channels in one word, and keeps locks under their names.
     fn is_usable(&self, uuid: &str) -> bool {
         let syntax: &[char] = if self.fence == Fence::Strict {
             &['\'', '"', '\\', ',', ';', ':', '/', '|', '$']
@@ -493,8 +491,7 @@ impl Table {
         false
     }
 
-    /// Forgets a channel, also one that was never known: an answer that tells of it may be on its
-    /// way.
+    /// Forgets a channel, even an unknown one: a reply that mentions it may be in flight.
     fn remove(&mut self, uuid: &str) {
         self.channels.remove(uuid);
         self.ended.put(uuid);

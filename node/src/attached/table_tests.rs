@@ -127,7 +127,7 @@ fn the_owner_hears_of_its_steps_and_of_the_end_once() {
     assert_eq!(table.begin_step("a", OWNER, 0, 1), Ok(false), "it is done");
     assert!(table.begin_step("a", OWNER, 1, 2).is_err(), "another epoch");
     assert!(table.begin_step("a", NodeId::from_bytes([8; 16]), 0, 2).is_err(), "another node");
-    // The order in which a switch may say it.
+    // An order in which a switch may send these events.
     let cause = "Hangup-Cause: USER_BUSY\n";
     let told = apply(&mut table, "CHANNEL_HANGUP_COMPLETE", "a", cause).for_owner.unwrap();
     assert_eq!(told.1.kind, CallEventKind::HungUp { cause: "USER_BUSY".to_owned() });
@@ -190,7 +190,7 @@ fn a_dump_that_is_older_than_an_event_changes_nothing() {
 fn a_dump_tells_who_is_parked_and_who_is_bridged() {
     let mut table = Table::new("pbx");
     let mut expected = Vec::new();
-    // As FreeSWITCH 1.11.3 shows them: what is over leaves its traces.
+    // As FreeSWITCH 1.11.3 shows them: variables of an ended bridge remain set.
     for (uuid, state, application, bond, parked, stands) in [
         ("parked", "CS_EXECUTE", "park", "", true, false),
         ("parked-by-uuid_park", "CS_PARK", "set", "", true, false),
@@ -271,7 +271,7 @@ fn a_call_that_was_first_heard_of_in_mid_life_is_claimed_by_what_the_switch_says
         ChannelDump::parse(&text).unwrap()
     };
     for (uuid, at_us, state) in [("older", 999, "active"), ("newer", 1001, "down")] {
-        // The end of a step that the node which was attached before had begun.
+        // The end of a step that the previous attached node had started.
         let headers = "Channel-Call-State: ACTIVE\nApplication: playback\n";
         apply(&mut table, "CHANNEL_EXECUTE_COMPLETE", uuid, headers);
         assert!(!table.get(uuid).unwrap().whole, "its variables have to be read");
@@ -478,8 +478,7 @@ fn a_step_that_is_refused_runs_no_more_and_a_higher_epoch_is_read() {
         change.for_owner.is_none() && table.take_outdated().is_some(),
         "of a command only the epoch is news"
     );
-    // What was sent to the fallback is nobody's call any more, and an epoch that is known is no
-    // news.
+    // A call that was sent to the fallback has no owner, and a known epoch changes nothing.
     let dump = |epoch: u64, owner: &str| {
         let text = format!(
             r#"{{"Channel-State":"CS_EXECUTE","variable_fipple_epoch":"{epoch}",

@@ -1,6 +1,6 @@
-//! Whether anybody is attached to the switches of owned calls, and what it means for calls that are
-//! gone when somebody is again. Nobody closes a call because its switch cannot be reached: people
-//! go on talking through it.
+//! Tracks whether a node is attached to the switches of owned calls, and explains calls that are
+//! gone when one attaches again. A call is never ended because its switch is unreachable: people
+//! keep talking through it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,15 +8,15 @@ use fipple_protocol::NodeId;
 
 use crate::cluster::{MemberState, Members, SwitchFact, SwitchLink, SwitchTrouble};
 
-/// How long a node that has just attached may take to tell owners of the calls that it found, in
-/// milliseconds; after that they ask after those of which it has not told. 4,000 calls are read and
-/// taken over in 3 s.
+/// How long a node that has just attached may take to notify owners of the calls that it found, in
+/// milliseconds. After that, owners ask about the remaining calls. Reading and taking over 4,000
+/// calls takes 3 s.
 pub const OWNED_RETURN_MS: u64 = 4_000;
 
-/// How long an owned call is kept while no node at all is attached to its switch, in milliseconds.
-/// Whoever attaches again appoints anew for every call that still lives, so nothing is lost with
-/// one that is forgotten; this outlasts the restart of a switch and of the network before it, and a
-/// switch that was taken down leaves no calls for ever.
+/// How long an owned call is kept while no node is attached to its switch, in milliseconds. The
+/// next node to attach appoints an owner for every live call, so forgetting one loses nothing. This
+/// outlasts a restart of the switch and of its network, and keeps a decommissioned switch from
+/// leaving calls behind forever.
 pub const OWNED_UNATTENDED_MS: u64 = 600_000;
 
 /// The switches of one node's calls.
@@ -27,37 +27,37 @@ pub(super) struct Attendance {
 
 #[derive(Debug)]
 struct Watch {
-    /// Who is attached, and to which run of the switch; or was, while nobody is.
+    /// The attached node and the run of the switch; the last ones while no node is attached.
     attached: Option<(NodeId, Option<u64>)>,
     since_ms: u64,
     is_attended: bool,
-    /// How the switch ended, as far as anybody has said.
+    /// How the switch failed, if any node has reported it.
     trouble: Option<SwitchTrouble>,
-    /// Why calls are gone that were last seen before somebody attached again.
+    /// The hangup cause for missing calls that were last seen before a node attached again.
     cause: &'static str,
 }
 
-/// What a switch has come to.
+/// A change in a switch's attachment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Turn {
-    /// Nobody is attached to it any more.
+    /// No node is attached to it any more.
     Unattended,
-    /// Somebody is attached again, or another node.
+    /// A node is attached again, or a different one is.
     Attended {
-        /// It is another run of the switch.
+        /// The switch has restarted.
         restarted: bool,
     },
-    /// Nobody was for too long.
+    /// No node has been attached for too long.
     GivenUp,
 }
 
-/// FreeSWITCH's own names for what ended the calls of a switch, and the one for what nobody knows.
+/// FreeSWITCH's own causes for the end of a switch's calls, and one for an unknown cause.
 const SHUT_DOWN: &str = "SYSTEM_SHUTDOWN";
 const CRASHED: &str = "CRASH";
 pub(super) const UNKNOWN: &str = "unknown";
 
 impl Attendance {
-    /// Looks at the switches that carry calls; what has changed.
+    /// Checks the switches that carry calls, and returns the changes.
     pub(super) fn observe(
         &mut self,
         now_ms: u64,
@@ -77,19 +77,20 @@ impl Attendance {
         turns
     }
 
-    /// Whether nobody is attached to a switch.
+    /// Whether no node is attached to a switch.
     pub(super) fn is_unattended(&self, switch: &str) -> bool {
         self.watches.get(switch).is_some_and(|watch| !watch.is_attended)
     }
 
-    /// Calls that were last seen before this are to be asked after: whoever has attached has by now
-    /// told of all that it found.
+    /// The owner should ask about calls last seen before this time: the newly attached node has had
+    /// time to report all that it found.
     pub(super) fn ask_if_seen_before_ms(&self, switch: &str, now_ms: u64) -> Option<u64> {
         let watch = self.watches.get(switch).filter(|watch| watch.is_attended)?;
         (now_ms >= watch.since_ms + OWNED_RETURN_MS).then_some(watch.since_ms)
     }
 
-    /// Why a call is gone that was last seen then, where nothing else tells.
+    /// The hangup cause for a missing call that was last seen at this time, if nothing else gives
+    /// one.
     pub(super) fn cause(&self, switch: &str, seen_at_ms: u64) -> &'static str {
         match self.watches.get(switch) {
             Some(watch) if seen_at_ms < watch.since_ms => watch.cause,
@@ -145,7 +146,8 @@ fn attached(members: &Members, switch: &str) -> Option<(NodeId, Option<u64>)> {
     attached.next().map(|(node, fact)| (node, fact.run))
 }
 
-/// What is known of how a switch ended: who heard it say so knows more than who came later.
+/// How a switch failed. A node that received its shutdown notice knows more than one that connected
+/// later.
 fn trouble(members: &Members, switch: &str) -> Option<SwitchTrouble> {
     facts(members, switch).filter_map(|(_, fact)| fact.trouble).min()
 }
@@ -161,7 +163,7 @@ mod tests {
         NodeId::from_bytes([number; 16])
     }
 
-    /// One member, which says this of the switch.
+    /// One member that reports this about the switch.
     fn members(link: SwitchLink, run: u64, trouble: Option<SwitchTrouble>) -> Members {
         let fact = SwitchFact {
             name: PBX.to_owned(),

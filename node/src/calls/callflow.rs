@@ -1,7 +1,7 @@
 //! Calls that belong to an account: its callflows decide their steps.
 //!
-//! The switch marks such a call before it parks, and stores its position with every step. What the
-//! callflow says is for [`Callflows`] to know; this module only carries it.
+//! The switch marks such a call before it parks, and stores its position with every step.
+//! [`Callflows`] interprets the callflow; this module only carries its steps.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -36,28 +36,28 @@ pub trait Callflows: Send + Sync {
 pub struct AccountCall<'a> {
     /// The call's first leg.
     pub channel: ChannelInfo,
-    /// Who makes the call.
+    /// The origin of the call.
     pub origin: Origin,
-    /// Where it is in its callflow; none at the start.
+    /// Its position in its callflow; none at the start.
     pub place: Option<Place>,
     /// Keeps texts on the call's switch.
     pub switch: SwitchStore<'a>,
 }
 
-/// The memory of the switch that carries a call. It outlives every node.
+/// Storage on the switch that carries a call. It outlives every node.
 pub struct SwitchStore<'a> {
     pub(super) owned: &'a OwnedCalls,
     pub(super) call: &'a str,
 }
 
 impl SwitchStore<'_> {
-    /// Where the switch keeps callflows.
+    /// The realm for callflows.
     pub(crate) const CALLFLOWS: &'static str = CALLFLOWS_REALM;
 
-    /// Where it keeps when each was last started.
+    /// The realm for the time at which each was last started.
     pub(crate) const STARTS: &'static str = "fipple_started";
 
-    /// Where it keeps the call of each callflow that only one call runs.
+    /// The realm for the call of each callflow that only one call runs.
     pub(crate) const CALLS: &'static str = "fipple_run_by";
 
     /// Stores a text under a name. Both may only contain letters, digits, `-` and `_`.
@@ -102,7 +102,7 @@ impl SwitchStore<'_> {
         Ok(self.api(format!("global_getvar {name}")).await?.trim().to_owned())
     }
 
-    /// Whether the switch's scripts have an ability.
+    /// Whether the switch's scripts have a feature.
     ///
     /// # Errors
     /// If the switch cannot be reached.
@@ -120,8 +120,7 @@ impl SwitchStore<'_> {
     }
 
     /// The operator's fallback for this switch: an extension with its dialplan and context. The
-    /// node that is attached to the switch knows it, and leaves it there for the day when no node
-    /// lives.
+    /// attached node knows it, and stores it on the switch in case all nodes die.
     ///
     /// # Errors
     /// If the switch cannot be reached.

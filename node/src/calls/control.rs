@@ -1,5 +1,5 @@
-//! All calls are controlled on one thread. The REST API has another, so that no call waits for its
-//! requests, and asks from there.
+//! All calls are controlled on one thread. The REST API runs on another, so that its requests never
+//! delay a call, and submits work from there.
 
 use std::panic::resume_unwind;
 
@@ -9,7 +9,7 @@ use tokio::task::JoinHandle;
 use super::Calls;
 use crate::request_id;
 
-/// Work that ends when nobody waits for it any more.
+/// A task that is aborted when its result is not awaited any more.
 struct Asked<T>(JoinHandle<T>);
 
 impl<T> Drop for Asked<T> {
@@ -19,7 +19,7 @@ impl<T> Drop for Asked<T> {
 }
 
 impl Calls {
-    /// Does something on the thread that controls the calls, wherever it is asked for.
+    /// Runs work on the thread that controls the calls, from any thread.
     pub(crate) async fn on_control_thread<T: Send + 'static>(
         &self,
         work: impl Future<Output = T> + Send + 'static,

@@ -1,4 +1,4 @@
-//! What other nodes ask of this one.
+//! Handles requests from other nodes.
 
 use std::time::Duration;
 
@@ -124,13 +124,13 @@ impl Running {
         let request = Request::CommandChannel { switch, channel, command: command.clone(), id };
         let response = self.request(attached, request, Duration::from_millis(COMMAND_HOP_MS)).await;
         let answer = accepted(response);
-        // Where it goes no further it is noted as it is given to the switch.
+        // If this node is attached itself, the command is traced when it goes to the switch.
         if attached != self.peers.local() {
             self.trace.note(call, What::of_command(id, &command, Part::PassedOn, &answer));
         }
-        // Under a later epoch the call has come back, perhaps with a new flow, before this was
-        // heard. The same can have happened since a command that is repeated: if it has not, the
-        // attached node refuses the next step of the old flow.
+        // A later epoch means that the call came back, perhaps with a new flow, before this answer
+        // arrived. The same may have happened since a repeated command first ran; if not, the
+        // attached node refuses the old flow's next step.
         let has_run = match answer {
             Ok(_) => true,
             Err(Refusal::SwitchRefused { .. }) => dials,

@@ -19,10 +19,10 @@ pub const LIST_TIMEOUT_MS: u64 = 2_000;
 /// Channels on one page of a listing: about 200 KB, which no other answer waits behind for long.
 pub const LIST_PAGE_CHANNELS: u32 = 500;
 
-/// Channels of a whole listing: beyond this nobody reads it, and it would take 8 MB of JSON.
+/// The most channels in a listing: more would be unreadable, and take 8 MB of JSON.
 pub const LIST_MAX_CHANNELS: usize = 20_000;
 
-/// The channels that were found, and who could not be asked.
+/// The channels that were found, and the nodes that did not answer.
 #[derive(Debug, Default)]
 pub struct Listing {
     /// In the order of their uuids.
@@ -33,7 +33,7 @@ pub struct Listing {
     pub truncated: bool,
 }
 
-/// What one node has listed.
+/// One node's part of a listing.
 struct Part {
     node: NodeId,
     channels: Vec<ChannelInfo>,
@@ -41,8 +41,8 @@ struct Part {
 }
 
 impl Calls {
-    /// All channels of all attached switches, as far as their nodes answer; and of the others, what
-    /// the owners of their calls remember.
+    /// The channels of all attached switches whose nodes answer. For other switches, the calls as
+    /// their owners last saw them.
     pub async fn list(&self) -> Listing {
         let Ok(running) = self.running() else { return Listing::default() };
         let members = running.peers.members().borrow().clone();
@@ -71,8 +71,8 @@ impl Calls {
                 if is_edge && !running.may_touch(part.node, &channel.switch) {
                     continue;
                 }
-                // Who reaches the switch knows better than who remembers, and a full member than an
-                // edge.
+                // Prefer a node that reaches the switch to an owner's memory, and a full member to
+                // an edge.
                 let gives_way = is_edge || channel.state == ChannelInfo::UNREACHABLE;
                 if !gives_way || !channels.contains_key(&channel.uuid) {
                     channels.insert(channel.uuid.clone(), channel);
@@ -115,8 +115,7 @@ fn was_attached(member: &Member) -> bool {
     member.switches.iter().any(|fact| fact.link == SwitchLink::Attached)
 }
 
-/// Whether nobody is attached to some switch, so that only the owners of its calls know any of
-/// them.
+/// Whether some switch has no attached node, so that only their owners know its calls.
 fn has_unattended(members: &Members) -> bool {
     let facts = members.all.values().flat_map(|member| &member.switches);
     facts.into_iter().any(|fact| super::route::attached_node(members, &fact.name).is_none())

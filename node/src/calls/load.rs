@@ -1,4 +1,4 @@
-//! How busy this node is, as others are told: roughly, since each change is copied to all of them.
+//! Publishes this node's load, only roughly, because each update is copied to all nodes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,18 +9,18 @@ use super::metrics::CallMetrics;
 use crate::attached::peers::Peers;
 use crate::cluster::{Load, MemberState};
 
-/// How often a node may tell its load on average. Each time is copied to every node: at 100 busy
-/// members that is some 4 kB/s a node at the very worst.
+/// The shortest average interval between load updates. Each is copied to every node: with 100 busy
+/// members that is at worst about 4 kB/s per node.
 pub const LOAD_INTERVAL: Duration = Duration::from_secs(15);
 
-/// How many times a node that has been quiet may tell its load at once. People see at once that a
-/// node has its first call, or none any more.
+/// The burst of updates that a quiet node may publish, so that people see at once when a node gets
+/// its first call or ends its last.
 pub const LOAD_TOLD_AT_ONCE: u64 = 4;
 
-/// What telling the load costs of the seconds that a node saves.
+/// The cost of one update, in saved seconds.
 const COST: u64 = LOAD_INTERVAL.as_secs();
 
-/// Tells it now and then, as long as the node lives.
+/// Publishes the load periodically, for the lifetime of the node.
 pub(super) async fn tell(metrics: CallMetrics, peers: Arc<dyn Peers>) {
     let (mut news, mut events_before) = (News::default(), metrics.events());
     for second in 1_u64.. {
@@ -41,13 +41,13 @@ pub(super) async fn tell(metrics: CallMetrics, peers: Arc<dyn Peers>) {
     }
 }
 
-/// What others know of this node's load, and when they may be told again.
+/// The load that was last published, and the budget for further updates.
 #[derive(Debug)]
 struct News {
     told: Load,
     /// On average over the last [`LOAD_INTERVAL`].
     events_per_second: u64,
-    /// The seconds since the load was told, and those that were left before.
+    /// The budget: it grows every second, and each update is deducted from it.
     saved_seconds: u64,
 }
 
@@ -59,8 +59,8 @@ impl Default for News {
 }
 
 impl News {
-    /// What others are to be told now, if anything. A node that is leaving gets no more calls, so
-    /// it has little to tell, and somebody may be waiting until it has none.
+    /// The load to publish, if any. A node that is leaving gets no new calls, so it has few
+    /// updates, and an operator may be waiting for it to reach zero.
     fn after_a_second(&mut self, calls: u64, is_leaving: bool) -> Option<Load> {
         self.saved_seconds = (self.saved_seconds + 1).min(COST * LOAD_TOLD_AT_ONCE);
         let is_news = is_worth_telling(self.told.calls, calls)
@@ -75,7 +75,7 @@ impl News {
     }
 }
 
-/// A quarter more or less.
+/// Whether the value has changed by a quarter.
 fn is_worth_telling(told: u64, now: u64) -> bool {
     told.abs_diff(now).saturating_mul(4) > told.max(now)
 }
@@ -101,7 +101,7 @@ mod tests {
         );
     }
 
-    /// What a node tells that has these numbers of calls, one a second.
+    /// The updates that a node publishes for these call counts, one per second.
     fn told(news: &mut News, calls: impl IntoIterator<Item = u64>, is_leaving: bool) -> Vec<u64> {
         let told = calls.into_iter().filter_map(|calls| news.after_a_second(calls, is_leaving));
         told.map(|load| load.calls).collect()

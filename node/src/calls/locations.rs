@@ -1,10 +1,10 @@
-//! Where channels are, as far as this node has learnt: it saves a search before most commands.
+//! A cache of channel locations, which saves a search before most commands.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use fipple_protocol::NodeId;
 
-/// Channels whose whereabouts are remembered for the next command.
+/// The number of channel locations that are cached.
 pub const LOCATIONS_KEPT: usize = 16_384;
 
 /// Where channels were when they were last heard of.

@@ -1,4 +1,4 @@
-//! What Prometheus learns of switches and calls.
+//! Prometheus metrics for switches and calls.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::attached::metrics::SwitchMetrics;
 use crate::metrics::{Counter, Family, Gauge};
 use crate::switch::connection::Traffic;
 
-/// Of all switches and calls of this node. Cloning yields the same figures.
+/// The metrics for all switches and calls of this node. Clones share the same values.
 #[derive(Clone, Debug)]
 pub struct CallMetrics {
     events: Family<SwitchLabel, Counter>,
@@ -40,8 +40,8 @@ struct SwitchLabel {
     switch: String,
 }
 
-/// From what a command takes on a quiet loopback to what it takes when its owner and its attachment
-/// have just died.
+/// The buckets range from a command on a quiet loopback to one whose owner and attached node have
+/// just died.
 const COMMAND_SECONDS: [f64; 12] =
     [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0];
 
@@ -119,7 +119,7 @@ impl CallMetrics {
         self.events.all().iter().map(|events| events.get()).sum()
     }
 
-    /// The figures of one switch.
+    /// The metrics of one switch.
     pub(crate) fn switch(&self, name: &str) -> SwitchMetrics {
         let label = SwitchLabel { switch: name.to_owned() };
         SwitchMetrics {

@@ -58,8 +58,8 @@ pub use trace::CallTrace;
 /// appointments for all of them with one retry.
 pub const DRAIN_TIMEOUT_MS: u64 = 10_000;
 
-/// How long stopping waits for the gates to be released, in milliseconds. Whoever waits for a
-/// node's end sends SIGKILL after some seconds.
+/// How long shutdown waits for the gates to be released, in milliseconds. A service manager sends
+/// SIGKILL after a few seconds.
 pub const SHUTDOWN_TIMEOUT_MS: u64 = 3_000;
 
 /// Every call of the cluster, reached from this node. Cloning is cheap.
@@ -81,13 +81,13 @@ struct Inner {
     running: Mutex<Option<Arc<Running>>>,
     callflows: Mutex<Option<Arc<dyn Callflows>>>,
     services: Mutex<Vec<Arc<dyn SwitchService>>>,
-    /// One supervisor a switch, and the flows' timer.
+    /// One supervisor per switch, and the flows' timer.
     tasks: Mutex<JoinSet<()>>,
     /// The thread that controls the calls.
     control: OnceLock<Handle>,
 }
 
-/// What there is once the cluster is known.
+/// The state that exists once the cluster is known.
 struct Running {
     peers: Arc<dyn Peers>,
     switches: BTreeMap<String, Arc<Switch>>,
@@ -96,10 +96,10 @@ struct Running {
 }
 
 impl Calls {
-    /// Calls of a node that is being put together. Nothing runs yet.
+    /// Creates call control for a node that is starting. Nothing runs yet.
     ///
     /// # Errors
-    /// If two switches or flows bear one name, or a flow cannot be run.
+    /// If two switches or flows have the same name, or a flow cannot be run.
     pub fn new(host: Host, config: CallsConfig) -> Result<Self, Error> {
         let flows = config.check()?;
         let inner = Inner {
@@ -135,7 +135,7 @@ impl Calls {
         self.run_among(Arc::new(cluster));
     }
 
-    /// What Prometheus is to learn.
+    /// The Prometheus metrics.
     pub fn metrics(&self) -> &CallMetrics {
         &self.inner.metrics
     }
@@ -145,7 +145,7 @@ impl Calls {
         lock(&self.inner.running).as_ref().map(|it| it.owned.positions()).unwrap_or_default()
     }
 
-    /// The attached switches that are short of time, each with what shows it.
+    /// The attached switches that are short of CPU time, each with the evidence.
     pub(crate) fn busy_switches(&self) -> Vec<(String, String)> {
         let Ok(running) = self.running() else { return Vec::new() };
         let shortage = |switch: &Arc<Switch>| {
@@ -203,8 +203,8 @@ impl Calls {
         *lock(&inner.running) = Some(Arc::new(Running { peers, switches, owned, trace }));
     }
 
-    /// Gives calls and switches over to other nodes, if there are any, and waits for it for a
-    /// limited time. The node goes on working for what nobody took.
+    /// Hands calls and switches over to other nodes, if there are any, and waits a limited time for
+    /// that. The node keeps serving any that no other node took.
     pub async fn drain(&self) {
         let Ok(running) = self.running() else { return };
         running.peers.publish_leaving(true);
@@ -230,14 +230,14 @@ impl Calls {
         running.peers.publish_leaving(false);
     }
 
-    /// Lets go of all switches, so that other nodes can attach at once, and ends all work.
+    /// Releases all switches, so that other nodes can attach at once, and ends all work.
     pub async fn shutdown(&self) {
         self.inner.intent.send_replace(Intent::Stop);
         let mut tasks = std::mem::take(&mut *lock(&self.inner.tasks));
         let supervisors = self.inner.config.switches.len();
         let released = async {
-            // All but the timer, the watch of deaths and the measure of load, which do not end by
-            // themselves.
+            // Waits for all tasks but the timer, the death watch and the load reporter, which never
+            // end by themselves.
             for _ in 0..supervisors {
                 tasks.join_next().await;
             }

@@ -27,27 +27,27 @@ use crate::planted::{Bugs, CallBugs};
 use crate::switch::run::{RUN_ARGUMENTS_MAX_BYTES, RUN_STEPS_MAX};
 use crate::switch::service::Services;
 
-/// Calls that one node owns at most. 5,000 are what a node is built for; a single survivor may
-/// inherit a cluster's.
+/// The most calls that one node owns. A node is designed for 5,000, but a sole survivor may inherit
+/// those of a whole cluster.
 pub const OWNED_MAX_CALLS: usize = 65_536;
 
-/// How many calls a node may own before it takes none from edges any more, which own them
-/// themselves then. Somebody can walk away with an edge and invent calls.
+/// Above this many owned calls, a node accepts none from edges, which then own them themselves. A
+/// stolen edge could invent calls.
 pub const OWNED_WITH_EDGES_MAX_CALLS: usize = OWNED_MAX_CALLS / 10;
 
 /// How often owned calls are looked at for timers that are due, in milliseconds.
 pub const FLOW_TIMER_MS: u64 = 250;
 
-/// How long a node may take to answer about a step, in milliseconds; the flow asks anew after
-/// `STEP_ANSWER_MS`, so this is shorter.
+/// How long a node may take to answer a step request, in milliseconds. It is shorter than
+/// `STEP_ANSWER_MS`, after which the flow asks again.
 pub const STEP_REQUEST_TIMEOUT_MS: u64 = 1_500;
 
 /// How long an owned call may be quiet before its owner asks whether it still exists, in
 /// milliseconds: 5,000 parked calls cost the switch 167 short commands a second.
 pub const OWNED_QUIET_MS: u64 = 30_000;
 
-/// How many calls are asked after at a time when a switch is back, four times a second: 5,000 calls
-/// take 12 s, at a twentieth of what a switch answers.
+/// How many calls are checked at a time when a switch is back, four times a second: 5,000 calls
+/// take 12 s, at a twentieth of the switch's capacity.
 pub const OWNED_ASK_BURST: usize = 100;
 
 /// Every call that this node owns.
@@ -55,7 +55,7 @@ pub(crate) struct OwnedCalls {
     calls: Mutex<BTreeMap<String, OwnedCall>>,
     flows: BTreeMap<String, Arc<Flow>>,
     peers: Arc<dyn Peers>,
-    /// The beginning of the machines' time.
+    /// Time zero for the state machines.
     started: Instant,
     count: Gauge,
     trace: Arc<Trace>,
@@ -72,14 +72,14 @@ struct OwnedCall {
     attached: NodeId,
     machine: CallMachine,
     heard_at_ms: u64,
-    /// When the switch last said, through whoever is attached, that the call lives.
+    /// When the switch last confirmed, via the attached node, that the call exists.
     seen_at_ms: u64,
-    /// What was last known of its channel, without the texts that stand elsewhere: for when nobody
-    /// can be asked.
+    /// The last known state of its channel, without the texts that are kept elsewhere. Used while
+    /// the switch is unreachable.
     info: Box<ChannelInfo>,
-    /// When it was last asked after because it was missing when its switch was back.
+    /// When it was last queried because it was missing after its switch came back.
     asked_at_ms: u64,
-    /// Who makes the call, if it belongs to an account.
+    /// The origin of the call, if it belongs to an account.
     origin: Option<Box<Origin>>,
 }
 
@@ -119,8 +119,8 @@ impl OwnedCalls {
         machines.map(|(call, machine)| (call, machine.epoch(), machine.done())).collect()
     }
 
-    /// Where commands for a call go that this node owns: its switch, and the node attached to it.
-    /// That is the one which appointed this node, as long as it says so: another site may have a
+    /// The route for commands to an owned call: its switch and the attached node. That is the node
+    /// that appointed this one, as long as it reports being attached: another site may have a
     /// switch of the same name.
     pub(crate) fn way_to(&self, call: &str) -> Option<(String, NodeId)> {
         let owned = self.calls().get(call).map(|owned| (owned.switch.clone(), owned.attached));
@@ -142,7 +142,7 @@ impl OwnedCalls {
         self.calls().len()
     }
 
-    /// Takes a call over, or goes on with one that this node owns already.
+    /// Takes over a call, or continues one that this node already owns.
     ///
     /// # Errors
     /// If this node has too many calls, or has been appointed for this one under a higher epoch.
@@ -165,8 +165,8 @@ impl OwnedCalls {
                     return Err(Refusal::NotOwner { owner: Some(self.peers.local()) });
                 }
                 Some(owned) if owned.machine.epoch() < snapshot.channel.epoch || is_recovered => {
-                    // Whatever this node was about to do belongs to the epoch before; what counts
-                    // stands in the channel.
+                    // Pending work belongs to the previous epoch; the channel has the authoritative
+                    // state.
                     owned.attached = from;
                     owned.heard_at_ms = now_ms;
                     let (machine, effect) = self.machine(now_ms, snapshot);
@@ -215,7 +215,7 @@ impl OwnedCalls {
         Ok(())
     }
 
-    /// What takes a call from step to step.
+    /// Creates the state machine that runs a call's steps.
     fn machine(&self, now_ms: u64, snapshot: &CallSnapshot) -> (CallMachine, Option<CallEffect>) {
         let has_flow = snapshot.channel.flow.as_deref() != Some(Flow::PARK);
         if snapshot.origin.is_some() && has_flow && self.callflows.is_some() {
@@ -234,7 +234,7 @@ impl OwnedCalls {
         &*self.peers
     }
 
-    /// Remembers how a call's channel stands.
+    /// Records the state of a call's channel.
     fn see(&self, call: &str, info: &ChannelInfo) {
         let now_ms = self.now_ms();
         if let Some(owned) = self.calls().get_mut(call) {
@@ -243,8 +243,8 @@ impl OwnedCalls {
         }
     }
 
-    /// What is remembered of calls after this one whose switches nobody is attached to, in the
-    /// order of their uuids.
+    /// The last known state of calls whose switches have no attached node, in uuid order, starting
+    /// after `after`.
     pub(crate) fn unreachable(&self, after: &str, limit: usize) -> Vec<ChannelInfo> {
         let attendance = self.attendance();
         let rest = (std::ops::Bound::Excluded(after.to_owned()), std::ops::Bound::Unbounded);
@@ -256,7 +256,7 @@ impl OwnedCalls {
         unattended.take(limit).map(|(call, owned)| owned.recalled(call, local)).collect()
     }
 
-    /// Takes something that happened to a call; nothing if the call is not this node's.
+    /// Passes an input to a call's state machine; does nothing unless this node owns the call.
     pub(crate) fn input(self: &Arc<Self>, call: &str, input: CallInput<'_>) {
         let effect = match self.calls().get_mut(call) {
             Some(owned) => owned.handle(call, self.now_ms(), input),
@@ -265,7 +265,7 @@ impl OwnedCalls {
         self.follow(call, effect);
     }
 
-    /// Takes an event.
+    /// Handles an event.
     pub(crate) fn event(self: &Arc<Self>, event: &CallEvent) {
         if self.bugs.ignores_event(event) {
             return;
@@ -280,8 +280,7 @@ impl OwnedCalls {
         self.input(&event.call, CallInput::Event(event));
     }
 
-    /// Wakes the calls whose time has come, and asks after those that have been quiet for long.
-    /// Never ends.
+    /// Fires the calls' timers, and checks on calls that have long been quiet. Never returns.
     pub(crate) async fn keep_time(self: Arc<Self>) {
         let mut tick = interval(Duration::from_millis(FLOW_TIMER_MS));
         loop {
@@ -313,7 +312,7 @@ impl OwnedCalls {
         }
     }
 
-    /// Asks after all calls: those that others own by now are forgotten.
+    /// Checks on all calls, and forgets those that other nodes have taken over.
     pub(crate) fn ask_after_all(self: &Arc<Self>) {
         let calls: Vec<_> = self.calls().keys().cloned().collect();
         for call in calls {
@@ -325,6 +324,8 @@ impl OwnedCalls {
         match effect {
             None => {}
             Some(CallEffect::Forget) => {
+                // The lock was released after `handle()`. No appointment can slip in between only
+                // because one thread runs both, without an await.
                 self.calls().remove(call);
                 self.count.set(self.len() as u64);
             }
@@ -379,7 +380,7 @@ impl OwnedCalls {
                     {
                         self.lose(&call, snapshot.channel.epoch);
                     }
-                    // It was raised, and the appointment did not arrive.
+                    // The epoch was raised, and the appointment did not arrive.
                     Response::Snapshot(Some(snapshot))
                         if self
                             .epoch(&call)
@@ -442,11 +443,11 @@ impl OwnedCalls {
         callflows.decide(&account_call).await
     }
 
-    /// Looks whether anybody is attached to the switches of the calls. Where nobody is, the calls
-    /// are kept.
+    /// Checks whether a node is attached to each switch with owned calls. If none is, the calls are
+    /// kept.
     fn look_after_switches(self: &Arc<Self>) {
         let mut switches = BTreeSet::new();
-        // A name a switch, and not one a call at every tick.
+        // Copy the name once per switch, not once per call on every tick.
         for owned in self.calls().values() {
             if !switches.contains(&owned.switch) {
                 switches.insert(owned.switch.clone());
@@ -472,7 +473,7 @@ impl OwnedCalls {
         }
     }
 
-    /// Forgets all calls of a switch that nobody has reached for long.
+    /// Forgets all calls of a switch that has long been unreachable.
     fn give_up(self: &Arc<Self>, switch: &str) {
         let calls = self.calls();
         let given_up = calls.iter().filter(|(_, owned)| owned.switch == switch);
@@ -492,7 +493,7 @@ impl OwnedCalls {
         }
     }
 
-    /// Notes that a call is gone, of whose end no event has told.
+    /// Notes that a call has ended without an event.
     fn note_gone(&self, call: &str) {
         let attendance = self.attendance();
         let Some((switch, seen_at_ms)) =
@@ -536,8 +537,8 @@ impl OwnedCalls {
         }
     }
 
-    /// The flow that a call asks for. A call with a flow that this node does not know waits for
-    /// commands: nobody knows what it expects, and commands can still save it.
+    /// The flow that a call asks for. If this node does not know the flow, the call waits for
+    /// commands: its intent is unknown, and commands can still save it.
     fn flow(&self, snapshot: &CallSnapshot) -> Arc<Flow> {
         let name = snapshot.channel.flow.as_deref().unwrap_or(Flow::WELCOME);
         let known = self.flows.get(name).or_else(|| {
@@ -579,7 +580,7 @@ impl OwnedCall {
         }
     }
 
-    /// What an event changes of what is remembered.
+    /// Updates the last known state from an event.
     fn note(&mut self, kind: &CallEventKind) {
         let info = &mut self.info;
         match kind {
@@ -617,7 +618,7 @@ impl OwnedCall {
     }
 }
 
-/// A channel without what its owner keeps elsewhere: a node may own some ten thousand.
+/// A channel without the data that its owner keeps elsewhere: a node may own tens of thousands.
 fn remembered(info: &ChannelInfo) -> ChannelInfo {
     let call = if info.call == info.uuid { String::new() } else { info.call.clone() };
     ChannelInfo { uuid: String::new(), switch: String::new(), call, ..info.clone() }
@@ -637,7 +638,7 @@ fn outcome_of(call: &str, step: u32, answer: Result<Response, Refusal>) -> StepO
     tracing::debug!(call, step, "the switch did not accept the step: {refusal}");
     match refusal {
         Refusal::NotOwner { .. } | Refusal::UnknownChannel { .. } => StepOutcome::Lost,
-        // Which epoch and owner the call has now, a snapshot tells.
+        // A snapshot will show the call's current epoch and owner.
         Refusal::TimedOut { .. } | Refusal::Fenced { .. } => StepOutcome::Unknown,
         Refusal::InvalidArgument { .. }
         | Refusal::SwitchRefused { .. }

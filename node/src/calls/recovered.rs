@@ -14,8 +14,8 @@ use fipple_protocol::peer::{CallSnapshot, Request, Response};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
 
-/// How many calls are remembered that died with their switch, at about 200 bytes each: all that a
-/// node is built for.
+/// How many calls that died with their switch are remembered, at about 200 bytes each: a node's
+/// full design load.
 pub const LOST_CALLS_MAX: usize = 5_000;
 
 /// How far a call had come.
@@ -96,8 +96,7 @@ impl OwnedCalls {
         snapshot
     }
 
-    /// Whether the switch has done what it was told. `fallback` is for scripts that do not know the
-    /// command.
+    /// Whether the switch carried out the command. `fallback` is for scripts that do not know it.
     async fn correct(
         &self,
         attached: NodeId,

@@ -1,4 +1,4 @@
-//! The way of a command from any node to any channel.
+//! Routes a command from any node to any channel.
 
 use std::collections::BTreeSet;
 use std::sync::MutexGuard;
@@ -23,8 +23,8 @@ use crate::switch::attachment::originate_deadline;
 use crate::switch::attachment::{COMMAND_HOP_MS, SWITCH_JOB_TIMEOUT_MS};
 use crate::switch::identifiers::random_id;
 
-/// How long a command for a channel may take in all, in milliseconds: a failure of its owner is
-/// noticed within about 1 s, of the attached node within 2 s, and another 5 s pass where both die.
+/// How long a channel command may take in total, in milliseconds. A failure of the owner is noticed
+/// within about 1 s, one of the attached node within 2 s, and it takes another 5 s if both die.
 pub const COMMAND_DEADLINE_MS: u64 = 10_000;
 
 /// How long one attempt to carry a command may take, in milliseconds, of which the owner uses
@@ -41,34 +41,34 @@ pub const COMMAND_RETRY_MS: u64 = 100;
 /// How long nodes may take to say whether they know a channel, in milliseconds.
 pub const FIND_TIMEOUT_MS: u64 = 1_000;
 
-/// How long a channel is looked for while no node reaches a switch that may have it, in
-/// milliseconds: a connection that was cut is made again sooner.
+/// How long a channel is searched for while no node reaches a switch that may have it, in
+/// milliseconds. A broken connection is restored sooner.
 pub const OUT_OF_REACH_MS: u64 = 2_000;
 
-/// What came of a command.
+/// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Commanded {
-    /// The switch's own words.
+    /// The switch's reply.
     pub result: String,
-    /// Nothing was done now: the command had run already, under the same key.
+    /// This request did nothing: the command had already run under the same key.
     pub repeated: bool,
 }
 
-/// A call that there is.
+/// A call that has been started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Originated {
     /// The channel that was answered.
     pub uuid: String,
-    /// Nothing was done now: the call had been started already, under the same key.
+    /// This request did nothing: the call had already been started under the same key.
     pub repeated: bool,
 }
 
-/// What came of looking for a channel once.
+/// The result of one search for a channel.
 enum Search {
     Found(Box<ChannelInfo>, NodeId),
     /// All switches are attached, all attached nodes have answered, and none knows it.
     Nowhere,
-    /// Somebody who may know it did not answer, or is about to attach.
+    /// A node that may know it did not answer, or is about to attach.
     Unsure(Refusal),
     /// It may be on a switch that no node reaches.
     OutOfReach(Refusal),
@@ -78,7 +78,7 @@ impl Calls {
     /// One channel, wherever it is.
     ///
     /// # Errors
-    /// `UnknownChannel` if no switch has it; otherwise why that cannot be said.
+    /// `UnknownChannel` if no switch has it; otherwise why the search was inconclusive.
     pub async fn find(&self, channel: &str) -> Result<ChannelInfo, Refusal> {
         let running = self.running()?;
         let deadline = Instant::now() + Duration::from_millis(COMMAND_DEADLINE_MS);
@@ -92,7 +92,7 @@ impl Calls {
         }
     }
 
-    /// As [`Calls::command_once`], without a key. What the switch said.
+    /// As [`Calls::command_once`], without a key. Returns the switch's reply.
     ///
     /// # Errors
     /// Why it was not done; `TimedOut` if it may have been.
@@ -100,12 +100,12 @@ impl Calls {
         self.command_once(channel, command, None).await.map(|commanded| commanded.result)
     }
 
-    /// Runs a command on a channel, wherever it is and whoever owns its call; once for a key.
+    /// Runs a command on a channel, on any switch and with any owner. With a key, it runs only
+    /// once.
     ///
-    /// It is tried until [`COMMAND_DEADLINE_MS`] has passed where a node on the way has failed, and
-    /// never run twice: after an attempt of which nobody knows what came, only commands are tried
-    /// again that may run twice without harm, or that the switch itself, or the node attached to
-    /// it, knows by their ids.
+    /// If a node on the path fails, the command is retried until [`COMMAND_DEADLINE_MS`] has
+    /// passed, but never runs twice. After an attempt with an unknown outcome, a command is retried
+    /// only if repeating it is harmless, or if the switch or its attached node recognizes its id.
     ///
     /// # Errors
     /// Why it was not done; `TimedOut` if it may have been.
@@ -168,15 +168,17 @@ impl Calls {
     /// As [`Calls::originate_once`], without a key.
     ///
     /// # Errors
-    /// Why there is none.
+    /// If the call was not started.
     pub async fn originate(&self, originate: OriginateCommand) -> Result<String, Refusal> {
         self.originate_once(originate, None).await.map(|originated| originated.uuid)
     }
 
-    /// Starts a call, once for a key, and waits until somebody answers: the uuid of that channel.
+    /// Starts a call, only once for each key, and waits for an answer. Returns the uuid of the
+    /// channel that answered.
     ///
     /// # Errors
-    /// Why there is none. With a key also if it cannot be said whether there is one already.
+    /// If the call was not started. With a key, also if it is unknown whether the call already
+    /// exists.
     pub async fn originate_once(
         &self,
         originate: OriginateCommand,
@@ -231,7 +233,7 @@ impl Calls {
     /// Runs any API command of a switch; its whole result.
     ///
     /// # Errors
-    /// If it could not be run. What the switch says of it is no error.
+    /// If it could not be run. An error in the switch's reply is not an error here.
     pub async fn switch_api(&self, switch: &str, command: &str) -> Result<String, Refusal> {
         let running = self.running()?;
         let (switch, node) = running.attached_to(Some(switch)).await?;
@@ -261,7 +263,7 @@ impl Calls {
                 Some(location) => location,
                 None => match self.locate(&running, channel, deadline).await {
                     Ok((_, location)) => location,
-                    // That it is not to be found now does not say that nothing was done.
+                    // Not finding the channel does not prove that the command did not run.
                     Err(refusal) => {
                         return Err(maybe_done_by.map_or(refusal, |(refusal, _)| refusal));
                     }
@@ -282,7 +284,7 @@ impl Calls {
                     self.locations().put(channel, location);
                     return Ok(Commanded { result, repeated: false });
                 }
-                // Where an attempt of ours was lost, it was that one.
+                // If one of this request's attempts was lost, that attempt ran the command.
                 Err(Refusal::Repeated { .. }) => {
                     self.locations().put(channel, location);
                     return Ok(Commanded {
@@ -373,7 +375,7 @@ impl Running {
         )
     }
 
-    /// Asks a node, and waits no longer than it lives.
+    /// Sends a request to a node, and stops waiting if the node dies.
     pub(super) async fn request(
         &self,
         node: NodeId,
@@ -390,7 +392,7 @@ impl Running {
         }
         let answer = self.peers.request(node, request, deadline);
         let death = async {
-            // A cluster that has gone away tells of no death; the deadline ends the wait.
+            // A cluster that has shut down reports no deaths; the deadline ends the wait.
             if members.wait_for(|members| is_down(members)).await.is_err() {
                 std::future::pending::<()>().await;
             }
@@ -464,13 +466,13 @@ impl Running {
         }
     }
 
-    /// A channel of the switches that this node is attached to. One that no event has told of yet
-    /// is asked for.
+    /// A channel on a switch that this node is attached to. Asks the switch if no event has
+    /// reported it yet.
     pub(super) async fn find_here(&self, channel: &str) -> Option<ChannelInfo> {
         for switch in self.attached() {
             let table = switch.table();
             let known = table.info(channel).or_else(|| {
-                // The uuid that the key of a call stands for.
+                // It may be the uuid derived from a call's idempotency key.
                 table.info(&table.started_as(channel)?.info.uuid)
             });
             if known.is_some() {
@@ -478,7 +480,7 @@ impl Running {
             }
         }
         for switch in self.attached() {
-            // A switch that does not answer has no such channel, as far as anybody knows.
+            // If the switch does not answer, the channel counts as unknown.
             let _ = switch.learn(channel).await;
             let learnt = switch.table().info(channel);
             if learnt.is_some() {
@@ -488,7 +490,7 @@ impl Running {
         None
     }
 
-    /// A switch that nobody is attached to, which may have the channel.
+    /// A switch without an attached node, which may have the channel.
     fn unattended(&self, members: &Members) -> Option<Search> {
         let mut out_of_reach = None;
         for name in self.switch_names(members) {
@@ -511,7 +513,7 @@ impl Running {
         out_of_reach
     }
 
-    /// A switch and the node attached to it, which is waited for if there is none yet.
+    /// A switch and the node attached to it. Waits for one if there is none yet.
     async fn attached_to(&self, switch: Option<&str>) -> Result<(String, NodeId), Refusal> {
         let deadline = Instant::now() + Duration::from_millis(COMMAND_DEADLINE_MS);
         loop {
@@ -547,7 +549,7 @@ impl Running {
     fn is_strict(&self, switch: &str) -> bool {
         let members = self.peers.members().borrow().clone();
         let attached = self.attached_node(&members, switch);
-        // While nobody is attached, what the last one said.
+        // While no node is attached, use the last one's report.
         let who =
             members.all.values().filter(|member| attached.is_none_or(|node| node == member.id));
         let facts = who.flat_map(|member| &member.switches).filter(|fact| fact.name == switch);
@@ -562,7 +564,7 @@ impl Running {
         theirs.chain(self.switches.keys().cloned()).collect()
     }
 
-    /// The node attached to a switch. This node knows of itself best.
+    /// The node attached to a switch. About itself, this node trusts its own state.
     pub(super) fn attached_node(&self, members: &Members, switch: &str) -> Option<NodeId> {
         if self.switches.get(switch).is_some_and(|switch| switch.is_attached()) {
             return Some(self.peers.local());
@@ -596,7 +598,7 @@ fn is_up(members: &Members, node: NodeId) -> bool {
     members.all.get(&node).is_none_or(|member| member.state != MemberState::Down)
 }
 
-/// Whether nobody minds if the command runs a second time.
+/// Whether it is harmless to run the command twice.
 fn may_run_twice(command: &ChannelCommand) -> bool {
     match command {
         ChannelCommand::Answer

@@ -1,6 +1,6 @@
-//! What an edge may ask of other nodes, and tell them: what concerns the switches of its own zone.
-//! It stands at somebody's site, and whoever opens its machine has its keys. Whoever belongs no
-//! longer may do nothing at all.
+//! Limits an edge's requests and events to the switches of its own zone. An edge runs at a
+//! customer's site, where anyone with access to the machine has its keys. An excluded node may do
+//! nothing at all.
 
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallEvent, Refusal, Request};
@@ -9,12 +9,12 @@ use super::Running;
 use crate::cluster::{Members, Role};
 
 impl Running {
-    /// Whether a node may have to do with all switches.
+    /// Whether a node may access all switches.
     fn may_touch_all(&self, node: NodeId) -> bool {
         node == self.peers.local() || self.peers.is_full(node)
     }
 
-    /// Whether a node may have to do with a switch. To an edge, those of other zones do not exist.
+    /// Whether a node may access a switch. To an edge, those of other zones do not exist.
     pub(super) fn may_touch(&self, node: NodeId, switch: &str) -> bool {
         if self.may_touch_all(node) {
             return true;
@@ -24,8 +24,8 @@ impl Running {
         zone.is_some() && self.zone_of(&members, switch) == zone
     }
 
-    /// Refuses a request that names a switch, or a call on one, with which the node may not have to
-    /// do. What is only listed is left out of the answer instead.
+    /// Refuses a request that names a switch, or a call on a switch, that the node may not access.
+    /// Listings are filtered instead.
     pub(super) fn check_scope(&self, from: NodeId, request: &Request) -> Result<(), Refusal> {
         let (switch, call) = match request {
             Request::CommandCall { call, .. } => (None, Some(call)),
@@ -59,7 +59,7 @@ impl Running {
         self.may_touch(from, &event.switch) && self.may_touch_call(from, &event.call)
     }
 
-    /// Whether what this node remembers of a call may be told to another.
+    /// Whether another node may read this node's trace of a call.
     pub(super) fn may_read_trace(&self, node: NodeId, call: &str) -> bool {
         self.may_touch_all(node)
             || self.trace.switch_of(call).is_some_and(|switch| self.may_touch(node, &switch))
@@ -71,8 +71,8 @@ impl Running {
             || self.owned.way_to(call).is_none_or(|(switch, _)| self.may_touch(node, &switch))
     }
 
-    /// The zone of a switch, as this node is configured, or else as a member says: full ones before
-    /// edges.
+    /// The zone of a switch, from this node's configuration, or else from a member's report. Full
+    /// members take precedence over edges.
     fn zone_of<'a>(&'a self, members: &'a Members, switch: &str) -> Option<&'a str> {
         if let Some(switch) = self.switches.get(switch) {
             return Some(&switch.config.zone);

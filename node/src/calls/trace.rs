@@ -1,4 +1,4 @@
-//! What all nodes remember of one call.
+//! Collects the trace of one call from all nodes.
 
 use std::time::Duration;
 
@@ -11,27 +11,27 @@ use crate::calls::{Calls, Running};
 use crate::cluster::MemberState;
 use crate::request_id;
 
-/// How long nodes may take to tell what they remember of a call, in milliseconds.
+/// How long nodes may take to return their trace of a call, in milliseconds.
 pub const TRACE_TIMEOUT_MS: u64 = 1_000;
 
-/// What was found of a call, and what may be missing.
+/// The trace of a call, and any gaps in it.
 #[derive(Debug, Default)]
 pub struct CallTrace {
     /// In the order of their times, each by the clock of its own node; where two are the same, by
     /// epoch and node.
     pub entries: Vec<TraceEntry>,
-    /// Nodes that are down, or did not answer in time: what they remember is missing.
+    /// Nodes that are down or did not answer in time. Their entries are missing.
     pub unanswered: Vec<NodeId>,
-    /// Whether some node remembers more than it may tell at once.
+    /// Whether some node has more entries than it may return at once.
     pub truncated: bool,
 }
 
 impl Calls {
-    /// What the living nodes remember of a call, asked all at once. A channel that is another leg
-    /// of a call that still lasts leads to it.
+    /// The trace of a call from all live nodes, which are asked in parallel. Another leg of a call
+    /// in progress leads to that call.
     ///
     /// # Errors
-    /// `UnknownChannel` if all have answered and none remembers it.
+    /// `UnknownChannel` if all nodes have answered and none remembers it.
     pub async fn trace(&self, call: &str) -> Result<CallTrace, Refusal> {
         let running = self.running()?;
         let mut trace = running.trace_of(call).await;
@@ -80,8 +80,7 @@ impl Running {
     }
 }
 
-/// One list in the order of time. What a node noted stays in the order in which it did so, whatever
-/// its clock does.
+/// Merges the entries by time. Each node's entries keep their order, whatever its clock does.
 fn merge(parts: Vec<Vec<TraceEntry>>) -> Vec<TraceEntry> {
     let mut parts: Vec<_> = parts.into_iter().map(|part| part.into_iter().peekable()).collect();
     let mut merged = Vec::new();

@@ -1,12 +1,12 @@
-//! The answers to commands, by the ids under which they were asked for: where the switch itself
-//! does not know whether one has run.
+//! The replies to commands by id, for switches that cannot tell themselves whether a command has
+//! run.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use fipple_protocol::peer::Refusal;
 
-/// Ids of commands that an attached node remembers with their answers. Attempts for one command end
-/// after `COMMAND_DEADLINE_MS`; at 400 commands/s that is what this holds.
+/// How many command ids an attached node remembers with their replies. Attempts for one command end
+/// after `COMMAND_DEADLINE_MS`, which this covers at 400 commands/s.
 pub const COMMAND_IDS_KEPT: usize = 4_096;
 
 /// Commands by their ids, and their answers once there are any. They outlive the connection over
@@ -18,7 +18,8 @@ pub(crate) struct Answers {
 }
 
 impl Answers {
-    /// Notes that a command begins; its answer, or that it has none yet, if it has begun before.
+    /// Notes that a command starts. If it has started before, returns its reply, or that there is
+    /// none yet.
     pub(super) fn begin(&mut self, id: u64) -> Option<Option<Result<String, Refusal>>> {
         if let Some(answer) = self.by_id.get(&id) {
             return Some(answer.clone());
@@ -35,15 +36,15 @@ impl Answers {
 
     pub(super) fn end(&mut self, id: u64, answer: &Result<String, Refusal>) {
         match answer {
-            // The switch has not had it, or would not do it: it may be tried again.
+            // The switch did not receive it, or refused it: it may be retried.
             Err(
                 Refusal::SwitchUnavailable { .. }
                 | Refusal::Overloaded { .. }
                 | Refusal::InvalidArgument { .. }
                 | Refusal::SwitchRefused { .. },
             ) => self.forget(id),
-            // One that ran for so long that its id has been dropped is not remembered: nothing
-            // would drop it again.
+            // A command that ran so long that its id was evicted is not stored: nothing would evict
+            // it again.
             _ => {
                 if let Some(known) = self.by_id.get_mut(&id) {
                     *known = Some(answer.clone());

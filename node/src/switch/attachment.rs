@@ -1,4 +1,4 @@
-//! A switch that this node is attached to: what carries commands to its channels.
+//! Sends commands to the channels of a switch that this node is attached to.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -34,17 +34,16 @@ use super::variables::{
     RUN_VARIABLE, running_mark,
 };
 
-/// How long a `bgapi` job may run, in milliseconds. The longest that makes sense is an `originate`
-/// that rings for minutes or a file conversion that an operator starts; who waits at REST has given
-/// up by then.
+/// How long a `bgapi` job may run, in milliseconds. The longest sensible jobs are an `originate`
+/// that rings for minutes, or an operator's file conversion; a REST client has given up by then.
 pub const SWITCH_JOB_TIMEOUT_MS: u64 = 600_000;
 
-/// How much of an answer that is not what was asked for is quoted in its refusal, in characters: a
-/// line or two, which tell an error from a list that was cut.
+/// How much of an unexpected reply is quoted in the refusal, in characters: a line or two, enough
+/// to tell an error from a truncated list.
 pub const REPLY_QUOTED_CHARACTERS: usize = 200;
 
-/// How long an owner waits for the attached node, in milliseconds: less than who asked waits for
-/// the owner.
+/// How long an owner waits for the attached node, in milliseconds: less than the requesting node
+/// waits for the owner.
 pub const COMMAND_HOP_MS: u64 = 3_000;
 
 /// The command side of an attached switch.
@@ -56,21 +55,21 @@ pub(crate) struct Attachment {
     core_uuid: String,
     /// The dialplan applications that the switch knew when it was attached.
     applications: Mutex<BTreeSet<String>>,
-    /// Where the switch does not keep the ids of commands itself.
+    /// The replies to commands, if the switch does not remember their ids itself.
     answers: Arc<Mutex<Answers>>,
     stored: StoredTexts,
     /// One run of the switch's script can take several steps.
     has_runs: AtomicBool,
 }
 
-/// How far a call has come, by its own channel.
+/// The progress of a call, as read from its channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Progress {
     /// How many steps it has marked done.
     pub(crate) done: u32,
     /// The step that it has marked as running, and the epoch under which that was sent.
     pub(crate) running: Option<(u32, u64)>,
-    /// Its epoch; none where it is not fipple's.
+    /// Its epoch; none if fipple does not control it.
     pub(crate) epoch: Option<u64>,
 }
 
@@ -162,8 +161,8 @@ impl Attachment {
         self.applications.lock().unwrap_or_else(PoisonError::into_inner).contains(name)
     }
 
-    /// Whether the switch has a dialplan application; it is asked again before one is called
-    /// unknown, for a module may have been loaded since.
+    /// Whether the switch has a dialplan application. Asks again before reporting one as unknown,
+    /// because a module may have been loaded since.
     ///
     /// # Errors
     /// If the switch does not answer.
@@ -229,8 +228,8 @@ impl Attachment {
         }
         let channels = facts.in_epochs(&channels_of(channel, command));
         if self.fence == Fence::Strict && channels.iter().all(|channel| channel.epoch.is_none()) {
-            // No epoch would hold it back. What this node does not know to be controlled another
-            // one may control by now, which has taken the gate while this one did not reach the
+            // No epoch fences this command. A channel that looks uncontrolled here may be
+            // controlled by another node, which took the gate while this one could not reach the
             // switch.
             self.gate.check(&self.connection.api(&self.gate.read()).await?)?;
         }
@@ -260,7 +259,7 @@ impl Attachment {
         answer.map_err(|refusal| explained(refusal, channel, command, facts))
     }
 
-    /// What the fence says of a command for which it was told these channels.
+    /// Interprets the fence's reply to a command that named these channels.
     async fn judge_fenced(
         &self,
         id: u64,
@@ -276,7 +275,7 @@ impl Attachment {
             && matches!(judged, Err(Refusal::UnknownChannel { .. }))
             && self.exists(channel).await?
         {
-            // Only the call is gone that it was a leg of.
+            // Only the call that this leg belonged to is gone.
             return Err(Refusal::NotOwner { owner: None });
         }
         judged
@@ -323,9 +322,9 @@ impl Attachment {
         taken
     }
 
-    /// Gives a step to the switch. A channel that is fenced checks it and marks it done; into the
-    /// queue of another one goes behind it what marks it done, so that whoever takes the call over
-    /// later reads it from the channel.
+    /// Sends a step to the switch. A fenced channel checks it and marks it done. On other channels,
+    /// a command that marks it done is queued behind it, so that a later owner can read the
+    /// progress from the channel.
     pub(crate) async fn run_step(
         &self,
         call: &str,
@@ -367,7 +366,7 @@ impl Attachment {
         Ok(())
     }
 
-    /// Names the flow of a call, for whoever takes it over; empty for none.
+    /// Sets the name of a call's flow, for its next owner; empty for none.
     pub(crate) async fn name_flow(
         &self,
         call: &str,
@@ -383,7 +382,7 @@ impl Attachment {
             let reply = self.connection.api(&flow_script(call, epoch, flow)).await?;
             return judge_run(call, 0, Some(epoch), &reply).map(|_| ());
         }
-        // Both, so that the dialplan sees whether anybody has chosen a flow if the call comes back.
+        // Set both, so that the dialplan can tell whether a flow was chosen if the call comes back.
         let line =
             format!("uuid_setvar_multi {call} {FLOW_VARIABLE}={flow};{LEFT_VARIABLE}={flow}");
         let reply = self.connection.api(&line).await?;
@@ -400,7 +399,7 @@ impl Attachment {
         Ok(if flow == UNDEFINED { String::new() } else { flow })
     }
 
-    /// Makes a channel a leg of a call, for the fence and for whoever takes the switch over.
+    /// Makes a channel a leg of a call, for the fence and for the next attached node.
     pub(crate) async fn name_call(&self, leg: &str, call: &str, epoch: u64) -> Result<(), Refusal> {
         word("channel", leg)?;
         word("call", call)?;
@@ -424,10 +423,10 @@ impl Attachment {
         }
     }
 
-    /// How far a call has come by what its own channel says; none if there is no such channel.
+    /// The progress of a call, as read from its channel; none if there is no such channel.
     pub(crate) async fn progress(&self, call: &str) -> Result<Option<Progress>, Refusal> {
         word("call", call)?;
-        // The mark first: a step that ends meanwhile is then seen twice, and not missed.
+        // Read the marker first: a step that ends meanwhile is then seen twice rather than missed.
         let questions = [RUN_VARIABLE, DONE_VARIABLE, EPOCH_VARIABLE];
         let answers =
             self.ask_all(questions.iter().map(|name| format!("uuid_getvar {call} {name}"))).await?;
@@ -445,15 +444,15 @@ impl Attachment {
         Ok(Some(Progress { done, running: running_mark(mark, done), epoch: epoch.parse().ok() }))
     }
 
-    /// Where the call's own channel says that it is in its callflow.
+    /// The call's position in its callflow, as read from its channel.
     pub(crate) async fn place(&self, call: &str) -> Result<Option<Place>, Refusal> {
         word("call", call)?;
         let place = self.connection.api(&format!("uuid_getvar {call} {PLACE_VARIABLE}")).await?;
         Ok(Place::read(&judge(call, &place)?))
     }
 
-    /// Starts a call, and waits until somebody answers: the uuid of that channel. `request` is the
-    /// uuid that the client's key stands for.
+    /// Starts a call, waits for an answer, and returns the uuid of the channel that answered.
+    /// `request` is the uuid derived from the client's key.
     pub(crate) async fn originate(
         &self,
         request: Option<&str>,
@@ -492,7 +491,7 @@ impl Attachment {
     }
 }
 
-/// Notes for a command that was given up on its way that nobody knows what became of it.
+/// Records an unknown outcome for a command that is canceled in flight.
 struct Unanswered<'a> {
     attachment: &'a Attachment,
     id: u64,
@@ -525,18 +524,19 @@ pub(crate) fn job_timeout(timeout_ms: u64) -> Duration {
     Duration::from_millis(timeout_ms)
 }
 
-/// What `show ... as json` answers. Of thousands of rows only what is asked for is ever built: all
-/// fields of 5,000 channels take 25 MB, which the allocator keeps for good.
+/// The reply to `show ... as json`. Only the needed fields are parsed: all fields of 5,000 channels
+/// take 25 MB, which the allocator never returns.
 #[derive(Deserialize)]
 struct Shown<Row> {
-    /// Always there, and what tells an empty list, which has no `rows`, from anything else.
+    /// Always present. It distinguishes an empty list, which has no `rows`, from other replies.
     #[serde(rename = "row_count")]
     _row_count: IgnoredAny,
     #[serde(default = "Vec::new")]
     rows: Vec<Row>,
 }
 
-/// A row of `show channels`. A value and no text, so that one odd row does not cost all others.
+/// A row of `show channels`. The field is a JSON value rather than a string, so that one odd row
+/// does not fail the whole list.
 #[derive(Deserialize)]
 struct ShownChannel {
     #[serde(default)]
@@ -557,8 +557,8 @@ fn rows<Row: DeserializeOwned>(text: &str) -> serde_json::Result<Vec<Row>> {
     serde_json::from_str(text).map(|shown: Shown<Row>| shown.rows)
 }
 
-/// The uuids of a list of channels. What is no such list is refused: taken for an empty one it
-/// would say that all calls are gone.
+/// The uuids in a list of channels. Any other reply is refused: read as an empty list, it would
+/// mean that all calls have ended.
 fn listed_uuids(list: &str) -> Result<BTreeSet<String>, Refusal> {
     let rows: Vec<ShownChannel> = rows(list).map_err(|error| {
         let beginning: String = list.trim().chars().take(REPLY_QUOTED_CHARACTERS).collect();

@@ -1,7 +1,7 @@
-//! Whether a FreeSWITCH has what fipple asks of it, and the lines that mend what it lacks.
+//! Checks whether a FreeSWITCH meets fipple's requirements, and suggests fixes.
 //!
-//! Everything is asked over the same connection by which a node would attach, so that what is said
-//! holds for this machine and this password. Nothing in the switch is changed.
+//! The checks use the same kind of connection as an attaching node, so the results apply to this
+//! machine and this password. They change nothing on the switch.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,16 +23,16 @@ use crate::switch::SHIPPED_PASSWORD;
 /// to 54 were seen (`tests/fixtures/freeswitch/README.md`, "Takeover").
 pub const SWITCH_CHECK_EVENT_MS: u64 = 2_000;
 
-/// Calls a second that FreeSWITCH takes as it ships; a box is built for ten times as many.
+/// FreeSWITCH's default limit on calls per second; a machine is built for ten times as many.
 pub const SWITCH_SESSIONS_PER_SECOND_SHIPPED: u64 = 30;
 
-/// Channels at once that FreeSWITCH takes as it ships: 500 calls of two legs.
+/// FreeSWITCH's default limit on concurrent channels: 500 calls of two legs.
 pub const SWITCH_SESSIONS_MAX_SHIPPED: u64 = 1_000;
 
 /// The first FreeSWITCH without some thirty known security faults.
 const SWITCH_SECURE_VERSION: [u32; 3] = [1, 11, 2];
 
-/// The event by which a subscription is tried.
+/// The event that tests a subscription.
 const TRIAL: &str = "fipple::check";
 
 /// How much a finding matters.
@@ -47,17 +47,16 @@ pub enum Verdict {
     Missing,
 }
 
-/// What was found out about one thing.
+/// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// What was looked at.
+    /// The subject of the check.
     pub subject: &'static str,
     /// How much it matters.
     pub verdict: Verdict,
-    /// What is, and what follows from it.
+    /// The state that was found, and its consequences.
     pub detail: String,
-    /// What mends it: commands, and lines of the switch's configuration with the file in which they
-    /// belong.
+    /// The fix: commands, and configuration lines with the file that they belong in.
     pub mend: Vec<String>,
 }
 
@@ -76,7 +75,7 @@ impl Finding {
     }
 }
 
-/// Looks at everything that fipple asks of a switch.
+/// Checks all of fipple's requirements on a switch.
 pub async fn check(host: &Host, config: &SwitchConfig) -> Vec<Finding> {
     let heard = Arc::new(Notify::new());
     let hearing = heard.clone();
@@ -168,8 +167,8 @@ async fn events(
     Ok(Finding::ok("events", "the switch sends events"))
 }
 
-/// What the switch's own settings prevent, by its replies to `show channels count` and `fsctl
-/// api_expansion`.
+/// Problems caused by the switch's own settings, from its replies to `show channels count` and
+/// `fsctl api_expansion`.
 fn core(config: &SwitchConfig, calls: &str, expansion: &str) -> Vec<Finding> {
     let mut findings = Vec::new();
     if calls.contains("SQL disabled") {
@@ -259,9 +258,8 @@ async fn fallback(
     Ok(Finding::lacking("fallback", Verdict::Advice, detail, [mend, reload]))
 }
 
-/// Whether the dialplan that FreeSWITCH ships with holds up every call, as it does until somebody
-/// has changed the password that its phones ship with. The fallback's timer runs meanwhile, and
-/// fipple gets no call.
+/// Whether FreeSWITCH's stock dialplan delays every call, as it does until the default password for
+/// phones is changed. The fallback's timer runs meanwhile, and fipple gets no call.
 async fn delay(
     connection: &Connection,
     config: &SwitchConfig,

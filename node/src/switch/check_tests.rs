@@ -6,7 +6,7 @@ use fipple_emulator::xml_dialplan::XmlDialplan;
 
 use super::*;
 
-/// What a node would be told, whose switch is this one.
+/// The findings that a node would get for this switch.
 async fn told_by(switch: Config, password: &str) -> Vec<Finding> {
     let (handle, serving) = serve(switch, 1);
     tokio::spawn(serving);
@@ -29,7 +29,7 @@ fn complete() -> Config {
     Config { xml_dialplan, ..Config::default() }
 }
 
-/// What is not well, each with its first line.
+/// The problems, each with its first line.
 fn lacks(findings: &[Finding]) -> Vec<(&str, Verdict, &str)> {
     // The emulated switch has no phones.
     let lacks = findings

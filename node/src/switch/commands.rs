@@ -1,4 +1,4 @@
-//! What a command for a channel means to the switch.
+//! Translates channel commands into FreeSWITCH commands.
 
 use fipple_callflow::{STREAM_SCRIPT, is_cause};
 use fipple_protocol::call::{Action, CollectDigits, RECORD_MAX_SECONDS};
@@ -16,19 +16,19 @@ const HOLD_MUSIC: &str = "local_stream://moh";
 /// The channel variable that receives the digits of `collect_digits`.
 const DIGITS_VARIABLE: &str = "collected_digits";
 
-/// A command in the switch's words.
+/// A command in FreeSWITCH's syntax.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SwitchCommand {
     /// A short API command.
     Api(String),
     /// An API command that may take its time.
     Job(String),
-    /// A dialplan application in the channel's own thread, after what was queued before. Where it
-    /// is `alone`, what comes later waits for its end.
+    /// A dialplan application in the channel's own thread, after those already queued. If it is
+    /// `alone`, later ones wait for it to end.
     Execute { application: String, argument: String, alone: bool },
 }
 
-/// What has to be known of the switch, and noted of its channels, to command one.
+/// The state of the switch and its channels that sending a command reads and updates.
 pub(crate) trait SwitchFacts {
     /// Whether the channel exists.
     fn has_channel(&self, uuid: &str) -> bool;
@@ -43,8 +43,7 @@ pub(crate) trait SwitchFacts {
     /// The channels that a command has to name to the fence, so that it may touch these, and the
     /// epochs that they have.
     fn in_epochs(&self, channels: &[&str]) -> Vec<InEpoch>;
-    /// The call, and its epoch, that a channel itself compares with; none if it has none to
-    /// compare.
+    /// The call and epoch that a channel checks against; none if it has none.
     fn epoch_in(&self, channel: &str) -> Option<InEpoch>;
     /// Notes that an execution is about to be put into the channel's own queue.
     ///
@@ -58,8 +57,8 @@ pub(crate) trait SwitchFacts {
 /// Translates a command for a channel that exists.
 ///
 /// # Errors
-/// If an argument means something else to the switch than it says, or would do harm: the switch
-/// hangs up a call that asks for an unknown application, and wedges one that is bridged to itself.
+/// If the switch would misread an argument, or be harmed by it: it hangs up a call that asks for an
+/// unknown application, and wedges one that is bridged to itself.
 pub(crate) fn translate(
     uuid: &str,
     command: &ChannelCommand,
@@ -68,7 +67,7 @@ pub(crate) fn translate(
     let api = |line: String| Ok(SwitchCommand::Api(line));
     word("channel", uuid)?;
     match command {
-        // Unlike the application it does not wait behind what is played.
+        // Unlike the application, this does not wait behind a playback.
         ChannelCommand::Answer => api(format!("uuid_answer {uuid}")),
         ChannelCommand::Hangup { cause } => {
             let cause = cause.as_deref().unwrap_or("NORMAL_CLEARING");
@@ -82,7 +81,8 @@ pub(crate) fn translate(
         ChannelCommand::Park => api(format!("uuid_park {uuid}")),
         ChannelCommand::Play { file } if facts.is_parked(uuid) => execute("playback", file, facts),
         ChannelCommand::Play { file } if facts.fence() == Fence::Strict => {
-            // Inside of what it does: behind that it might come never.
+            // The channel is busy, perhaps for the rest of the call. The playback nests inside the
+            // running application, unless that one was sent `alone`.
             Ok(SwitchCommand::Execute {
                 application: "playback".to_owned(),
                 argument: file.clone(),
@@ -91,8 +91,8 @@ pub(crate) fn translate(
         }
         ChannelCommand::Play { file } => {
             word("file", file)?;
-            // uuid_broadcast takes what stands before '::' for an application, and quotes and
-            // backslashes for its own syntax.
+            // uuid_broadcast reads the text before '::' as an application, and treats quotes and
+            // backslashes as syntax.
             if file.contains("::") || file.contains(['\'', '\\']) {
                 let detail =
                     "must not contain '::', quotes or backslashes while the channel is busy";
@@ -132,7 +132,7 @@ pub(crate) fn translate(
             Ok(SwitchCommand::Execute { application, argument, alone: false })
         }
         ChannelCommand::Execute { application, argument } => execute(application, argument, facts),
-        // With `all` it would also forget what waits, the steps of a flow and their marks among it.
+        // With `all` it would also drop the queue, including a flow's steps and their markers.
         ChannelCommand::Break => api(format!("uuid_break {uuid}")),
         // Not uuid_hold: its music waits behind a flow's bridge, and ending it then takes 5 s.
         ChannelCommand::Hold if facts.is_bridged(uuid) => {
@@ -197,7 +197,7 @@ fn digits_argument(wanted: &DigitsWanted) -> Result<String, Refusal> {
     Ok(step.map_err(|wrong| invalid(wrong.field, &wrong.problem))?.argument)
 }
 
-/// What a phone can send. FreeSWITCH reads `@` and what follows as a duration.
+/// Checks for keys that a phone can send. FreeSWITCH reads `@` and what follows as a duration.
 fn keys(digits: &str) -> Result<(), Refusal> {
     let is_key = |key: char| key.is_ascii_digit() || "*#ABCDabcdWw".contains(key);
     if digits.is_empty() || digits.len() > DTMF_DIGITS_MAX || !digits.chars().all(is_key) {
@@ -208,9 +208,9 @@ fn keys(digits: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// A file that the switch is to write. It splits its arguments at spaces, and gives quotes and
-/// backslashes a meaning; it does not expand variables here; and it would write a relative path to
-/// a directory of its own, and begin a path in braces with settings.
+/// Checks the path of a file for the switch to write. The switch splits arguments at spaces,
+/// interprets quotes and backslashes, and does not expand variables here. It would resolve a
+/// relative path in a directory of its own, and read leading braces as settings.
 fn path(file: &str) -> Result<(), Refusal> {
     word("file", file)?;
     let is_absolute = file.starts_with('/') || file.as_bytes().get(1) == Some(&b':');
@@ -247,7 +247,7 @@ fn is_stream(command: &ChannelCommand) -> bool {
     rest.is_some_and(|rest| rest.starts_with(" talk ") || rest.starts_with(" last "))
 }
 
-/// Whether a command dials somebody, and so may fail after the channel has begun to run it.
+/// Whether a command dials a party, and so may fail after the channel has started to run it.
 pub(crate) fn dials(command: &ChannelCommand) -> bool {
     match command {
         ChannelCommand::Bridge { to } => to.contains('/'),
@@ -258,10 +258,10 @@ pub(crate) fn dials(command: &ChannelCommand) -> bool {
     }
 }
 
-/// What a reply says of a command for a channel.
+/// Interprets the reply to a channel command.
 ///
 /// # Errors
-/// The switch's own words, unless they say that there is no such channel.
+/// The switch's error text, unless it means that there is no such channel.
 pub(crate) fn judge(uuid: &str, reply: &str) -> Result<String, Refusal> {
     let reply = reply.trim();
     if !reply.starts_with('-') {
@@ -280,7 +280,7 @@ pub(crate) fn judge(uuid: &str, reply: &str) -> Result<String, Refusal> {
     if missing.iter().any(|words| reply.starts_with(words)) {
         return Err(Refusal::UnknownChannel { channel: uuid.to_owned() });
     }
-    // The words of `hold` and `unhold` are about what they are made of.
+    // The replies to `hold` and `unhold` refer to the commands that implement them.
     let reply = match reply {
         "-ERR Cannot displace session!" => "the channel is already on hold",
         "-ERR Cannot stop displace session!" => "the channel is not on hold",
@@ -289,8 +289,8 @@ pub(crate) fn judge(uuid: &str, reply: &str) -> Result<String, Refusal> {
     Err(Refusal::SwitchRefused { reply: reply.to_owned() })
 }
 
-/// What a refusal means for this command. `uuid_bridge` calls channels invalid that it cannot
-/// connect, although both exist.
+/// Explains a refusal of this command. `uuid_bridge` reports channels as invalid if it cannot
+/// connect them, although both exist.
 pub(crate) fn explained(
     refusal: Refusal,
     channel: &str,
@@ -320,8 +320,7 @@ fn execute(
             format!("the switch has no application {application:?}, and would hang up the call");
         return Err(invalid("application", &detail));
     }
-    // A bridge lasts as long as the people talk: what is played to them is not to wait until they
-    // have finished.
+    // A bridge lasts as long as the conversation, so a playback must not wait for it to end.
     let alone = !["bridge", "intercept"].contains(&application);
     Ok(SwitchCommand::Execute {
         application: application.to_owned(),

@@ -1,9 +1,9 @@
 //! One Event Socket connection.
 //!
-//! A task of its own reads the socket and never waits for anything else: a controller that stops
-//! reading freezes the switch (`tests/fixtures/freeswitch/README.md`). Replies come in the order of
-//! the commands; results of background jobs come whenever they are ready and are told apart by the
-//! job's name.
+//! A dedicated task reads the socket and never waits for anything else: a controller that stops
+//! reading freezes the switch (`tests/fixtures/freeswitch/README.md`). Replies arrive in the order
+//! of the commands. Results of background jobs arrive whenever they are ready, and are matched by
+//! the job's name.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -33,18 +33,18 @@ pub const SWITCH_PENDING_COMMANDS: usize = 4_096;
 /// Background jobs of one connection that may run. FreeSWITCH starts a thread for each.
 pub const SWITCH_PENDING_JOBS: usize = 1_024;
 
-/// Bytes of commands that may wait for the socket: full-sized commands for every place in the queue
-/// above would be 32 MiB, so a few large ones count like many small ones.
+/// Bytes of commands that may wait for the socket. A full queue of full-sized commands would be
+/// 32 MiB, so a few large ones count like many small ones.
 pub const SWITCH_OUTGOING_MAX_BYTES: usize = 4 * 1024 * 1024;
 
-/// Commands about the gate for which there is room where [`SWITCH_PENDING_COMMANDS`] wait: one
-/// reading, and answers to a question of every other node that reaches the switch.
+/// Extra room for gate commands when [`SWITCH_PENDING_COMMANDS`] are waiting: one read, and an
+/// answer to a question from every other node that reaches the switch.
 pub const GATE_COMMANDS_RESERVED: usize = 64;
 
 /// Takes the events of a connection, in the reader's task: it must not wait.
 pub(crate) type EventSink = Box<dyn FnMut(Event<'_>) + Send>;
 
-/// What the connections to one switch count.
+/// The counters of all connections to one switch.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Traffic {
     pub(crate) events: Counter,
@@ -76,7 +76,7 @@ struct Shared {
 #[derive(Default)]
 struct Queues {
     outgoing: Vec<u8>,
-    /// Who waits for the next replies, and since when, in the order of the commands.
+    /// The waiters for the next replies, with their start times, in the order of the commands.
     replies: VecDeque<(oneshot::Sender<String>, Instant)>,
     /// When the last reply came.
     replied_at: Option<Instant>,
@@ -85,13 +85,12 @@ struct Queues {
     permit: Permit,
 }
 
-/// Whether commands may leave.
+/// Whether commands may be sent.
 #[derive(Clone, Copy, Default)]
 enum Permit {
     #[default]
     Always,
-    /// Not before this connection's node has read that it holds the gate, and for a limited time
-    /// after that.
+    /// Only for a limited time after this node has read that it holds the gate.
     Until(Option<Instant>),
 }
 
@@ -171,15 +170,13 @@ impl Connection {
         !queues.permit.is_valid() || queues.replies.front().is_some_and(is_late)
     }
 
-    /// Lets commands leave until then and not after, and none where there is no such time; only
-    /// those about the gate itself always do. A node that stood still finds this out here, whoever
-    /// of it is the first to command.
+    /// Allows commands until this time, or none at all without one; commands about the gate are
+    /// always allowed. A node that was frozen notices it here, whichever of its tasks sends first.
     pub(crate) fn permit_until(&self, until: Option<Instant>) {
         self.shared.queues().permit = Permit::Until(until);
     }
 
-    /// Gives commands to the switch in this order and nothing between them. Their replies can be
-    /// awaited.
+    /// Sends commands in this order, with nothing in between. Their replies can be awaited.
     ///
     /// # Errors
     /// Nothing was sent.
@@ -187,8 +184,7 @@ impl Connection {
         self.enqueue(commands, false)
     }
 
-    /// Gives a command about the gate to the switch, for which there is room when others are
-    /// refused.
+    /// Sends a command about the gate, which has reserved room when other commands are refused.
     ///
     /// # Errors
     /// Nothing was sent.
@@ -238,7 +234,7 @@ impl Connection {
     /// `api/response`.
     ///
     /// # Errors
-    /// `TimedOut` if the switch may have it, anything else if it has not.
+    /// `TimedOut` if the switch may have received it; any other error if it has not.
     pub(crate) async fn command(&self, command: Command<'_>) -> Result<String, Refusal> {
         let mut replies = Vec::new();
         for pending in self.send(&[command])? {
@@ -345,7 +341,7 @@ fn timed_out(switch: &str, what: &str) -> Refusal {
     Refusal::TimedOut { detail: format!("switch {switch}: {what}") }
 }
 
-/// Takes a job off the list when nobody waits for it any more.
+/// Removes a job from the list when its result is not awaited any more.
 struct ForgetJob<'a> {
     shared: &'a Shared,
     job_uuid: &'a str,
@@ -367,7 +363,7 @@ impl Shared {
         Refusal::SwitchUnavailable { switch: self.switch.clone(), detail }
     }
 
-    /// Ends everything that waits: what was sent may or may not have run.
+    /// Fails all pending commands: those that were sent may or may not have run.
     fn give_up(&self, loss: Loss) {
         {
             let mut queues = self.queues();
@@ -396,7 +392,7 @@ impl Shared {
     }
 }
 
-/// Leaves nobody waiting when a task of the connection ends in a panic.
+/// Wakes all waiters if a task of the connection panics.
 struct GiveUp<'a>(&'a Shared);
 
 impl Drop for GiveUp<'_> {
@@ -455,7 +451,7 @@ async fn read_until_lost(
     }
 }
 
-/// Gives a frame to who waits for it. Returns why the connection ends, if it does.
+/// Delivers a frame to its waiter. Returns why the connection ends, if it does.
 fn take_frame(
     shared: &Shared,
     mut frame: Frame<'_>,

@@ -183,7 +183,7 @@ async fn no_command_but_the_gates_leaves_without_a_permit_or_after_its_time() {
     connection.permit_until(Some(Instant::now() + Duration::from_secs(6)));
     assert!(!refused(&connection));
     assert_eq!(script.heard().await, "api status");
-    // Nobody has told the connection that the time is over.
+    // The permit expires without any call on the connection.
     tokio::time::sleep(Duration::from_secs(6)).await;
     assert!(refused(&connection));
     connection.send_for_gate(Command::Api("hash")).unwrap();

@@ -86,8 +86,8 @@ pub(crate) async fn missing_script(connection: &Connection) -> Result<Option<Str
     Ok(None)
 }
 
-/// Whether the switch has a watchdog, of whatever version. Its tasks continue when the fence gets
-/// worse, and would take the calls from their living owners.
+/// Whether the switch has a watchdog, of any version. Its tasks keep running after the fence is
+/// downgraded, and would take calls from live owners.
 pub(crate) async fn has_watchdog(connection: &Connection) -> Result<bool, Refusal> {
     let answer = connection.api("lua fipple_watchdog.lua version").await?;
     Ok(version_of("fipple_watchdog", &answer).is_some())

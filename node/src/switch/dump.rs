@@ -17,10 +17,10 @@ pub(crate) const ANSWERED_TIME: &str = "Caller-Channel-Answered-Time";
 /// The header that says how the channel's extension was found.
 pub(crate) const DIALPLAN: &str = "Caller-Dialplan";
 
-/// The header that names the last transfer of a channel, in words that no other transfer has.
+/// The header that identifies a channel's last transfer. Its value is unique to that transfer.
 pub(crate) const TRANSFER_SOURCE: &str = "Caller-Transfer-Source";
 
-/// All headers that are read of a channel which was there before this node attached.
+/// All headers that are read from a channel that existed before this node attached.
 pub(crate) const HEADERS: &[&str] = &[
     names::UNIQUE_ID,
     names::CORE_UUID,
@@ -56,7 +56,7 @@ pub(crate) const HEADERS: &[&str] = &[
     "variable_fipple_actor",
 ];
 
-/// What describes a channel: an event, or a `uuid_dump`.
+/// A description of a channel: an event, or a `uuid_dump`.
 pub(crate) trait ChannelData {
     /// A header's value.
     fn header(&self, name: &str) -> Option<Cow<'_, str>>;
@@ -88,7 +88,7 @@ impl ChannelDump {
         serde_json::from_str(text).ok().map(Self)
     }
 
-    /// A channel of which the switch has told the values of [`HEADERS`], in this order.
+    /// A channel from the values of [`HEADERS`] that the switch has reported, in this order.
     pub(crate) fn of_headers(values: &[&str]) -> Self {
         let headers = HEADERS.iter().zip(values).filter(|(_, value)| !value.is_empty());
         Self(headers.map(|(name, value)| ((*name).to_owned(), Value::from(*value))).collect())
@@ -110,7 +110,7 @@ impl ChannelData for ChannelDump {
     }
 }
 
-/// A text cut to what is kept of one header.
+/// Truncates a text to the length that is kept of one header.
 pub(crate) fn bounded(text: Cow<'_, str>) -> String {
     let mut end = text.len().min(CHANNEL_TEXT_MAX_BYTES);
     while !text.is_char_boundary(end) {

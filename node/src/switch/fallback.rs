@@ -4,8 +4,8 @@ use serde::Deserialize;
 
 use super::commands;
 
-/// How often the attached node renews the leases, in seconds: by so much less a lease may last, and
-/// it is one command of a millisecond, whatever the number of calls.
+/// How often the attached node renews the leases, in seconds. A lease may be this much shorter in
+/// effect. A renewal is one command of a millisecond, whatever the number of calls.
 pub const LEASE_RENEWAL_SECONDS: u64 = 1;
 
 /// The longest name of a node, a zone or a switch, in bytes. People often use host names, whose

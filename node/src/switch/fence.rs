@@ -1,8 +1,8 @@
-//! What keeps the steps and commands of a controller that lost a call away from it: a fence in the
-//! switch itself.
+//! The fence on the switch, which rejects steps and commands from a controller that has lost the
+//! call.
 //!
-//! Here is which fences there are and how everything is written for each; `detection` finds out
-//! which one a switch has. The scripts and the snippet themselves are in `deploy/freeswitch`.
+//! This module formats commands for each kind of fence; `detection` finds out which one a switch
+//! has. The scripts and the snippet are in `deploy/freeswitch`.
 
 pub use fipple_protocol::Fence;
 use fipple_protocol::call::StepExtras;
@@ -58,7 +58,7 @@ pub(crate) struct FencedStep<'a> {
     pub(crate) extras: Option<&'a StepExtras>,
 }
 
-/// A channel that a command is about, and the epoch in which it has to be; none for any.
+/// A channel that a command affects, and the epoch that it must have; none for any.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct InEpoch {
     pub(crate) channel: String,
@@ -71,18 +71,18 @@ impl InEpoch {
     }
 }
 
-/// What became of one call that was to be taken or raised.
+/// The result of a `take` or `raise` for one call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Taken {
     /// It has this epoch now.
     Ok(u64),
-    /// It has had this epoch, or a higher one than was to be given, already.
+    /// It already has this epoch, which is at least the requested one.
     Epoch(u64),
     /// There is no such channel.
     Gone,
-    /// Nobody owns it: its epoch is not raised.
+    /// It has no owner, so its epoch is not raised.
     Unclaimed,
-    /// Its lock was held all the time, or the answer says nothing of it.
+    /// Its lock was never free, or the reply does not mention it.
     Unknown,
 }
 
@@ -110,8 +110,8 @@ fn callflow_script(
     format!("{script} {} {variables}", extras.cursor).trim_end().to_owned()
 }
 
-/// The argument of `lua` that runs an application that somebody commanded: once for a key, and if
-/// the channel belongs to this call still.
+/// The argument of `lua` that runs a commanded application: once per key, and only if the channel
+/// still belongs to this call.
 pub(super) fn command_script(
     channel: &str,
     call: Option<&InEpoch>,
@@ -181,8 +181,7 @@ pub(crate) fn is_refused_by_gate(answer: &str) -> bool {
     answer.starts_with("-GATE ")
 }
 
-/// What became of each call, from the answer to a `take` or `raise` of them, which has a line for
-/// each.
+/// The result for each call, from the reply to a `take` or `raise`, which has one line per call.
 pub(super) fn taken(calls: &[&str], answer: &str) -> Vec<Taken> {
     let mut lines = answer.lines();
     let of_call = |call: &&str| {
@@ -202,7 +201,7 @@ pub(super) fn taken(calls: &[&str], answer: &str) -> Vec<Taken> {
     calls.iter().map(of_call).map(|taken| taken.unwrap_or(Taken::Unknown)).collect()
 }
 
-/// What the answer to [`run_script`] says of a command for `channel`.
+/// Interprets the reply to [`run_script`] for a command on `channel`.
 ///
 /// # Errors
 /// The fence's own refusals, or the command's.
@@ -222,7 +221,7 @@ pub(super) fn judge_run(
     }
     match reply {
         "-ERR duplicate" => Err(Refusal::Repeated { id, started: None }),
-        // A leg has come to another call since the command was written, or has become one.
+        // Since the command was built, a leg has joined another call or become a call itself.
         "-ERR the command is about another call" | "-ERR it is a call itself" => {
             Err(Refusal::NotOwner { owner: None })
         }
@@ -234,7 +233,8 @@ pub(super) fn judge_run(
     }
 }
 
-/// An application that the scripts and the snippet take: FreeSWITCH has none of other characters.
+/// Checks an application's name for the scripts and the snippet. No FreeSWITCH application has
+/// other characters.
 pub(super) fn application_name(application: &str) -> Result<(), Refusal> {
     name("application", application)?;
     if application.contains(['-', '.']) {
@@ -258,8 +258,8 @@ pub(super) fn hex_argument(argument: &str) -> String {
     format!("{space}{}", to_hex(argument.as_bytes()))
 }
 
-/// The snippet's argument goes through four of FreeSWITCH's parsers, and variables are expanded
-/// before them: what a caller has put into one could be syntax then.
+/// The snippet's argument passes through four of FreeSWITCH's parsers, after variables are
+/// expanded: a caller's text in a variable could then be read as syntax.
 fn carried_by_snippet(argument: &str) -> Result<(), Refusal> {
     let syntax = |c: char| c.is_control() || ";|]'\\$`".contains(c);
     if let Some(found) = argument.chars().find(|c| syntax(*c)) {

@@ -9,15 +9,15 @@ use tokio::sync::watch;
 
 use super::service::{SwitchApi, SwitchService};
 
-/// Where the switch keeps why a gateway is down, for whoever asks: `hash
-/// select/fipple_gateway/NAME`. FreeSWITCH itself only says it once, in an event.
+/// Where the switch stores why a gateway is down: `hash select/fipple_gateway/NAME`. FreeSWITCH
+/// itself reports the reason only once, in an event.
 pub(crate) const REASONS: &str = "fipple_gateway";
 
-/// The end of the name of a probe: a second gateway that asks the server of a registered one for
-/// signs of life. It takes no calls.
+/// The name suffix of a probe: a second gateway that pings the server of a registered one. It takes
+/// no calls.
 ///
-/// FreeSWITCH takes a registered gateway out of service as soon as one such request gets no answer,
-/// and many carriers answer none. If a probe hears nothing, the switch registers the real gateway
+/// FreeSWITCH takes a registered gateway out of service as soon as one ping gets no answer, and
+/// many carriers answer none. If a probe gets no answer, the switch registers the real gateway
 /// again, and only a carrier that ignores this too is down.
 pub(crate) const PROBE: &str = "-ping";
 
@@ -35,13 +35,13 @@ const REASON_MAX: usize = 64;
 /// Listens to the state of gateways.
 #[derive(Default)]
 pub(crate) struct GatewayWatch {
-    /// What the switches have yet to be told, by switch and gateway. There are not more entries
-    /// than gateways.
+    /// Updates that have yet to be sent to the switches, by switch and gateway. There is at most
+    /// one per gateway.
     news: Mutex<BTreeMap<(String, String), News>>,
     changed: watch::Sender<()>,
 }
 
-/// How long a gateway is up before it has been asked twice for a sign of life, in microseconds.
+/// How long a gateway is up before it has been pinged twice, in microseconds.
 const ASKED_TWICE_US: u64 = 100_000_000;
 
 /// The state of a gateway, as a switch tells it.
@@ -51,7 +51,7 @@ pub(crate) struct GatewayState {
     pub(crate) word: String,
     /// Whether the switch sends calls to it.
     pub(crate) is_up: bool,
-    /// Whether the server answers no request for a sign of life, although calls go there.
+    /// Whether the server answers no pings, although calls go there.
     pub(crate) is_silent: bool,
 }
 
@@ -91,12 +91,12 @@ pub(crate) fn emergency_problem(
     Some(if why.is_empty() { "no gateway is named for them".to_owned() } else { why })
 }
 
-/// What has become of a gateway.
+/// A change in a gateway's state.
 enum News {
     Up,
     /// Why it is down.
     Down(String),
-    /// Its probe has heard nothing, or something again: only a new registration shows its state.
+    /// Its probe has gone silent or recovered: only a new registration shows its state.
     Probed,
 }
 
@@ -115,7 +115,7 @@ impl GatewayWatch {
         self.changed.send_replace(());
     }
 
-    /// The commands with which a switch acts on what is new.
+    /// The commands that apply the pending updates to a switch.
     fn commands(&self, switch: &str) -> Vec<String> {
         let mut commands = Vec::new();
         self.news.lock().unwrap_or_else(PoisonError::into_inner).retain(|(of, gateway), news| {

@@ -1,5 +1,4 @@
-//! The gate as the attached node holds it: what it tells the switch whenever it gives a call an
-//! owner.
+//! The gate as held by the attached node, which presents it to the switch with every new owner.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -50,8 +49,8 @@ impl HeldGate {
         }
     }
 
-    /// Has the gate read at once, since the switch has refused this tenure. What whoever asked for
-    /// it is told.
+    /// Triggers an immediate read of the gate, because the switch has refused this tenure. Returns
+    /// the refusal for the caller.
     pub(crate) fn refuse(&self) -> Refusal {
         self.is_refused.store(true, Ordering::Relaxed);
         self.refused.notify_one();

@@ -1,4 +1,4 @@
-//! Names that nobody else chooses.
+//! Unique random identifiers.
 
 use fipple_protocol::peer::{Refusal, unkeyed_id};
 
@@ -16,7 +16,7 @@ pub(crate) fn random_uuid(host: &Host) -> Result<String, Refusal> {
     Ok(format!("{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]))
 }
 
-/// A random number for a command without a key, which may be asked for more than once on its way.
+/// A random id for a command without a key, because it may be sent more than once on its way.
 ///
 /// # Errors
 /// If the machine has no randomness to give.

@@ -1,4 +1,4 @@
-//! What a channel remembers of commands: their keys, and what came of them.
+//! A channel's record of commands: their keys and results.
 
 use fipple_protocol::peer::Refusal;
 

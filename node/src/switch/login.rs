@@ -1,4 +1,4 @@
-//! From an address to an Event Socket that takes commands.
+//! Connects to an Event Socket and logs in.
 
 use std::io;
 use std::time::Duration;
@@ -13,8 +13,8 @@ use super::pace::Pace;
 use crate::cluster::SwitchTrouble::{Crashed, NotRunning, Refused, Silent, Unusable};
 use crate::net::{BoxStream, Host};
 
-/// How long a switch may take to accept a connection, in milliseconds. TCP repeats a lost packet
-/// after 1 s, and then waits 2 s more: a new attempt finds a switch sooner that has come back.
+/// How long a switch may take to accept a connection, in milliseconds. TCP retransmits after 1 s,
+/// and then waits 2 s more, so a new attempt finds a restarted switch sooner.
 pub const SWITCH_CONNECT_TIMEOUT_MS: u64 = 2_000;
 
 /// How long the switch's name may take to resolve. A resolver asks its second server after 5 s.
@@ -130,7 +130,7 @@ fn lost_at_login(error: io::Error) -> Loss {
 mod tests {
     use super::*;
 
-    /// What comes of a login when the switch says this.
+    /// The result of a login when the switch sends these bytes.
     async fn answered(recorded: &[u8]) -> Result<(), Loss> {
         let (mut ours, mut theirs) = tokio::io::duplex(4096);
         theirs.write_all(recorded).await.unwrap();

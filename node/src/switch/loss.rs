@@ -7,14 +7,14 @@ use fipple_protocol::peer::Refusal;
 
 use crate::cluster::SwitchTrouble;
 
-/// What mod_event_socket says to each connection when it is unloaded: as the switch shuts down, and
-/// also if somebody reloads the module (`transcripts/p_shutdown_acl`).
+/// The notice that mod_event_socket sends to each connection when it is unloaded: at shutdown, and
+/// also when the module is reloaded (`transcripts/p_shutdown_acl`).
 const LAST_WORDS: &[u8] = b"shut down";
 
 /// Why a connection could not be made, or ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Loss {
-    /// What all nodes are told.
+    /// The kind of failure, which is published to all nodes.
     pub(crate) trouble: SwitchTrouble,
     /// What went wrong and what to look at, for the operator's log.
     detail: String,
@@ -29,7 +29,7 @@ impl Loss {
         Self::new(SwitchTrouble::ShutDown, "the switch is shutting down")
     }
 
-    /// A connection that ended by what the switch said, without the event `SHUTDOWN` before.
+    /// A connection that ended with a disconnect notice, without a preceding `SHUTDOWN` event.
     pub(crate) fn of_notice(body: &[u8]) -> Self {
         let is_unloaded = body.windows(LAST_WORDS.len()).any(|words| words == LAST_WORDS);
         let detail = match is_unloaded {
@@ -39,7 +39,7 @@ impl Loss {
         Self::new(SwitchTrouble::Unusable, detail)
     }
 
-    /// A connection that stood, and broke.
+    /// An established connection that broke.
     pub(crate) fn of_connection(error: &io::Error) -> Self {
         let trouble = match error.kind() {
             io::ErrorKind::TimedOut

@@ -1,5 +1,5 @@
-//! The lines that mend what a switch lacks. Each can be typed or pasted as it stands: what is to be
-//! known about it is a comment of the shell or of XML.
+//! Fixes for a switch's problems. Each line can be typed or pasted verbatim: explanations are shell
+//! or XML comments.
 
 use std::net::IpAddr;
 
@@ -11,8 +11,8 @@ use crate::switch::SHIPPED_PASSWORD;
 
 const EVENT_SOCKET_FILE: &str = "autoload_configs/event_socket.conf.xml";
 
-/// Runs an API command on the switch's machine. The password is never printed: who reads the line
-/// has it in the variable.
+/// Runs an API command on the switch's machine. The password is never printed: the line reads it
+/// from a variable.
 ///
 /// One command a line, since `fs_cli` runs only the last of several `-x`.
 pub(super) fn fs_cli(config: &SwitchConfig, command: &str) -> String {
@@ -57,8 +57,8 @@ pub(super) fn loaded_at_start(module: &str, then: &str) -> String {
     format!("<load module=\"{module}\"/>   <!-- autoload_configs/modules.conf.xml{then} -->")
 }
 
-/// Shows who keeps the switch from sending events: it stands still as a whole while one program
-/// does not read what it is sent.
+/// Finds the program that blocks the switch's events: the whole switch freezes while one client
+/// stops reading.
 pub(super) fn slow_reader(config: &SwitchConfig) -> String {
     format!(
         "ss -tn 'sport = :{}'   # on the switch's machine: stop the program whose Send-Q stays \
@@ -67,8 +67,8 @@ pub(super) fn slow_reader(config: &SwitchConfig) -> String {
     )
 }
 
-/// A path that the switch tells, as one word of a shell. None if there is more in it than in a
-/// path: the line is typed by somebody who may do everything.
+/// A path from the switch, as one shell word. None if it has characters that a path does not need:
+/// the line is run with full privileges.
 pub(super) fn path(told: &str) -> Option<String> {
     let is_absolute = told.starts_with('/') || told.contains(":\\");
     let is_plain =
@@ -76,9 +76,9 @@ pub(super) fn path(told: &str) -> Option<String> {
     (is_absolute && is_plain).then(|| format!("\"{told}\""))
 }
 
-/// What lets fipple in.
+/// The fixes that let fipple log in.
 pub(super) fn login(loss: &Loss, config: &SwitchConfig) -> Vec<String> {
-    // Of the module's parameters nothing is read but when it is loaded.
+    // The module reads its parameters only when it is loaded.
     let reload = fs_cli(config, "reload mod_event_socket");
     match loss.trouble {
         SwitchTrouble::Refused if loss.to_string().contains("apply-inbound-acl") => {
@@ -131,8 +131,8 @@ pub(super) fn is_local(address: &str) -> bool {
     ["127.", "localhost:", "[::1]:"].iter().any(|local| address.starts_with(local))
 }
 
-/// The switch's own machine, without which `fs_cli` is shut out, and this one. Several lists would
-/// all have to allow an address, so there is one.
+/// Allows this machine, and the switch's own, which `fs_cli` needs. It is a single list, because
+/// several would all have to allow an address.
 fn allowed(address: &str) -> String {
     let this = match address_towards(address) {
         Ok(IpAddr::V4(this)) => format!("{this}/32"),

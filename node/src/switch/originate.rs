@@ -1,4 +1,4 @@
-//! A new call, as the switch wants it written.
+//! Builds the `originate` command for a new call.
 
 use fipple_protocol::call::Flow;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials, Refusal};
@@ -20,8 +20,8 @@ const LOOPBACK_VARIABLES: &str = ",media_mix_inbound_outbound_codecs=true,export
 /// default.
 pub const ORIGINATE_TIMEOUT_SECONDS: u32 = 60;
 
-/// The API command that starts a call. The call parks once somebody answers, and is claimed then
-/// like any other. `request` is the uuid that the client's key stands for, if there is a key.
+/// The API command that starts a call. The call parks once it is answered, and is then claimed like
+/// any other. `request` is the uuid derived from the client's key, if there is one.
 ///
 /// # Errors
 /// If something in it would be read as the syntax of the command.

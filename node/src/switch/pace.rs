@@ -15,7 +15,7 @@ pub const SWITCH_REPLY_TIMEOUT_MS: u64 = 5_000;
 /// another node still has time to attach before the leases run out.
 pub const SWITCH_REPLY_LONGEST_MS: u64 = 20_000;
 
-/// From when on a reply is slow, in milliseconds: longer than a round trip over a satellite.
+/// The threshold for a slow reply, in milliseconds: longer than a round trip over a satellite.
 pub const SWITCH_SLOW_MS: u64 = 1_000;
 
 /// How many times as long as the slowest recent reply the next one may take.
@@ -24,8 +24,8 @@ const MARGIN: u32 = 4;
 /// How long a slow reply is remembered.
 const REMEMBERED: Duration = Duration::from_secs(60);
 
-/// In so many different seconds replies must have been slow before the operator is warned. A node
-/// that was frozen sees slow replies in one.
+/// The operator is warned once replies were slow in this many different seconds. A node that was
+/// frozen sees slow replies in only one.
 const SLOW_SECONDS_WARNED: usize = 3;
 
 /// The slow replies of one switch, on all connections: when each came, and how long it took. Only

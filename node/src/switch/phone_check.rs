@@ -28,7 +28,7 @@ const MODULES: [(&str, Verdict, &str); 12] = [
     ("mod_flite", Verdict::Advice, "text to speech does not work, unless `tts_engine` is set"),
 ];
 
-/// What the switch says about its preparations.
+/// The switch's replies about its setup for phones.
 #[derive(Default)]
 struct Told {
     dialplan: String,
@@ -44,7 +44,7 @@ struct Told {
     /// What callers hear on hold, and the music that the switch has.
     hold_music: String,
     music: String,
-    /// What the script can do that runs the steps of calls.
+    /// The features of the script that runs the steps of calls.
     features: String,
 }
 

@@ -26,13 +26,14 @@ pub(crate) trait SwitchService: Send + Sync {
     /// it must not wait.
     fn event(&self, _switch: &str, _event: Event<'_>) {}
 
-    /// Sees every event of these switches, whoever needs it. It must not wait either.
+    /// Sees every event from these switches, including those for other services. It must not wait
+    /// either.
     fn witness(&self, _switch: &str, _event: Event<'_>) {}
 
     /// Notes a leg that died with its switch, which cannot report it.
     fn lost(&self, _leg: &ChannelInfo, _account: &str) {}
 
-    /// A leg has ended whose caller was recorded. Its record names the message that he left.
+    /// A leg whose caller was recorded has ended. Its record names the message.
     fn recorded(&self, _switch: &str) {}
 
     /// Works until it is canceled, which happens when this node detaches from the switch.

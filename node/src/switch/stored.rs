@@ -18,7 +18,7 @@ pub(crate) const CALLFLOWS_REALM: &str = "fipple_callflow";
 /// few minutes. Beyond that, all are stored again.
 const NAMES_MAX: usize = 10_000;
 
-/// How long a name is remembered: somebody else may have deleted the text on the switch.
+/// How long a name is remembered: another client may have deleted the text on the switch.
 const REMEMBERED: Duration = Duration::from_secs(600);
 
 /// The names of texts that one run of the switch has, and when they were stored. Each name belongs

@@ -1,4 +1,4 @@
-//! Epochs and owners, as they are written into calls: raised only, many calls at a time.
+//! Writes epochs and owners into calls, many calls at a time. Epochs only ever rise.
 
 use std::iter::once;
 
@@ -12,8 +12,8 @@ use super::fence::{
 };
 use super::variables::{CORE_VARIABLE, EPOCH_VARIABLE, FORMAT, FORMAT_VARIABLE, OWNER_VARIABLE};
 
-/// `uuid_dump`s that are on their way at once while the table is rebuilt: enough to hide a round
-/// trip of 10 ms at 10,000 commands/s, and answers of 10 KB each stay within 1 MB.
+/// Concurrent `uuid_dump`s while the table is rebuilt: enough to hide a round trip of 10 ms at
+/// 10,000 commands/s, while replies of 10 KB each stay within 1 MB.
 pub const SNAPSHOT_CONCURRENCY: usize = 64;
 
 /// Calls that one command of the fence script takes or raises at most: each is locked for about a
@@ -21,7 +21,7 @@ pub const SNAPSHOT_CONCURRENCY: usize = 64;
 pub const SCRIPT_CALLS_MAX: usize = 250;
 
 impl Attachment {
-    /// Raises the epochs of calls to these and names their owner. What became of each, in their
+    /// Raises the calls to these epochs and sets their owner. Returns the results in the same
     /// order.
     ///
     /// # Errors
@@ -53,8 +53,8 @@ impl Attachment {
         Ok(all)
     }
 
-    /// Raises the epochs of those calls that have an owner, so that nothing counts any more that
-    /// was sent before. What became of each, in their order.
+    /// Raises the epochs of the calls that have an owner, which fences everything sent before.
+    /// Returns the results in the same order.
     ///
     /// # Errors
     /// If the switch does not answer, or this node has lost its gate; some may have been raised
@@ -71,8 +71,8 @@ impl Attachment {
         Ok(all)
     }
 
-    /// Runs a script for so many calls: at once for one, which is quickest, and beside everything
-    /// else for more.
+    /// Runs a script for this many calls: directly for one, which is fastest, and as a background
+    /// job for more.
     async fn script(&self, line: &str, calls: usize) -> Result<String, Refusal> {
         let answer = match calls {
             1 => self.connection().api(line).await?,
@@ -81,8 +81,8 @@ impl Attachment {
         if is_refused_by_gate(&answer) { Err(self.gate().refuse()) } else { Ok(answer) }
     }
 
-    /// Without a lock: only the node that holds the gate does this, and it looks before it writes.
-    /// What is on its way when the gate changes hands is written all the same.
+    /// This takes no lock: only the holder of the gate does it, and it reads before it writes.
+    /// Writes that are in flight when the gate changes hands still take effect.
     async fn take_by_variables(
         &self,
         owner: &str,
@@ -150,8 +150,8 @@ impl Attachment {
         Ok(all)
     }
 
-    /// The answers to short commands that only the holder of the gate gives, which is read with
-    /// them.
+    /// The replies to short commands that only the holder of the gate may send. The gate is read
+    /// along with them.
     async fn ask_as_holder(
         &self,
         lines: impl Iterator<Item = String>,
@@ -176,7 +176,7 @@ impl Attachment {
     }
 }
 
-/// What `uuid_getvar` says of a variable that is not there.
+/// The reply of `uuid_getvar` for a variable that is not set.
 pub(super) const UNDEFINED: &str = "_undef_";
 
 /// The epoch that `uuid_getvar` told, 0 for a call that has none.

@@ -1,7 +1,7 @@
 //! The channel variables in which a call keeps its state. `deploy/freeswitch/README.md` lists them.
 
-/// The variable that makes a call fipple's, which the dialplan sets to 0 before it parks the call;
-/// from then on the epoch of its control.
+/// The epoch of a call's control. The dialplan hands a call to fipple by setting it to 0 before it
+/// parks the call.
 pub(crate) const EPOCH_VARIABLE: &str = "fipple_epoch";
 /// The variable that names the node that owns the call.
 pub(crate) const OWNER_VARIABLE: &str = "fipple_owner";
@@ -17,8 +17,8 @@ pub(crate) const CORE_VARIABLE: &str = "fipple_core";
 pub(crate) const SAVED_VARIABLE: &str = "fipple_saved";
 /// The variable that says which version these variables have.
 pub(crate) const FORMAT_VARIABLE: &str = "fipple_format";
-/// The version of these variables that this node writes. A node reads the next one as well: it
-/// means the same to it, as a cluster is upgraded node by node.
+/// The version of these variables that this node writes. A node also reads the next version, with
+/// the same meaning, because a cluster is upgraded node by node.
 pub(crate) const FORMAT: u32 = 1;
 /// The variable by which a leg names the call that it belongs to.
 pub(crate) const CALL_VARIABLE: &str = "fipple_call";
@@ -35,14 +35,14 @@ pub(crate) const FLOW_VARIABLE: &str = "fipple_flow";
 /// The variable that names the flow that fipple has run or ended: `deploy/freeswitch/fipple.xml`
 /// explains it.
 pub(crate) const LEFT_VARIABLE: &str = "fipple_left";
-/// The variable with the uuid that a client's key stands for, on the channels of the call that was
-/// started under this key. Phones that ring together cannot have that uuid themselves.
+/// The variable with the uuid derived from a client's key, on the channels of the call that was
+/// started with that key. Phones that ring together cannot have that uuid themselves.
 pub(crate) const REQUEST_VARIABLE: &str = "fipple_request";
 /// The variable with the position and the outcome of the last step of a callflow.
 pub(crate) const PLACE_VARIABLE: &str = "fipple_place";
 
-/// The step that runs, and its epoch, by the mark that the channel makes: `step:epoch`. None if
-/// that step is done.
+/// The running step and its epoch, from the channel's marker `step:epoch`. None if that step is
+/// done.
 pub(crate) fn running_mark(mark: &str, done: u32) -> Option<(u32, u64)> {
     let (step, epoch) = mark.split_once(':')?;
     let (step, epoch) = (step.parse().ok()?, epoch.parse().ok()?);

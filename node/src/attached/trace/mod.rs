@@ -1,7 +1,7 @@
-//! What this node remembers of calls: what it decided, sent, heard and refused.
+//! This node's trace of calls: what it decided, sent, received and refused.
 //!
-//! One ring holds it for all calls, and outlives each of them; the oldest goes first. A push costs
-//! a lock and a look at a map, and words are made only for who asks.
+//! One ring buffer holds the entries of all calls, and outlives them; the oldest entry is dropped
+//! first. A push costs a lock and a map lookup, and entries are formatted only on request.
 
 mod what;
 
@@ -15,23 +15,23 @@ pub(crate) use self::what::{Fate, Part, What, Why, short};
 use crate::net::Clock;
 use crate::switch::dump::CHANNEL_TEXT_MAX_BYTES;
 
-/// What a node remembers of calls, in entries: about 30 of a short call, so some 1,000 calls that
-/// ended lately beside those that live. A power of two, which is what the deque grows to.
+/// The trace's capacity in entries. A short call has about 30, so this holds some 1,000 recent
+/// calls besides the live ones. A power of two, because the deque grows to one.
 pub const TRACE_ENTRIES: usize = 32_768;
 
-/// What a node remembers of calls, in bytes: entries of 56 bytes, their texts, and the names of
-/// their calls. Small enough for a router, and for three nodes with 5,000 live calls in 40 MB.
+/// The trace's capacity in bytes: 56 per entry, plus their texts and the names of their calls.
+/// Small enough for a router, and for three nodes with 5,000 live calls in 40 MB.
 pub const TRACE_MAX_BYTES: usize = 4 * 1024 * 1024;
 
-/// What one call takes in that memory beside its name and its entries, in bytes: a node of the map,
-/// and the allocator's part.
+/// The overhead of one call besides its name and entries, in bytes: a map node and the allocator's
+/// share.
 pub const TRACE_CALL_BYTES: usize = 96;
 
-/// The latest entries of one call that a node tells at once: 150 KB. Nobody reads more, and a call
-/// that is commanded by a program for hours has more.
+/// The most entries of one call that a node returns: the latest 150 KB. No reader needs more, and a
+/// call that a program controls for hours has more.
 pub const TRACE_ANSWER_ENTRIES: usize = 1_000;
 
-/// The memory of one node.
+/// The trace of one node.
 pub(crate) struct Trace {
     clock: Arc<dyn Clock>,
     ring: Mutex<Ring>,
@@ -47,7 +47,7 @@ struct Ring {
 
 struct Entry {
     at_ms: u64,
-    /// The call, or the switch where a gate is meant.
+    /// The call, or the switch for an entry about its gate.
     subject: Arc<str>,
     what: What,
 }
@@ -55,7 +55,7 @@ struct Entry {
 #[derive(Default)]
 struct Subject {
     entries: usize,
-    /// Which switch carries the call, where this node has been attached to it.
+    /// The call's switch, if this node has been attached to it.
     switch: Option<Arc<str>>,
 }
 
@@ -65,14 +65,14 @@ impl Trace {
         Self { clock, ring: Mutex::default() }
     }
 
-    /// Remembers something of a call.
+    /// Adds an entry for a call.
     pub(crate) fn note(&self, call: &str, what: What) {
         let at_ms = self.clock.unix_ms();
         self.ring().push(at_ms, call, what);
     }
 
-    /// Remembers something of a call on a switch that this node serves: who asks for the call is
-    /// also told how the switch's gate changed hands meanwhile.
+    /// Adds an entry for a call on a switch that this node serves. The call's trace then also shows
+    /// how the switch's gate changed hands meanwhile.
     pub(crate) fn note_on(&self, switch: &str, call: &str, what: What) {
         let at_ms = self.clock.unix_ms();
         let mut ring = self.ring();
@@ -80,14 +80,14 @@ impl Trace {
         ring.put_on(call, switch);
     }
 
-    /// Remembers something of a switch.
+    /// Adds an entry for a switch.
     pub(crate) fn note_switch(&self, switch: &str, text: &str) {
         let at_ms = self.clock.unix_ms();
         self.ring().push(at_ms, switch, What::Gate { text: short(text) });
     }
 
-    /// What is remembered of a call, in the order in which it was noted: the latest
-    /// [`TRACE_ANSWER_ENTRIES`].
+    /// The latest [`TRACE_ANSWER_ENTRIES`] entries of a call, in the order in which they were
+    /// added.
     pub(crate) fn of(&self, call: &str, node: NodeId) -> Vec<TraceEntry> {
         let ring = self.ring();
         let mut entries: Vec<_> = ring.of(call).collect();
@@ -102,7 +102,7 @@ impl Trace {
         entries.into_iter().map(in_words).collect()
     }
 
-    /// The switch that carries or carried a call, where this node has been attached to it.
+    /// The switch that carries or carried a call, if this node has been attached to it.
     pub(crate) fn switch_of(&self, call: &str) -> Option<Arc<str>> {
         self.ring().subjects.get(call)?.switch.clone()
     }
@@ -128,7 +128,7 @@ impl Ring {
         known.entries += 1;
         let entry = Entry { at_ms, subject, what };
         self.size_bytes += entry.size_bytes();
-        // Room comes first: with one entry too many for a moment the deque would double.
+        // Make room first: one entry too many, even briefly, would double the deque.
         while self.oldest_first.len() >= TRACE_ENTRIES || self.size_bytes > TRACE_MAX_BYTES {
             if !self.forget_oldest() {
                 break;
@@ -193,7 +193,7 @@ impl Entry {
     }
 }
 
-/// What a call takes beside its entries.
+/// The memory that a call uses besides its entries.
 fn call_bytes(subject: &str) -> usize {
     TRACE_CALL_BYTES + subject.len()
 }

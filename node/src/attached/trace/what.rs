@@ -1,4 +1,4 @@
-//! What can be remembered of a call, small until somebody asks for it in words.
+//! Trace entries, which stay compact until they are formatted on request.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -7,20 +7,20 @@ use fipple_protocol::peer::{CallEventKind, ChannelCommand, Refusal, StepResult};
 
 use crate::switch::dump::bounded;
 
-/// Something that this node decided, sent, heard or refused. It is kept by the ten thousand: see
-/// the test of its size.
+/// Something that this node decided, sent, received or refused. Tens of thousands are kept: see the
+/// test of its size.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum What {
-    /// As the holder of the gate: this owner stands in the switch from now on.
+    /// As the holder of the gate: recorded this owner on the switch.
     Appointed { owner: NodeId, epoch: u64, why: Why },
-    /// As the holder of the gate: an owner could not be found, written or told.
+    /// As the holder of the gate: an owner could not be found, recorded or notified.
     NotAppointed { epoch: u64, why: Box<str> },
-    /// As the holder of the gate: the switch has given the call this epoch, whoever owned it.
+    /// As the holder of the gate: the switch raised the call to this epoch, regardless of its
+    /// owner.
     Raised { epoch: u64 },
-    /// This node owns the call, appointed by another; `adopted` is the step that ran, 0 if none
-    /// did.
+    /// This node owns the call, appointed by another; `adopted` is the step that was running, or 0.
     Owns { appointed_by: NodeId, epoch: u64, adopted: u32 },
-    /// This node owns the call no more: it has another owner, under this epoch.
+    /// This node has lost the call to another owner under this epoch.
     Lost { epoch: u64 },
     /// A step of the flow, as its owner or the attached node saw it.
     Step { epoch: u64, step: u32, fate: Fate },
@@ -36,16 +36,16 @@ pub(crate) enum What {
     Parked,
     /// It was connected with this channel.
     Bridged { other: Box<str> },
-    /// It was parted again.
+    /// Its bridge has ended.
     Unbridged,
     /// This leg of another call belongs to it from now on.
     Joined { leg: Box<str> },
     /// It has ended.
     HungUp { cause: Box<str> },
-    /// Of a switch: its gate changed hands, or would not.
+    /// For a switch: its gate changed hands, or failed to.
     Gate { text: Box<str> },
-    /// Of a switch or a call: the lease on which calls wait for fipple, and where they went without
-    /// it.
+    /// For a switch or a call: the lease under which calls wait for fipple, and where they went
+    /// when it expired.
     Lease { text: Box<str> },
 }
 
@@ -58,11 +58,11 @@ pub(crate) enum Why {
     OwnerDied,
     /// Its owner is leaving the cluster.
     OwnerLeaves,
-    /// Its owner was started anew and has forgotten it.
+    /// Its owner has restarted and forgotten it.
     OwnerRestarted,
     /// Its owner, or the one that was chosen first, did not take it.
     Declined,
-    /// It is to go on under a higher epoch: what was sent before counts no more.
+    /// It continues under a higher epoch, which fences everything sent before.
     Renewed,
     /// This node has attached to the switch, and tells the owner.
     AttachedAnew,
@@ -70,25 +70,25 @@ pub(crate) enum Why {
     Merged,
 }
 
-/// What became of a step so far.
+/// The state of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
     /// It is on its way to the switch.
     Sent,
-    /// It did not get so far, and is tried again.
+    /// It did not reach the switch, and is retried.
     NotSent,
     /// Whether the switch has it is not known.
     Unknown,
     /// It runs, and was not sent by this owner.
     Adopted,
-    /// What the channel itself says of it.
+    /// The result that the channel reported.
     Result(StepResult),
 }
 
-/// What a node had to do with a command.
+/// A node's role in a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
-    /// It was asked for it.
+    /// It received the request.
     Asked,
     /// It owns the call, and passes it on.
     PassedOn,
@@ -97,7 +97,7 @@ pub(crate) enum Part {
 }
 
 impl What {
-    /// What is remembered of an event; none of most of them.
+    /// The entry for an event; none for most events.
     pub(crate) fn of_event(kind: &CallEventKind) -> Option<Self> {
         match kind {
             CallEventKind::Answered => Some(Self::Answered),
@@ -115,7 +115,7 @@ impl What {
         }
     }
 
-    /// What is remembered of a command.
+    /// The entry for a command.
     pub(crate) fn of_command<T>(
         id: u64,
         command: &ChannelCommand,
@@ -137,7 +137,7 @@ impl What {
         }
     }
 
-    /// What is remembered of a step that was to go to the switch.
+    /// The entry for an attempt to send a step to the switch.
     pub(crate) fn of_step(epoch: u64, step: u32, answer: &Result<(), Refusal>) -> Self {
         let fate = match answer {
             Ok(()) => Fate::Sent,
@@ -150,12 +150,12 @@ impl What {
         Self::Step { epoch, step, fate }
     }
 
-    /// Whether it is remembered of a switch rather than of a call.
+    /// Whether the entry is about a switch rather than a call.
     pub(super) fn is_gate(&self) -> bool {
         matches!(self, Self::Gate { .. })
     }
 
-    /// A word for programs.
+    /// A machine-readable name.
     pub(super) fn kind(&self) -> &'static str {
         match self {
             Self::Appointed { .. } | Self::NotAppointed { .. } => "appointment",
@@ -187,7 +187,7 @@ impl What {
         }
     }
 
-    /// What it takes beside itself, in bytes, without what the allocator adds.
+    /// The size of its texts in bytes, without the allocator's overhead.
     pub(super) fn text_bytes(&self) -> usize {
         match self {
             Self::NotAppointed { why: text, .. }
@@ -320,7 +320,7 @@ fn action_of(command: &ChannelCommand) -> &'static str {
     }
 }
 
-/// A text as it is kept: a switch's own words have no bound.
+/// Truncates a text for storage: a switch's replies have no length limit.
 pub(crate) fn short(text: &str) -> Box<str> {
     bounded(text.into()).into_boxed_str()
 }

@@ -1,4 +1,4 @@
-//! Digits that a caller presses come to whoever has asked for them, whichever nodes die.
+//! A caller's digits reach the client that asked for them, whichever nodes die.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -70,7 +70,7 @@ async fn digits_are_collected_once_though_owner_and_attached_node_die() {
         if owner != attached {
             world.kill(owner);
         }
-        // Nobody is attached.
+        // No node is attached.
         world.switch.caller_dtmf(&uuid, "4711").await.unwrap();
     };
     let collected = ask(&world, rest[0], &uuid, Some(&key), press).await.unwrap();

@@ -23,7 +23,7 @@ async fn an_edge_reaches_the_calls_of_its_own_zone_only() {
         assert_eq!(calls.find(&uuid).await.is_ok(), reaches, "{zone}");
         assert_eq!(calls.switch_api("pbx", "status").await.is_ok(), reaches, "{zone}");
         assert_eq!(calls.command(&uuid, ChannelCommand::Answer).await.is_ok(), reaches, "{zone}");
-        // Nor can it tell the owner stories about a call.
+        // Nor can it send the owner false events about a call.
         let cause = "NORMAL_CLEARING".to_owned();
         let kind = CallEventKind::HungUp { cause };
         let event =

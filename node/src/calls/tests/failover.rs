@@ -59,7 +59,8 @@ async fn the_next_command_after_the_attached_nodes_death_succeeds() {
         third.command(&uuid, set("after")).await.unwrap();
         assert!(begun.elapsed() < Duration::from_millis(COMMAND_DEADLINE_MS));
         let info = world.channel_when(&uuid, |info| info.owner.is_some()).await;
-        // Whoever attaches raises what is fenced, so that nothing counts that was sent before.
+        // A node that attaches raises the epochs of fenced calls, which invalidates everything sent
+        // before.
         let epoch = if fence == Fence::None { 1 } else { 2 };
         assert_eq!(
             (info.owner, info.epoch),
@@ -164,7 +165,7 @@ async fn a_node_that_returns_at_once_is_told_of_its_calls() {
     let (uuid, owner) = call_with_remote_owner(&world, "park").await;
     world.kill(owner);
     let number = (1..=3).find(|number| id(*number) == owner).unwrap();
-    // Before anybody has noticed that it was away.
+    // Before any node has noticed that it was away.
     world.start(number);
     world.other_than(&[owner]).command(&uuid, set("after")).await.unwrap();
     let info = world.channel_when(&uuid, |info| info.epoch == 2).await;

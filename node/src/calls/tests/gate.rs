@@ -230,7 +230,7 @@ async fn a_node_that_has_lost_the_gate_names_no_owner_and_lets_go_at_once() {
             "{fence:?}: it has not waited for its next reading"
         );
         assert_eq!(counters(&world, attached).lost.get(), 1, "{fence:?}");
-        // That node does not answer, and is usurped.
+        // That node does not answer, and loses the gate.
         let after = world.channel_when(&uuid, |info| info.owner.is_some()).await;
         assert_eq!(after.epoch, 1, "{fence:?}: nobody had named an owner before");
         let kept = world.channel_when(&earlier, |info| info.owner.is_some()).await;

@@ -82,7 +82,7 @@ async fn a_call_is_started_once_for_a_key() {
         calls.originate_once(dial("user/1001"), Some(&one)),
         others.originate_once(dial("user/1001"), Some(&one))
     );
-    // Who was faster is chance; the other one is told to come back, or finds the call.
+    // Either request may win; the other is asked to retry, or finds the call.
     let started: Vec<_> = [first, second]
         .into_iter()
         .filter(|one| matches!(one, Ok(call) if !call.repeated))

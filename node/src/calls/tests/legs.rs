@@ -18,7 +18,7 @@ async fn api(world: &World, line: &str) -> String {
     world.other_than(&[]).switch_api("pbx", line).await.unwrap().trim().to_owned()
 }
 
-/// The switch itself comes to say that the leg belongs to this call.
+/// Waits until the leg's variable on the switch names this call.
 async fn says(world: &World, leg: &str, call: &str) {
     for _ in 0..100 {
         if api(world, &format!("uuid_getvar {leg} fipple_call")).await == call {
@@ -60,7 +60,7 @@ async fn a_leg_that_is_connected_with_another_call_belongs_to_that_and_outlives_
         is_commanded(&world, &leg, "a").await;
         let play = ChannelCommand::Play { file: "a.wav".to_owned() };
         world.other_than(&[]).command(&leg, play).await.unwrap();
-        // Whoever attaches next reads it from the leg.
+        // The next node to attach reads it from the leg.
         world.kill(world.attached().await);
         sleep(Duration::from_secs(10)).await;
         let of_call = world.channel_when(&first, |info| info.owner.is_some()).await.owner;
@@ -76,7 +76,7 @@ async fn a_leg_is_found_by_whom_it_talks_to_where_the_node_died_that_was_to_name
     let [(first, _), (second, _)] = two_calls(&world, "park").await;
     let leg = dials(&world, &second, "1002").await;
     says(&world, &leg, &second).await;
-    // Somebody holds the call, so that nobody can join it.
+    // Another client holds the call's lock, so no leg can join it.
     api(&world, &format!("hash insert/fipplelock/{first}/somebody")).await;
     api(&world, &format!("uuid_bridge {first} {leg}")).await;
     world.channel_when(&leg, |info| info.call == first).await;
@@ -126,7 +126,7 @@ async fn legs_that_go_on_without_their_call_become_one_themselves() {
     assert!([&first, &second].contains(&&info.call), "{info:?}");
     let other = if info.call == first { &second } else { &first };
     says(&world, other, &info.call).await;
-    // It follows no flow, whoever takes it over.
+    // It runs no flow, whichever node takes it over.
     for number in 1..=2 {
         world.kill(id(number));
         sleep(Duration::from_secs(20)).await;

@@ -81,7 +81,7 @@ async fn a_call_that_a_command_did_not_reach_goes_on_with_its_flow_under_its_new
     let world = World::new(3).await;
     let [(first, owner), (second, former)] = two_calls(&world, "three").await;
     let third = world.other_than(&[]);
-    // Somebody holds the first call, so that whoever commands it is refused; then they try again.
+    // Another client holds the first call's lock, so the command is refused and then retried.
     let lock = format!("fipplelock/{first}");
     third.switch_api("pbx", &format!("hash insert/{lock}/somebody")).await.unwrap();
     let command = tokio::spawn({
@@ -103,7 +103,7 @@ async fn a_call_that_a_command_did_not_reach_goes_on_with_its_flow_under_its_new
 
 #[tokio::test(start_paused = true)]
 async fn a_caller_whom_nobody_joins_after_all_does_not_wait_in_silence_after_a_takeover() {
-    // The script that ends the flow takes so long that nobody waits for it any more.
+    // The script that ends the flow takes so long that the request times out.
     let world = World::slow(100, 3);
     let [(first, owner), (second, _)] = two_calls(&world, "three").await;
     let third = world.other_than(&[]);

@@ -156,7 +156,7 @@ async fn a_command_for_an_epoch_that_is_over_is_sent_again() {
     let world = World::new(3).await;
     let uuid = parked_call(&world).await;
     let calls = world.other_than(&[]);
-    // Somebody else raises the epoch, of which no node has heard yet.
+    // Another client raises the epoch, which no node has seen yet.
     let epoch = world.channel_when(&uuid, |_| true).await.epoch;
     let raise = format!("uuid_setvar {uuid} fipple_epoch {}", epoch + 1);
     world.other_than(&[]).switch_api("pbx", &raise).await.unwrap();

@@ -1,4 +1,4 @@
-//! A switch that is short of time.
+//! A switch that is short of CPU time.
 
 use std::time::Duration;
 

@@ -133,7 +133,7 @@ async fn a_command_that_the_fence_rejects_is_tried_in_the_new_epoch_and_fails_ot
         trace.entries.iter().any(|entry| entry.text.contains("answer failed: call")),
         "{trace:#?}"
     );
-    // Somebody else takes the call again and again: no epoch of ours ever holds.
+    // Another client keeps taking the call, so none of the nodes' epochs ever holds.
     let (usurper, call) = (calls.clone(), uuid.clone());
     tokio::spawn(async move {
         for epoch in 1_000.. {

@@ -25,8 +25,8 @@ async fn no_step_follows_a_caller_whom_a_phone_has_transferred() {
             let transfer = transfer.replace("CALLER", &uuid).replace("OTHER", &other);
             world.other_than(&[]).switch_api("pbx", &transfer).await.unwrap();
             sleep(Duration::from_secs(60)).await;
-            // Whoever takes the call over reads its flow from the channel. There it is over if the
-            // scripts have run its steps.
+            // A node that takes over the call reads its flow from the channel. There the flow has
+            // ended if the scripts ran its steps.
             for number in (1..=3).filter(|_| fence == Fence::Strict) {
                 world.kill(id(number));
                 sleep(Duration::from_secs(10)).await;

@@ -50,7 +50,7 @@ pub(super) struct World {
     /// The step at which a node is cut off that is both owner and attached, just before it gives it
     /// to the switch.
     pub(super) cut_off_at_step: Mutex<Option<u32>>,
-    /// What each node last said of its switches, whether anybody heard it or not.
+    /// Each node's last report on its switches, whether it was delivered or not.
     said: Mutex<BTreeMap<NodeId, Vec<SwitchFact>>>,
     lines: Mutex<BTreeMap<NodeId, Arc<Line>>>,
     pub(super) wanted_fence: Mutex<Option<Fence>>,
@@ -58,7 +58,7 @@ pub(super) struct World {
     /// The commands that nodes have sent each other: from whom, to whom, and whether to the owner
     /// of the call.
     pub(super) commands: Mutex<Vec<(NodeId, NodeId, bool)>>,
-    /// What panics when a node next does it.
+    /// The operation that panics the next time a node runs it.
     pub(super) panics: Mutex<Option<&'static str>>,
     /// Two nodes that do not reach each other, while all others reach both.
     pub(super) apart: Mutex<Option<[NodeId; 2]>>,
@@ -147,7 +147,7 @@ impl World {
             .dialplan
             .extensions
             .insert(0, Extension { destination: "foreign".to_owned(), actions });
-        // As deploy/freeswitch/fipple.xml hands a call over that has been in fipple's hands before.
+        // The way deploy/freeswitch/fipple.xml hands over a call that fipple has controlled before.
         let again = [("set", "fipple_done=0"), ("set", "fipple_flow=three"), ("park", "")];
         let actions =
             again.map(|(application, argument)| Action::new(application, argument)).to_vec();
@@ -184,7 +184,7 @@ impl World {
         world
     }
 
-    /// Starts a node, for the first time or anew after its death.
+    /// Starts or restarts a node.
     pub(super) fn start(self: &Arc<Self>, number: u8) {
         let node = id(number);
         let fence = *lock(&self.wanted_fence);
@@ -205,7 +205,8 @@ impl World {
         calls.run_among(Arc::new(TestPeers { world: self.clone(), node }));
     }
 
-    /// `kill -9`: the node's connections end without a word, and the others notice after a while.
+    /// `kill -9`: the node's connections end without notice, and the others detect it after a
+    /// while.
     pub(super) fn kill(self: &Arc<Self>, node: NodeId) {
         lock(&self.dead).insert(node);
         let calls = lock(&self.nodes).remove(&node).unwrap();
@@ -219,7 +220,7 @@ impl World {
         });
     }
 
-    /// Cuts a node off from everything: what it has to say waits at its own end.
+    /// Cuts a node off from everything. Its outgoing data is held back.
     pub(super) fn cut_off(self: &Arc<Self>, node: NodeId) {
         lock(&self.cut_off).insert(node);
         self.line(node).cut(true);
@@ -232,12 +233,12 @@ impl World {
         });
     }
 
-    /// Cuts a node off from the switch alone, or lets it be heard there again.
+    /// Cuts a node off from the switch only, or reconnects it.
     pub(super) fn cut_from_switch(&self, node: NodeId, cut: bool) {
         self.line(node).cut(cut);
     }
 
-    /// Makes an edge of a node, which stands in this zone.
+    /// Turns a node into an edge in this zone.
     pub(super) fn move_to_edge(&self, node: NodeId, zone: &str) {
         self.change(node, |member| {
             member.role = crate::cluster::Role::Edge;
@@ -245,12 +246,12 @@ impl World {
         });
     }
 
-    /// Lets a node belong no longer, which lives.
+    /// Excludes a live node from the cluster.
     pub(super) fn exclude(&self, node: NodeId) {
         self.members.send_modify(|members| drop(Arc::make_mut(members).all.remove(&node)));
     }
 
-    /// A switch of the same name at a site of its own, whose node nobody reaches.
+    /// A switch of the same name at another site, whose node is unreachable.
     pub(super) fn add_namesake(&self) {
         self.change(NodeId::from_bytes([0; 16]), |member| {
             member.role = crate::cluster::Role::Edge;
@@ -268,12 +269,12 @@ impl World {
         });
     }
 
-    /// Lets the members say that a node is dead, which lives.
+    /// Makes the members report a live node as dead.
     pub(super) fn take_for_dead(&self, node: NodeId) {
         self.change(node, |member| member.state = MemberState::Down);
     }
 
-    /// Lets a node be heard again, and what it had to say first of all.
+    /// Reconnects a node, and delivers the data that was held back first.
     pub(super) fn reconnect(&self, node: NodeId) {
         lock(&self.cut_off).remove(&node);
         let said = lock(&self.said).get(&node).cloned().unwrap_or_default();
@@ -344,7 +345,7 @@ impl World {
         self.switch.inbound_call(call).await.unwrap().to_string()
     }
 
-    /// The channel as any node finds it, once `is` says yes to it.
+    /// The channel as any node finds it, once `is` returns true for it.
     pub(super) async fn channel_when(
         &self,
         uuid: &str,
@@ -368,7 +369,7 @@ impl World {
         ledger.call(uuid).unwrap().clone()
     }
 
-    /// What the fence of a call let through and must not have.
+    /// The steps that a call's fence wrongly let through.
     pub(super) async fn violations(&self, uuid: &str) -> Vec<String> {
         let ledger = self.switch.ledger().await.unwrap();
         ledger.fence(uuid).map(|fence| fence.violations()).unwrap_or_default()
@@ -638,7 +639,8 @@ impl Line {
     }
 }
 
-/// A connection over a line: while it is cut, nothing comes or goes, and nothing is lost.
+/// A connection over a line. While the line is cut, data is held back in both directions, but not
+/// lost.
 struct Wire {
     line: Arc<Line>,
     stream: DuplexStream,
