@@ -1,4 +1,4 @@
-//! Backups: all documents as of one moment, and putting them back.
+//! Backups: a snapshot of all documents, and restoring from it.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -25,17 +25,18 @@ pub struct SavedDocument {
     pub fields: Map<String, Value>,
 }
 
-/// What putting a document back would do, or has done.
+/// The effect of restoring a document, in a trial or for real.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Restored {
-    /// It is not there: it is made.
+    /// It does not exist, and is created.
     New,
-    /// It is there, with other fields: it is set back to the backup's.
+    /// It has other fields, and is reset to the backup's.
     Changed,
-    /// It is there as it was.
+    /// It is unchanged.
     Same,
-    /// It is about a node, or a key of the cluster, which knows better: it is left alone.
+    /// It is about a node or a cluster key, and is left alone: the cluster's own state takes
+    /// precedence.
     Skipped,
 }
 
@@ -67,10 +68,11 @@ impl Documents {
         Ok(Backup { documents: self.clone(), snapshot: Arc::new(Mutex::new(snapshot)) })
     }
 
-    /// Puts documents of a backup back, or only tells what that would do to each.
+    /// Restores documents from a backup, or only reports the effect on each.
     ///
     /// # Errors
-    /// If the disk cannot be read. Why a document could not be written stands at its place.
+    /// If the disk cannot be read. A failure to write a document is returned as that document's
+    /// result.
     pub async fn restore(
         &self,
         saved: Vec<SavedDocument>,
@@ -101,8 +103,8 @@ impl Documents {
         if database == CLUSTER_DATABASE && document.starts_with(MEMBER_DOCUMENT) {
             return Ok(Restored::Skipped);
         }
-        // A key that this cluster has may be wrapped for others by now, and one that nobody here
-        // can open would keep it from making one of its own.
+        // A key that this cluster has may since have been wrapped for other members, and one that
+        // no member can open would keep the cluster from creating its own.
         let is_key = database == CLUSTER_DATABASE && document.starts_with(KEY_DOCUMENT);
         if is_key && (present.is_some() || !self.inner.keyring.opens(fields)) {
             return Ok(Restored::Skipped);

@@ -4,9 +4,9 @@ use futures_util::future::join_all;
 
 use super::Documents;
 
-/// How many pieces of such work are under way at the same time: half of the jobs that may wait for
-/// the disk ([`fipple_cluster::net::system::STORE_QUEUE_JOBS`]). The rest is for calls and for
-/// people who change a single document.
+/// How many bulk jobs run at once: half of the jobs that may wait for the disk
+/// ([`fipple_cluster::net::system::STORE_QUEUE_JOBS`]). The rest is for calls and for people who
+/// change a single document.
 pub(super) const BULK_JOBS: usize = 128;
 
 impl Documents {
@@ -19,9 +19,9 @@ impl Documents {
         join_all(work.into_iter().map(|work| self.as_bulk(work))).await
     }
 
-    /// Does one piece of work of which many may come at once.
+    /// Runs one job of a kind that may arrive in large numbers.
     pub(crate) async fn as_bulk<F: Future>(&self, work: F) -> F::Output {
-        // Nobody closes the semaphore.
+        // The semaphore is never closed.
         let _room = self.inner.bulk.acquire().await;
         work.await
     }

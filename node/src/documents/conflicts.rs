@@ -1,4 +1,4 @@
-//! Taking a value that may stand in one document only away from the others.
+//! Resolves conflicts over unique values, by removing the value from all documents but one.
 
 use fipple_crdt::{Claimant, Edit, Write};
 use serde_json::{Map, Value};
@@ -12,8 +12,8 @@ impl Documents {
     /// returned with their databases.
     ///
     /// # Errors
-    /// [`Error::Usage`] if that document does not have it; or if one cannot be written: those
-    /// before it have lost the value.
+    /// [`Error::Usage`] if that document does not have the value. Also if a document cannot be
+    /// written: those before it have already lost the value.
     pub async fn resolve(
         &self,
         index: &str,

@@ -10,16 +10,16 @@ use super::secrets::{KEY_DOCUMENT, Key, Keyring, key_documents, key_of, wrap};
 use crate::Error;
 use crate::net::Random;
 
-/// Documents of the cluster's database whose names begin so hold the keys of a database for edges,
-/// by the id of the cluster's key that they follow from, and by edge.
+/// The name prefix of the documents in the cluster's database that hold a database's keys for
+/// edges, by edge and by the id of the cluster key that they are derived from.
 const EDGE_KEYS_DOCUMENT: &str = "edge_secret.";
 
-/// The field of the document with a key of the cluster where previous releases look for the keys of
-/// edges, by database and edge.
+/// The field of a cluster key's document in which previous releases look for the keys of edges, by
+/// database and edge.
 const FOR_EDGES: &str = "for_edges";
 
-/// How long that document may get by keys for edges, in bytes. A document can have 256 KB, and new
-/// full members need room in it.
+/// The size to which keys for edges may grow that document, in bytes. A document can have 256 KB,
+/// and new full members need room in it.
 const SHARED_BYTES: usize = 64 * 1024;
 
 /// How many bytes a key adds to its names and its text there.
@@ -45,7 +45,7 @@ impl Keyring {
     }
 }
 
-/// Hands out keys of databases that follow from one key of the cluster.
+/// Hands out the database keys that are derived from one cluster key.
 pub(super) struct EdgeKeys<'a> {
     random: &'a dyn Random,
     store: &'a Store,
@@ -70,8 +70,8 @@ impl<'a> EdgeKeys<'a> {
         Self { random, store, id, key, fields, bytes, created: BTreeSet::new() }
     }
 
-    /// What has to be written so that an edge has the key of a database; none if it has it, or has
-    /// not published its own key yet.
+    /// The write that gives an edge the key of a database; none if it already has the key, or has
+    /// not published its own yet.
     pub(super) fn keep(
         &mut self,
         database: &str,

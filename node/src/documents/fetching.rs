@@ -1,5 +1,5 @@
-//! From whom this node fetches what it has missed: from one member at a time. Others have the same,
-//! and would all send it.
+//! Chooses the member from which this node fetches missed changes: one at a time, because the
+//! others would all send the same data.
 
 use std::collections::BTreeSet;
 
@@ -7,29 +7,30 @@ use fipple_protocol::NodeId;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a member that was asked for a page of documents is waited for before anybody is asked
-/// anew: 1 MB takes 8 s at 1 Mbit/s. A page that is lost with its connection costs as much.
+/// How long to wait for a page of documents before asking any member again: 1 MB takes 8 s at 1
+/// Mbit/s. A page that is lost with its connection costs the same delay.
 pub const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// How long one member may keep others waiting while it sends page after page: 10,000 documents
-/// take 2 s, and a member that means no good could go on for ever.
+/// take 2 s, and a malicious member could continue forever.
 pub const FETCH_TURN: Duration = Duration::from_secs(60);
 
-/// Who sends documents, and who waits for its turn.
+/// The member that is sending documents, and those that wait for their turn.
 #[derive(Default)]
 pub(super) struct Fetching {
-    /// The member that was asked for documents, and how long it keeps others waiting: not for ever,
-    /// however much it sends.
+    /// The member that was asked for documents, and until when others wait for it. The wait is
+    /// limited, however much it sends.
     from: Option<(NodeId, Instant)>,
     /// When its turn is over.
     turn_ends: Option<Instant>,
-    /// Members that have something else than this node, to be compared with again.
+    /// Members whose documents differ from this node's, to be compared again.
     postponed: BTreeSet<NodeId>,
 }
 
 impl Fetching {
-    /// Whether a member may be asked for a first page of documents now. If not, it is postponed:
-    /// also the one that sends some already, since both sides begin to compare when they meet.
+    /// Whether a member may be asked for a first page of documents. If not, it is postponed. That
+    /// includes the member that is already sending, because both sides start a comparison when they
+    /// connect.
     pub(super) fn begin(&mut self, member: NodeId, now: Instant) -> bool {
         if self.is_awaited(now) {
             self.postponed.insert(member);
@@ -52,13 +53,14 @@ impl Fetching {
         is_its_turn
     }
 
-    /// Takes note that a member has sent what there was. The next to be compared with is returned.
+    /// Notes that a member has sent everything. Returns the next member to compare with.
     pub(super) fn finish(&mut self, member: NodeId) -> Option<NodeId> {
         self.from = self.from.filter(|(from, _)| *from != member);
         if self.from.is_none() { self.postponed.pop_first() } else { None }
     }
 
-    /// The next to be compared with, if nobody is waited for: whoever was asked is gone, or silent.
+    /// The next member to compare with, unless a page is still awaited. The one that was asked may
+    /// be gone or silent.
     pub(super) fn next(&mut self, now: Instant) -> Option<NodeId> {
         if self.is_awaited(now) { None } else { self.postponed.pop_first() }
     }

@@ -1,6 +1,6 @@
-//! In which format documents are written. Nodes of older releases cannot read those that automerge
-//! merges. So a cluster that such a release has created begins with them only when its operator
-//! has confirmed the upgrade.
+//! The format in which documents are written. Nodes of older releases cannot read automerge
+//! documents, so a cluster that such a release created switches to them only when its operator
+//! confirms the upgrade.
 
 use fipple_crdt::{Edit, Write};
 use fipple_protocol::NodeId;
@@ -19,7 +19,7 @@ pub(super) const FORMAT_FIELD: &str = "format";
 /// The format before automerge.
 const FIRST_FORMAT: u32 = 1;
 
-/// In which format documents are written, and who cannot read the next.
+/// The current document format, and the members that cannot read the next one.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct FormatState {
     /// The format in which this cluster writes documents.

@@ -1,5 +1,5 @@
-//! The zones from which databases have moved away. Their members may have changes that nobody else
-//! has yet, so a restart must not forget them.
+//! The zones that databases have moved away from. Their members may have changes that no other
+//! member has yet, so a restart must not forget them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +9,8 @@ use crate::net::Host;
 
 const FILE: &str = "former-zones.json";
 
-/// For how long after a move a node that starts still shares with the former zones, in
-/// milliseconds: as long as it remembers deleted documents.
+/// How long after a move a restarted node still shares with the former zones, in milliseconds: as
+/// long as it remembers deleted documents.
 const REMEMBERED_MS: u64 = fipple_crdt::limits::FORGOTTEN_MS;
 
 #[derive(Deserialize, Serialize)]

@@ -1,5 +1,4 @@
-//! Which databases this node keeps, where it does not keep all; and copies of others, pulled on
-//! demand.
+//! Which databases this node keeps, if not all of them; and copies of others, pulled on demand.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{MutexGuard, PoisonError};
@@ -24,9 +23,9 @@ pub const PULL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A copy that is being fetched.
 pub(super) struct Pull {
-    /// From whom.
+    /// The member that sends it.
     from: NodeId,
-    /// Told of every page, and whether it was the last.
+    /// Signals each page, and whether it was the last.
     is_whole: watch::Sender<bool>,
 }
 
@@ -40,8 +39,8 @@ pub struct Pulled {
 }
 
 impl Documents {
-    /// Says which databases this node is to keep; an edge, of which it is to keep only parts. It
-    /// goes on keeping the others until another member has all that is in them.
+    /// Sets the databases that this node keeps; for an edge, those that it keeps only in part. It
+    /// keeps the others until another member has all their contents.
     pub fn keep(&self, kept: Kept) {
         *self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner) = kept;
     }
@@ -54,7 +53,8 @@ impl Documents {
         self.inner.pulls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether this node may write a document: it keeps the database, and others would believe it.
+    /// Whether this node may write a document: it keeps the database, and other members would
+    /// accept the change.
     pub(super) fn check_place(&self, database: &str, document: &str) -> Result<(), Error> {
         let Some(cluster) = self.cluster() else { return Ok(()) };
         let (own, scope) = (cluster.local(), self.scope(&cluster));
@@ -83,7 +83,7 @@ impl Documents {
         }
     }
 
-    /// Fails if there may be such a document though this node does not have it.
+    /// Fails if the document may exist although this node does not have it.
     pub(super) async fn check_known(&self, database: &str, document: &str) -> Result<(), Error> {
         let Some(cluster) = self.cluster() else { return Ok(()) };
         let is_known = match self.scope(&cluster).extent(cluster.local(), database) {
@@ -98,7 +98,8 @@ impl Documents {
         if is_known { Ok(()) } else { Err(self.elsewhere(&cluster, database)) }
     }
 
-    /// Whether a document exists or was deleted. A node that has been away may lack it altogether.
+    /// Whether a document exists or was deleted. A node that has been offline may not know it at
+    /// all.
     pub(crate) async fn has_heard_of(&self, database: &str, document: &str) -> Result<bool, Error> {
         let [place, name] = [database, document].map(str::to_owned);
         self.on_store_thread(move |store| {
@@ -137,8 +138,8 @@ impl Documents {
         }
     }
 
-    /// Fetches a database that this node does not keep, as a member has it now, in place of the
-    /// copy that there may be. Nobody keeps it up to date.
+    /// Fetches a snapshot of a database that this node does not keep, replacing any earlier copy.
+    /// The copy is not kept up to date.
     ///
     /// # Errors
     /// [`Error::Usage`] if this node keeps it, or is an edge; [`Error::NotKept`] if no member that
@@ -215,7 +216,7 @@ impl Documents {
         }
     }
 
-    /// Deals with a message about a copy: this node gives one, or gets one.
+    /// Handles a message about a copy that this node sends or receives.
     pub(super) async fn receive_pull(
         &self,
         cluster: &Cluster,
@@ -264,9 +265,9 @@ impl Documents {
         replication::send(cluster, to, &Message::Pull { database: database.to_owned(), message });
     }
 
-    /// Brings what this node tells others that it keeps in line with what it is to keep. What it is
-    /// to keep no longer it gives up once another member has all of it, and what it is to keep
-    /// again it fetches anew: its old copy knows nothing of what was deleted since.
+    /// Brings the databases that this node advertises in line with its configuration. It drops a
+    /// database once another member has all of it. It refetches one that it takes on again, because
+    /// its old copy lacks the deletions since then.
     pub(super) async fn settle_kept(&self, cluster: &Cluster) -> Result<(), Error> {
         let (own, scope, mut wanted) = (cluster.local(), self.scope(cluster), self.wanted());
         if !self.inner.said().merges() {
@@ -348,8 +349,8 @@ impl Documents {
 
 impl Inner {
     /// Discards the old copy of a database that this node keeps again, if it can fetch all of it
-    /// from a member that kept it throughout: the copy lacks what was deleted since. Otherwise the
-    /// copy may be the only one.
+    /// from a member that kept it throughout: the copy lacks the deletions since then. Otherwise
+    /// the copy may be the only one.
     pub(super) fn keep_again(
         &self,
         database: &str,
@@ -376,8 +377,8 @@ impl Inner {
         if is_elsewhere { self.store.discard(database) } else { Ok(()) }
     }
 
-    /// Whether this node has written something in a database of which the disk does not say that
-    /// all members have it.
+    /// Whether this node has written changes to a database that, according to the disk, some member
+    /// may still lack.
     pub(super) fn may_have_unsent(&self, database: &str) -> Result<bool, fipple_crdt::Error> {
         let mut since = self.store.heard_by_all(database)?;
         loop {
@@ -395,11 +396,11 @@ impl Inner {
 }
 
 impl Kept {
-    /// Reads the names of databases, or one of the words `all` and `zone`. Behind a name and a
-    /// space may stand which of its documents are kept: see [`Selection`].
+    /// Parses database names, or one of the words `all` and `zone`. A name may be followed by a
+    /// space and the documents to keep: see [`Selection`].
     ///
     /// # Errors
-    /// Says what is wrong, if a word stands beside something else.
+    /// If `all` or `zone` is combined with anything else.
     pub fn of_names(names: Vec<String>, zone: &str) -> Result<Self, &'static str> {
         match names.iter().map(String::as_str).collect::<Vec<_>>()[..] {
             ["all"] => Ok(Self::All),

@@ -25,8 +25,8 @@ const KEY_DRAWS: usize = 4_096;
 const KEY_ROUNDS: usize = 1_000;
 
 impl Documents {
-    /// Opens a secret, as it stands in a field of a document of this database; none if this node
-    /// has no key for it.
+    /// Decrypts a secret from a field of a document in this database; none if this node has no key
+    /// for it.
     ///
     /// # Errors
     /// If the disk cannot be read.
@@ -49,11 +49,11 @@ impl Documents {
         Ok(keys.into_iter().map(|(id, key)| (id, to_hex(&key))).collect())
     }
 
-    /// Takes keys that [`Documents::export_keys`] of another cluster has told, so that its secrets
-    /// can be read here.
+    /// Imports keys from another cluster's [`Documents::export_keys`], so that its secrets can be
+    /// read here.
     ///
     /// # Errors
-    /// If one is no key, or cannot be written.
+    /// If a key is malformed, or cannot be written.
     pub async fn import_keys(&self, keys: &[String]) -> Result<(), Error> {
         let held = self.export_keys().await?;
         for text in keys {
@@ -76,8 +76,8 @@ impl Documents {
         self.on_read_thread(move |store| inner.keyring.keys_of(store, &database)).await
     }
 
-    /// Keys for another purpose that follow from those of a database: all members that have it come
-    /// to the same. There is one at least where this node could seal a secret.
+    /// Keys for another purpose, derived from those of a database: all members that keep it derive
+    /// the same ones. There is at least one if this node could seal a secret.
     ///
     /// # Errors
     /// If the disk cannot be read.
@@ -90,8 +90,8 @@ impl Documents {
         Ok(keys.values().map(|key| secrets::derive(key, purpose.as_bytes())).collect())
     }
 
-    /// The keys of a database, of which the first seals. Where the cluster has none yet, one is
-    /// made.
+    /// The keys of a database; the first is used for sealing. Creates one if the cluster has none
+    /// yet.
     async fn sealing_keys(&self, database: &str) -> Result<BTreeMap<String, Key>, Error> {
         let keys = self.keys_of(database).await?;
         if !keys.is_empty() {
@@ -109,8 +109,8 @@ impl Documents {
         self.keys_of(database).await
     }
 
-    /// Seals new secrets with a new key, which only the present members get. Old secrets stay as
-    /// they are: whoever has the old key has them too.
+    /// Seals new secrets with a new key, which only the current members get. Old secrets are not
+    /// resealed: a holder of the old key has them already.
     ///
     /// # Errors
     /// If the key cannot be written.
@@ -124,7 +124,7 @@ impl Documents {
         }
     }
 
-    /// Seals the secrets in what is to be written.
+    /// Seals the secrets in a write.
     pub(super) async fn seal(&self, mut write: Write) -> Result<Write, Error> {
         let (Edit::Create(fields) | Edit::Replace(fields) | Edit::Patch(fields)) = &mut write.edit
         else {
@@ -136,7 +136,7 @@ impl Documents {
         let keys = self.sealing_keys(&write.database).await?;
         let present = self.get(&write.database, &write.document).await?;
         if let Some(present) = present.as_ref().filter(|_| keeps_secrets(fields)) {
-            // A secret that is to stay must be the one that is there when it is written.
+            // A secret that is kept must not have changed by the time of the write.
             write.expected.get_or_insert(present.revision);
         }
         let sealer =
@@ -159,7 +159,7 @@ impl Documents {
         Ok(is_full(cluster.local()) && !is_held)
     }
 
-    /// Keeps a key of the cluster, for this node at first; the others get it by
+    /// Stores a cluster key, at first only for this node; the others get it from
     /// [`Documents::share_keys`].
     async fn found_key(&self, key: &Key) -> Result<(), Error> {
         let keyring = &self.inner.keyring;
@@ -213,8 +213,8 @@ fn key_before(random: &dyn Random, id: &str) -> Result<Key, Error> {
     Err(Error::Usage("no new key for secrets was found: try again".to_owned()))
 }
 
-/// What has to be written so that every member has the keys that it should. Of those who could, the
-/// first that is alive does it.
+/// The writes that give every member the keys that it should have. The first live member that can
+/// make them does so.
 fn missing_keys(
     inner: &super::Inner,
     store: &Store,

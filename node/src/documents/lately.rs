@@ -5,8 +5,8 @@ use std::sync::{MutexGuard, PoisonError};
 
 use super::{Documents, Inner};
 
-/// How many changes are remembered, at about 100 bytes each. Whoever has missed more reads
-/// everything again: a bulk import is that large, daily work is not.
+/// How many changes are remembered, at about 100 bytes each. A reader that has missed more rereads
+/// everything: a bulk import is that large, daily work is not.
 pub(crate) const LATELY_CHANGED: usize = 4_096;
 
 /// The last changes. They are counted from the start of the node.

@@ -1,5 +1,4 @@
-//! What has to be done from time to time, in steps that are short enough for everybody else who
-//! waits for the disk.
+//! Periodic maintenance, in steps that are short enough not to hold up other users of the disk.
 
 use std::ops::Range;
 
@@ -14,16 +13,16 @@ use crate::planted::Planted;
 /// How many databases are looked through at a time. This takes less than a millisecond.
 const BATCH_DATABASES: usize = 250;
 
-/// In how many databases deleted documents are forgotten in one round. Each needs a commit of its
-/// own, and the next round goes on from there.
+/// The number of databases in which deleted documents are purged in one round. Each needs its own
+/// commit, and the next round continues from there.
 const FORGETTING_DATABASES: usize = 64;
 
 impl Documents {
-    /// Tries whether a disk that took no writes does so again, forgets what every member has heard
-    /// was deleted, counts conflicts. `last` is the database in which the last round stopped.
+    /// Checks whether a disk that refused writes has recovered, purges deletions that every member
+    /// has seen, and counts conflicts. `last` is the database at which the last round stopped.
     pub(super) async fn maintain(&self, cluster: &Cluster, last: &mut Option<String>) {
         match self.maintain_store(cluster, last).await {
-            // Which was said when it began.
+            // This was logged when it began.
             Ok(()) | Err(Error::Documents(fipple_crdt::Error::WritesRefused { .. })) => {}
             Err(error) => tracing::warn!(%error, "document maintenance failed, retrying"),
         }
@@ -81,7 +80,8 @@ impl Documents {
         }
     }
 
-    /// The databases after a name, each with whether every member has heard of something new there.
+    /// The databases after a name, each with whether all members have acknowledged new changes in
+    /// it.
     async fn page_to_forget_in(
         &self,
         scope: &Scope,
@@ -106,7 +106,8 @@ impl Documents {
                 (inner.heard_by_all(&scope, &database), inner.host.clock.unix_ms());
             store.forget(&database, everybody, now_ms)?;
             if inner.host.bugs().has(Planted::ForgetsEarly) {
-                // As if it were long ago: then nothing is left to know an old copy by.
+                // Pretend that much time has passed, so that nothing is left to recognize an old
+                // copy by.
                 store.forget(&database, everybody, now_ms.saturating_mul(2))?;
             }
             Ok(())
@@ -116,14 +117,14 @@ impl Documents {
 }
 
 impl Inner {
-    /// Up to which change of a database every other member that keeps it has everything. One that
-    /// has not told yet holds up all; where there is no other there is nobody to wait for.
+    /// The latest change of a database that every other keeper has acknowledged. One that has not
+    /// reported yet holds it back; without other keepers there is nothing to wait for.
     fn heard_by_all(&self, scope: &Scope, database: &str) -> u64 {
         if self.host.bugs().has(Planted::ForgetsEarly) {
             return u64::MAX;
         }
         if matches!(scope.extent(self.signer.id(), database), Extent::Part(_)) {
-            // It does not speak with all of them. Those that keep the whole database tell it.
+            // It does not talk to all of them. The members that keep the whole database inform it.
             return 0;
         }
         let shares =
@@ -137,8 +138,8 @@ impl Inner {
         heard.min().unwrap_or(u64::MAX)
     }
 
-    /// Whether the disk takes something small: opening the store to see whether it takes that means
-    /// to walk through all of it.
+    /// Whether the disk accepts a small write. Testing that by opening the store would scan all of
+    /// it.
     fn has_room(&self) -> bool {
         let try_it = |bytes: &[u8]| self.host.disk.replace(ROOM_FILE, bytes).is_ok();
         try_it(&[0; PROBED_BYTES]) && try_it(&[])

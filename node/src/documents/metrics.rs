@@ -1,23 +1,23 @@
-//! What is counted about documents.
+//! Metrics for documents.
 
 use prometheus_client::registry::Registry;
 
 use crate::metrics::{Counter, Gauge};
 
-/// Counters of replication, and how the disk is.
+/// Replication counters, and the health of the disk.
 #[derive(Debug, Default)]
 pub struct Metrics {
     /// Changes of other members that were merged.
     pub changes_merged: Counter,
     /// Changes that were refused: unsigned, out of place, malformed.
     pub changes_refused: Counter,
-    /// Replication messages that were malformed, or came while the disk was too far behind.
+    /// Replication messages that were malformed, or arrived while the disk was too far behind.
     pub messages_dropped: Counter,
     /// How often damaged records or files were taken out of use.
     pub repairs: Counter,
     /// 1 while the disk takes no writes.
     pub writes_refused: Gauge,
-    /// Values that may stand once only and stand in several documents.
+    /// Unique values that occur in several documents.
     pub conflicts: Gauge,
 }
 

@@ -1,10 +1,10 @@
 //! The cluster's configuration as replicated documents: the crate `fipple-crdt`, wired to this
 //! node's disk and to its peers.
 //!
-//! One thread writes to the disk and another one reads from it, so that no call waits for an fsync,
-//! and what was read lately is read from memory. What is written here is pushed at once to every
-//! living member that it concerns (`scope`); `replication` finds what pushes have missed. A damaged
-//! record or file is taken out of use, and comes back from the other members.
+//! One thread writes to the disk and another reads from it, so that no call waits for an fsync, and
+//! recent reads are cached. Local writes are pushed at once to every live member that they concern
+//! (`scope`); `replication` finds what the pushes missed. A damaged record or file is set aside,
+//! and restored from the other members.
 
 mod backup;
 mod bulk;
@@ -70,25 +70,25 @@ use scope::{Said, Scope};
 pub use secrets::{HIDDEN, SECRET_FIELDS, redact, redacted};
 use trust::MemberVerifier;
 
-/// What a disk that took no writes has to take before documents are written again, in bytes: what a
-/// commit of a few writes needs.
+/// The size of the test write that a failed disk must accept before documents are written again, in
+/// bytes: enough for a commit of a few writes.
 pub const PROBED_BYTES: usize = 64 * 1024;
 
-/// Changes that may wait to be pushed, and that are pushed at a time: of the usual kind some 500
-/// KB. What finds no room is found by the next comparison.
+/// Changes that may wait to be pushed, and the size of a batch: typically about 500 KB. The next
+/// comparison finds any that did not fit.
 pub const PUSHED_CHANGES: usize = 1_024;
 
-/// Replication messages that may wait for the store: mostly some hundred bytes each, and 1 MiB at
-/// most, so 64 MiB at the very worst. What is dropped beyond is asked for again in the next round.
+/// Replication messages that may wait for the store: usually a few hundred bytes each and at most
+/// 1 MiB, so 64 MiB at worst. Dropped messages are requested again in the next round.
 pub const REPLICATION_QUEUE_MESSAGES: usize = 64;
 
 /// The store's file in the data directory.
 const STORE_FILE: &str = "documents.redb";
 
-/// Where the store's file is kept for whoever wants to look at it once it was found damaged.
+/// Where a damaged store file is kept for inspection.
 const DAMAGED_FILE: &str = "documents.redb.damaged";
 
-/// What is written to see whether a disk that was full takes something again.
+/// The file that tests whether a full disk accepts writes again.
 const ROOM_FILE: &str = "documents.room";
 
 /// This node's documents. Cloning is cheap and yields the same documents.
@@ -104,7 +104,7 @@ struct Inner {
     keyring: secrets::Keyring,
     metrics: Metrics,
     waiting: Mutex<Vec<writing::Waiting>>,
-    /// Held by whoever creates the first key for secrets.
+    /// Held while the first key for secrets is created.
     creating_key: tokio::sync::Mutex<()>,
     /// Room for [`Documents::in_bulk`].
     bulk: Semaphore,
@@ -117,10 +117,10 @@ struct Inner {
     pulls: Mutex<BTreeMap<String, keeping::Pull>>,
     /// What the documents say about who keeps what.
     said: Mutex<Arc<Said>>,
-    /// Up to which of its changes the members have a database. It is changed on the store thread
-    /// alone: when a store was mended its changes have other numbers.
+    /// The latest change of each database that each member has acknowledged. Only the store thread
+    /// modifies it, because repairing a store renumbers its changes.
     acknowledged: Mutex<Acknowledged>,
-    /// Counts what has been written or merged.
+    /// Counts writes and merges.
     changed: watch::Sender<u64>,
     /// Wakes the reader of [`Documents::outgoing`].
     outgoing_added: Arc<Notify>,
@@ -224,7 +224,7 @@ impl Documents {
         *self.running() = Some(Running { cluster, messages, written, tasks });
     }
 
-    /// From now on the documents have this bug.
+    /// Plants a bug in the documents.
     #[cfg(feature = "planted")]
     pub fn plant(&self, bug: fipple_crdt::Planted) {
         self.inner.store.plant(bug);
@@ -237,12 +237,12 @@ impl Documents {
         }
     }
 
-    /// What is counted here.
+    /// The metrics for documents.
     pub fn metrics(&self) -> &Metrics {
         &self.inner.metrics
     }
 
-    /// Tells whenever a document has changed, by a number that differs from the last.
+    /// A counter that changes whenever a document does.
     pub fn changed(&self) -> watch::Receiver<u64> {
         self.inner.changed.subscribe()
     }
@@ -251,7 +251,8 @@ impl Documents {
     /// others. Secrets in it are sealed: see [`SECRET_FIELDS`].
     ///
     /// # Errors
-    /// If the document cannot be written, or too much waits for the disk. It is then as it was.
+    /// If the document cannot be written, or the disk is overloaded. The document is then
+    /// unchanged.
     pub async fn write(&self, write: Write) -> Result<Written, Error> {
         self.write_with_entry(write, None).await
     }
@@ -299,11 +300,11 @@ impl Documents {
         written
     }
 
-    /// Reads a document; none if there is no such.
+    /// Reads a document; none if it does not exist.
     ///
     /// # Errors
-    /// If the disk cannot be read, or too much waits for it; if this node does not keep the
-    /// database, and has no copy in which it is.
+    /// If the disk cannot be read or is overloaded; or if this node does not keep the database, and
+    /// has no copy with the document.
     pub async fn get(&self, database: &str, document: &str) -> Result<Option<Arc<Entry>>, Error> {
         if let Some(entry) = self.inner.store.cached(database, document) {
             return Ok(Some(entry));
@@ -319,7 +320,7 @@ impl Documents {
     /// Whether this node knows that a document was deleted.
     ///
     /// # Errors
-    /// If the disk cannot be read, or too much waits for it.
+    /// If the disk cannot be read, or is overloaded.
     pub(crate) async fn is_deleted(&self, database: &str, document: &str) -> Result<bool, Error> {
         let (database, document) = (database.to_owned(), document.to_owned());
         self.on_read_thread(move |store| store.is_deleted(&database, &document)).await
@@ -328,7 +329,7 @@ impl Documents {
     /// The size of a document with its history, in bytes.
     ///
     /// # Errors
-    /// If the disk cannot be read, or too much waits for it.
+    /// If the disk cannot be read, or is overloaded.
     pub(crate) async fn history_bytes(
         &self,
         database: &str,
@@ -357,9 +358,8 @@ impl Documents {
         Ok(found)
     }
 
-    /// The documents of a database that have a value, by the name of an index such as
-    /// [`TYPE_INDEX`]: a page of those after the name `after`, in the order of their names. There
-    /// are no more if there is none.
+    /// A page of the documents that have a value in an index such as [`TYPE_INDEX`], in name order,
+    /// starting after `after`. An empty page marks the end.
     ///
     /// # Errors
     /// As for [`Documents::get`].
@@ -421,8 +421,8 @@ impl Documents {
         .await
     }
 
-    /// All documents that have a value, by the name of an index, each with its database. This takes
-    /// a while where there are many databases.
+    /// All documents that have a value in an index, each with its database. This is slow if there
+    /// are many databases.
     ///
     /// # Errors
     /// As for [`Documents::get`].
@@ -487,7 +487,7 @@ impl Documents {
         self.on_store_thread(move |store| store.changes(&database, since, limit)).await
     }
 
-    /// What has been done to a document, the latest last.
+    /// The history of a document, the latest change last.
     ///
     /// # Errors
     /// As for [`Documents::get`].
@@ -564,7 +564,7 @@ impl Documents {
         Ok(contested)
     }
 
-    /// The values that may stand in one document only and stand in several.
+    /// The unique values that occur in several documents.
     ///
     /// # Errors
     /// As for [`Documents::get`].
@@ -572,8 +572,7 @@ impl Documents {
         self.on_store_thread(Store::conflicts).await
     }
 
-    /// The documents that have a value which may stand in one only: the first is the one that
-    /// counts.
+    /// The documents that have a unique value. The first one wins.
     ///
     /// # Errors
     /// As for [`Documents::get`].
@@ -587,8 +586,8 @@ impl Documents {
         self.on_read_thread(move |store| store.claimants(&index, &database, &value)).await
     }
 
-    /// Takes a replication message of another member without waiting. Where too many wait already
-    /// it is dropped: the next round of replication makes it good.
+    /// Queues a replication message from another member without waiting. If the queue is full, it
+    /// is dropped, and the next round of replication makes up for it.
     pub fn receive(&self, from: NodeId, message: &[u8]) {
         let incoming = match replication::read(message).map_err(|error| error.to_string()) {
             Ok(Message::Sync(message)) => SyncMessage::from_bytes(&message)
@@ -679,7 +678,7 @@ impl Documents {
         }
     }
 
-    /// What begins an exchange with another member.
+    /// The message that starts an exchange with another member.
     async fn overview(&self, cluster: &Cluster, peer: NodeId) -> Result<SyncMessage, Error> {
         let verifier = self.verifier(cluster, peer);
         self.on_store_thread(move |store| store.overview(&verifier)).await
@@ -690,8 +689,8 @@ impl Documents {
         self.inner.scope(cluster)
     }
 
-    /// What time it is for all members; none if this machine does not know, as a router that has
-    /// just booted, or one whose clock has fallen behind its last start.
+    /// The wall-clock time; none if this machine does not know it, such as a router that has just
+    /// booted, or one whose clock is earlier than its last start.
     pub(crate) fn now_ms(&self) -> Option<u64> {
         let (clock_ms, cluster) = (self.inner.host.clock.unix_ms(), self.cluster());
         if let Some(ahead_ms) = cluster.as_ref().and_then(Cluster::agreed_ahead_ms) {
@@ -721,7 +720,7 @@ impl Documents {
         self.inner.reservations.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs `job` with the store where nobody waits for it, and yields its result.
+    /// Runs `job` on the store thread, where it may block, and returns its result.
     async fn on_store_thread<T: Send + 'static>(
         &self,
         job: impl Fn(&Store) -> Result<T, fipple_crdt::Error> + Send + 'static,
@@ -746,7 +745,7 @@ impl Documents {
         let (sender, receiver) = oneshot::channel();
         let inner = self.inner.clone();
         let job = Box::new(move || {
-            // Whoever asked may have been cancelled; the write stands all the same.
+            // The caller may have been cancelled; the write still takes effect.
             let _nobody_waits = sender.send(inner.with_store(job));
         });
         run(&*self.inner.host.store_thread, job).map_err(|_| Error::StoreBusy)?;
@@ -755,7 +754,7 @@ impl Documents {
 }
 
 impl Inner {
-    /// Does something with the store, and once more if the store had to be mended first.
+    /// Runs a job on the store, and retries it once if the store had to be repaired.
     fn with_store<T>(
         &self,
         job: impl Fn(&Store) -> Result<T, fipple_crdt::Error>,
@@ -766,7 +765,7 @@ impl Inner {
         }
     }
 
-    /// Takes out of use what is damaged. Whether it makes sense to try again.
+    /// Sets aside damaged data. Returns whether a retry makes sense.
     fn mend(&self, error: &fipple_crdt::Error) -> bool {
         let mended = match error {
             fipple_crdt::Error::DamagedRecord { .. } => {
@@ -777,7 +776,7 @@ impl Inner {
                 );
                 self.store.repair().map(drop)
             }
-            // Somebody may only have sent what this program cannot bear.
+            // The store is intact: a peer may just have sent data that this program cannot handle.
             fipple_crdt::Error::DamagedStore { .. } if self.store.check().is_ok() => return false,
             fipple_crdt::Error::DamagedStore { detail } => {
                 self.store.replace(|| set_aside(&self.host, detail))
@@ -789,7 +788,7 @@ impl Inner {
         match mended {
             Ok(()) => {
                 self.begin();
-                // What is missing in it comes back with the documents.
+                // The missing parts return when the documents are replicated.
                 self.follow(Said::read(&self.store).unwrap_or_default());
                 true
             }
@@ -800,8 +799,8 @@ impl Inner {
         }
     }
 
-    /// Lets a store that has just been made know how late it is: what is written before the others
-    /// have told it what there is must not lose against that.
+    /// Gives a new store the current time, so that writes made before it has caught up with the
+    /// other members do not lose to older ones.
     fn begin(&self) {
         let since_ms = self.host.clock.unix_ms().saturating_sub(EARLIEST_UNIX_MS);
         if let Err(error) = self.store.begin(since_ms) {
@@ -826,7 +825,7 @@ impl Inner {
         *self.said() = Arc::new(said);
     }
 
-    /// Takes note of what documents that were written or merged say about who keeps what.
+    /// Updates who keeps what from documents that were written or merged.
     fn heed<'a>(&self, places: impl Iterator<Item = (&'a str, &'a str)>) {
         let is_heeded =
             |database: &str, document: &str| database == CLUSTER_DATABASE && Said::is_in(document);

@@ -1,6 +1,6 @@
 //! Tells others about each change that people and programs make to the documents of accounts.
 //!
-//! The node that commits a change announces it, whoever has made it: REST, a task, a callflow or
+//! The node that commits a change announces it, whatever its source: REST, a task, a callflow or
 //! the command line. The change waits in the table `outgoing` of `documents.redb`, which is written
 //! in the same commit as the document, until the reader of [`Documents::outgoing`] has passed it
 //! on. Only [`is_announced`] decides what is left out.
@@ -16,13 +16,13 @@ use tokio::sync::Notify;
 use super::{Documents, TYPE_INDEX};
 use crate::Error;
 
-/// The names of accounts' databases begin so.
+/// The name prefix of accounts' databases.
 const ACCOUNT_DATABASE: &str = "account.";
 
-/// The types of documents that only this program writes, to remember something.
+/// The types of documents that only this program writes, for its own bookkeeping.
 const BOOKKEEPING_TYPES: [&str; 5] = ["audit", "pot", "recovery", "session", "webhook_event"];
 
-/// Fields in which this program remembers something, by the type of their documents.
+/// This program's bookkeeping fields, by the type of their documents.
 const BOOKKEEPING_FIELDS: [(&str, &[&str]); 6] = [
     ("fax", &["notify", "path", "sound", "uncollected"]),
     ("device", &["pvt_switch"]),
@@ -82,8 +82,8 @@ pub struct Change {
     pub requester: Option<Map<String, Value>>,
 }
 
-/// Whether others are told about a change. They are told what people and programs do with the
-/// documents of accounts, not what fipple itself remembers in these documents.
+/// Whether a change is announced. Changes that people and programs make to accounts' documents are;
+/// fipple's own bookkeeping in them is not.
 fn is_announced(change: &Change) -> bool {
     let Change { database, document, kind, action, fields, .. } = change;
     let remembered = BOOKKEEPING_FIELDS.iter().find(|(one, _)| one == kind);
@@ -142,7 +142,7 @@ impl Documents {
     /// The oldest changes that this node has not announced, each with its number. Numbers rise.
     ///
     /// # Errors
-    /// If the disk cannot be read, or too much waits for it.
+    /// If the disk cannot be read, or is overloaded.
     pub async fn outgoing(&self, limit: usize) -> Result<Vec<(u64, Change)>, Error> {
         let entries = self.on_read_thread(move |store| store.outgoing(limit)).await?;
         // All could be read when they were written.
@@ -156,7 +156,7 @@ impl Documents {
     /// at this moment, they come again.
     ///
     /// # Errors
-    /// If the disk takes no writes, or too much waits for it.
+    /// If the disk refuses writes, or is overloaded.
     pub async fn announced(&self, up_to: u64) -> Result<(), Error> {
         self.on_store_thread(move |store| store.announced(up_to)).await
     }

@@ -1,5 +1,5 @@
-//! Brings what is written here to the other members, and finds what has been missed: after a
-//! partition, a restart, a full queue.
+//! Pushes local writes to the other members, and finds changes that were missed because of a
+//! partition, a restart or a full queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -20,27 +20,27 @@ use crate::cluster::{Cluster, Member, MemberState, Members};
 use crate::documents::{PUSHED_CHANGES, REPLICATION_QUEUE_MESSAGES};
 use std::time::Duration;
 
-/// How often the documents are compared with one living member, each in its turn. Pushes carry
-/// nearly everything; what they miss is made good within this times the number of members, at one
-/// message of some 30 bytes a round.
+/// How often the documents are compared with one live member, round robin. Pushes carry nearly
+/// everything; the rest is repaired within this interval times the number of members, at one
+/// message of about 30 bytes per round.
 pub const REPLICATION_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The longest message about values, in bytes: some hundred numbers that are written at once.
 pub const RESERVATION_MESSAGE_BYTES: usize = 64 * 1024;
 
-/// Members up to which whoever writes something pushes it to all of them itself.
+/// Up to this many members, the author of a change pushes it to all of them directly.
 pub const PUSH_DIRECT_MEMBERS: usize = 64;
 
-/// Beyond, members to whom each passes it on: 128 are reached in three steps.
+/// In larger clusters, the fan-out of each member: 128 are reached in three hops.
 pub const PUSH_BRANCHES: usize = 8;
 
 /// What members send each other about documents.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub(super) enum Message {
-    /// Of an exchange of documents.
+    /// Part of an exchange of documents.
     #[n(0)]
     Sync(#[n(0)] ByteVec),
-    /// Asks whether values that may stand in one document only are free.
+    /// Asks whether unique values are free.
     #[n(1)]
     Ask {
         #[n(0)]
@@ -48,7 +48,7 @@ pub(super) enum Message {
         #[n(1)]
         claims: Vec<Claim>,
     },
-    /// Who has one of them, if somebody does.
+    /// The holder of one of the values, if any.
     #[n(2)]
     Answer {
         #[n(0)]
@@ -56,8 +56,7 @@ pub(super) enum Message {
         #[n(1)]
         taken: Option<Claim>,
     },
-    /// Of an exchange in which a copy of one database is fetched; without a message it has all been
-    /// sent.
+    /// Part of fetching a copy of one database. Without a message, it marks the end.
     #[n(3)]
     Pull {
         #[n(0)]
@@ -67,7 +66,7 @@ pub(super) enum Message {
     },
 }
 
-/// What waits for the store.
+/// An item in the store's queue.
 pub(super) enum Incoming {
     Sync(SyncMessage),
     Ask { number: u64, claims: Vec<Claim> },
@@ -85,8 +84,8 @@ pub(super) fn read(bytes: &[u8]) -> Result<Message, minicbor::decode::Error> {
     Ok(message)
 }
 
-/// Answers what other members send, compares documents with every member that comes alive, and with
-/// one member after the other from then on.
+/// Answers other members, and compares documents with each member that comes up, and then with all
+/// members in turn.
 pub(super) async fn run(
     documents: Documents,
     cluster: Cluster,
@@ -112,7 +111,7 @@ pub(super) async fn run(
                     new
                 }
             },
-            // Before the messages, of which there may always be one.
+            // Checked before the messages, which might never run out.
             _ = rounds.tick() => {
                 documents.maintain(&cluster, &mut maintained).await;
                 let after_last = (Bound::Excluded(last), Bound::Unbounded);
@@ -138,10 +137,10 @@ pub(super) async fn run(
     }
 }
 
-/// Deals with what has come in. What full members have pushed goes to the disk together, as if this
-/// node had it from itself: many small writes cost little more than one.
+/// Handles incoming messages. Pushes from full members are committed together, as if they came from
+/// this node: many small writes cost little more than one.
 ///
-/// The members to compare documents with next are returned.
+/// Returns the members to compare documents with next.
 async fn take(
     documents: &Documents,
     cluster: &Cluster,
@@ -181,7 +180,7 @@ async fn take(
     for (from, changes) in pushed {
         match documents.merge(cluster, from, SyncMessage::push(changes)).await {
             Ok(received) => push(documents, cluster, received.merged.applied),
-            // Which was said when it began.
+            // This was logged when it began.
             Err(crate::Error::Documents(fipple_crdt::Error::WritesRefused { .. })) => {}
             Err(error) => tracing::error!(%error, "cannot merge changes from other members"),
         }
@@ -198,8 +197,8 @@ async fn take(
     next
 }
 
-/// Deals with a message of an exchange. When its sender has nothing more that is lacking here, the
-/// member to compare documents with next is returned.
+/// Handles a message of an exchange. Once the sender has nothing more that this node lacks, returns
+/// the next member to compare documents with.
 async fn converse(
     documents: &Documents,
     cluster: &Cluster,
@@ -231,7 +230,7 @@ async fn converse(
     Ok(next_member)
 }
 
-/// Sends what was written here to the others, as much at a time as has gathered.
+/// Pushes local writes to the other members, batching those that have accumulated.
 pub(super) async fn push_written(
     documents: &Documents,
     cluster: &Cluster,
@@ -243,7 +242,7 @@ pub(super) async fn push_written(
     }
 }
 
-/// Sends changes to the members to which it falls to this node to send them, and that they concern.
+/// Sends changes to the members that this node is responsible for and that they concern.
 fn push(documents: &Documents, cluster: &Cluster, changes: Vec<SignedChange>) {
     let peers = others_alive(&cluster.members().borrow(), cluster.local());
     if changes.is_empty() || peers.is_empty() {
@@ -270,9 +269,8 @@ fn push(documents: &Documents, cluster: &Cluster, changes: Vec<SignedChange>) {
     }
 }
 
-/// Whether the first member tells the second of a change. One that keeps only a part of the
-/// database hears of deleted documents, and of those that no longer belong there, when they compare
-/// what they have.
+/// Whether the first member pushes a change to the second. One that keeps only part of the database
+/// learns of deleted documents, and of those that have left its part, at the next comparison.
 fn concerns(
     documents: &Documents,
     scope: &Scope,
@@ -294,9 +292,9 @@ fn concerns(
     scope.is_shared(members, database) && belongs()
 }
 
-/// To whom a node passes on what `author` has written: the author to everybody, and beyond
-/// [`PUSH_DIRECT_MEMBERS`] everybody to a few, as in a tree whose root is the author. Where members
-/// are seen differently some are left out, and catch up later.
+/// The members to which a node forwards a change by `author`. The author sends to all; beyond
+/// [`PUSH_DIRECT_MEMBERS`], each member sends to a few, in a tree rooted at the author. If views of
+/// the membership differ, some members are left out and catch up later.
 fn receivers(all: &[NodeId], author: NodeId, local: NodeId) -> Vec<NodeId> {
     let place = |node| all.binary_search(&node).ok();
     if all.len() <= PUSH_DIRECT_MEMBERS {
@@ -316,7 +314,7 @@ fn send_sync(cluster: &Cluster, to: NodeId, message: &SyncMessage) {
     send(cluster, to, &Message::Sync(message.to_bytes().into()));
 }
 
-/// Sends a message if there is a connection with room; the next round makes good what is lost here.
+/// Sends a message if a connection has room; the next round makes up for a lost one.
 pub(super) fn send(cluster: &Cluster, to: NodeId, message: &Message) {
     // Encoding into memory does not fail.
     let bytes = minicbor::to_vec(message).unwrap_or_default();
@@ -326,7 +324,7 @@ pub(super) fn send(cluster: &Cluster, to: NodeId, message: &Message) {
 }
 
 fn others_alive(members: &Members, local: NodeId) -> BTreeSet<NodeId> {
-    // One that is drained answers on, and shows documents.
+    // A drained member still answers and serves documents.
     let answers = |member: &&Member| member.state != MemberState::Down && member.id != local;
     members.all.values().filter(answers).map(|member| member.id).collect()
 }

@@ -1,4 +1,5 @@
-//! Whom the cluster believes about an account. Edges stand at customers, and can be stolen.
+//! Which members are trusted to report on an account. Edges run at customer sites, and can be
+//! stolen.
 
 use fipple_protocol::NodeId;
 
@@ -25,8 +26,8 @@ impl Documents {
     }
 }
 
-/// An edge names its switches itself, so it is not believed about one that only full members of
-/// other zones have besides.
+/// An edge names its own switches, so it is not trusted about one that otherwise only full members
+/// of other zones have.
 fn is_own_switch(members: &Members, edge: NodeId, switch: &str) -> bool {
     let has = |member: &&Member| member.switches.iter().any(|fact| fact.name == switch);
     let Some(edge) = members.all.get(&edge).filter(has) else { return false };

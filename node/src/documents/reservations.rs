@@ -1,10 +1,8 @@
-//! Values that may stand in one document only: before one is written, the node that looks after the
-//! value is asked.
+//! Reservations for unique values: before writing one, a node asks the value's home node.
 //!
-//! That is the same node for everybody who sees the same members, so of two people who want a
-//! number at the same moment one gets it. Where it cannot be reached the write goes on: two sites
-//! that are cut off may both give a number away, which is listed as a conflict when they meet
-//! again.
+//! All nodes with the same view of the members pick the same home, so if two people want a number
+//! at once, only one gets it. If the home is unreachable, the write proceeds: two partitioned sites
+//! may both assign a number, which is listed as a conflict when they reconnect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,15 +19,14 @@ use crate::Error;
 use crate::cluster::{Cluster, Role};
 use std::time::Duration;
 
-/// How long a value that may stand in one document only is kept for whoever asked for it: its write
-/// reaches all others sooner.
+/// How long a unique value stays reserved for a document. The write reaches all other members
+/// sooner.
 pub const RESERVATION: Duration = Duration::from_secs(10);
 
-/// How long the node is waited for that looks after such a value: the way around the world and
-/// back, and its disk.
+/// How long to wait for a value's home node: a round trip around the world, plus its disk.
 pub const RESERVATION_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// Values that are kept so at a time; for further ones a conflict may have to be resolved.
+/// The most reservations at a time. Further values may end in a conflict that has to be resolved.
 pub const RESERVATIONS_MAX: usize = 4_096;
 
 /// A document that wants a value.
@@ -46,12 +43,12 @@ pub(super) struct Claim {
     document: String,
 }
 
-/// What has been asked, and what has been promised.
+/// Pending questions, and reservations that were granted.
 #[derive(Default)]
 pub(super) struct Reservations {
     /// The number of the last question.
     last: u64,
-    /// Who waits for the answers, by the node that was asked and the number of the question.
+    /// The tasks that wait for answers, by the node that was asked and the number of the question.
     waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Option<Claim>>>,
     /// Values that were promised lately, by index and value.
     promised: BTreeMap<(String, String), Promise>,
@@ -76,15 +73,15 @@ impl Promise {
 }
 
 impl Reservations {
-    /// Takes an answer: who has one of the values already, if somebody does. Only the node that
-    /// was asked counts: a stolen edge could otherwise call everything taken.
+    /// Handles an answer, which names the holder of one of the values, if any. Only the node that
+    /// was asked counts: otherwise a stolen edge could declare everything taken.
     pub(super) fn answered(&mut self, from: NodeId, number: u64, taken: Option<Claim>) {
-        // Whoever asked may have gone on without it.
+        // The writer may have continued without the answer.
         let _too_late = self.waiting.remove(&(from, number)).map(|waiting| waiting.send(taken));
     }
 
-    /// Promises these values, unless one of them is another document's, which is returned. Beside
-    /// each stands who has it.
+    /// Reserves these values, unless another document has one; that document's claim is returned.
+    /// Each claim is paired with the value's current holder.
     fn promise(
         &mut self,
         claims: Vec<(Claim, Option<Claim>)>,
@@ -130,13 +127,13 @@ impl Claim {
         scope.permits(member, &self.database, &self.document)
     }
 
-    /// What two claims have in common that exclude each other.
+    /// The key that conflicting claims share.
     fn key(&self) -> (String, String) {
         let database = if self.is_everywhere() { "" } else { &self.database };
         (self.index.clone(), format!("{database}\0{}", self.value))
     }
 
-    /// Whether the value may stand once among all documents that there are.
+    /// Whether the value is unique across all databases.
     fn is_everywhere(&self) -> bool {
         let indexes = SCHEMA.indexes.iter();
         let unique =
@@ -146,7 +143,7 @@ impl Claim {
 }
 
 impl Documents {
-    /// Asks for the values that a write brings into its document and that may stand in one only.
+    /// Reserves the unique values that a write adds to its document.
     ///
     /// # Errors
     /// [`fipple_crdt::Error::Taken`].
@@ -191,7 +188,7 @@ impl Documents {
         Ok(())
     }
 
-    /// Asks a node whether these values are free. No answer is as good as a yes.
+    /// Asks a node whether these values are free. No answer counts as yes.
     async fn ask(
         &self,
         cluster: &Cluster,
@@ -206,7 +203,7 @@ impl Documents {
             let mut reservations = self.reservations();
             reservations.last = reservations.last.wrapping_add(1);
             let number = reservations.last;
-            // Of writes that were given up nobody waits for the answers.
+            // Drop the questions of canceled writes.
             reservations.waiting.retain(|_, waiting| !waiting.is_closed());
             reservations.waiting.insert((home, number), sender);
             number
@@ -217,7 +214,7 @@ impl Documents {
         Ok(answered.ok().and_then(Result::ok).flatten())
     }
 
-    /// Promises values that this node looks after, unless one is taken, which is returned.
+    /// Reserves values whose home is this node, unless one is taken, which is returned.
     pub(super) async fn promise(&self, claims: Vec<Claim>) -> Result<Option<Claim>, Error> {
         let earlier: Vec<_> = {
             let promised = &self.reservations().promised;
@@ -237,8 +234,7 @@ impl Documents {
     }
 }
 
-/// The full member that looks after a value: one that keeps all databases among which it may stand
-/// once.
+/// The home of a value: a full member that keeps all databases across which the value is unique.
 fn home_of(cluster: &Cluster, scope: &Scope, claim: &Claim) -> NodeId {
     let members = cluster.members().borrow().clone();
     let knows = |member: NodeId| match claim.is_everywhere() {

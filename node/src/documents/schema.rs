@@ -1,4 +1,4 @@
-//! What is declared of the fields of all documents.
+//! The schema for the fields of all documents.
 
 use fipple_crdt::{Index, Schema, Scope};
 
@@ -11,7 +11,7 @@ pub(crate) const OPERATORS_DATABASE: &str = "cluster.operators";
 /// The document in the cluster's database with the SMTP server for emails.
 pub(crate) const MAIL_SERVER: &str = "email";
 
-/// The names of all documents about an account's prepaid credit begin so. No edge may write them.
+/// The name prefix of all documents about an account's prepaid credit. No edge may write them.
 pub(crate) const PAYMENT_DOCUMENT: &str = "payment-";
 
 /// The field by which documents of a kind are found, as Kazoo's documents have it.
@@ -37,7 +37,7 @@ const fn of_type(name: &'static str) -> Option<Scope> {
 const ACCOUNTS: Scope =
     Scope::OfType { within: &Scope::Everywhere, field: TYPE_INDEX, name: "account" };
 
-/// How documents merge, by what they are found, and what may stand in one of them only.
+/// How documents merge, how they are indexed, and which values are unique.
 pub(crate) const SCHEMA: Schema = Schema {
     sets: &["numbers", "endpoints", "zones"],
     registers: &["flow"],
@@ -65,5 +65,5 @@ pub(crate) const SCHEMA: Schema = Schema {
     ],
 };
 
-/// What the ID of a user's phone in the browser begins with. The user's ID follows.
+/// The ID prefix of a user's phone in the browser. The user's ID follows.
 pub(crate) const BROWSER_DEVICE: &str = "browser-";

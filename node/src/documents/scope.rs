@@ -13,17 +13,17 @@ use super::schema::{OPERATORS_DATABASE, PAYMENT_DOCUMENT};
 use crate::cluster::{DOCUMENT_FORMAT, Members, Registry, Role, Standing};
 use crate::planted::{Bugs, Planted};
 
-/// Documents of the cluster's database whose names begin so say of a database in which zones it is
-/// needed.
+/// The name prefix of the documents in the cluster's database that list the zones that need a
+/// database.
 const ABOUT_DATABASE: &str = "database.";
 
-/// Documents of the cluster's database whose names begin so are about a member.
+/// The name prefix of the documents in the cluster's database that describe a member.
 pub(super) const MEMBER_DOCUMENT: &str = "member.";
 
 /// The field of the document about a member that says what it keeps, if not all.
 pub(super) const KEEPS_FIELD: &str = "keeps";
 
-/// Documents of the cluster's database whose names begin so are about the revocation of a member.
+/// The name prefix of the documents in the cluster's database that record a member's revocation.
 /// Only full members may write them: an edge could otherwise end everybody's sessions.
 pub(super) const REVOCATION_DOCUMENT: &str = "revocation.";
 
@@ -52,15 +52,16 @@ pub enum Kept {
     /// All that there are.
     #[default]
     All,
-    /// Those that are said to be needed in this zone.
+    /// Those that this zone needs.
     Zone(String),
     /// These.
     Named(BTreeSet<String>),
-    /// These, and parts of others. An edge keeps whole what its zone needs, but for the parts.
+    /// These, and parts of others. An edge keeps all of each database that its zone needs, except
+    /// those listed as parts.
     Parts {
         /// The databases that are kept whole.
         whole: BTreeSet<String>,
-        /// What is kept of others.
+        /// The parts that are kept of other databases.
         parts: BTreeMap<String, Part>,
     },
 }
@@ -74,7 +75,7 @@ pub(super) enum Extent<'a> {
 }
 
 impl Kept {
-    /// What stands in the document about a member.
+    /// The value for the field in the member's document.
     pub(super) fn to_field(&self) -> Value {
         match self {
             Self::All => Value::Null,
@@ -89,7 +90,7 @@ impl Kept {
         }
     }
 
-    /// What a document about a member says; all, where it says nothing that makes sense.
+    /// Parses the field of a member's document; all databases if it is invalid.
     fn of_field(field: &Value) -> Self {
         let databases = || texts(&field["databases"]);
         match (field["zone"].as_str(), field["databases"].as_array(), field["parts"].as_object()) {
@@ -104,8 +105,8 @@ impl Kept {
         }
     }
 
-    /// The same with whole databases instead of parts: members that merge documents as before
-    /// automerge know of no parts.
+    /// The same with whole databases instead of parts, which members that use the format before
+    /// automerge do not support.
     pub(super) fn without_parts(self) -> Self {
         match self {
             Self::Parts { whole, parts } => {
@@ -131,12 +132,12 @@ fn texts(list: &Value) -> BTreeSet<String> {
 /// What the documents of the cluster's database say about who keeps what.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Said {
-    /// In which zones a database is needed.
+    /// The zones that need each database.
     zones: BTreeMap<String, BTreeSet<String>>,
-    /// In which other zones it was needed lately. Their full members go on sharing what they have,
-    /// because nobody else may have it yet.
+    /// Other zones that needed it recently. Their full members keep sharing their changes, because
+    /// no other member may have them yet.
     pub(super) former_zones: BTreeMap<String, BTreeSet<String>>,
-    /// What members keep that do not keep all.
+    /// The databases of members that do not keep all.
     kept: BTreeMap<NodeId, Kept>,
     /// The parts of the sessions' salt, by the documents that they are from.
     salts: BTreeMap<String, String>,
@@ -145,7 +146,7 @@ pub(super) struct Said {
 }
 
 impl Said {
-    /// What the documents say now.
+    /// Reads the current state from the documents.
     pub(super) fn read(store: &Store) -> Result<Self, fipple_crdt::Error> {
         let mut said = Self::default();
         let format = store.get(CLUSTER_DATABASE, FORMAT_DOCUMENT)?;
@@ -183,14 +184,14 @@ impl Said {
         self.salts.values().map(String::as_str).collect()
     }
 
-    /// Whether this takes note of a document.
+    /// Whether a document affects this state.
     pub(super) fn is_in(document: &str) -> bool {
         let beginnings = [ABOUT_DATABASE, MEMBER_DOCUMENT, REVOCATION_DOCUMENT];
         document == FORMAT_DOCUMENT
             || beginnings.iter().any(|beginning| document.starts_with(beginning))
     }
 
-    /// Takes note of what a document says now; nothing if it was deleted.
+    /// Applies a document's current fields; none if it was deleted.
     pub(super) fn hear(&mut self, document: &str, fields: Option<&Map<String, Value>>) {
         let field = |name: &str| fields.and_then(|fields| fields.get(name)).unwrap_or(&Value::Null);
         if let Some(database) = subject_of(document) {
@@ -222,10 +223,11 @@ impl Said {
     }
 }
 
-/// Who keeps which databases. A member is told nothing of any other, and nobody takes one from it.
+/// Which member keeps which databases. A member receives no other database, and its changes to any
+/// other are rejected.
 ///
-/// All keep the cluster's own. A full member keeps all others too, unless it says otherwise in the
-/// document about itself; an edge those that are said to be needed in its zone.
+/// All members keep the cluster's own database. A full member keeps all others too, unless its own
+/// document says otherwise; an edge keeps those that its zone needs.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Scope {
     registry: Arc<Registry>,
@@ -239,7 +241,7 @@ impl Scope {
     pub(super) fn new(registry: Arc<Registry>, members: &Members, said: Arc<Said>) -> Self {
         let edges = registry.members().filter(|(_, member)| member.role == Role::Edge).filter_map(
             |(id, enrolled)| {
-                // Where its token left it the choice, it says itself where it stands.
+                // If its token did not fix the zone, the edge reports its own.
                 let zone = enrolled.zone.as_ref().or_else(|| Some(&members.all.get(&id)?.zone))?;
                 Some((id, zone.clone()))
             },
@@ -368,7 +370,7 @@ mod tests {
     use crate::cluster::node_id;
     use crate::documents::tests::{create, signer};
 
-    /// What the documents of a store say, of which each has a name and fields.
+    /// The state that results from these documents, each given by name and fields.
     fn said(documents: &[(String, Value)]) -> Arc<Said> {
         let store = Store::in_memory(super::super::schema::SCHEMA).unwrap();
         for (name, fields) in documents {

@@ -1,11 +1,11 @@
 //! Secrets in documents: passwords, PINs, keys. They are encrypted where they rest and travel, and
 //! no interface shows them.
 //!
-//! What is in a field of [`SECRET_FIELDS`] is sealed with the key of its database. That follows
-//! from a key of the cluster, which all full members hold: a document of the cluster's database
-//! keeps it, wrapped for each of them. An edge gets the keys of the databases of its zone only.
-//! Wrapped means encrypted for the member's X25519 key, which it has published in the document
-//! about itself; the private part follows from `node.key`.
+//! The value of a field in [`SECRET_FIELDS`] is sealed with the key of its database. That key is
+//! derived from a cluster key, which all full members hold: a document in the cluster's database
+//! stores it, wrapped for each of them. An edge gets only the keys of its zone's databases. Wrapped
+//! means encrypted for the member's X25519 key, which it publishes in its own document; the private
+//! part is derived from `node.key`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
@@ -22,17 +22,17 @@ use crate::Error;
 use crate::hex::{from_hex, to_hex};
 use crate::net::Random;
 
-/// The fields that are secret wherever they stand in a document.
+/// The fields that are secret wherever they occur in a document.
 pub const SECRET_FIELDS: [&str; 7] =
     ["password", "auth_password", "pin", "record_pin", "secret", "api_key", "private_key"];
 
-/// The one field of what stands in a secret's place.
+/// The only field of the object that replaces a secret.
 const SEALED: &str = "$sealed";
 
-/// What is shown instead of a secret. Whoever writes it leaves the secret as it is.
+/// The placeholder that is shown for a secret. Writing it back leaves the secret unchanged.
 pub const HIDDEN: &str = "(secret)";
 
-/// Documents of the cluster's database whose names begin so hold its keys.
+/// The name prefix of the documents in the cluster's database that hold its keys.
 pub(super) const KEY_DOCUMENT: &str = "secret.";
 
 /// The field of a key's document that holds it wrapped for each full member.
@@ -44,16 +44,16 @@ pub(super) const MEMBER_KEY: &str = "box_key";
 /// 256 bits.
 pub(super) type Key = [u8; 32];
 
-/// What a node can open.
+/// The keys with which a node opens secrets.
 pub(super) struct Keyring {
     /// Its id, by which wrapped keys are found.
     pub(super) own: String,
     /// Its private X25519 key.
     private: Key,
-    /// The public part of it, worked out once: it is asked for every few seconds.
+    /// The public part, computed once: it is needed every few seconds.
     pub(super) public: Key,
-    /// The keys that were unwrapped before, by what they were wrapped in. Unwrapping takes 0.2 ms,
-    /// and every registration of a phone needs a key.
+    /// A cache of unwrapped keys, by their wrapped form. Unwrapping takes 0.2 ms, and every
+    /// registration of a phone needs a key.
     unwrapped: Mutex<BTreeMap<String, Key>>,
 }
 
@@ -133,19 +133,19 @@ fn wrapping_key(shared: &Key, ephemeral: &Key, public: &Key) -> Key {
     derive(shared, &[b"fipple wrapped key".as_slice(), ephemeral, public].concat())
 }
 
-/// The key of a database, as it follows from one of the cluster.
+/// The key of a database, derived from a cluster key.
 pub(super) fn key_of(cluster_key: &Key, database: &str) -> Key {
     derive(cluster_key, &[b"fipple database ".as_slice(), database.as_bytes()].concat())
 }
 
-/// A key that follows from another for one purpose.
+/// Derives a key for one purpose from another key.
 pub(super) fn derive(key: &Key, purpose: &[u8]) -> Key {
     let mut derived = [0; 32];
     derived.copy_from_slice(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), purpose).as_ref());
     derived
 }
 
-/// What a key is called: it tells nothing of the key.
+/// The ID of a key, which reveals nothing about the key.
 pub(super) fn key_id(key: &Key) -> String {
     to_hex(&digest(&SHA256, &derive(key, b"fipple key id")).as_ref()[..8])
 }
@@ -175,8 +175,8 @@ fn open(key: &Key, sealed: &[u8], about: &[u8]) -> Option<Vec<u8>> {
     Some(opened.to_vec())
 }
 
-/// Seals the secrets among the fields of a document, as JSON of any kind. One that is as it was
-/// stays as it is, byte for byte.
+/// Seals the secrets among the fields of a document, whatever their JSON type. An unchanged secret
+/// keeps its sealed form, byte for byte.
 pub(super) struct Sealer<'a> {
     pub(super) random: &'a dyn Random,
     pub(super) database: &'a str,
@@ -244,9 +244,9 @@ fn is_secret(name: &str, value: &Value) -> bool {
     SECRET_FIELDS.contains(&name) && !value.is_null() && value.get(SEALED).is_none()
 }
 
-/// What each element of a list was before, as far as that is certain: what has the same id; or else
-/// what was shown as it is written; or else what stood in its place, if nothing else came from
-/// that.
+/// Matches each element of a list to its previous version, if that is certain: the one with the
+/// same id; or else the one whose redacted form equals it; or else the one at the same index,
+/// unless that is already matched.
 fn counterparts<'a>(elements: &[Value], before: &'a [Value]) -> Vec<Option<&'a Value>> {
     let known_by = |element: &Value| {
         element.get("id").map_or_else(|| element.to_string(), |id| format!("id {id}"))
@@ -264,7 +264,7 @@ fn counterparts<'a>(elements: &[Value], before: &'a [Value]) -> Vec<Option<&'a V
     places.map(|place| before.get(place?)).collect()
 }
 
-/// Whether a secret is to stay as it is.
+/// Whether any secret is to be left unchanged.
 pub(super) fn keeps_secrets(fields: &Map<String, Value>) -> bool {
     fn keeps(value: &Value) -> bool {
         match value {
@@ -289,7 +289,7 @@ fn has_secrets_below(value: &Value) -> bool {
     }
 }
 
-/// What was sealed; none if it cannot be opened here.
+/// The plain value; none if this node cannot open it.
 pub(super) fn open_value(
     keys: &BTreeMap<String, Key>,
     database: &str,
@@ -320,7 +320,7 @@ pub fn redacted(value: Value) -> Value {
     }
 }
 
-/// Hides the secret that a change has written, which stands in a place of its own.
+/// Hides a secret that a change has written, whose path is given separately.
 pub(super) fn hide((path, value): &mut (Vec<String>, Option<Value>)) {
     if path.last().is_some_and(|name| name == SEALED) {
         path.pop();
@@ -446,7 +446,7 @@ pub(super) mod tests {
             sealer.seal_fields(&mut again, Some(&first)).unwrap();
             assert_eq!(again, first);
         }
-        // What is there must not become the password itself.
+        // The stored value must not become the password itself.
         let copied =
             sealer.seal_fields(&mut fields(json!({"password": "(secret)"})), None).unwrap_err();
         assert!(copied.to_string().contains("write the secret itself"), "{copied}");
@@ -482,7 +482,7 @@ pub(super) mod tests {
         assert_eq!(pins(json!({"lines": [hidden("b")]}), "lines").unwrap(), [2]);
         let renamed = json!({"lines": [hidden("a"), hidden("new"), hidden("c")]});
         assert_eq!(pins(renamed, "lines").unwrap(), [1, 2, 3]);
-        // Nobody can tell whose it was.
+        // It cannot be matched to an earlier element.
         assert!(pins(json!({"lines": [hidden("new"), hidden("c")]}), "lines").is_err());
         let renamed = json!({"known": [{"id": "b", "name": "new", "pin": HIDDEN}]});
         assert_eq!(pins(renamed, "known").unwrap(), [2]);

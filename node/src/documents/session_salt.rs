@@ -1,5 +1,5 @@
-//! The salt in the signatures of users' sessions. It changes when a member is revoked, because
-//! whoever stole that node still has the keys that sign.
+//! The salt in the signatures of users' sessions. It changes when a member is revoked, because a
+//! thief of that node still has the signing keys.
 
 use fipple_crdt::{Edit, Write};
 use fipple_protocol::NodeId;

@@ -106,7 +106,7 @@ async fn secrets_come_back_from_a_backup_to_those_who_have_the_keys() {
     other.write(Write::new("account.1", "desk", again)).await.unwrap();
     assert_eq!(password(&other).await, Some(json!("y")));
 
-    // Who has lost the documents, and not its own key, needs no other.
+    // A node that has lost its documents but kept its own key needs no other key.
     drop(old);
     first.host().disk.rename(STORE_FILE, "lost").unwrap();
     let old = open(&first);
@@ -114,7 +114,7 @@ async fn secrets_come_back_from_a_backup_to_those_who_have_the_keys() {
     assert_eq!(password(&old).await, Some(json!("x")));
 }
 
-/// Believes everybody.
+/// Accepts every change.
 pub(super) struct Credulous;
 
 impl fipple_crdt::Verifier for Credulous {

@@ -1,4 +1,4 @@
-//! Whose changes count.
+//! Decides whose changes are accepted.
 
 use fipple_crdt::{Authorship, Part, Signer, Verifier};
 use fipple_protocol::NodeId;
@@ -52,30 +52,30 @@ impl Signer for NodeSigner {
     }
 }
 
-/// Believes a change that its author has signed, if its author belongs or once did.
+/// Accepts a change that its author has signed, if the author is or was a member.
 ///
-/// Whether the author may write there is asked when the change comes from it, or from an edge. A
-/// full member that hands it on has asked at the time; since then the author may have left, or have
-/// lost its zone, and what it wrote stays.
+/// The author's permission to write is checked when the change comes from the author, or from an
+/// edge. A full member that forwards it has checked at the time; the author may since have left or
+/// lost its zone, and its changes remain valid.
 pub(super) struct MemberVerifier {
     /// Who keeps what.
     pub(super) scope: Scope,
     /// This node.
     pub(super) own: NodeId,
-    /// With whom it speaks.
+    /// The peer in this exchange.
     pub(super) peer: NodeId,
-    /// The one database that they speak of; none for all that both keep.
+    /// The one database of this exchange; none for all that both keep.
     pub(super) pulled: Option<String>,
 }
 
 impl MemberVerifier {
-    /// What this node has from itself is what full members have pushed.
+    /// Changes whose peer is this node itself were pushed by full members.
     fn is_vouched_for(&self) -> bool {
         self.peer == self.own
             || self.scope.registry().standing(self.peer) == Standing::Enrolled(Role::Full)
     }
 
-    /// What the first member keeps of a database if it does not keep all, and the other does.
+    /// The first member's part of a database, if it keeps only a part and the other keeps all.
     fn part_beside_all(&self, members: [NodeId; 2], database: &str) -> Option<&Part> {
         match members.map(|member| self.scope.extent(member, database)) {
             [Extent::Part(part), Extent::Whole] if self.pulled.is_none() => Some(part),
@@ -83,10 +83,9 @@ impl MemberVerifier {
         }
     }
 
-    /// Whether the one with whom this node speaks may bring a change of this author.
+    /// Whether the peer may deliver a change by this author.
     fn may_bring(&self, author: NodeId, database: &str, document: &str) -> bool {
-        // Whoever has stolen the key of a former member writes no more with it than an edge could
-        // anyway.
+        // A former member's stolen key allows no more than an edge could write anyway.
         let has_left = matches!(self.scope.registry().standing(author), Standing::Excluded(_));
         self.is_vouched_for()
             || self.scope.permits(author, database, document)
@@ -143,8 +142,8 @@ mod tests {
     use crate::documents::tests::signer;
     use crate::documents::{CLUSTER_DATABASE, document_of};
 
-    /// What becomes of a change that `signer` signs over "changes", and that a member of each role
-    /// brings as `sent`.
+    /// The verdict on a change that `signer` signs over "changes", and that a member of each role
+    /// delivers as `sent`.
     fn check(
         signer: &NodeSigner,
         role: Role,

@@ -1,4 +1,4 @@
-//! Writing together: whoever comes while the disk is busy with one commit is part of the next.
+//! Group commit: writes that arrive while the disk is busy with one commit join the next.
 
 use std::sync::PoisonError;
 
@@ -9,14 +9,14 @@ use super::{Documents, Inner};
 use crate::Error;
 use crate::planted::Planted;
 
-/// Writes that may wait for the disk to finish a commit: two seconds of work of a slow one. Further
-/// ones are told to come back.
+/// Writes that may wait for the disk to finish a commit: two seconds of work for a slow disk.
+/// Further ones are refused as busy.
 pub const WAITING_WRITES: usize = 4_096;
 
-/// What became of each write of a group, which ends with the first that failed.
+/// The result of each write of a group, up to the first failure.
 type Outcomes = Vec<Result<Written, fipple_crdt::Error>>;
 
-/// A group of writes that waits for the disk, and who is to be told.
+/// A group of writes that waits for the disk, and the channel for its result.
 pub(super) struct Waiting {
     group: Vec<Write>,
     time_ms: Option<u64>,
@@ -38,7 +38,7 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
     if is_first {
         let working = inner.clone();
         if inner.host.store_thread.run(Box::new(move || working.commit())).is_err() {
-            // Nobody else will commit for them.
+            // No other task will commit them.
             inner.waiting.lock().unwrap_or_else(PoisonError::into_inner).clear();
         }
     }
@@ -46,7 +46,7 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
     for change in outcomes.iter().flatten().filter_map(|written| written.change.clone()) {
         documents.tell_change();
         if let Some(running) = documents.running().as_ref() {
-            // What finds no room is found by the next comparison.
+            // If the queue is full, the next comparison finds the change.
             let _later = running.written.try_send(change);
         }
     }
@@ -54,7 +54,7 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
 }
 
 impl Inner {
-    /// Does all writes that wait.
+    /// Commits all waiting writes.
     fn commit(&self) {
         let waiting =
             std::mem::take(&mut *self.waiting.lock().unwrap_or_else(PoisonError::into_inner));
@@ -79,7 +79,7 @@ impl Inner {
                             Err(error) => outcomes.push(Err(error)),
                         }
                     }
-                    // Whoever asked may have been cancelled; the writes stand all the same.
+                    // The caller may have been cancelled; the writes still take effect.
                     let _nobody_waits = done.send(Ok(outcomes));
                 }
             }
