@@ -1,7 +1,7 @@
 //! Tells others that somebody has changed a document: the log, programs that listen to events, and
 //! webhooks.
 //!
-//! The store keeps each change until this has been done, whoever has made it.
+//! The store keeps each change, regardless of its source, until it has been announced.
 
 use std::time::Duration;
 
@@ -15,13 +15,13 @@ use crate::events::Events;
 use crate::log::{Entry, Kind, Log};
 use crate::webhooks::{Announcer, document_changed};
 
-/// How many changes are told at once.
+/// How many changes are announced at once.
 const BATCH: usize = 200;
 
 /// The pause after something did not take them.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
-/// Who is told.
+/// The recipients of changes.
 #[derive(Clone)]
 pub(crate) struct Changes {
     pub(crate) documents: Documents,
@@ -77,7 +77,8 @@ impl Changes {
         Ok(true)
     }
 
-    /// Whose programs are told. A new account has none yet, so those of the account above it are.
+    /// The account whose programs are notified. A new account has none yet, so its parent's are
+    /// notified.
     async fn told_account(&self, account: &str, change: &Change) -> Result<String, Error> {
         if change.kind == ACCOUNT && change.action == Action::Created {
             let found = match self.documents.get(&change.database, &change.document).await {

@@ -357,7 +357,7 @@ impl Node {
         self.api.address()
     }
 
-    /// Shows another certificate to whoever connects to its REST from now on.
+    /// Uses another certificate for new connections to the REST API.
     ///
     /// # Errors
     /// If it cannot be used, or TLS is to begin or to end; nothing has changed then.

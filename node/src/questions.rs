@@ -35,10 +35,10 @@ impl<Answer> Default for Questions<Answer> {
 }
 
 impl<Answer> Questions<Answer> {
-    /// Hands an answer to whoever waits for it.
+    /// Hands an answer to the task that waits for it.
     pub(crate) fn answered(&mut self, from: NodeId, number: u64, answer: Answer) {
         if let Some(waiting) = self.waiting.remove(&(from, number)) {
-            // Whoever asked may have given up.
+            // The caller may have stopped waiting.
             let _ = waiting.send(answer);
         }
     }
@@ -49,7 +49,7 @@ impl<Answer> Questions<Answer> {
     }
 }
 
-/// Forgets a question, even if whoever asked stops waiting.
+/// Forgets a question, even if the caller is canceled.
 struct Waiting<'a, Answer> {
     questions: &'a Mutex<Questions<Answer>>,
     asked: (NodeId, u64),

@@ -27,7 +27,7 @@ pub(crate) enum Who {
 }
 
 impl Who {
-    /// Whoever sends from this address. With IPv6, a site has a whole /64 network.
+    /// The sender at this address. With IPv6, a site has a whole /64 network.
     pub(crate) fn at(address: IpAddr) -> Self {
         Self::Address(match address.to_canonical() {
             IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() >> 64 << 64).into(),
@@ -141,7 +141,7 @@ impl Shares {
     /// Gives free places to those who wait.
     fn go_on(&self) {
         while let Some((turn, who)) = self.next() {
-            // Whoever has given up at this moment drops the place, and the next one gets it.
+            // If the waiter has just given up, the share is dropped and goes to the next one.
             drop(turn.send(Share { shares: self.clone(), who }));
         }
     }

@@ -86,7 +86,7 @@ impl Stewards {
         attached(&self.members(), switch).next().is_some()
     }
 
-    /// Whether an edge can control a switch. Whoever steals the edge can make it say anything.
+    /// Whether an edge can control a switch. A thief can make a stolen edge report anything.
     pub(crate) fn is_of_edge(&self, switch: &str) -> bool {
         self.members().all.values().any(|one| one.role == Role::Edge && has_switch(one, switch))
     }

@@ -10,7 +10,7 @@ use crate::net::{BoxStream, Host};
 pub(crate) struct TestDirectory(TempDir);
 
 impl TestDirectory {
-    /// An empty one. The label is part of its name, for whoever debugs the test.
+    /// An empty one. The label is part of its name, to help with debugging.
     pub(crate) fn new(label: &str) -> Self {
         Self(tempfile::Builder::new().prefix(&format!("fipple-{label}-")).tempdir().unwrap())
     }

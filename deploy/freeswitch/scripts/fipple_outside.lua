@@ -193,7 +193,7 @@ function Outside:seconds_used(is_retry)
   return math.floor(used_ms / 1000)
 end
 
--- Only a leg that rings alone can be told from others by what the caller's channel says afterwards.
+-- The caller's channel identifies a leg afterwards only if that leg rang alone.
 function Outside:watch(uuid, gateway, seconds, variables)
   local session = self.session
   self.gateway = gateway

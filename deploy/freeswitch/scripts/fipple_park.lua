@@ -1,15 +1,15 @@
--- Keeps a caller at a place of a parking lot until somebody takes him there, and reminds whoever
--- has parked him.
+-- Holds a caller in a slot of a parking lot until the call is picked up, and rings back the phone
+-- that parked it.
 --
 --   Application: lua fipple_park.lua keep <lot> <place> [<seconds> <rings> <phone> [own]]
 --          <place> is what valet_park takes after the lot, with dots instead of spaces. Every so
---          many seconds, the phone rings for <rings> seconds: whoever answers gets the caller.
---          Meanwhile he stays at his place. `own` means that this phone makes the call itself. It
---          can connect another caller with the place.
+--          many seconds, the phone rings for <rings> seconds, and answering it picks up the caller,
+--          who stays parked meanwhile. `own` means that this phone makes the call itself. It can
+--          connect another caller with the place.
 --   Application: lua fipple_park.lua connected <lot> <place> <seconds> <rings> <phone>
 --          Keeps a caller whom a phone has connected with the place where it was itself.
 --   Application: lua fipple_park.lua take <lot> <place>
---          Connects a phone that was reminded with the caller, if he is still there.
+--          Connects a phone that was reminded with the caller, if the call is still parked.
 --   API: lua fipple_park.lua watch <uuid> <lot> <seconds> <rings> <phone> [own]
 --          Finds the place of a caller who has just been parked.
 --   API: lua fipple_park.lua remind <uuid> <lot> <place> <seconds> <rings> <phone> [own]

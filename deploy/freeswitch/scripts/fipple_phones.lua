@@ -47,7 +47,7 @@ local function add(path, offset, hex)
     return "-ERR " .. problem .. "\n"
   end
   if offset == 0 then
-    -- Whoever can read the hashes can log in. On Windows, the folder's permissions count.
+    -- The hashes are enough to log in. On Windows, the folder's permissions apply.
     os.execute("chmod 600 '" .. path .. "'")
   end
   local text = hex:gsub("%x%x", function(digits)

@@ -1,4 +1,4 @@
--- Counts wrong PINs over many calls, and makes whoever guesses wait.
+-- Counts wrong PINs across calls, and delays callers who guess.
 --
 --   Application: lua fipple_pins.lua right|wrong <name>:<free>:<longest>...
 --          The caller has entered a PIN, which counts for each of these names: for the caller, and
@@ -33,7 +33,7 @@ local function with_lock(action)
   local token, waited_ms = api:execute("create_uuid"), 0
   while hash("insert_ifempty", "lock", token):sub(1, 3) ~= "+OK" do
     if waited_ms >= LOCK_WAIT_MS then
-      -- Whoever had it was killed.
+      -- The lock's holder was killed.
       hash("delete", "lock")
     end
     waited_ms = waited_ms + 1

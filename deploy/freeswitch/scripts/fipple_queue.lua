@@ -111,7 +111,7 @@ local function wait(queue, seconds, most, needs, music, realm, misses)
   hash("insert", queue, needs .. " " .. (misses or MISSES))
   session:setVariable(IS_OVER, "")
   session:setVariable("fifo_caller_exit_key", LEAVE_KEY)
-  -- Whoever transfers the agent needs the same as whoever transfers the caller.
+  -- A transfer of the agent needs the same variables as a transfer of the caller.
   session:setVariable("fifo_export", "force_transfer_context,execute_on_blind_transfer_fipple")
   session:execute("fifo", queue .. " in undef " .. music)
   -- A caller whose music is missing leaves the queue at once.
@@ -170,8 +170,8 @@ local function log_out(phone)
   end
 end
 
--- How often an agent has not answered, without a call in between. mod_fifo counts failed attempts,
--- but also those that never rang, because he was busy. It begins anew when he answers.
+-- How many calls in a row an agent has missed. mod_fifo counts failed attempts, but includes those
+-- that never rang because the agent was busy. The count restarts when the agent answers.
 local function missed(queue, phone, is_busy)
   local agent, failed = agent_of(phone), 0
   local members = api:execute("fifo", "list " .. queue)

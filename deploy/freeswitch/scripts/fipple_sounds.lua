@@ -6,8 +6,8 @@
 --          this offset, or +OK <size> hex <digits> with 96 KB. Hexadecimal digits take half of the
 --          time.
 --   API: lua fipple_sounds.lua write <name> <offset> <base64>
---          Adds this to the file <recordings_dir>/<name>.part, and answers +OK. Offset 0 begins the
---          file anew.
+--          Adds this to the file <recordings_dir>/<name>.part, and answers +OK. Offset 0 truncates
+--          the file first.
 --   API: lua fipple_sounds.lua finish <name>
 --          Renames that file to <recordings_dir>/<name>, and answers +OK <path>.
 --   API: lua fipple_sounds.lua find <name>

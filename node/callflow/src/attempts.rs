@@ -26,8 +26,8 @@ pub(crate) struct Attempts {
     pub(crate) answers_itself: bool,
 }
 
-/// What stands before an attempt's number in the memory if the call was then sent on, as its
-/// [`Trail`] says. Nodes of earlier releases read over it.
+/// The prefix of an attempt's number in the memory if the call was then forwarded, as its [`Trail`]
+/// says. Nodes of earlier releases ignore it.
 const SENT_ON: char = '0';
 
 /// How a call fails if no phone of the device is registered.

@@ -95,8 +95,8 @@ impl Bridge {
     ///
     /// It sets every variable each time, because those of an earlier step stay on the channel.
     ///
-    /// If a phone forwards the call by itself, the outcome says where to. Whoever calls phones has
-    /// to follow that, as [`Attempts`](crate::attempts::Attempts) does.
+    /// If a phone forwards the call by itself, the outcome has the target. A module that calls
+    /// phones must follow it, as [`Attempts`](crate::attempts::Attempts) does.
     pub(crate) fn application(&self, turn: &Turn<'_>) -> Option<Application> {
         let realm = &turn.program.account.realm;
         let recording = self.caller_recording(turn);

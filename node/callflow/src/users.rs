@@ -3,7 +3,7 @@
 use crate::engine::{Fields, object, text};
 use crate::text::is_plain;
 
-/// The user of a device: whoever has logged in there, or else its owner. Empty if it has none.
+/// The user of a device: the one who is logged in there, or else its owner. Empty if it has none.
 pub fn user_of(device: &Fields) -> &str {
     guest(device).unwrap_or_else(|| text(device, "owner_id"))
 }

@@ -75,7 +75,7 @@ export function Confirm({ title, button, action, close, children }) {
     </${Dialog}>`;
 }
 
-/** Stands in for what has not come yet. @param {{ refusal?: Error }} properties */
+/** A placeholder while data is loading. @param {{ refusal?: Error }} properties */
 export const Waiting = ({ refusal }) =>
   refusal
     ? html`<${Refused} refusal=${refusal} />`

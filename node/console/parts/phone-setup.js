@@ -69,7 +69,7 @@ export function PhoneSetup({ phone, pin }) {
 }
 
 /**
- * Rings a phone. Whoever answers hears the mailbox, or with `callsColleague` rings another person.
+ * Rings a phone. When answered, it calls the mailbox, or with `callsColleague` another person.
  * @param {{ device: string, callsColleague?: boolean }} properties
  */
 export function Ring({ device, callsColleague }) {

@@ -7,7 +7,7 @@ use encoding_rs::{Encoding, WINDOWS_1252};
 
 use crate::{Row, Take};
 
-/// The later one wins if two fit equally well: commas also stand in names and prices.
+/// The later one wins if two fit equally well: commas also occur in names and prices.
 const SEPARATORS: [u8; 4] = [b',', b'|', b';', b'\t'];
 
 /// How many rows decide which separator a file has.

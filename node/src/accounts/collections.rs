@@ -383,7 +383,7 @@ impl Accounts {
                     is_private(name)
                         || (place.kind.name == API_KEY && name == API_KEY)
                         || (place.kind.name == ACCOUNT && name == MAY_ADD)
-                        // Whoever changes a number's settings does not put it out of service.
+                        // Changing a number's settings must not take it out of service.
                         || (place.kind.name == NUMBER && name == "state")
                 });
             }

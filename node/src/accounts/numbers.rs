@@ -201,8 +201,8 @@ impl Accounts {
         self.check_new_numbers(account, kind, &present, fields).await
     }
 
-    /// Fails unless the caller may add phone numbers. Every account needs permission: it would get
-    /// the calls of whoever really has the number.
+    /// Fails unless the caller may add phone numbers. Every account needs permission, because it
+    /// would get the calls of the number's real owner.
     pub(super) async fn check_may_add_numbers(&self, caller: &Caller) -> Result<(), Error> {
         let Caller::Member(session) = caller else { return Ok(()) };
         let entry = self.account(&session.account).await?;

@@ -1,4 +1,5 @@
-//! Slow hashes of operators' passwords. Whoever steals a full member can open them.
+//! Slow hashes of operators' passwords. An attacker who steals a full member can decrypt the
+//! hashes.
 
 use std::num::NonZeroU32;
 

@@ -23,8 +23,8 @@ pub const ACCOUNT_REQUESTS_PER_SECOND: f64 = 1_000.0;
 /// kilobytes.
 pub const LARGE_DOCUMENT_BYTES: usize = 64 * 1024;
 
-/// With a longer history, some 800 edits, a document counts as large. So a program that edits one
-/// without a pause gives all members the time to catch up, and the history begins anew.
+/// With a longer history, some 800 edits, a document counts as large. This slows down a program
+/// that edits one continuously, so that all members catch up and the history can be compacted.
 const LONG_HISTORY_BYTES: usize = 256 * 1024;
 
 /// How many bytes of larger documents an account can write at once: two of the largest.

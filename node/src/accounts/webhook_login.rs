@@ -9,7 +9,8 @@ use crate::documents::HIDDEN;
 /// The field with the password, under `secret`.
 pub(crate) const URL_PASSWORD: &str = "pvt_url_password";
 
-/// A URL with a password: what stands before the password, the password, and the rest from the `@`.
+/// Splits a URL with a password into the part before the password, the password, and the rest from
+/// the `@`.
 pub(crate) fn split_password(url: &str) -> Option<(&str, &str, &str)> {
     let start = url.find("://")? + "://".len();
     let authority = url[start..].split(['/', '?', '#']).next()?;

@@ -12,8 +12,8 @@ pub(super) const NETWORKS_MAX: usize = 90;
 /// number (RFC 4694), as in `+13125550100;npdi=yes;rn=+13125550001`.
 const NUMBER: &str = r"^(\+?[\w.*#-]{1,64})(?:;.*)?$";
 
-/// The beginning of any number that can stand in the log. The switch would carry out a command in
-/// the rest.
+/// The leading part of a number that is safe to log. The switch would run a command hidden in the
+/// rest.
 const HARMLESS: &str = r"^([\w+.*#-]{0,64})";
 
 /// What the switch logs if a carrier calls something else.

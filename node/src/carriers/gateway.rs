@@ -96,7 +96,7 @@ fn text(value: Option<&Value>) -> &str {
     value.and_then(Value::as_str).unwrap_or_default().trim()
 }
 
-/// The server's name or address as it stands in a SIP URI; none if it is neither.
+/// The server's name or address as written in a SIP URI; none if it is neither.
 fn host(text: &str) -> Option<String> {
     let address = text.trim_start_matches('[').trim_end_matches(']').parse();
     if let Ok(IpAddr::V6(address)) = address {
@@ -457,7 +457,7 @@ mod tests {
             let refused = gateway(&with_login(json!({})), PLACE, Some(password), false);
             assert_eq!(refused, Err(Problem::Login), "{password}");
         }
-        // It can stand in a URI.
+        // It is escaped for use in a URI.
         let user = with_login(json!({ "username": "a@b;c>?d" }));
         let user = gateway(&user, PLACE, Some("x"), false).unwrap().xml;
         assert!(

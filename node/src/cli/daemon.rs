@@ -1,4 +1,4 @@
-//! `fipple node`: runs a node until it is told to stop.
+//! `fipple node`: runs a node until it is stopped.
 
 use std::path::Path;
 

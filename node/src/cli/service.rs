@@ -81,7 +81,8 @@ impl Service {
                     tracing::error!("cannot reload the configuration, so nothing changed: {error}");
                 }
             }
-            // `systemctl reload` waits for this.
+            // Reports the end of the reload. `systemctl reload` only sends SIGHUP, and does not
+            // wait for this.
             self.manager.notify("READY=1");
         }
     }

@@ -43,7 +43,7 @@ struct ShownPot {
 }
 
 impl Balance {
-    /// The one document that stands for all of this in an export, if there is any money.
+    /// The single document that represents the whole ledger in an export, if there is any money.
     pub(crate) fn exported(&self, now_ms: u64) -> Option<Value> {
         let source = Source::import();
         let (id, description) = (source.document(), "The balance at the export".to_owned());

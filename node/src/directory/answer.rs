@@ -35,9 +35,12 @@ fn escaped(text: &str) -> String {
 pub(super) fn domain<'a>(realm: &str, users: impl Iterator<Item = User<'a>>) -> String {
     let mut xml = format!("<domain name=\"{}\">\n", escaped(realm));
     for User { name, is_cacheable, parameters, variables } in users {
+        // Not a duration: above 2,147,483 ms, the entry would expire at once (`switch_xml.c:2216`).
         let cacheable = if is_cacheable { " cacheable=\"true\"" } else { "" };
         // Writing to a string cannot fail.
         let _ = writeln!(xml, "<user id=\"{}\"{cacheable}>", escaped(name));
+        // A user without `<params>` would need no password (`sofia_reg.c:3230`), although
+        // FreeSWITCH adds the element itself if it is missing.
         for (list, item, values) in
             [("params", "param", parameters), ("variables", "variable", variables)]
         {

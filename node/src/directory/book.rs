@@ -44,7 +44,7 @@ impl Book {
                 self.read_realms(documents).await?;
             }
             Some(places) => {
-                // Several changes of a document are one to whoever reads what it says now.
+                // Only the current state is read, so several changes to a document count as one.
                 for (database, document) in places.into_iter().collect::<BTreeSet<_>>() {
                     self.read_again(documents, &database, &document).await?;
                 }

@@ -17,8 +17,8 @@ use crate::documents::{BROWSER_DEVICE, TYPE_INDEX};
 use crate::emergency::is_emergency;
 use crate::hex::to_hex;
 
-/// A user's login is `web.PERIOD.DEVICE`, and valid in that period and the next one. With so few
-/// names, the switch can keep them for the time when no node answers, and be told to forget them.
+/// A user's login is `web.PERIOD.DEVICE`, and is valid in that period and the next. With so few
+/// names, the switch can cache them for times when no node answers, and a node can flush them.
 const PERIOD_S: u64 = 6 * 3_600;
 
 /// A visitor's login is `visit.END.RANDOM.BUTTON`, and valid for this time.

@@ -1,5 +1,5 @@
-//! What a switch has to be told when a document changes: which phones to look up again, and which
-//! to log out.
+//! The updates that a switch needs when a document changes: which phones to look up again, and
+//! which to log out.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -57,8 +57,8 @@ impl Directory {
         Follower { count: None, changed, again: VecDeque::new() }
     }
 
-    /// Waits until the switch has to be told something. Returns at once the first time: something
-    /// may have changed while no node was attached. If this is cancelled, nothing is lost.
+    /// Waits until the switch needs an update. Returns at once the first time: something may have
+    /// changed while no node was attached. If this is cancelled, nothing is lost.
     ///
     /// # Errors
     /// If the documents cannot be read at the moment. Wait a second and call it again.

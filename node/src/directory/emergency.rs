@@ -23,7 +23,7 @@ impl Directory {
         account: &str,
         fields: &Map<String, Value>,
     ) -> Result<String, Error> {
-        // Whoever asks meanwhile waits, and nothing outdated is kept.
+        // Concurrent lookups wait for the lock, so no outdated result is cached.
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;
         if let Some(known) = book.emergency.get(account) {

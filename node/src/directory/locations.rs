@@ -2,6 +2,10 @@
 //!
 //! A device's document has the switch where the phone registered last. It is only written when the
 //! phone comes from another switch, so that refreshed registrations cause no traffic between nodes.
+//!
+//! `fs_path` cannot reach such a phone: FreeSWITCH is not a proxy, so the INVITE becomes a new call
+//! on the other switch (`sofia.c:2494`). BLF, pickup and attended transfers work only within one
+//! switch, which uses its own tables and channels (`sofia_presence.c:753`, `sofia.c:9514`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -43,11 +47,11 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// - The phone answers by itself if the other switch asks for that.
 /// - `presence_id` lets colleagues at this switch take the call. It is the lamp that somebody has
 ///   chosen, or else the phone's own.
-/// - Whoever the phone transfers to an emergency number has the phone's site. People choose some of
-///   these values, so each has an action of its own: `multiset` could find further assignments.
+/// - A caller whom the phone transfers to an emergency number gets the phone's site. Users choose
+///   some of these values, so each has its own action: `multiset` could find further assignments.
 /// - A telephone system gets the number that was called.
 /// - The headers are cleared. Otherwise, they would reach the phone, and carriers after a transfer.
-/// - A phone that forwards the call with a 302 sends the caller on, as one that transfers him does.
+/// - A phone that forwards the call with a 302 sends the caller on, as a transfer does.
 ///
 /// The second extension is the far end of probes between switches. Its number is none that a
 /// carrier could send, because a switch may have the address of one.

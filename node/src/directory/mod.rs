@@ -87,7 +87,7 @@ pub(crate) struct Subscriber {
     pub(crate) addresses: Vec<String>,
 }
 
-/// What the switch is told about a device.
+/// A device's directory entry for the switch.
 struct Entry {
     parameters: Vec<(&'static str, String)>,
     variables: Vec<(&'static str, String)>,
@@ -165,7 +165,7 @@ impl Directory {
             return Ok(empty().filter(|_| !is_partial));
         };
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
-        // The switch would never be told to forget another spelling.
+        // A cache entry under another spelling would never be flushed.
         let is_cacheable = found.login() == Some((user, realm)) && !is_ambiguous;
         let elsewhere = self.addresses.elsewhere(switch, &found.device_fields);
         let entry = self.entry(&found, (user, realm), elsewhere).await?;
@@ -173,7 +173,7 @@ impl Directory {
         Ok(Some(document(&domain(realm, users))))
     }
 
-    /// What the switch is told about a device; none if it may not register.
+    /// A device's directory entry for the switch; none if it may not register.
     async fn entry(
         &self,
         found: &Found,

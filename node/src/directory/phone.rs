@@ -1,4 +1,4 @@
-//! What FreeSWITCH is told about a phone.
+//! A phone's directory entry for FreeSWITCH.
 
 use std::net::SocketAddr;
 
@@ -209,6 +209,7 @@ impl Phone<'_> {
         let ticket = ticket(&name, password);
         let seconds = self.device.1.get("sip").and_then(|sip| sip.get("expire_seconds")?.as_u64());
         let mut parameters = vec![
+            // An MD5 hash: it works only while the profile leaves the RFC 8760 algorithms unset.
             ("a1-hash", a1_hash(login, password)),
             // Without this, an entry that has lost its hash would let anyone in.
             ("allow-empty-password", "false".to_owned()),

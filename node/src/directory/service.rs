@@ -84,7 +84,7 @@ impl SwitchService for Directory {
             };
             if let Err(error) = told.await {
                 tracing::warn!(switch, %error, "cannot tell the switch which phones have changed");
-                // What it was to be told may be lost, so it forgets everything.
+                // Updates for the switch may have been lost, so its whole cache is flushed.
                 follower = self.follow();
                 sleep(RETRY_PAUSE).await;
             }

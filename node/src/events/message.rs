@@ -37,7 +37,8 @@ pub(super) struct Details {
     /// Add the headers of the switch.
     #[n(0)]
     pub(super) has_headers: bool,
-    /// The node has asked before. Whoever does not know that has sent it nothing meanwhile.
+    /// The node has asked before. A receiver that does not remember that has sent it nothing
+    /// meanwhile.
     #[n(1)]
     pub(super) is_renewed: bool,
     /// The number of the last event that has come from the receiver, or 0. Nodes of earlier

@@ -40,8 +40,8 @@ pub(crate) use live_event::{Filter, LiveEvent, MISSED, called_number};
 pub(crate) use message::examples;
 pub(crate) use recent::EventId;
 
-/// Events that wait for a slow listener, 400 bytes each: what a busy switch reports in two seconds.
-/// Then the listener misses some, and is told how many.
+/// Events that wait for a slow listener, 400 bytes each: two seconds of a busy switch. Beyond that
+/// the listener misses events, and learns how many.
 const WAITING_MAX: usize = 4_096;
 
 /// How often a node says whose events it needs, and how long the others remember it.
@@ -288,7 +288,7 @@ impl Events {
                         // It counts from the beginning, too.
                         (asked.count, asked.before) = (0, (Instant::now(), 0));
                     } else if is_new {
-                        // If the count began anew, it would not notice that `missed` gets lost.
+                        // If the count restarted, the other node would not notice a lost `missed`.
                         asked.count = heard.unwrap_or_default();
                     }
                     if asked.has_lost(heard) || is_new && is_renewed {
@@ -302,7 +302,7 @@ impl Events {
                 if missed > 0 {
                     self.tell_here(LiveEvent::missed(Some(missed)).into());
                 } else if (2..=last).contains(&number) {
-                    // The other node counts anew, and the first event has not come.
+                    // The other node has restarted its count, and the first event is missing.
                     self.tell_here(LiveEvent::missed(None).into());
                 }
                 if self.believes(from, &live_event) {
@@ -419,7 +419,7 @@ impl Events {
                 self.send(*node, asked, copy);
             }
         }
-        // Whoever continues here has to find it in one of the two.
+        // A listener that resumes here must get the event either live or from the recent ones.
         self.tell_here(live_event.clone());
         if live_event.name == MISSED {
             reported.recent.miss(now_ms);

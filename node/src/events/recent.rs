@@ -13,8 +13,8 @@ const EVENTS_MAX: usize = 10_000;
 /// How long it remembers them, in milliseconds. Programs connect again within a minute.
 pub(super) const REMEMBERED_MS: u64 = 60_000;
 
-/// How far the clocks of nodes may differ, in milliseconds. Whoever returns may get
-/// the events of this time twice.
+/// How far the clocks of nodes may differ, in milliseconds. A listener that reconnects may get the
+/// events of this period twice.
 const CLOCKS_DIFFER_MS: u64 = 2_000;
 
 /// How many bytes of events fit into one message to another node. It may take 1 MB.

@@ -18,7 +18,7 @@ const CERTIFICATE: &str = "https.certificate";
 const ORDER: &str = "https.order";
 const ACCOUNT: &str = "https.account";
 
-/// How long before an uploaded certificate ends the operator is told, in days.
+/// How many days before an uploaded certificate expires the operator is warned.
 const WARNING_DAYS: u64 = 14;
 
 /// What the operator has asked for.

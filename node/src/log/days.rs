@@ -310,7 +310,7 @@ impl Days {
         None
     }
 
-    /// Empties the index of a day. It is made anew from the lines.
+    /// Empties the index of a day. It is rebuilt from the lines.
     fn discard_index(&mut self, day: u32) -> io::Result<()> {
         self.indexes.retain(|(open, _)| *open != day);
         self.indexed.remove(&day);

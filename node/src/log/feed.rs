@@ -74,7 +74,7 @@ impl Log {
         let mut lines = Vec::new();
         for (node, answer) in answers.into_iter().chain([(self.inner.node, Answer::Heard(own?))]) {
             match answer {
-                // An edge is told nothing.
+                // Nodes give an edge no entries.
                 Answer::Heard(heard) if heard.until_ms < u64::MAX => {
                     position.nodes.insert(node, heard.until_ms);
                     lines.extend(heard.lines);

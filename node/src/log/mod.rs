@@ -429,7 +429,7 @@ impl Log {
             let result = job(&mut lock(days));
             // The caller may close the log next, and expect its files to be free.
             drop(inner);
-            // Whoever asked may have given up.
+            // The caller may have stopped waiting.
             let _ = sender.send(result);
         });
         self.inner.host.store_thread.log(job).map_err(|_| Error::StoreBusy)?;

@@ -80,8 +80,8 @@ pub(super) struct Positions {
 }
 
 impl Positions {
-    /// Reads what was saved, unless that has been done. A damaged file is begun anew: some events
-    /// are sent again then.
+    /// Loads the saved positions, unless that has been done. A damaged file is recreated, and some
+    /// events are then sent again.
     fn load(&mut self, disk: &Arc<dyn Disk>) -> io::Result<&Database> {
         if self.database.is_none() {
             // redb trusts the structure of its file, and panics where a disk has changed it.

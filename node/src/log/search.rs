@@ -85,8 +85,8 @@ pub(crate) struct Search {
     /// At most so many.
     #[n(4)]
     pub(crate) limit: u32,
-    /// Entries of this kind; none for call records. Releases that know only those ignore this and
-    /// what follows, so whoever asks them looks again.
+    /// Entries of this kind; none for call records. Releases that know only call records ignore
+    /// this and the following fields, so the asking node filters their results again.
     #[n(5)]
     pub(crate) kind: Option<String>,
     /// Only entries that have a word of each of these lists. The first should be the rarest.

@@ -71,7 +71,7 @@ fn of_id(id: &str) -> String {
     format!("i{id}")
 }
 
-/// The word for what a node has to send. In its rows, the entry's number stands instead of the
+/// The word for entries that a node has to send. Its rows have the entry's number instead of the
 /// time.
 pub(super) fn of_sender(node: &str) -> String {
     format!("q{node}")

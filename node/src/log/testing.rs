@@ -121,7 +121,7 @@ impl Log {
     }
 }
 
-/// A directory whose clock stands still.
+/// A directory whose clock is frozen.
 pub(crate) fn host_at(directory: &TestDirectory, now_ms: u64) -> Host {
     Host { clock: Arc::new(At(now_ms)), ..directory.host() }
 }

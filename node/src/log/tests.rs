@@ -136,7 +136,7 @@ async fn an_index_that_is_damaged_or_lags_behind_hides_nothing() {
     let log = Log::alone(host, no_words);
     log.keep_indexes();
     assert_eq!(ids(log.page(changes()).await.unwrap().entries()), found);
-    // It is made anew.
+    // It is rebuilt.
     log.append(&[entry(Kind::Change, "last")]).await.unwrap();
     assert_eq!(log.page(changes()).await.unwrap().lines.len(), 301);
 }

@@ -59,7 +59,7 @@ fn no_sound() -> Problem {
     Problem::Later("no node that works has the recording".to_owned())
 }
 
-/// Who wants the messages of a mailbox, and what stands there that is no address.
+/// The recipients of a mailbox's messages, and the entries that are not valid addresses.
 fn receivers(mailbox: &Fields, owner: &Fields) -> (Vec<Mailbox>, Vec<String>) {
     let wants = owner.get("vm_to_email_enabled") != Some(&Value::Bool(false));
     let own = Some(text(owner, "email")).filter(|_| wants);

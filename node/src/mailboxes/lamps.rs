@@ -20,8 +20,8 @@ use crate::switch::service::{SwitchApi, SwitchService};
 /// The name of an account's database is this prefix and the account's ID.
 const ACCOUNT_DATABASE: &str = "account.";
 
-/// Phones that are told at a time, and the pause after them. A switch needs about a millisecond for
-/// each, and all of its phones register at once when it has restarted.
+/// Phones that are notified at a time, and the pause after them. A switch needs about a millisecond
+/// for each, and all of its phones register at once after it restarts.
 const BATCH_PHONES: usize = 10;
 const BATCH_PAUSE: Duration = Duration::from_millis(200);
 
@@ -36,7 +36,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(30);
 /// the next message.
 const WAITING_MAX: usize = 100_000;
 
-/// A phone that is to be told how many messages there are. The first are told first.
+/// A phone that is due a message-waiting notification. Earlier variants are notified first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Phone {
     /// The messages of its owner have changed.

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::notice::Notice;
 
-/// How long something has to be wrong, or right again, before people are told, in milliseconds. A
-/// node that restarts for an upgrade is back sooner, and what comes and goes makes one notice.
+/// How long a problem must last, or be gone, before people are notified, in milliseconds. A node
+/// that restarts for an upgrade is back sooner, and a flapping problem makes one notice.
 pub(super) const HOLD_MS: u64 = 25_000;
 
 /// How often a notice is stored again while it lasts, in milliseconds.
@@ -26,7 +26,7 @@ pub(super) enum Update {
 /// The notices that one node is responsible for.
 #[derive(Default)]
 pub(super) struct Board {
-    /// Those that stand, by key, each with when it was stored last.
+    /// The open notices by key, each with the time at which it was last stored.
     open: BTreeMap<String, (Notice, u64)>,
     /// Since when the findings say something else than `open`, by key.
     differing: BTreeMap<String, u64>,
@@ -38,8 +38,8 @@ impl Board {
         self.open = stored.map(|stored| (stored.0.key.clone(), stored)).collect();
     }
 
-    /// Compares what is wrong at present with the notices that stand. Nothing changes until
-    /// [`Board::stored`], so what could not be stored comes again.
+    /// Compares the current problems with the open notices. Nothing changes until
+    /// [`Board::stored`], so an update that could not be stored is returned again.
     pub(super) fn compare(&mut self, findings: Vec<Notice>, now_ms: u64) -> Vec<Update> {
         let found: BTreeMap<_, _> =
             findings.into_iter().map(|one| (one.key.clone(), one)).collect();
@@ -83,7 +83,7 @@ impl Board {
 mod tests {
     use super::*;
 
-    /// What people are told, and what is only stored, if this is found at these seconds.
+    /// Which notices are sent, and which are only stored, given these findings at these seconds.
     fn play(rounds: &[(u64, Option<Notice>)]) -> Vec<(u64, &'static str)> {
         let (mut board, mut done) = (Board::default(), Vec::new());
         for (second, finding) in rounds {

@@ -88,8 +88,8 @@ fn too_many(legs: &[Leg], limits: &Limits) -> Option<(String, &'static str)> {
 }
 
 impl Notices {
-    /// Raises alarms, and returns a notice for each that stands. `alarmed` are the accounts that
-    /// may have one.
+    /// Raises alarms, and returns a notice for each active one. `alarmed` are the accounts that may
+    /// have one.
     pub(super) async fn about_fraud(
         &self,
         alarmed: &mut BTreeSet<String>,
@@ -158,14 +158,14 @@ impl Notices {
         all
     }
 
-    /// Raises an account's alarm if its legs call for it. Returns whether the alarm stands.
+    /// Raises an account's alarm if its legs call for it. Returns whether the alarm is active.
     async fn judge(&self, account: &str, mut legs: Vec<Leg>) -> Result<bool, Error> {
         let (database, now_ms) = (format!("account.{account}"), self.log.now_ms());
         let limits = self.field(&database, "limits", "fraud").await;
         let limits: Limits = serde_json::from_value(limits).unwrap_or_default();
         let alarm = self.documents.get(&database, FRAUD_ALARM).await?;
         let alarm = Value::Object(alarm.map(|alarm| alarm.fields()).unwrap_or_default());
-        // Whoever has cleared the alarm has seen the calls before that.
+        // The person who cleared the alarm has seen the earlier calls.
         let cleared_ms = alarm["cleared_at_ms"].as_u64().unwrap_or(0);
         legs.retain(|leg| {
             now_ms.saturating_sub(leg.age_s.saturating_mul(1_000)) > cleared_ms + 1_000

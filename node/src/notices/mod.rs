@@ -84,8 +84,8 @@ struct Watch {
 }
 
 impl Notices {
-    /// The notices that stand, of one account or of all, the most urgent first. Also returns the
-    /// nodes that did not answer.
+    /// The open notices of one account or of all, the most urgent first. Also returns the nodes
+    /// that did not answer.
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.

@@ -10,10 +10,10 @@ use crate::documents::TYPE_INDEX;
 
 const DOCUMENT: &str = "new_phones";
 
-/// The most phones that wait. Whoever has the account's key can invent MAC addresses.
+/// The most phones that wait. Anyone with the account's key can invent MAC addresses.
 const WAITING_MAX: usize = 100;
 
-/// How long a phone is listed, in milliseconds. It is listed anew when it asks again.
+/// How long a phone is listed, in milliseconds. Another request lists it again.
 const LISTED_MS: u64 = 7 * 86_400_000;
 
 /// How much of a `User-Agent` is kept, in characters: the brand, the model and the firmware.

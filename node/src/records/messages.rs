@@ -13,8 +13,7 @@ use super::{Records, cdr};
 use crate::Error;
 use crate::sounds::Length;
 
-/// Whoever hangs up at the beep leaves no message. Until he has done so, he is recorded for a
-/// second or two.
+/// A caller who hangs up at the beep leaves no message, but is still recorded for a second or two.
 const MESSAGE_MIN_MS: u64 = 2_000;
 
 /// The same if only the switch's own figure is known. Kazoo has this limit.

@@ -114,7 +114,7 @@ pub(crate) struct Ended {
     /// The ID of the call.
     pub(crate) call: String,
     pub(crate) switch: String,
-    /// What programs are told.
+    /// The event for programs.
     pub(crate) event: Value,
 }
 

@@ -1,9 +1,8 @@
 //! The words by which people find a call.
 //!
-//! `n` stands before a number, `r` before the end of one in reverse, `d` before a device, `w`
-//! before a part of a name, `i` before the ID of a call or leg. `x` is the word of calls that
-//! nobody took, and `b` of legs with bad sound. `m` stands before each account that pays or sells
-//! a call.
+//! `n` precedes a number, `r` the end of one in reverse, `d` a device, `w` a part of a name, `i`
+//! the ID of a call or leg. `x` is the word of unanswered calls, and `b` of legs with bad sound.
+//! `m` precedes each account that pays for or sells a call.
 
 use super::record::Record;
 use crate::log::Term;

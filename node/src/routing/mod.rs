@@ -196,7 +196,7 @@ impl Router {
                     );
                     return Ok(hang_up(&Cursor::start("none", route), "UNALLOCATED_NUMBER"));
                 };
-                // Whoever is transferred has talked to somebody in the account.
+                // A transferred caller has already talked to somebody in the account.
                 if call.origin.device.is_empty()
                     && call.origin.actor.is_empty()
                     && self.is_blocked(&account, &call.channel.caller_id_number).await?

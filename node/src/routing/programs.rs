@@ -32,6 +32,7 @@ const BATCH_ROWS: usize = 100;
 pub(super) fn encode(program: &Program) -> Result<(String, String), Error> {
     let text = serde_json::to_vec(program).unwrap_or_default();
     let name = name_of(&text);
+    // Base64, because the switch's `hash` command alters quotes and backslashes.
     let text = URL_SAFE_NO_PAD.encode(text);
     if text.len() > PROGRAM_MAX_BYTES {
         let detail = format!(

@@ -89,7 +89,7 @@ impl Postgres {
         Ok(Self { host, config: config.clone(), name, server, table, sink, client: None })
     }
 
-    /// The connection. Whoever has used it without a failure puts it back.
+    /// The connection. The caller puts it back after using it without a failure.
     async fn take_client(&mut self) -> Result<Client, Problem> {
         if let Some(client) = self.client.take().filter(|client| !client.is_closed()) {
             return Ok(client);

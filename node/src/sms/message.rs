@@ -175,8 +175,8 @@ impl Message {
 }
 
 impl Sms {
-    /// Stores a message on two nodes. If its state is new, others are told first, so that a node
-    /// that dies in between has forgotten nobody.
+    /// Stores a message on two nodes. A new state is announced first, so that no notification is
+    /// lost if the node dies in between.
     pub(super) async fn store(&self, message: &Message, is_news: bool) -> Result<(), Error> {
         let report = message.report(self.outbox.log.now_ms()).filter(|_| is_news);
         if is_news {

@@ -18,8 +18,7 @@ pub(super) const PIECE_BYTES: usize = 256 * 1024;
 /// The file in the data directory.
 const FILE: &str = "sounds.redb";
 
-/// Where it is kept for whoever wants to look at it once it was found damaged. Other nodes have
-/// copies of what was in it.
+/// Where a damaged file is kept for inspection. Other nodes have copies of its contents.
 const DAMAGED_FILE: &str = "sounds.redb.damaged";
 
 /// Pages of the file that are kept in memory. Hardly any recording is read twice.

@@ -234,7 +234,7 @@ impl Sounds {
                 // redb does nothing any more after an error: the file has to be opened again.
                 *disk = None;
             }
-            // Whoever asked may have given up.
+            // The caller may have stopped waiting.
             let _ = sender.send(done);
         });
         self.inner.host.store_thread.run(job).map_err(|_| Error::StoreBusy)?;

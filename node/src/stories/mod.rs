@@ -103,7 +103,7 @@ impl Stories<'_> {
         let first = legs.iter().find(|leg| leg.uuid == leg.call).or(legs.last()).cloned();
         let Some(first) = first else { return Ok((None, unanswered.into_iter().collect())) };
         legs.retain(|leg| leg.uuid != first.uuid && leg.ended_at_ms >= first.created_at_ms);
-        // Whoever takes a call from a queue or a parking place is in a call of their own.
+        // A person who takes a call from a queue or a parking slot is in a call of their own.
         if !first.other_leg.is_empty() && legs.iter().all(|leg| leg.uuid != first.other_leg) {
             let other = find(&first.other_leg).await?;
             legs.extend(other.into_iter().find(|leg| leg.uuid == first.other_leg));

@@ -28,7 +28,7 @@ fn is_stream(leg: &Record) -> bool {
     leg.direction == "outbound" && leg.request.starts_with("agent@") && !is_phone_or_carrier
 }
 
-/// A leg, and what people call whoever is at its other end.
+/// A leg, and the display name of the party at its far end.
 struct Party<'a> {
     leg: &'a Record,
     name: String,

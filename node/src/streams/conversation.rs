@@ -26,7 +26,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// A connection that lasts this long has worked. A relay accepts one even if its program is down.
 const WORKS_AFTER: Duration = Duration::from_secs(1);
 
-/// How often a connection that has worked may break. Each time, the program begins anew.
+/// How often a connection that has worked may break. Each time, the program starts over.
 const BREAKS_MAX: u32 = 5;
 
 /// How long a program has to take the last messages, and to confirm the end.

@@ -17,7 +17,7 @@ const PLACE: &str = "fipple_audio/nodes";
 /// How often the list is written again. Reloading mod_hash makes the switch forget it.
 const REPEAT: Duration = Duration::from_secs(60);
 
-/// The pause after the switch could not be told.
+/// The pause after a failed update of the switch.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The living nodes that carry sound for a switch: those in its zone, and the others. An edge gets

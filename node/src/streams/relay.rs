@@ -1,4 +1,4 @@
-//! `fipple agent`: stands beside a program, and keeps its WebSocket open while nodes die.
+//! `fipple agent`: runs next to a program, and keeps its WebSocket open when nodes die.
 //!
 //! It speaks Twilio's format on both sides. [`Replay`] decides what each side gets.
 
@@ -129,7 +129,8 @@ impl Relay {
         match Box::pin(self.run(&sid, arrival, &mut arrivals)).await {
             Ok(()) => {
                 tracing::info!(call, "the stream has ended");
-                // The node may die before it has told the switch. The next one must not begin anew.
+                // The node may die before it has notified the switch. The next one must not restart
+                // the stream.
                 let until = Instant::now() + PATIENCE;
                 while let Ok(Some(late)) = timeout_at(until, arrivals.recv()).await {
                     crate::spawn(close(late.socket));

@@ -28,7 +28,7 @@ pub(super) enum Cause {
     Moved = 41,
 }
 
-/// What the program is told.
+/// An event for the program.
 #[derive(Debug)]
 pub(super) enum Event {
     /// Sound, and when it came, in milliseconds.

@@ -1,7 +1,7 @@
 //! The ticket of a stream: everything that a node has to know, sealed with a key of the account.
 //!
-//! So any node can continue a stream without asking anyone, and whoever reaches its port cannot
-//! make it call an address. A ticket is `ACCOUNT.SEALED`, with `-` for a call without an account.
+//! So any node can continue a stream on its own, and an attacker who reaches its port cannot make
+//! it call an address. A ticket is `ACCOUNT.SEALED`, with `-` for a call without an account.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -46,7 +46,7 @@ pub(crate) async fn seal(
     wish.insert("last_day".to_owned(), (now_ms / DAY_MS + 1).into());
     let mut content = Value::from(wish.clone()).to_string();
     content.push_str(occasion);
-    // Whoever knows the ID can take the stream at a relay, so the nonce must not show it.
+    // The ID is enough to take the stream at a relay, so the nonce must not reveal it.
     let secret = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), content.as_bytes());
     let (id, rest) = secret.as_ref().split_at(16);
     wish.insert("stream".to_owned(), to_hex(id).into());

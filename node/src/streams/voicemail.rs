@@ -1,6 +1,6 @@
 //! Sends new messages to the program that their mailbox names, and stores its transcript.
 //!
-//! The message's email waits for that. If the node dies, the one whose turn it is next begins anew.
+//! The message's email waits for that. If the node dies, the next node in line starts over.
 
 use std::collections::BTreeSet;
 use std::io;

@@ -1,6 +1,6 @@
 //! TLS to the local node. The command line accepts only the certificate that the node has left in
-//! its data directory, whoever issued it and whatever names it has: only the node's own user can
-//! write there.
+//! its data directory, regardless of its issuer and names: only the node's own user can write
+//! there.
 
 use std::io;
 use std::net::IpAddr;

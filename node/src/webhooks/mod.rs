@@ -54,7 +54,7 @@ const TAX: &str = "tax";
 /// The hook for everything but taxes.
 const ALL: &str = "all";
 
-/// What webhooks can be told: the name in `hook`, the label and the description.
+/// The events that webhooks can subscribe to: the name in `hook`, the label and the description.
 pub(crate) const HOOKS: [(&str, &str, &str); 10] = [
     ("channel_create", "Channel Create", "A leg of a call begins"),
     ("channel_answer", "Channel Answer", "A leg is answered"),
@@ -88,7 +88,7 @@ pub(crate) fn failure_word(webhook: &str) -> String {
     format!("h{webhook}")
 }
 
-/// Something that webhooks are told.
+/// An event for webhooks.
 #[derive(Clone, Debug)]
 pub(crate) struct Announcement {
     pub(crate) account: String,
@@ -197,7 +197,7 @@ impl Announcer {
         };
         let database = format!("account.{account}");
         let webhooks = match self.documents.find_all(&database, TYPE_INDEX, "webhook").await {
-            // Whoever sends the event keeps the account, and knows.
+            // The node that sends the event keeps the account, and knows.
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(true),
             found => found?,
         };

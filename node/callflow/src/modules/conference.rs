@@ -88,9 +88,9 @@ struct Room<'a> {
 }
 
 impl Room<'_> {
-    /// The memory is `pin N` while the caller enters the Nth PIN, `judged N` with the role that it
-    /// stands for while the switch counts it, `counted` and the role when there is a place for him,
-    /// and `over` at the end.
+    /// The memory is `pin N` while the caller enters the Nth PIN, `judged N` with that PIN's role
+    /// while the switch counts it, `counted` and the role once there is room for the caller, and
+    /// `over` at the end.
     fn next(self, turn: &Turn<'_>, memory: &str) -> Move {
         match memory.split_once(' ').unwrap_or((memory, "")) {
             _ if !is_plain(self.id, "-_") => Move::next(),

@@ -1,4 +1,4 @@
-//! Whoever enters the `record_pin` of a menu records its greeting.
+//! A caller who enters the `record_pin` of a menu can record its greeting.
 
 use serde_json::json;
 

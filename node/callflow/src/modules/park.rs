@@ -1,5 +1,5 @@
-//! `park`: keeps a caller at a numbered place until somebody dials it. The switch has the places,
-//! and reminds whoever has parked him (`fipple_park.lua`).
+//! `park`: holds a caller in a numbered slot until somebody dials it. The switch manages the slots,
+//! and rings back the phone that parked the call (`fipple_park.lua`).
 
 use super::answer::answer;
 use super::transfer::capture;
@@ -48,7 +48,7 @@ impl Module for Park {
         let place = match text(turn.data, "action") {
             "park" => format!("auto in {first} {last}"),
             "retrieve" => format!("auto out {first} {last}"),
-            // Whoever comes to an occupied place talks to the caller there.
+            // Dialling an occupied slot picks up the caller there.
             _ if is_slot => slot,
             _ => format!("auto in {first} {last}"),
         };

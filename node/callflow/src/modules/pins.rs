@@ -28,8 +28,8 @@ pub(super) enum Verdict {
     Leaves,
 }
 
-/// Counts a PIN. `door` is the document that it opens, and `pins` are the right ones: if somebody
-/// changes them, the count begins anew.
+/// Counts a PIN. `door` is the document that it opens, and `pins` are the correct ones: changing
+/// them resets the count.
 pub(super) fn count(turn: &Turn<'_>, door: &str, pins: &[&str], is_right: bool) -> Application {
     let account = &turn.program.account.id;
     let number = &turn.facts.caller_number;

@@ -96,7 +96,7 @@ impl World {
             Wanted::Sound(hash) => vec![(format!("/recordings/{hash}.wav"), Fields::new())],
             Wanted::Prompt(name) => all("media", "prompt_id", name),
             Wanted::Carriers => all("resource", "type", "resource"),
-            // A document stands for a price list: its `tariffs` has them by number.
+            // A document simulates a price list: its `tariffs` has the prices by number.
             Wanted::Tariffs(number) => {
                 let lists = self.documents.iter().filter_map(|(id, one)| {
                     let tariff = json!({ "tariff": one.get("tariffs")?[number] });
@@ -113,7 +113,7 @@ impl World {
                 self.all("conference", |one| fipple_callflow::has_conference_number(one, number))
             }
             Wanted::Speaker => Vec::new(),
-            // A document stands for a web server: its `answer` follows if the request is as
+            // A document simulates a web server: it returns its `answer` if the request matches
             // `asked`.
             Wanted::Pivot(request) => {
                 let request: Value = serde_json::from_str(request).unwrap();

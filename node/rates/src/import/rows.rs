@@ -11,7 +11,7 @@ use super::{Options, prefixes};
 use crate::deck::{BLOCKED, CLOSED};
 use crate::{DECK_ENTRIES_MAX, Money, Prefix, Price, Rate};
 
-/// How many rows may stand before the headings, such as the carrier's address and terms.
+/// How many rows may precede the headings, such as the carrier's address and terms.
 const PREAMBLE_MAX_ROWS: usize = 100;
 
 /// The longest name of a destination, in characters. It travels with each call.
@@ -64,7 +64,7 @@ struct Reader<'a> {
     dates: BTreeMap<String, (Readings, usize)>,
     mark: Option<char>,
     currencies: BTreeSet<String>,
-    /// Whether the prefixes repeat the country code that stands beside them.
+    /// Whether the prefixes repeat the country code from the column next to them.
     repeats_country: Option<bool>,
     remarks: usize,
 }

@@ -48,7 +48,7 @@ fn is_among(value: &Value, ids: &Ids<'_>) -> bool {
     value.as_str().is_some_and(|id| ids.contains(id))
 }
 
-/// Whether one of the IDs stands anywhere in a flow.
+/// Whether one of the IDs occurs anywhere in a flow.
 fn names(value: &Value, ids: &Ids<'_>) -> bool {
     match value {
         Value::Array(elements) => elements.iter().any(|element| names(element, ids)),

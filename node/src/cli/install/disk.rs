@@ -34,8 +34,8 @@ pub(super) fn read(path: &Path) -> Result<Option<String>, Error> {
     }
 }
 
-/// Replaces a file in one step: whoever reads it at this moment gets the old or the new text. The
-/// new file has the owner and the permissions of the old one, or of `model`.
+/// Replaces a file atomically: a concurrent reader gets either the old or the new text. The new
+/// file has the owner and the permissions of the old one, or of `model`.
 #[expect(clippy::disallowed_methods, reason = "the files are the switch's, not a node's")]
 fn write(path: &Path, text: &str, model: Option<&Path>) -> Result<(), Error> {
     let new_path = path.with_extension("fipple-new");
@@ -76,7 +76,8 @@ impl Disk {
         self.report.push(format!("{what:<8} {}", path.display()));
     }
 
-    /// Writes a file that only its owner can read: whoever owns the old one, or else its folder.
+    /// Writes a file that only its owner can read. That is the owner of the old file, or else of
+    /// its folder.
     #[cfg(feature = "console")]
     pub(super) fn put_key(&mut self, path: &Path, text: &str) -> Result<(), Error> {
         if !path.exists() {

@@ -4,7 +4,7 @@
 /// Ends each line that was added.
 const ADDED: &str = " <!-- fipple -->";
 
-/// Stands around each line that was removed.
+/// The markers around each line that was removed.
 const REMOVED: (&str, &str) = ("<!-- fipple removed: ", " -->");
 
 /// The modules that phones need, beside those that FreeSWITCH loads anyway. Each has a package of
@@ -131,7 +131,8 @@ fn parameter(name: &str) -> String {
     format!("<param name=\"{name}\"")
 }
 
-/// Inserts those lines that the file does not have yet. Each stands beside its beginning.
+/// Inserts the lines that the file does not have yet. Each is paired with the prefix that
+/// identifies it.
 fn insert_missing(
     text: &str,
     end: &str,

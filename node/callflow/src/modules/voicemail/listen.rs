@@ -204,8 +204,8 @@ fn answer(turn: &Turn<'_>, place: Place<'_>) -> Move {
     }
 }
 
-/// Whom to call back. Only phones of the account can: whoever guesses a PIN from outside must not
-/// make calls that the account pays for.
+/// The number to call back. Only the account's phones may do so: an outside caller who guesses a
+/// PIN must not make calls at the account's expense.
 fn caller(turn: &Turn<'_>, message: &str) -> Option<String> {
     turn.facts.device.as_ref()?;
     let number = text(turn.document(message)?, "caller_number");

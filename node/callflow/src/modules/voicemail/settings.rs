@@ -58,7 +58,7 @@ pub(super) fn next(turn: &Turn<'_>, words: &[&str]) -> Option<Move> {
             ask_for_number(prompt(turn, "vm-enter_pass"), format!("settings again {id} {digits}"))
         }
         ["again", _, pin] if *pin == digits => menu(turn, id, prompt(turn, "vm-pin_changed"), 1)
-            // Whoever guessed has to begin anew, and the owner can open it from anywhere again.
+            // An attacker has to start over, and the owner can open it from anywhere again.
             .after_writing(id, json!({ "pin": digits, "wrong_pins": null, "locked_until": null })),
         ["again", ..] => menu(turn, id, prompt(turn, "vm-pin_invalid"), 1),
         _ => return None,
