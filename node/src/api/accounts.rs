@@ -2,11 +2,14 @@
 //!
 //! `router` checks who sends a request before it calls them.
 
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
+use super::route::Content::{Data, List};
+use super::route::{LIST, Route, account_route};
 use super::account_request::AccountRequest;
 use super::crossbar::recovery::Welcome;
 use super::crossbar::{derived, secrets, speech};
@@ -18,6 +21,132 @@ use crate::accounts::{
     Below, Caller, Edit, Login, Place, Rejection, Session, Shown, UserLogin, checked,
 };
 
+pub(super) fn routes() -> Vec<Route> {
+    const ACCOUNT: &str = "/v2/accounts/{account_id}";
+    let above = |path: &str| {
+        let (path, what) = (format!("{ACCOUNT}/{path}"), "List the accounts above");
+        account_route(Method::GET, &path, AccountAdmin, ancestors, what).returns(List("Summary"))
+    };
+    vec![
+        account_route(Method::PUT, "/v2/user_auth", Open, log_in, "Log in as a user")
+            .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
+            .takes("UserLogin")
+            .creates("Session"),
+        account_route(
+            Method::PUT,
+            "/v2/api_auth",
+            Open,
+            log_in_with_key,
+            "Log in with an API key",
+        )
+        .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
+        .takes("KeyLogin")
+        .creates("Session"),
+        account_route(Method::GET, "/v2/token_auth", LoggedIn, session, "Get your session")
+            .returns(Data("Session")),
+        account_route(
+            Method::DELETE,
+            "/v2/token_auth",
+            LoggedIn,
+            log_out,
+            "Log out on all nodes",
+        )
+        .returns(Data("Empty")),
+        account_route(Method::GET, "/v2/schemas", Open, schemas, "List the kinds of documents")
+            .returns(List("CollectionName")),
+        account_route(
+            Method::GET,
+            "/v2/schemas/{name}",
+            Open,
+            schema,
+            "Get the JSON Schema of a kind of document",
+        )
+        .returns(Data("JsonSchema")),
+        account_route(
+            Method::PUT,
+            "/v2/schemas/{name}/validation",
+            Open,
+            validate,
+            "Validate a document without saving it",
+        )
+        .takes("Document")
+        .returns(Data("Document")),
+        account_route(Method::GET, "/v2/about", LoggedIn, about, "Get the version")
+            .returns(Data("About")),
+        account_route(Method::GET, "/v2/accounts/{account_id}/about", AccountUser, about, "Get the version")
+            .returns(Data("About")),
+        account_route(Method::GET, "/v2/accounts", LoggedIn, list_accounts, "List the accounts")
+            .parameters(LIST)
+            .returns(List("Summary")),
+        account_route(Method::PUT, "/v2/accounts", LoggedIn, create_account, "Create an account")
+            .describe("With the token of an admin, the new account is below the admin's account.")
+            .takes("accounts")
+            .creates("accounts"),
+        account_route(Method::GET, ACCOUNT, AccountUser, read_account, "Get an account")
+            .returns(Data("accounts")),
+        account_route(
+            Method::PUT,
+            ACCOUNT,
+            AccountAdmin,
+            create_child,
+            "Create an account below",
+        )
+        .takes("accounts")
+        .creates("accounts"),
+        account_route(Method::POST, ACCOUNT, AccountUser, replace_account, "Replace an account")
+            .takes("accounts")
+            .returns(Data("accounts")),
+        account_route(
+            Method::PATCH,
+            ACCOUNT,
+            AccountUser,
+            patch_account,
+            "Change some fields of an account",
+        )
+        .takes("Patch")
+        .returns(Data("accounts")),
+        account_route(
+            Method::DELETE,
+            ACCOUNT,
+            AccountAdmin,
+            delete_account,
+            "Delete an account and everything in it",
+        )
+        .returns(Data("accounts")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/children",
+            AccountAdmin,
+            children,
+            "List the accounts directly below",
+        )
+        .parameters(LIST)
+        .returns(List("Summary")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/descendants",
+            AccountAdmin,
+            descendants,
+            "List all accounts below",
+        )
+        .parameters(LIST)
+        .returns(List("Summary")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/siblings",
+            AccountAdmin,
+            siblings,
+            "List the other accounts below the same one",
+        )
+        .parameters(LIST)
+        .returns(List("Summary")),
+        above("parents"),
+        above("tree"),
+        // Old programs ask for this.
+        above("ancestors"),
+    ]
+}
+
 /// Responds with a document that was just created.
 fn created(shown: Shown) -> Result<Response, Failure> {
     let success = Success::ok(&shown.data)?.revision(shown.revision);
@@ -25,14 +154,14 @@ fn created(shown: Shown) -> Result<Response, Failure> {
 }
 
 /// `PUT /v2/user_auth`
-pub(super) async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
+async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     let login: UserLogin = request.data()?;
     let login = request.state.accounts.log_in(&login, &request.address).await?;
     logged_in(&request.state, login).await
 }
 
 /// `PUT /v2/api_auth`
-pub(super) async fn log_in_with_key(request: AccountRequest) -> Result<Response, Failure> {
+async fn log_in_with_key(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Deserialize)]
     struct KeyLogin {
         api_key: String,
@@ -80,7 +209,7 @@ pub(super) async fn described(state: &ApiState, session: &Session) -> Result<Val
 }
 
 /// `GET /v2/token_auth`
-pub(super) async fn session(request: AccountRequest) -> Result<Response, Failure> {
+async fn session(request: AccountRequest) -> Result<Response, Failure> {
     let data = match request.caller()? {
         Caller::Operator => json!({ "method": "admin_key" }),
         Caller::Member(session) => json!({
@@ -94,7 +223,7 @@ pub(super) async fn session(request: AccountRequest) -> Result<Response, Failure
 }
 
 /// `DELETE /v2/token_auth`
-pub(super) async fn log_out(request: AccountRequest) -> Result<Response, Failure> {
+async fn log_out(request: AccountRequest) -> Result<Response, Failure> {
     let Caller::Member(session) = request.caller()? else {
         let message = "The admin key has no session to end.";
         return Err(Failure::new(StatusCode::METHOD_NOT_ALLOWED, "invalid_method", message));
@@ -104,13 +233,13 @@ pub(super) async fn log_out(request: AccountRequest) -> Result<Response, Failure
 }
 
 /// `GET /v2/schemas`
-pub(super) async fn schemas(_: AccountRequest) -> Result<Response, Failure> {
+async fn schemas(_: AccountRequest) -> Result<Response, Failure> {
     let names: Vec<_> = TYPES.iter().map(|kind| kind.collection).collect();
     Ok(Success::ok(&names)?.into_response())
 }
 
 /// `GET /v2/schemas/{name}`
-pub(super) async fn schema(request: AccountRequest) -> Result<Response, Failure> {
+async fn schema(request: AccountRequest) -> Result<Response, Failure> {
     let name = request.path.get(1).map_or("", String::as_str);
     let kind =
         type_of_collection(name).ok_or_else(|| Rejection::Unknown(format!("schema {name:?}")))?;
@@ -118,7 +247,7 @@ pub(super) async fn schema(request: AccountRequest) -> Result<Response, Failure>
 }
 
 /// `PUT /v2/schemas/{name}/validation`: checks a document without writing it.
-pub(super) async fn validate(request: AccountRequest) -> Result<Response, Failure> {
+async fn validate(request: AccountRequest) -> Result<Response, Failure> {
     let name = request.path.get(1).map_or("", String::as_str);
     let unknown = || Rejection::Unknown(format!("schema {name:?}"));
     let kind = type_of_collection(name).ok_or_else(unknown)?;
@@ -126,14 +255,14 @@ pub(super) async fn validate(request: AccountRequest) -> Result<Response, Failur
 }
 
 /// `GET /v2/about`, and the same below an account.
-pub(super) async fn about(request: AccountRequest) -> Result<Response, Failure> {
+async fn about(request: AccountRequest) -> Result<Response, Failure> {
     let nodes = request.state.cluster.members().borrow().all.len();
     let about = json!({ "version": env!("CARGO_PKG_VERSION"), "nodes": nodes });
     Ok(Success::ok(&about)?.into_response())
 }
 
 /// `GET /v2/accounts`
-pub(super) async fn list_accounts(request: AccountRequest) -> Result<Response, Failure> {
+async fn list_accounts(request: AccountRequest) -> Result<Response, Failure> {
     let below = match request.caller()? {
         Caller::Operator => Below::Everything,
         Caller::Member(session) if session.is_admin => Below::From(&session.account),
@@ -143,12 +272,12 @@ pub(super) async fn list_accounts(request: AccountRequest) -> Result<Response, F
 }
 
 /// `GET /v2/accounts/{account_id}/children`
-pub(super) async fn children(request: AccountRequest) -> Result<Response, Failure> {
+async fn children(request: AccountRequest) -> Result<Response, Failure> {
     list_below(&request, Below::Children(request.account())).await
 }
 
 /// `GET /v2/accounts/{account_id}/siblings`
-pub(super) async fn siblings(request: AccountRequest) -> Result<Response, Failure> {
+async fn siblings(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
     let account = accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
@@ -162,7 +291,7 @@ pub(super) async fn siblings(request: AccountRequest) -> Result<Response, Failur
 }
 
 /// `GET /v2/accounts/{account_id}/descendants`
-pub(super) async fn descendants(request: AccountRequest) -> Result<Response, Failure> {
+async fn descendants(request: AccountRequest) -> Result<Response, Failure> {
     list_below(&request, Below::Descendants(request.account())).await
 }
 
@@ -171,14 +300,14 @@ async fn list_below(request: &AccountRequest, below: Below<'_>) -> Result<Respon
 }
 
 /// `GET /v2/accounts/{account_id}/tree`
-pub(super) async fn ancestors(request: AccountRequest) -> Result<Response, Failure> {
+async fn ancestors(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
     let above = accounts.above(request.caller()?, request.account()).await?;
     Ok(Success::ok(&above)?.into_response())
 }
 
 /// `PUT /v2/accounts`: for the operator an account at the top, for an admin one below its own.
-pub(super) async fn create_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn create_account(request: AccountRequest) -> Result<Response, Failure> {
     let parent = match request.caller()? {
         Caller::Operator => None,
         Caller::Member(session) => Some(session.account.as_str()),
@@ -187,7 +316,7 @@ pub(super) async fn create_account(request: AccountRequest) -> Result<Response, 
 }
 
 /// `PUT /v2/accounts/{account_id}`
-pub(super) async fn create_child(request: AccountRequest) -> Result<Response, Failure> {
+async fn create_child(request: AccountRequest) -> Result<Response, Failure> {
     create_below(&request, Some(request.account())).await
 }
 
@@ -198,22 +327,22 @@ async fn create_below(request: &AccountRequest, parent: Option<&str>) -> Result<
 }
 
 /// `GET /v2/accounts/{account_id}`
-pub(super) async fn read_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn read_account(request: AccountRequest) -> Result<Response, Failure> {
     read_at(&request, Place::of_account(request.account())).await
 }
 
 /// `POST /v2/accounts/{account_id}`
-pub(super) async fn replace_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn replace_account(request: AccountRequest) -> Result<Response, Failure> {
     change_at(&request, Place::of_account(request.account()), Edit::Replace).await
 }
 
 /// `PATCH /v2/accounts/{account_id}`
-pub(super) async fn patch_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn patch_account(request: AccountRequest) -> Result<Response, Failure> {
     change_at(&request, Place::of_account(request.account()), Edit::Patch).await
 }
 
 /// `DELETE /v2/accounts/{account_id}`
-pub(super) async fn delete_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn delete_account(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let deleted = accounts.delete_account(&requester, request.account(), request.expected()?);
     request.document(deleted.await?)

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use axum::http::Method;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
@@ -10,6 +11,8 @@ use futures_util::stream;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::route::Content::{Lines, List};
+use super::route::{Route, route};
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
@@ -17,9 +20,38 @@ use super::state::ApiState;
 use crate::Error;
 use crate::documents::{BACKUP_FORMAT, Backup, Restored, SavedDocument};
 
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2/backup", documents, "Back up all documents")
+            .describe(
+                "Sends lines of JSON: one about the backup, one for each document, and one with \
+                 the number of documents. Secrets are encrypted.",
+            )
+            .returns(Lines)
+            .errors(&[429, 503]),
+        route(
+            Method::GET,
+            "/v2/backup/keys",
+            keys,
+            "Get the keys that decrypt the secrets in a backup",
+        )
+        .returns(List("BackupKey"))
+        .errors(&[429, 503]),
+        route(
+            Method::POST,
+            "/v2/restore",
+            restore,
+            "Restore documents from a backup, or report what that would change",
+        )
+        .takes("Restore")
+        .returns(List("RestoredDocument"))
+        .errors(&[409, 429, 503]),
+    ]
+}
+
 /// `GET /v2/backup`: one line about the backup, one line for each document, and one line with the
 /// number of documents. If the last line is missing, the backup is incomplete.
-pub(super) async fn documents(State(state): State<Arc<ApiState>>) -> Result<Response, Failure> {
+async fn documents(State(state): State<Arc<ApiState>>) -> Result<Response, Failure> {
     let backup = state.documents.back_up().await?;
     let first = json!({
         "fipple_backup": BACKUP_FORMAT,
@@ -53,7 +85,7 @@ async fn next_lines((backup, count): Rest) -> Result<Option<(Bytes, Rest)>, Erro
 }
 
 /// `GET /v2/backup/keys`
-pub(super) async fn keys(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn keys(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let keys: Vec<String> = state.documents.export_keys().await?.into_values().collect();
     Success::ok(&keys)
 }
@@ -93,7 +125,7 @@ struct RestoredEntry {
 }
 
 /// `POST /v2/restore`
-pub(super) async fn restore(
+async fn restore(
     State(state): State<Arc<ApiState>>,
     _: NoKey,
     Data(Restore { documents, keys, trial }): Data<Restore>,

@@ -4,11 +4,13 @@
 use std::sync::Arc;
 
 use axum::extract::{FromRequestParts, State};
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::http::request::Parts;
 use fipple_protocol::NodeId;
 use serde::{Deserialize, Serialize};
 
+use super::route::Content::{self, List};
+use super::route::{Route, route};
 use super::admin_key::TOKEN_HEADER;
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
@@ -19,6 +21,52 @@ use crate::calls::Calls;
 use crate::cluster::{
     Exclusion, IssuedToken, MemberState, Role, Standing, Terms, issue_token, tokens, withdraw_token,
 };
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(
+            Method::POST,
+            "/v2/cluster/members/{id}",
+            act,
+            "Revoke, remove, drain or resume a member, or let it leave",
+        )
+        .describe(
+            "`id` is the member's ID or name. revoke: its keys may have been stolen. remove: it \
+             is dead and will not come back. drain: it gives its work to other nodes. leave: it \
+             leaves the cluster for good. Repeating the request changes nothing.",
+        )
+        .takes("MemberAction")
+        .returns(Content::Data("ChangedMember"))
+        .errors(&[404, 409]),
+        route(
+            Method::GET,
+            "/v2/cluster/tokens",
+            list_tokens,
+            "List the join tokens that this node has created",
+        )
+        .returns(List("Token")),
+        route(Method::POST, "/v2/cluster/tokens", create_token, "Create a join token")
+            .describe("New nodes must use this node as their seed.")
+            .takes("NewToken")
+            .creates("Token")
+            .errors(&[409]),
+        route(Method::DELETE, "/v2/cluster/tokens/{id}", revoke_token, "Revoke a join token")
+            .returns(Content::Data("RevokedToken"))
+            .errors(&[400, 404]),
+        route(
+            Method::POST,
+            "/v2/cluster/authority",
+            rotate_authority,
+            "Give the cluster a new certificate authority",
+        )
+        .describe(
+            "Members get new certificates by themselves. The previous authority stays valid until \
+             the next change.",
+        )
+        .returns(Content::Data("Authority"))
+        .errors(&[400, 409]),
+    ]
+}
 
 /// How long a join token is valid by default, in seconds: long enough to walk to the new machine.
 pub const TOKEN_TTL_DEFAULT_SECONDS: u64 = 3_600;
@@ -68,7 +116,7 @@ fn conflict(code: &'static str, message: impl Into<String>) -> Failure {
 }
 
 /// `POST /v2/cluster/members/{id}`
-pub(super) async fn act(
+async fn act(
     State(state): State<Arc<ApiState>>,
     Names(id_or_name): Names<String>,
     _: NoKey,
@@ -241,14 +289,14 @@ impl TokenEntry {
 }
 
 /// `GET /v2/cluster/tokens`
-pub(super) async fn list_tokens(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn list_tokens(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let all = tokens(&state.host)?.into_iter();
     let all = all.map(|IssuedToken { id, terms, .. }| TokenEntry::new(id, terms, None));
     Success::ok(&all.collect::<Vec<_>>())
 }
 
 /// `POST /v2/cluster/tokens`
-pub(super) async fn create_token(
+async fn create_token(
     State(state): State<Arc<ApiState>>,
     _: NoKey,
     Data(new): Data<NewToken>,
@@ -263,7 +311,7 @@ pub(super) async fn create_token(
 }
 
 /// `DELETE /v2/cluster/tokens/{id}`
-pub(super) async fn revoke_token(
+async fn revoke_token(
     State(state): State<Arc<ApiState>>,
     Names(id): Names<String>,
     _: NoKey,
@@ -279,7 +327,7 @@ pub(super) async fn revoke_token(
 }
 
 /// `POST /v2/cluster/authority`
-pub(super) async fn rotate_authority(
+async fn rotate_authority(
     State(state): State<Arc<ApiState>>,
     _: NoKey,
     Operator(admin_key): Operator,

@@ -3,10 +3,13 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_protocol::peer::Refusal;
 
+use super::route::Access::{AccountUser};
+use super::route::Content::{Data, ListWithGaps};
+use super::route::{Route, account_route, route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Gaps, Success};
 use super::path::Names;
@@ -15,8 +18,37 @@ use super::state::ApiState;
 use crate::accounts::Reach;
 use crate::stories::{Stories, Story};
 
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(
+            Method::GET,
+            "/v2/calls/{uuid}/trace",
+            trace,
+            "Trace a call: its owners, steps, commands and events, even after it has ended",
+        )
+        .returns(ListWithGaps("TraceEntry"))
+        .errors(&[400, 404, 429]),
+        route(
+            Method::GET,
+            "/v2/calls/{uuid}/story",
+            story,
+            "Get the story of a call that has ended",
+        )
+        .returns(Data("Story"))
+        .errors(&[400, 404]),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/calls/{uuid}/story",
+            AccountUser,
+            story_in_account,
+            "Get the story of one of the account's calls",
+        )
+        .returns(Data("Story")),
+    ]
+}
+
 /// `GET /v2/calls/{uuid}/trace`
-pub(super) async fn trace(
+async fn trace(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
 ) -> Result<Success, Failure> {
@@ -37,7 +69,7 @@ pub(super) async fn trace(
 }
 
 /// `GET /v2/calls/{uuid}/story`
-pub(super) async fn story(
+async fn story(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
 ) -> Result<Success, Failure> {
@@ -45,7 +77,7 @@ pub(super) async fn story(
 }
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}/story`
-pub(super) async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
     let uuid = request.path.get(3).map_or("", String::as_str);
     let (story, success) = tell(&request.state, Some(request.account()), uuid).await?;
     if *request.reach()? != Reach::All {

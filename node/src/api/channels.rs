@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use axum::extract::{Extension, State};
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
 use serde::{Deserialize, Deserializer, Serialize};
 #[cfg(feature = "streams")]
 use serde_json::{Map, Value};
 
+use super::route::Content::{self, ListWithGaps};
+use super::route::{Route, route};
 use super::body::{Data, RequestData};
 use super::idempotency::Key;
 use super::outcome::{Failure, Gaps, Success};
@@ -21,6 +23,36 @@ use super::streams::{self, Afterwards};
 use crate::calls::Calls;
 use crate::shares::Who;
 
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2/channels", list, "List the channels of all switches")
+            .returns(ListWithGaps("Channel")),
+        route(Method::POST, "/v2/channels", originate, "Start a call")
+            .describe(
+                "Responds when the call is answered or has failed, or with 200 if it was already \
+                 started with the same key.",
+            )
+            .parameters(&["IdempotencyKey"])
+            .takes("Originate")
+            .creates("StartedCall")
+            .returns(Content::Data("StartedCall"))
+            .errors(&[404, 409, 429, 503, 504]),
+        route(Method::GET, "/v2/channels/{uuid}", get, "Get a channel")
+            .returns(Content::Data("Channel"))
+            .errors(&[400, 404, 503, 504]),
+        route(
+            Method::POST,
+            "/v2/channels/{uuid}",
+            command,
+            "Control a channel: answer, hang up, play, bridge, transfer and more",
+        )
+        .parameters(&["IdempotencyKey"])
+        .takes("ChannelCommand")
+        .returns(Content::Data("CommandResult"))
+        .errors(&[404, 409, 429, 503, 504]),
+    ]
+}
+
 /// `GET /v2/channels`
 pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let listing = state.ask_calls(|calls| async move { calls.list().await }).await;
@@ -30,7 +62,7 @@ pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, 
 }
 
 /// `GET /v2/channels/{uuid}`
-pub(super) async fn get(
+async fn get(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
 ) -> Result<Success, Failure> {
@@ -79,7 +111,7 @@ struct CommandResult<'a> {
 }
 
 /// `POST /v2/channels/{uuid}`
-pub(super) async fn command(
+async fn command(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
     Extension(slot): Extension<Slot>,
@@ -118,7 +150,7 @@ struct StartedCall {
 }
 
 /// `POST /v2/channels`
-pub(super) async fn originate(
+async fn originate(
     State(state): State<Arc<ApiState>>,
     Extension(slot): Extension<Slot>,
     Key(key): Key,

@@ -3,10 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use axum::http::Method;
 use axum::extract::State;
 use fipple_protocol::NodeId;
 use serde::Serialize;
 
+use super::route::Content::{self, List};
+use super::route::{Route, route};
 use super::body::{Data, SwitchApiCommand};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
@@ -16,6 +19,30 @@ use crate::calls::Calls;
 use crate::cluster::{Member, MemberState, Members, SwitchLink, SwitchTrouble};
 use crate::dispatcher::drained_switches;
 use crate::switch::Fence;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2/cluster/members", members, "List the nodes of the cluster")
+            .returns(List("Member")),
+        route(
+            Method::GET,
+            "/v2/cluster/switches",
+            switches,
+            "List the switches and the nodes attached to them",
+        )
+        .returns(List("Switch")),
+        route(
+            Method::POST,
+            "/v2/cluster/switches/{name}/api",
+            switch_api,
+            "Run an API command on a switch",
+        )
+        .describe("Succeeds whenever the switch replies: check `result` for -ERR.")
+        .takes("SwitchApiCommand")
+        .returns(Content::Data("SwitchApiResult"))
+        .errors(&[404, 429, 503, 504]),
+    ]
+}
 
 /// A member in the list.
 #[derive(Serialize)]
@@ -85,7 +112,7 @@ struct MemberSwitch<'a> {
 }
 
 /// `GET /v2/cluster/members`
-pub(super) async fn members(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn members(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let members = state.cluster.members().borrow().clone();
     let local = state.cluster.local();
     // The registry knows who is a member, the members' states come from probes.
@@ -173,7 +200,7 @@ struct SwitchEntry<'a> {
 }
 
 /// `GET /v2/cluster/switches`
-pub(super) async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let members = state.cluster.members().borrow().clone();
     // The list matters most when something is broken, such as the disk.
     let drained = drained_switches(&state.documents).await.unwrap_or_default();
@@ -234,7 +261,7 @@ struct SwitchApiResult {
 }
 
 /// `POST /v2/cluster/switches/{name}/api`
-pub(super) async fn switch_api(
+async fn switch_api(
     State(state): State<Arc<ApiState>>,
     Names(name): Names<String>,
     _: NoKey,

@@ -1,19 +1,75 @@
 //! Who is in an account's conference rooms, and what can be done to them. The switches run the
 //! rooms.
 
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::room_name;
 use futures_util::future::try_join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::route::Access::{AccountAdmin, AccountUser};
+use super::route::Content::{Data, List};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
 use super::switches::ask_attached;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Place, Rejection};
 use crate::calls::Calls;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/conferences/{id}/participants",
+            AccountUser,
+            participants,
+            "List the participants of a conference",
+        )
+        .returns(List("Participant"))
+        .errors(&[503]),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/conferences/{id}/participants/{participant}",
+            AccountUser,
+            participant,
+            "Get a participant of a conference",
+        )
+        .returns(Data("Participant"))
+        .errors(&[503]),
+        account_route(
+            Method::PUT,
+            "/v2/accounts/{account_id}/conferences/{id}/participants",
+            AccountAdmin,
+            control_participants,
+            "Mute or remove all participants of a conference",
+        )
+        .takes("ParticipantAction")
+        .returns(Data("Empty"))
+        .errors(&[503]),
+        account_route(
+            Method::PUT,
+            "/v2/accounts/{account_id}/conferences/{id}/participants/{participant}",
+            AccountAdmin,
+            control_participants,
+            "Mute or remove a participant of a conference",
+        )
+        .takes("ParticipantAction")
+        .returns(Data("Empty"))
+        .errors(&[503]),
+        account_route(
+            Method::PUT,
+            "/v2/accounts/{account_id}/conferences/{id}",
+            AccountAdmin,
+            control_room,
+            "Lock a conference so that no one else can join, or unlock it",
+        )
+        .takes("ConferenceAction")
+        .returns(Data("Empty"))
+        .errors(&[409, 503]),
+    ]
+}
 
 /// A room, as a switch lists it.
 #[derive(Deserialize)]
@@ -122,14 +178,14 @@ async fn people(request: &AccountRequest, room: &str) -> Result<Vec<(String, Mem
 }
 
 /// `GET /v2/accounts/{account_id}/conferences/{id}/participants`
-pub(super) async fn participants(request: AccountRequest) -> Result<Response, Failure> {
+async fn participants(request: AccountRequest) -> Result<Response, Failure> {
     let people = people(&request, &room(&request).await?).await?;
     let shown: Vec<_> = people.iter().map(|(_, member)| member.shown()).collect();
     Ok(Success::ok(&shown)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/conferences/{id}/participants/{participant}`
-pub(super) async fn participant(request: AccountRequest) -> Result<Response, Failure> {
+async fn participant(request: AccountRequest) -> Result<Response, Failure> {
     let people = people(&request, &room(&request).await?).await?;
     let wanted = request.path.get(5).map_or("", String::as_str);
     let found = people.iter().find(|(_, member)| member.uuid == wanted);
@@ -140,7 +196,7 @@ pub(super) async fn participant(request: AccountRequest) -> Result<Response, Fai
 
 /// `PUT /v2/accounts/{account_id}/conferences/{id}/participants`, for all of them, and
 /// `PUT .../participants/{participant}`, for one.
-pub(super) async fn control_participants(request: AccountRequest) -> Result<Response, Failure> {
+async fn control_participants(request: AccountRequest) -> Result<Response, Failure> {
     let ActionRequest::<ParticipantAction> { action } = request.data()?;
     let room = room(&request).await?;
     let mut people = people(&request, &room).await?;
@@ -169,7 +225,7 @@ pub(super) async fn control_participants(request: AccountRequest) -> Result<Resp
 }
 
 /// `PUT /v2/accounts/{account_id}/conferences/{id}`
-pub(super) async fn control_room(request: AccountRequest) -> Result<Response, Failure> {
+async fn control_room(request: AccountRequest) -> Result<Response, Failure> {
     let ActionRequest::<RoomAction> { action } = request.data()?;
     let word = match action {
         RoomAction::Lock => "lock",

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{FromRequestParts, Query, State};
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::http::header::IF_MATCH;
 use axum::http::request::Parts;
 use fipple_crdt::{Claimant, Conflict, Contested, Edit, Entry, PastChange, Revision, Write};
@@ -15,6 +15,8 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, timeout_at};
 
+use super::route::Content::{self, List};
+use super::route::{Route, route};
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
@@ -25,6 +27,148 @@ use crate::accounts::filters::API_PAGE_ROWS_MAX;
 use crate::documents::{FormatState, Pulled, redact};
 use crate::shares::Who;
 use axum::Extension;
+
+pub(super) fn routes() -> Vec<Route> {
+    const DOCUMENT: &str = "/v2/databases/{database}/documents/{document}";
+    vec![
+        route(Method::GET, "/v2/databases", databases, "List the databases")
+            .parameters(&["After", "Limit"])
+            .returns(List("DatabaseName"))
+            .errors(&[400, 429, 503]),
+        route(
+            Method::GET,
+            "/v2/databases/{database}/documents",
+            list,
+            "List the documents of a database",
+        )
+        .parameters(&["After", "Limit"])
+        .returns(List("Document"))
+        .errors(&[400, 429, 503]),
+        route(Method::GET, DOCUMENT, get, "Get a document")
+            .returns(Content::Data("Fields"))
+            .errors(&[400, 404, 429, 503]),
+        route(Method::PUT, DOCUMENT, create, "Create a document")
+            .takes("Fields")
+            .creates("Fields")
+            .errors(&[409, 429, 503]),
+        route(Method::POST, DOCUMENT, replace, "Replace all fields of a document")
+            .describe(
+                "Writes only the fields that differ. If another node changes other fields at the \
+                 same time, those changes stay.",
+            )
+            .parameters(&["IfMatch"])
+            .takes("Fields")
+            .returns(Content::Data("Fields"))
+            .errors(&[404, 409, 429, 503]),
+        route(Method::PATCH, DOCUMENT, patch, "Change some fields of a document")
+            .describe(
+                "Follows JSON merge patch (RFC 7396): null removes a field, objects are merged, \
+                 and any other value replaces the old one.",
+            )
+            .parameters(&["IfMatch"])
+            .takes("Fields")
+            .returns(Content::Data("Fields"))
+            .errors(&[404, 409, 429, 503]),
+        route(Method::DELETE, DOCUMENT, delete, "Delete a document")
+            .parameters(&["IfMatch"])
+            .returns(Content::Data("Deleted"))
+            .errors(&[400, 404, 409, 429, 503]),
+        route(
+            Method::GET,
+            "/v2/databases/{database}/documents/{document}/history",
+            history,
+            "List who changed a document, when, and what",
+        )
+        .describe(
+            "Contains all changes that still show in the document, and the last sixteen that this \
+             node has seen overwritten. If automerge merges the document, it contains all changes \
+             since its history began. The latest change is the last.",
+        )
+        .returns(List("DocumentChange"))
+        .errors(&[400, 404, 429, 503]),
+        route(
+            Method::GET,
+            "/v2/databases/{database}/documents/{document}/history/{change}",
+            earlier,
+            "Show an earlier version of a document",
+        )
+        .returns(Content::Data("Document"))
+        .errors(&[400, 404, 429, 503]),
+        route(
+            Method::POST,
+            "/v2/databases/{database}/documents/{document}/history/{change}",
+            restore,
+            "Restore an earlier version of a document",
+        )
+        .returns(Content::Data("Document"))
+        .errors(&[400, 404, 409, 429, 503]),
+        route(
+            Method::GET,
+            "/v2/databases/{database}/changes",
+            changes,
+            "List the documents that have changed, and wait for changes if there are none",
+        )
+        .describe(
+            "Lists each document once, at its latest change. `sequence` is valid on this node \
+             only.",
+        )
+        .parameters(&["Since", "Limit", "WaitSeconds"])
+        .returns(List("ChangedDocument"))
+        .errors(&[400, 429, 503]),
+        route(
+            Method::POST,
+            "/v2/databases/{database}/copy",
+            copy,
+            "Copy a database that this node does not keep from another node",
+        )
+        .describe("The copy is read-only, is not kept up to date, and replaces any earlier copy.")
+        .returns(Content::Data("Copy"))
+        .errors(&[404, 409, 429, 503]),
+        route(
+            Method::GET,
+            "/v2/cluster/conflicts",
+            conflicts,
+            "List values that must be unique but are in several documents",
+        )
+        .returns(List("Conflict"))
+        .errors(&[429, 503]),
+        route(
+            Method::POST,
+            "/v2/cluster/conflicts",
+            resolve,
+            "Choose the document that keeps such a value, and remove it from the others",
+        )
+        .takes("Resolution")
+        .returns(Content::Data("ResolvedConflict"))
+        .errors(&[409, 429, 503]),
+        route(
+            Method::GET,
+            "/v2/cluster/contested-fields",
+            contested,
+            "List fields with conflicting edits",
+        )
+        .returns(List("ContestedDocument"))
+        .errors(&[429, 503]),
+        route(
+            Method::GET,
+            "/v2/cluster/document-format",
+            format,
+            "Show the document format that the cluster uses",
+        )
+        .returns(Content::Data("DocumentFormat")),
+        route(
+            Method::POST,
+            "/v2/cluster/document-format",
+            upgrade,
+            "Start merging documents with automerge",
+        )
+        .describe(
+            "Nodes that run an older release cannot read these documents. You cannot undo this.",
+        )
+        .returns(Content::Data("DocumentFormat"))
+        .errors(&[409, 429, 503]),
+    ]
+}
 
 /// How many entries a page has by default.
 pub const API_PAGE_ROWS_DEFAULT: usize = 100;
@@ -72,7 +216,7 @@ impl Page {
 }
 
 /// `GET /v2/databases`
-pub(super) async fn databases(
+async fn databases(
     State(state): State<Arc<ApiState>>,
     Parameters(page): Parameters<Page>,
 ) -> Result<Success, Failure> {
@@ -123,7 +267,7 @@ pub(super) async fn list(
 }
 
 /// `GET /v2/databases/{database}/documents/{document}`
-pub(super) async fn get(
+async fn get(
     State(state): State<Arc<ApiState>>,
     Names((database, document)): DocumentNames,
 ) -> Result<Success, Failure> {
@@ -255,7 +399,7 @@ struct WriteEntry {
 }
 
 /// `GET /v2/databases/{database}/documents/{document}/history`
-pub(super) async fn history(
+async fn history(
     State(state): State<Arc<ApiState>>,
     Names((database, document)): DocumentNames,
 ) -> Result<Success, Failure> {
@@ -297,7 +441,7 @@ fn unknown_change(document: &str, change: &str) -> Failure {
 }
 
 /// `GET /v2/databases/{database}/documents/{document}/history/{change}`
-pub(super) async fn earlier(
+async fn earlier(
     State(state): State<Arc<ApiState>>,
     Names((database, document, change)): ChangeNames,
 ) -> Result<Success, Failure> {
@@ -308,7 +452,7 @@ pub(super) async fn earlier(
 }
 
 /// `POST /v2/databases/{database}/documents/{document}/history/{change}`
-pub(super) async fn restore(
+async fn restore(
     State(state): State<Arc<ApiState>>,
     Names((database, document, change)): ChangeNames,
     _: NoKey,
@@ -337,7 +481,7 @@ struct ContestedField {
 }
 
 /// `GET /v2/cluster/contested-fields`
-pub(super) async fn contested(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn contested(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let contested = state.documents.contested().await?.into_iter();
     let contested = contested.map(|Contested { database, document, fields }| ContestedEntry {
         database,
@@ -356,13 +500,13 @@ struct FormatEntry {
 }
 
 /// `GET /v2/cluster/document-format`
-pub(super) async fn format(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn format(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let FormatState { format, newest, behind } = state.documents.format();
     Success::ok(&FormatEntry { format, newest, behind })
 }
 
 /// `POST /v2/cluster/document-format`
-pub(super) async fn upgrade(state: State<Arc<ApiState>>, _: NoKey) -> Result<Success, Failure> {
+async fn upgrade(state: State<Arc<ApiState>>, _: NoKey) -> Result<Success, Failure> {
     state.documents.upgrade_format().await?;
     format(state).await
 }
@@ -376,7 +520,7 @@ struct PulledEntry {
 }
 
 /// `POST /v2/databases/{database}/copy`
-pub(super) async fn copy(
+async fn copy(
     State(state): State<Arc<ApiState>>,
     Names(database): Names<String>,
     _: NoKey,
@@ -410,7 +554,7 @@ struct ChangedDocument {
 }
 
 /// `GET /v2/databases/{database}/changes`
-pub(super) async fn changes(
+async fn changes(
     State(state): State<Arc<ApiState>>,
     Names(database): Names<String>,
     Extension(slot): Extension<Slot>,
@@ -455,7 +599,7 @@ struct ClaimantEntry {
 }
 
 /// `GET /v2/cluster/conflicts`
-pub(super) async fn conflicts(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn conflicts(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let claimant = |Claimant { database, document, since_ms }: Claimant| {
         let since_ms = Some(since_ms).filter(|since_ms| *since_ms < u64::MAX);
         ClaimantEntry { database, document, since_ms }
@@ -488,7 +632,7 @@ impl RequestData for Resolution {
 }
 
 /// `POST /v2/cluster/conflicts`
-pub(super) async fn resolve(
+async fn resolve(
     State(state): State<Arc<ApiState>>,
     _: NoKey,
     Data(Resolution { index, value, database, document }): Data<Resolution>,

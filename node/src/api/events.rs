@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use axum::http::Method;
 use axum::body::{Body, Bytes};
 use axum::http::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
@@ -9,6 +10,9 @@ use futures_util::stream;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
+use super::route::Access::{LoggedIn};
+use super::route::Content::{Other};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::Failure;
 use super::proxies::UNBUFFERED;
@@ -16,6 +20,32 @@ use super::recheck::Recheck;
 use crate::Error;
 use crate::accounts::{Caller, Problems, Reach, Rejection};
 use crate::events::{EventId, Filter, Listening, LiveEvent};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/events",
+            LoggedIn,
+            listen,
+            "Stream live events of calls and phones",
+        )
+        .describe(
+            "Sends server-sent events, or lines of JSON with `format=lines`. Needs the admin key, \
+             or the token of an admin of the account.",
+        )
+        .parameters(&[
+            "EventAccount",
+            "EventCall",
+            "EventNames",
+            "EventAfter",
+            "EventGroup",
+            "EventHeaders",
+            "EventFormat",
+        ])
+        .returns(Other),
+    ]
+}
 
 /// The longest silence before the client hears something. Proxies close a connection after a
 /// minute.
@@ -37,7 +67,7 @@ struct Client {
 }
 
 /// Sends events until the client leaves or its session ends.
-pub(super) async fn listen(request: AccountRequest) -> Result<Response, Failure> {
+async fn listen(request: AccountRequest) -> Result<Response, Failure> {
     let named = request.parameter("account").map(str::to_owned);
     let caller = request.caller()?.clone();
     let account = match &caller {

@@ -3,12 +3,16 @@
 
 use std::time::Duration;
 
+use axum::http::Method;
 use axum::body::{Body, Bytes};
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use tokio::time::Instant;
 
+use super::route::Access::{AccountAdmin};
+use super::route::Content::{List};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
 use super::outcome::{Failure, Success};
@@ -18,11 +22,25 @@ use crate::Error;
 use crate::accounts::filters::API_PAGE_ROWS_MAX;
 use crate::accounts::{Feed, Problems, Rejection};
 
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/_changes",
+            AccountAdmin,
+            changes,
+            "List the documents that have changed, or keep getting changes",
+        )
+        .parameters(&["LastSeq", "Feed", "FeedLimit", "Timeout", "Heartbeat", "IncludeDocs"])
+        .returns(List("Change")),
+    ]
+}
+
 /// The default and the longest silence before the client hears something.
 const WAIT: Duration = Duration::from_secs(API_CHANGES_WAIT_MAX_SECONDS);
 
 /// Responds with what has changed, or keeps sending changes.
-pub(super) async fn changes(request: AccountRequest) -> Result<Response, Failure> {
+async fn changes(request: AccountRequest) -> Result<Response, Failure> {
     let number = |name: &str, default: usize| {
         let Some(text) = request.parameter(name) else { return Ok(default) };
         let invalid = |_| Rejection::Invalid(Problems::one(name, "type", "must be an integer"));

@@ -3,16 +3,28 @@
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use axum::response::{IntoResponse, Response};
 
+use super::route::Content::{Other};
+use super::route::{Route, route};
 use super::body;
 use super::state::ApiState;
 use crate::directory::{FETCH_MAX_BYTES, NOT_FOUND};
 
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::POST, "/fetch", fetch, "Answer FreeSWITCH's mod_xml_curl about a phone")
+            .describe("Needs the name of a switch and the password of its Event Socket.")
+            .open()
+            .returns(Other)
+            .errors(&[401]),
+    ]
+}
+
 /// `POST /fetch`
-pub(super) async fn fetch(State(state): State<Arc<ApiState>>, request: Request) -> Response {
+async fn fetch(State(state): State<Arc<ApiState>>, request: Request) -> Response {
     let Some(switch) = state.phones.switch(request.headers()) else {
         let challenge = [(WWW_AUTHENTICATE, "Basic realm=\"fipple\"")];
         return (StatusCode::UNAUTHORIZED, challenge).into_response();

@@ -6,11 +6,13 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{Method, HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::json;
 
+use super::route::Content::{Data, Other};
+use super::route::{Route, route};
 use super::admin_key::{CHALLENGE_HEADER, KeyDigest, PROOF};
 use super::outcome::{Failure, Success};
 use super::refusal::API_RETRY_AFTER_SECONDS;
@@ -18,12 +20,37 @@ use super::state::ApiState;
 use crate::cluster::{MemberState, SwitchLink};
 use crate::support;
 
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/health", health, "Check whether the node is alive")
+            .open()
+            .returns(Other),
+        route(Method::GET, "/ready", ready, "Check whether the node can take requests")
+            .open()
+            .returns(Other)
+            .errors(&[503]),
+        route(Method::GET, "/metrics", metrics, "Get metrics for Prometheus")
+            .describe("Needs a key only if `metrics_key` is configured.")
+            .open()
+            .returns(Other)
+            .errors(&[401]),
+        route(
+            Method::GET,
+            "/v2/support",
+            support,
+            "Get settings, members and log lines for support",
+        )
+        .describe("Contains no passwords. The log lines may contain callers' numbers.")
+        .returns(Data("Support")),
+    ]
+}
+
 /// The longest challenge, in bytes. Those of the command line have 32.
 const CHALLENGE_MAX_BYTES: usize = 64;
 
 /// `GET /health`: any response means that the process is alive. If the request has a challenge, the
 /// node proves that it has the admin key.
-pub(super) async fn health(
+async fn health(
     State(state): State<Arc<ApiState>>,
     headers: HeaderMap,
 ) -> Result<Success, Failure> {
@@ -45,7 +72,7 @@ pub(super) async fn health(
 ///
 /// A node that cannot reach a switch is still ready, because it forwards commands to the nodes that
 /// can. If a load balancer removed every such node, one dead switch would stop all of them.
-pub(super) async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     #[derive(Serialize)]
     struct Ready<'a> {
         members_alive: usize,
@@ -74,7 +101,7 @@ fn not_ready(message: &str) -> Failure {
 }
 
 /// `GET /v2/support`. Needs the admin key, because log lines may contain callers' numbers.
-pub(super) async fn support(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn support(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let registry = support::registry(&state.cluster.registry().borrow());
     let (configuration, log) = (&state.support.configuration, state.support.log());
     Success::ok(&json!({ "configuration": configuration, "registry": registry, "log": log }))
@@ -94,7 +121,7 @@ pub(super) fn check_metrics_key(state: &ApiState, headers: &HeaderMap) -> Result
 }
 
 /// `GET /metrics`, in the OpenMetrics text format.
-pub(super) async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> Response {
+async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> Response {
     if let Err(failure) = check_metrics_key(&state, &headers) {
         return failure.into_response();
     }

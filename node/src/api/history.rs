@@ -1,13 +1,32 @@
 //! `GET /v2/accounts/{account_id}/history`: who has changed which documents, by whatever way.
 
+use axum::http::Method;
 use axum::response::Response;
 use serde_json::Value;
 
+use super::route::Access::{AccountAdmin};
+use super::route::Content::{List};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::log_pages::{log_page, page_size, place};
 use super::outcome::Failure;
 use crate::changes::of_document;
 use crate::log::{Entry, Kind, Search, Term};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/history",
+            AccountAdmin,
+            list,
+            "List all changes of the account's documents, the latest first",
+        )
+        .describe("`document=ID` selects those of one document.")
+        .parameters(&["PageSize", "StartKey"])
+        .returns(List("HistoryEntry")),
+    ]
+}
 
 /// Lists the changes of an account, the latest first.
 pub(super) async fn list(request: AccountRequest) -> Result<Response, Failure> {

@@ -6,12 +6,88 @@ use fipple_crdt::{Edit, Write};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::route::Access::{AccountUser};
+use super::route::Content::{Data, List, Other};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
 use super::sounds::download;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Place, Problems, Rejection};
 use crate::documents::MAILBOX_INDEX;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/vmboxes/messages",
+            AccountUser,
+            list_all,
+            "List the messages in all mailboxes",
+        )
+        .returns(List("MailboxMessages")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/vmboxes/{id}/messages",
+            AccountUser,
+            list,
+            "List the messages in a mailbox",
+        )
+        .returns(List("Message")),
+        account_route(
+            Method::POST,
+            "/v2/accounts/{account_id}/vmboxes/{id}/messages",
+            AccountUser,
+            file_many,
+            "Move messages to another folder",
+        )
+        .takes("MessagesToFile")
+        .returns(Data("FiledMessages")),
+        account_route(
+            Method::DELETE,
+            "/v2/accounts/{account_id}/vmboxes/{id}/messages",
+            AccountUser,
+            file_many,
+            "Delete messages",
+        )
+        .takes("MessagesToFile")
+        .returns(Data("FiledMessages")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/vmboxes/{id}/messages/{message}",
+            AccountUser,
+            get,
+            "Get a message",
+        )
+        .returns(Data("Message")),
+        account_route(
+            Method::POST,
+            "/v2/accounts/{account_id}/vmboxes/{id}/messages/{message}",
+            AccountUser,
+            file,
+            "Move a message to another folder",
+        )
+        .takes("MessageFolder")
+        .returns(Data("Message")),
+        account_route(
+            Method::DELETE,
+            "/v2/accounts/{account_id}/vmboxes/{id}/messages/{message}",
+            AccountUser,
+            delete,
+            "Delete a message",
+        )
+        .returns(Data("Message")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/vmboxes/{id}/messages/{message}/raw",
+            AccountUser,
+            sound,
+            "Download the recording of a message",
+        )
+        .describe("Sends a WAV file, or a part of it if the request has the header `Range`.")
+        .returns(Other),
+    ]
+}
 
 const ACCOUNT_DATABASE: &str = "account.";
 
@@ -104,7 +180,7 @@ pub(super) async fn list(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 /// `GET /v2/accounts/{account_id}/vmboxes/messages`: by mailbox.
-pub(super) async fn list_all(request: AccountRequest) -> Result<Response, Failure> {
+async fn list_all(request: AccountRequest) -> Result<Response, Failure> {
     let unknown = || Rejection::Unknown("mailboxes".to_owned());
     let kind = type_of_collection("vmboxes").ok_or_else(unknown)?;
     let accounts = &request.state.accounts;
@@ -120,7 +196,7 @@ pub(super) async fn list_all(request: AccountRequest) -> Result<Response, Failur
 }
 
 /// `GET /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}`
-pub(super) async fn get(request: AccountRequest) -> Result<Response, Failure> {
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let (id, fields, mailbox) = message(&request).await?;
     Ok(Success::ok(&shown(id, &fields, &mailbox.address))?.into_response())
 }
@@ -134,7 +210,7 @@ enum Folder {
 }
 
 /// `POST /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}`
-pub(super) async fn file(request: AccountRequest) -> Result<Response, Failure> {
+async fn file(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Deserialize)]
     struct Filed {
         folder: Folder,
@@ -149,7 +225,7 @@ pub(super) async fn delete(request: AccountRequest) -> Result<Response, Failure>
 }
 
 /// `POST` and `DELETE` on the messages of a mailbox: moves several to another folder.
-pub(super) async fn file_many(request: AccountRequest) -> Result<Response, Failure> {
+async fn file_many(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Default, Deserialize)]
     #[serde(default)]
     struct Filed {
@@ -202,7 +278,7 @@ async fn file_message(
 }
 
 /// `GET /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}/raw`
-pub(super) async fn sound(request: AccountRequest) -> Result<Response, Failure> {
+async fn sound(request: AccountRequest) -> Result<Response, Failure> {
     let (id, fields, _) = message(&request).await?;
     download(&request, id, fields.get("sound")).await
 }

@@ -1,6 +1,6 @@
 //! The REST API, which every node serves.
 //!
-//! Start with `routes`, the table of all routes. A request passes through `server` (connections),
+//! Start with `routes`, which lists all handlers. A request passes through `server` (connections),
 //! `envelope` (request IDs and the JSON of responses), `admission` (its turn), `router` and
 //! `authentication` to its handler. Each of the other files has the handlers of one subject, or
 //! something they share.
@@ -44,6 +44,7 @@ mod health;
 mod history;
 mod idempotency;
 mod idle;
+mod kinds;
 #[cfg(feature = "stewards")]
 mod ledgers;
 mod log_pages;

@@ -2,12 +2,39 @@
 
 use std::sync::Arc;
 
+use axum::http::Method;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 
+use super::route::Access::{AccountAdmin};
+use super::route::Content::{List, ListWithGaps};
+use super::route::{Route, account_route, route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Gaps, Success};
 use super::state::ApiState;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(
+            Method::GET,
+            "/v2/cluster/warnings",
+            warnings,
+            "List what to mend in accounts, carriers and switches",
+        )
+        .describe("`fipple status` shows the same.")
+        .returns(List("Warning")),
+        route(Method::GET, "/v2/notices", list, "List what needs a hand, the most urgent first")
+            .returns(ListWithGaps("Notice")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/notices",
+            AccountAdmin,
+            of_account,
+            "List what needs a hand in the account",
+        )
+        .returns(List("Notice")),
+    ]
+}
 
 /// `GET /v2/notices`
 pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
@@ -15,7 +42,7 @@ pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, 
 }
 
 /// `GET /v2/accounts/{account_id}/notices`
-pub(super) async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
     Ok(listed(&request.state, Some(request.account().to_owned())).await?.into_response())
 }
 
@@ -26,6 +53,6 @@ async fn listed(state: &ApiState, account: Option<String>) -> Result<Success, Fa
 }
 
 /// `GET /v2/cluster/warnings`
-pub(super) async fn warnings(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+async fn warnings(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     Success::ok(&state.notices.warnings().await?)
 }

@@ -5,15 +5,33 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use axum::extract::State;
-use axum::http::header;
+use axum::http::{Method, header};
 use axum::response::{Html, IntoResponse};
 use serde_json::{Map, Value, json};
 
+use super::route::Content::{List, Other};
 use super::outcome::{Failure, Success};
-use super::route::{Access, Content, Handler, Route};
+use super::route::{Access, Content, Handler, Route, route};
 use super::state::ApiState;
 use crate::accounts::types::TYPES;
 use crate::packed::{Packed, packed};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2", list, "List all routes").returns(List("Route")),
+        route(
+            Method::GET,
+            "/openapi.json",
+            document,
+            "Get the OpenAPI 3.1 description of the API",
+        )
+        .open()
+        .returns(Other),
+        route(Method::GET, "/docs", docs, "Read about the API and try it in a browser")
+            .open()
+            .returns(Content::Html),
+    ]
+}
 
 /// Everything in `/openapi.json` that does not follow from the table of routes.
 const SCHEMAS: Packed = packed!("openapi.json");
@@ -70,12 +88,12 @@ pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, 
 }
 
 /// `GET /openapi.json`. Has no envelope, because client generators expect the plain document.
-pub(super) async fn document(State(state): State<Arc<ApiState>>) -> impl IntoResponse {
+async fn document(State(state): State<Arc<ApiState>>) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], state.openapi.clone())
 }
 
 /// `GET /docs`
-pub(super) async fn docs() -> impl IntoResponse {
+async fn docs() -> impl IntoResponse {
     let policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
                   connect-src 'self'";
     ([(header::CONTENT_SECURITY_POLICY, policy)], Html(DOCS.text()))

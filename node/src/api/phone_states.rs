@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use axum::http::Method;
 use axum::extract::State;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::route::Content::{List};
+use super::route::{Route, route};
 use super::documents::Parameters;
 use super::outcome::{Failure, Success};
 use super::registered::{REGISTRATIONS, all_rows};
@@ -18,6 +21,16 @@ use crate::accounts::{Below, Query, Reach, Rejection};
 use crate::directory::{
     UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2/phones", list, "List the phones of all accounts")
+            .describe("Each also has `account_id`, `account`, `name` and `enabled`.")
+            .parameters(&["RecordAccount", "After"])
+            .returns(List("DeviceStatus"))
+            .errors(&[400, 404]),
+    ]
+}
 
 /// How many accounts are on a page of `/v2/phones`. Each page asks the switches for all phones.
 const PAGE_ACCOUNTS: usize = 2_000;

@@ -5,15 +5,32 @@ use std::sync::Arc;
 use axum::Extension;
 use axum::extract::{Path, State};
 use axum::http::header::{CONTENT_TYPE, USER_AGENT};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{Method, HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 
+use super::route::Content::{Other};
+use super::route::{Route, route};
 use super::server::Peer;
 use super::state::ApiState;
 use crate::provisioning::FileRequest;
 
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(
+            Method::GET,
+            "/provision/{account}/{key}/{file}",
+            file,
+            "Get the configuration of a desk phone",
+        )
+        .describe("Needs HTTPS. `key` is the account's key for new phones, or the phone's own.")
+        .open()
+        .returns(Other)
+        .errors(&[403, 404, 503]),
+    ]
+}
+
 /// `GET /provision/{account}/{key}/{file}`
-pub(super) async fn file(
+async fn file(
     State(state): State<Arc<ApiState>>,
     Extension(peer): Extension<Peer>,
     Path((account, key, name)): Path<(String, String, String)>,

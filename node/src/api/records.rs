@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use axum::http::Method;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE};
@@ -14,6 +15,9 @@ use futures_util::stream;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use super::route::Access::{AccountAdmin, AccountUser};
+use super::route::Content::{Data, List};
+use super::route::{LIST, Route, account_route, route};
 use super::account_request::AccountRequest;
 use super::documents::Parameters;
 use super::log_pages::{invalid, log_page, number, page_size, place};
@@ -25,6 +29,88 @@ use crate::accounts::types::type_of_collection;
 use crate::accounts::{Reach, Rejection};
 use crate::log::{Key, News, PAGE_MAX, Search, Term, time_text};
 use crate::records::{Record, Records, csv, words};
+
+/// The parameters of lists of call records.
+const CDRS: &[&str] = &[
+    "PageSize",
+    "StartKey",
+    "CreatedFrom",
+    "RecordNumber",
+    "RecordText",
+    "RecordCall",
+    "RecordUser",
+    "RecordMissed",
+];
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2/records", list, "List the call records of all accounts")
+            .parameters(&[
+                "RecordAccount",
+                "RecordSince",
+                "RecordUntil",
+                "RecordAfter",
+                "RecordLimit",
+                "RecordNumber",
+                "RecordText",
+                "RecordCall",
+                "RecordUser",
+                "RecordMissed",
+                "RecordCallsOnly",
+            ])
+            .returns(List("CallRecord")),
+        route(Method::GET, "/v2/records/new", follow, "Get call records that are new")
+            .describe("`after` is `next` of the previous response, or 0.")
+            .parameters(&["RecordAccount", "RecordAfter"])
+            .returns(List("CallRecord")),
+        #[cfg(feature = "sinks")]
+        route(Method::GET, "/v2/records/feed", feed, "Get every call record, page by page")
+            .describe(
+                "`after` is `next` of the previous response, or a time in Unix milliseconds. No \
+                 record is skipped, whichever node was down. Most come twice.",
+            )
+            .parameters(&["RecordAccount", "RecordAfter"])
+            .returns(super::route::Content::ListWithGaps("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs",
+            AccountAdmin,
+            of_account,
+            "List the account's call records",
+        )
+        .describe("Sends CSV if the request accepts `text/csv`.")
+        .parameters(CDRS)
+        .returns(List("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs/interaction",
+            AccountAdmin,
+            interactions,
+            "List the account's calls, each once",
+        )
+        .parameters(CDRS)
+        .returns(List("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs/legs/{interaction_id}",
+            AccountAdmin,
+            legs,
+            "List the legs of a call",
+        )
+        .returns(List("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/users/{id}/cdrs",
+            AccountUser,
+            of_user,
+            "List the call records of a user",
+        )
+        .parameters(LIST)
+        .returns(List("CallRecord")),
+        account_route(Method::GET, "/v2/accounts/{account_id}/cdrs/{id}", AccountAdmin, get, "Get a call record")
+            .returns(Data("CallRecord")),
+    ]
+}
 
 /// The fields of a record in Crossbar, in the order of its CSV.
 const COLUMNS: [&str; 32] = [
@@ -159,7 +245,7 @@ pub(super) struct WantedNews {
 }
 
 /// `GET /v2/records/new`
-pub(super) async fn follow(
+async fn follow(
     State(state): State<Arc<ApiState>>,
     Parameters(WantedNews { account, after }): Parameters<WantedNews>,
 ) -> Result<Success, Failure> {
@@ -179,7 +265,7 @@ pub(super) struct WantedFeed {
 
 /// `GET /v2/records/feed`
 #[cfg(feature = "sinks")]
-pub(super) async fn feed(
+async fn feed(
     State(state): State<Arc<ApiState>>,
     Parameters(WantedFeed { account, after }): Parameters<WantedFeed>,
 ) -> Result<Success, Failure> {
@@ -193,12 +279,12 @@ pub(super) async fn feed(
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs`
-pub(super) async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
+async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
     respond(&request, false).await
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/interaction`
-pub(super) async fn interactions(request: AccountRequest) -> Result<Response, Failure> {
+async fn interactions(request: AccountRequest) -> Result<Response, Failure> {
     respond(&request, true).await
 }
 
@@ -225,14 +311,14 @@ async fn page(
 }
 
 /// `GET /v2/accounts/{account_id}/users/{id}/cdrs`
-pub(super) async fn of_user(request: AccountRequest) -> Result<Response, Failure> {
+async fn of_user(request: AccountRequest) -> Result<Response, Failure> {
     let (mut search, owners) = (search_of(&request, false)?, owners(&request).await?);
     search.terms.insert(0, of_devices(&owners, request.path.get(3).map_or("", String::as_str)));
     page(&request, search, &owners).await
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/legs/{interaction_id}`. The ID of any leg does too.
-pub(super) async fn legs(request: AccountRequest) -> Result<Response, Failure> {
+async fn legs(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.path.get(4).map_or("", String::as_str);
     let (leg, mut search) = (record(&request, id).await?, search_of(&request, false)?);
     search.terms.insert(0, words::call(leg.as_ref().map_or(id, |leg| &leg.call)));
@@ -262,7 +348,7 @@ pub(super) fn of_devices(owners: &Owners, user: &str) -> Vec<Term> {
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/{id}`
-pub(super) async fn get(request: AccountRequest) -> Result<Response, Failure> {
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.path.get(3).map_or("", String::as_str);
     let unknown = || Rejection::Unknown(format!("call record {id:?}"));
     let record = record(&request, id).await?.ok_or_else(unknown)?;

@@ -1,4 +1,4 @@
-//! What the table in `routes` says about a route.
+//! The description of a route.
 
 use std::sync::Arc;
 
@@ -11,6 +11,9 @@ use futures_util::future::BoxFuture;
 use super::account_request::AccountRequest;
 use super::outcome::Failure;
 use super::state::ApiState;
+
+/// The parameters of lists under `/v2/accounts`.
+pub(super) const LIST: &[&str] = &["PageSize", "StartKey", "HasKey", "CreatedFrom", "FullDocs"];
 
 /// One route of the API.
 pub(super) struct Route {

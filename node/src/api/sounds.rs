@@ -3,15 +3,51 @@
 use std::ops::Range;
 
 use axum::http::header::{ACCEPT_RANGES, CONTENT_DISPOSITION, CONTENT_RANGE, CONTENT_TYPE, RANGE};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{Method, HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value};
 
+use super::route::Access::{AccountAdmin, AccountUser};
+use super::route::Content::{Data, Other};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::Failure;
 use crate::accounts::types::{Type, type_of_collection};
 use crate::accounts::{Edit, Rejection};
 use crate::sounds::{Refused, SoundId};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/media/{id}/raw",
+            AccountUser,
+            download_media,
+            "Download a media file",
+        )
+        .describe("Sends a WAV file, or a part of it if the request has the header `Range`.")
+        .returns(Other),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/recordings/{id}/raw",
+            AccountUser,
+            download_recording,
+            "Download the recording of a call",
+        )
+        .describe("Sends a WAV file, or a part of it if the request has the header `Range`.")
+        .returns(Other),
+        account_route(
+            Method::POST,
+            "/v2/accounts/{account_id}/media/{id}/raw",
+            AccountAdmin,
+            upload_media,
+            "Upload a media file",
+        )
+        .describe("The body is a WAV, MP3, Ogg Vorbis or M4A file of up to 32 MB.")
+        .returns(Data("media"))
+        .errors(&[400, 409, 413]),
+    ]
+}
 
 /// The longest file that can be uploaded, in bytes: three minutes of WAV in the quality of a CD, or
 /// 17 of MP3.
@@ -47,12 +83,12 @@ fn kind(collection: &str) -> Result<&'static Type, Failure> {
 }
 
 /// `GET /v2/accounts/{account_id}/media/{id}/raw`
-pub(super) async fn download_media(request: AccountRequest) -> Result<Response, Failure> {
+async fn download_media(request: AccountRequest) -> Result<Response, Failure> {
     download_of(&request, "media").await
 }
 
 /// `GET /v2/accounts/{account_id}/recordings/{id}/raw`
-pub(super) async fn download_recording(request: AccountRequest) -> Result<Response, Failure> {
+async fn download_recording(request: AccountRequest) -> Result<Response, Failure> {
     download_of(&request, "recordings").await
 }
 
@@ -63,7 +99,7 @@ async fn download_of(request: &AccountRequest, collection: &str) -> Result<Respo
 }
 
 /// `POST /v2/accounts/{account_id}/media/{id}/raw`
-pub(super) async fn upload_media(request: AccountRequest) -> Result<Response, Failure> {
+async fn upload_media(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, sounds) = (&request.state.accounts, &request.state.sounds);
     let (place, reach) = (request.place(kind("media")?), request.reach()?);
     accounts.read(reach, place).await?;

@@ -1,11 +1,29 @@
 //! `PUT /v2/accounts/{account_id}/star_codes`
 
+use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 
+use super::route::Access::{AccountAdmin};
+use super::route::Content::{List};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
 
-pub(super) async fn add(request: AccountRequest) -> Result<Response, Failure> {
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::PUT,
+            "/v2/accounts/{account_id}/star_codes",
+            AccountAdmin,
+            add,
+            "Add the usual star codes",
+        )
+        .describe("A code that the account has stays as it is.")
+        .returns(List("StarCode")),
+    ]
+}
+
+async fn add(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let codes = accounts.add_star_codes(&requester, request.account()).await?;
     Ok(Success::ok(&codes)?.into_response())

@@ -1,5 +1,6 @@
 //! `/v2/accounts/{account_id}/export` and `import`: an account as lines of JSON.
 
+use axum::http::Method;
 use axum::body::{Body, Bytes};
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
@@ -7,17 +8,39 @@ use futures_util::stream;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::route::Access::{Operator};
+use super::route::Content::{Lines, List};
+use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
 use crate::Error;
 use crate::accounts::{Accounts, Caller, Place, Reach};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(Method::GET, "/v2/accounts/{account_id}/export", Operator, export, "Export an account")
+            .describe("Sends lines of JSON. Needs the admin key.")
+            .parameters(&["Secrets"])
+            .returns(Lines),
+        account_route(
+            Method::POST,
+            "/v2/accounts/{account_id}/import",
+            Operator,
+            import,
+            "Import documents into an account",
+        )
+        .describe("Needs the admin key.")
+        .takes("Import")
+        .returns(List("ImportedDocument")),
+    ]
+}
 
 /// The version of the export format.
 const EXPORT_FORMAT: u32 = 1;
 
 /// Sends one line about the account, one line for each document, and one line with the number of
 /// documents. If the last line is missing, the export is incomplete.
-pub(super) async fn export(request: AccountRequest) -> Result<Response, Failure> {
+async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (request.state.accounts.clone(), request.account());
     accounts.reach(&Caller::Operator, account).await?;
     let name = accounts.read(&Reach::All, Place::of_account(account)).await?.data["name"].take();
@@ -73,7 +96,7 @@ impl Rest {
 }
 
 /// Writes documents into an account.
-pub(super) async fn import(request: AccountRequest) -> Result<Response, Failure> {
+async fn import(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Deserialize)]
     struct Documents {
         documents: Vec<Value>,
