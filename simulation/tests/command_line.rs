@@ -149,3 +149,86 @@ fn a_failing_run_is_shrunk_to_what_it_needs() {
     let holds = fipple_sim(&["shrink", "--seed", "7", "--scenario", scenario.path()]);
     assert_eq!(holds.status.code(), Some(1));
 }
+
+/// The run that is embedded in a page.
+fn run_of(page: &str) -> serde_json::Value {
+    let (_, rest) = page.split_once(r#"id="run">"#).unwrap();
+    serde_json::from_str(rest.split_once("</script>").unwrap().0).unwrap()
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "it is a real file")]
+fn a_failure_has_a_story_and_a_page_with_the_same_cause() {
+    let (scenario, page) = (ScenarioFile::new("story", SHORT), ScenarioFile::new("page", ""));
+    let play = ["--scenario", scenario.path(), "--plant", "repeated-steps"];
+    let story = text(&fipple_sim(&[&["run"], &play[..]].concat()).stderr);
+    let labels: Vec<_> = story.lines().skip(1).map(|line| line.split_once(':').unwrap().0.trim()).collect();
+    let expected =
+        ["invariant", "seen", "faults", "before", "believed", "owners", "missing", "again", "page"];
+    assert_eq!(labels, expected, "{story}");
+    assert!(story.contains("is attached to fs1") && story.contains("no message was lost"), "{story}");
+
+    let explained = fipple_sim(&[&["explain", "--output", page.path()], &play[..]].concat());
+    assert_eq!(explained.status.code(), Some(1));
+    let html = std::fs::read_to_string(page.path()).unwrap();
+    assert!(!html.contains("planted"), "the page gives the bug away");
+    let run = run_of(&html);
+    assert!(story.contains(&format!("call {}", run["subject"].as_str().unwrap())), "{story}");
+    let events = run["events"].as_array().unwrap();
+    let count = |kind: &str, name: &str| {
+        let own = events.iter().filter(|it| it["subject"] == run["subject"]);
+        own.filter(|it| it["kind"] == kind && it["name"] == name).count()
+    };
+    // The node has sent the step once, and the switch has run it twice.
+    assert_eq!((count("command", "sendmsg"), count("application", "answer")), (1, 2));
+}
+
+#[test]
+fn a_rule_of_a_scenario_fails_with_the_message_that_was_lost() {
+    let rule = r#"
+[[rules]]
+name = "no partitions"
+lua = 'function on(event) if event.kind == "repair" then fail(event.name) end end'
+"#;
+    let cut = SHORT.replace("kill", "partition").replace(r#"place = "node1""#, r#"away = ["fs1"]"#);
+    let scenario = ScenarioFile::new("rule", &(cut + rule));
+    let output = fipple_sim(&["run", "--scenario", scenario.path()]);
+    let story = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{story}");
+    assert!(story.contains("invariant: no partitions\n  seen:      partition\n"), "{story}");
+    assert!(story.contains("4.00 s a partition cuts off fs1"), "{story}");
+    let missing = story.lines().find(|line| line.contains("missing:")).unwrap();
+    assert!(missing.contains("fs1") && missing.contains("lost messages in all"), "{story}");
+}
+
+#[test]
+fn the_rule_in_the_manual_holds_and_can_fail() {
+    let example = include_str!("../scenarios/own-rule.toml");
+    assert!(include_str!("../../docs/simulator.md").contains(example));
+    assert!(example.lines().count() <= 30);
+    for (limit, status) in [("> 5", 0), ("> 0.1", 1)] {
+        let scenario = ScenarioFile::new("manual", &example.replace("> 5", limit));
+        let output = fipple_sim(&["sweep", "--seeds", "0..2", "--scenario", scenario.path()]);
+        assert_eq!(output.status.code(), Some(status), "{}", text(&output.stderr));
+        let never = "a call goes to the fallback: in 0 of 2 seeds";
+        assert!(text(&output.stdout).contains(never));
+        assert!(!text(&output.stdout).contains("a takeover: in 0") || status == 1);
+    }
+}
+
+#[test]
+fn a_mistake_in_a_rule_is_named() {
+    for (lua, named) in [
+        ("function on(", "line:1"),
+        ("function on_event() end", "checks nothing"),
+        ("function on(event) io.open('x') end", "global 'io'"),
+        ("function each_second() while true do end end", "loop"),
+    ] {
+        let rule = format!("[[rules]]\nname = \"mine\"\nlua = \"{lua}\"");
+        let scenario = ScenarioFile::new("mistake", &format!("{SHORT}{rule}"));
+        let output = fipple_sim(&["run", "--scenario", scenario.path()]);
+        let said = text(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{said}");
+        assert!(said.contains("the rule \"mine\"") && said.contains(named), "{said}");
+    }
+}

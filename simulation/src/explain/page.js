@@ -121,6 +121,8 @@ function draw() {
 }
 
 form.elements.search.value = run.subject;
+const first = run.subject && events.find((event) => event.subject === run.subject);
+if (first) form.elements.from.value = Math.max(0, Math.floor(first.at_us / 1e6) - 1);
 form.addEventListener("input", draw);
 form.addEventListener("submit", (event) => event.preventDefault());
 document.querySelector("#earlier").addEventListener("click", () => {

@@ -51,7 +51,7 @@ fn describe(message: Message<'_>) -> Option<(&'static str, String)> {
         Message::Control(_) => return None,
         Message::Event(event) => ("event", format!("event of {}: {:?}", event.call, event.kind)),
         Message::Documents(bytes) => {
-            ("documents", format!("documents or log, {} bytes: {}", bytes.len(), names_in(bytes)))
+            ("documents", format!("replication, {} bytes: {}", bytes.len(), names_in(bytes)))
         }
     })
 }
@@ -98,14 +98,12 @@ fn names_in(bytes: &[u8]) -> String {
     /// The names come first, and long messages would take time.
     const SEARCHED_BYTES: usize = 2_000;
     let is_name = |byte: &u8| byte.is_ascii_lowercase() || b"0123456789._".contains(byte);
-    let mut names = Vec::new();
-    for (place, head) in bytes.iter().take(SEARCHED_BYTES).enumerate() {
+    let (mut names, mut rest) = (Vec::new(), &bytes[..bytes.len().min(SEARCHED_BYTES)]);
+    while let Some((head, after)) = rest.split_first() {
         let length = usize::from(head.wrapping_sub(TEXT));
-        let name = bytes.get(place + 1..=place + length).filter(|_| (2..24).contains(&length));
-        // A letter in a name looks like the first byte of another text.
-        let is_inside = place > 0 && bytes[place - 1].is_ascii_lowercase();
-        let name = name.filter(|name| !is_inside && name.iter().all(is_name));
+        let name = after.get(..length).filter(|name| (2..24).contains(&length) && name.iter().all(is_name));
         let name = name.and_then(|name| str::from_utf8(name).ok());
+        rest = &after[name.map_or(0, str::len)..];
         names.extend(name.filter(|name| !names.contains(name)));
     }
     names.join(" ")

@@ -64,18 +64,23 @@ fn event_or_reply(machine: Place, text: &str) -> Option<Event> {
     let Some(name) = header("\nEvent-Name: ") else {
         let body = header("Reply-Text: ").or_else(|| header("\n\n"))?;
         let event = Event::new(Kind::Reply, machine, "reply", body.to_owned());
-        return Some(event.routine_if(!body.starts_with("-ERR")));
+        return Some(event.routine_if(!is_error(body)));
     };
     if name == "BACKGROUND_JOB" {
         let (_, body) = text.rsplit_once("\n\n")?;
         let event = Event::new(Kind::Reply, machine, "job", one_line(body.lines()));
-        return Some(event.routine_if(!body.starts_with("-ERR")));
+        return Some(event.routine_if(!is_error(body)));
     }
     let name = header("Event-Subclass: ").map_or_else(|| name.into(), |it| it.replace("%3A", ":"));
     let leg = header("\nUnique-ID: ").or_else(|| header("\nfipple_call: ")).unwrap_or_default();
     let is_routine = leg.is_empty() || name.contains("_EXECUTE") || name.contains("STATE");
     let event = Event::new(Kind::SwitchEvent, machine, &name, format!("{name} {leg}"));
     Some(event.about(leg).routine_if(is_routine))
+}
+
+/// A command without output also answers `-ERR`.
+fn is_error(reply: &str) -> bool {
+    reply.starts_with("-ERR") && !reply.starts_with("-ERR no reply")
 }
 
 fn http(machine: Place, receiver: Place, text: &str) -> Event {
