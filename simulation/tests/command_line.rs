@@ -162,11 +162,15 @@ fn a_failure_has_a_story_and_a_page_with_the_same_cause() {
     let (scenario, page) = (ScenarioFile::new("story", SHORT), ScenarioFile::new("page", ""));
     let play = ["--scenario", scenario.path(), "--plant", "repeated-steps"];
     let story = text(&fipple_sim(&[&["run"], &play[..]].concat()).stderr);
-    let labels: Vec<_> = story.lines().skip(1).map(|line| line.split_once(':').unwrap().0.trim()).collect();
+    let labels: Vec<_> =
+        story.lines().skip(1).map(|line| line.split_once(':').unwrap().0.trim()).collect();
     let expected =
         ["invariant", "seen", "faults", "before", "believed", "owners", "missing", "again", "page"];
     assert_eq!(labels, expected, "{story}");
-    assert!(story.contains("is attached to fs1") && story.contains("no message was lost"), "{story}");
+    assert!(
+        story.contains("is attached to fs1") && story.contains("no message was lost"),
+        "{story}"
+    );
 
     let explained = fipple_sim(&[&["explain", "--output", page.path()], &play[..]].concat());
     assert_eq!(explained.status.code(), Some(1));

@@ -6,14 +6,19 @@
 --   API: lua fipple_phones.lua end <account> <length>
 --          Replaces the old copy with the new one. Answers "+OK unchanged" if both are the same.
 --          With the length 0, there is no copy any more.
+--   API: lua fipple_phones.lua registered <account>
+--          Answers like `show registrations as json`, but only with the account's rows.
 --   API: lua fipple_phones.lua version
 --
--- Each answers +OK, or -ERR if the length is another one: two nodes may be writing at once.
+-- add and end answer +OK, or -ERR if the length is another one: two nodes may be writing at once.
 -- The copy is STORAGE_DIR/fipple_phones.<account>.xml. directory/fipple_phones.xml includes it.
 
 local VERSION = "fipple_phones 1"
 
 local USAGE = "-USAGE: fipple_phones.lua add <account> <offset> <hex> | end <account> <length>\n"
+
+-- The IDs of a device and an account, with the names of the fields around them.
+local USER_MAX_BYTES = 300
 
 local function read(path)
   local file = io.open(path, "rb")
@@ -80,10 +85,28 @@ local function finish(path, new_path, length)
   return done and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
+-- The switch cannot select rows, and all of them can be more than nodes send to each other. A value
+-- cannot look like the start of a row, because its quotes are escaped.
+local function registered(account)
+  local all = freeswitch.API():execute("show", "registrations as json")
+  local rows, place = {}, 1
+  while true do
+    local _, last = all:find("*" .. account .. '","realm":', place, true)
+    if not last then
+      return '{"rows":[' .. table.concat(rows, ",") .. "]}\n"
+    end
+    local user = all:sub(math.max(1, last - USER_MAX_BYTES), last):match('.*({"reg_user":.*)$')
+    place = all:find(',{"reg_user":', last, true) or all:match("()%]}%s*$", last) or #all
+    rows[#rows + 1] = user and user .. all:sub(last + 1, place - 1)
+  end
+end
+
 local command, account, number, hex = argv[1], argv[2], tonumber(argv[3]), argv[4]
 local reply = USAGE
 if command == "version" then
   reply = "+OK " .. VERSION .. "\n"
+elseif command == "registered" and account then
+  reply = registered(account)
 elseif account and account:match("^[%w+_.-]+$") and number then
   local path = freeswitch.API():execute("global_getvar", "storage_dir")
     .. "/fipple_phones." .. account .. ".xml"

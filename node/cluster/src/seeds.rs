@@ -16,7 +16,7 @@ pub const SEED_RETRY: Duration = Duration::from_millis(500);
 pub const SEED_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Where members were, `host:port`, a line each: seeds for a node whose own are gone.
-const ADDRESSES_FILE: &str = "members";
+pub(super) const ADDRESSES_FILE: &str = "members";
 
 /// Where members were when this node last ran.
 pub(super) fn recall(host: &Host) -> Result<Vec<String>, Error> {
@@ -28,8 +28,12 @@ pub(super) fn recall(host: &Host) -> Result<Vec<String>, Error> {
 
 /// Keeps where members are for the next start.
 pub(super) fn remember(host: &Host, addresses: &[String]) -> Result<(), Error> {
-    let text: String = addresses.iter().map(|address| format!("{address}\n")).collect();
-    host.disk.replace(ADDRESSES_FILE, text.as_bytes()).map_err(Error::io("write members"))
+    host.disk.replace(ADDRESSES_FILE, &lines(addresses)).map_err(Error::io("write members"))
+}
+
+/// The content of the file with these addresses.
+pub(super) fn lines(addresses: &[String]) -> Vec<u8> {
+    addresses.iter().flat_map(|address| address.bytes().chain(*b"\n")).collect()
 }
 
 /// Dials a seed, often until somebody is connected and seldom from then on. Its name is resolved

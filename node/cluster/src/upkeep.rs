@@ -9,6 +9,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use super::inbox::Stated;
 use super::peers::Peers;
 use super::registry::{Merged, Role, Standing};
+use super::saved_file::SavedFile;
 use super::seeds;
 use super::trust::Trust;
 use crate::membership::MEMBERS;
@@ -34,7 +35,7 @@ pub(super) async fn run(peers: Arc<Peers>, mut statements: mpsc::Receiver<Stated
     let mut registry = peers.trust().registry();
     let mut asked: Option<NodeId> = None;
     let (mut until_check, mut has_changed) = (1, true);
-    let mut remembered = Vec::new();
+    let (mut remembered, mut file) = (Vec::new(), SavedFile::new(seeds::ADDRESSES_FILE));
     loop {
         tokio::select! {
             biased;
@@ -62,7 +63,7 @@ pub(super) async fn run(peers: Arc<Peers>, mut statements: mpsc::Receiver<Stated
                     until_check = CERTIFICATE_CHECK_TICKS;
                     keep_fresh(&peers);
                 }
-                remember_members(&peers, &mut remembered);
+                remember_members(&peers, &mut remembered, &mut file);
             }
         }
     }
@@ -134,15 +135,11 @@ fn keep_fresh(peers: &Arc<Peers>) {
 }
 
 /// Keeps where others are for the next start. It is written only when it changes: flash wears out.
-fn remember_members(peers: &Peers, remembered: &mut Vec<String>) {
-    let addresses = peers.other_addresses();
+fn remember_members(peers: &Peers, remembered: &mut Vec<String>, file: &mut SavedFile) {
+    let (addresses, host) = (peers.other_addresses(), peers.endpoint().host());
     if addresses.is_empty() || addresses == *remembered {
-        return;
+        return file.retry(host);
     }
-    match seeds::remember(peers.endpoint().host(), &addresses) {
-        Ok(()) => *remembered = addresses,
-        Err(error) => {
-            tracing::warn!(%error, "cannot save the members' addresses for the next start")
-        }
-    }
+    file.save_soon(host, seeds::lines(&addresses));
+    *remembered = addresses;
 }

@@ -12,7 +12,7 @@ use super::lists::summary;
 use super::numbers::{MAY_ADD, number_of};
 use super::rights::check_from_above;
 use super::types::{
-    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATE, RATEDECK, RECORDING, RESOURCE, TASK, TYPES,
+    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES,
     Type, USER, WHITELABEL, type_of_collection, webhook_problem,
 };
 use super::validation::{correct, fill_in, validate};
@@ -21,7 +21,7 @@ use super::{
     is_id, text_in, webhook_login,
 };
 use crate::Error;
-use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, redacted};
+use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, newly_sealed, redacted};
 
 /// How many documents a list reads at a time. This takes less than a millisecond, so that calls do
 /// not have to wait longer.
@@ -279,6 +279,7 @@ impl Accounts {
         if kind.name == NUMBER {
             self.check_may_add_numbers(&requester.caller).await?;
         }
+        self.check_room(&requester.caller)?;
         self.check_quantity(account, kind).await?;
         let id = match (kind.naming, id) {
             (Naming::Single(id), _) => id.to_owned(),
@@ -439,9 +440,9 @@ impl Accounts {
             let Shown { data: existing, revision } = shown;
             return Err(Rejection::Changed { requested: Value::Null, existing, revision }.into());
         }
+        check_from_above(&requester.caller, place, &Map::new(), &Map::new())?;
         match place.kind.name {
             USER => self.disable_phones(requester, place).await?,
-            RATE => check_from_above(&requester.caller, place, &Map::new(), &Map::new())?,
             RATEDECK => self.check_unused(place).await?,
             _ => {}
         }
@@ -478,7 +479,12 @@ fn check(
     before: &Map<String, Value>,
     after: &Map<String, Value>,
 ) -> Result<(), Rejection> {
-    let [before, after] = [before, after].map(|fields| redacted(Value::Object(fields.clone())));
+    let [before, after] = [before, after].map(|fields| Value::Object(fields.clone()));
+    if let Some(path) = newly_sealed(&before, &after) {
+        let why = "only a node can encrypt a value: remove `$sealed`";
+        return Err(Rejection::Invalid(Problems::one(&path, "forbidden", why)));
+    }
+    let [before, after] = [before, after].map(redacted);
     let Some(shown) = after.as_object() else { return Ok(()) };
     let problems = validate(kind.fields, shown).only_new(Some([&before, &after])).or_none();
     let useless = || {

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use super::types::{ACCOUNT, Type, type_of_collection};
-use super::{Accounts, Place, Problems, Reach, Rejection, Requester, checked, database_of};
+use super::{Accounts, Caller, Place, Problems, Reach, Rejection, Requester, checked, database_of};
 use crate::Error;
 use crate::documents::TYPE_INDEX;
+use crate::net::Room;
 
 /// The document with the limits of an account has this ID.
 pub(super) const LIMITS: &str = "limits";
@@ -18,6 +19,10 @@ pub(super) const PAID_CALLS: &str = "resource_consuming_calls";
 /// That limit for new accounts. A stolen password then costs ten calls at a time, and not as many
 /// as the carrier takes. An office with 50 phones rarely has more.
 pub const ACCOUNT_PAID_CALLS: u64 = 10;
+
+/// Tenants create nothing on a disk with less free space, or less than a twentieth of a small one.
+/// The rest is for call records and for the operator.
+const DISK_RESERVE_BYTES: u64 = 256 << 20;
 
 /// How many names of documents to read at a time.
 const BATCH: usize = 1_000;
@@ -36,6 +41,10 @@ pub(super) fn limits_of_new(wanted: Option<Value>) -> Result<Map<String, Value>,
     // null means that the client wants no limit.
     limits.entry(PAID_CALLS).or_insert_with(|| ACCOUNT_PAID_CALLS.into());
     checked(type_of_collection(LIMITS).map_or(&[], |kind| kind.fields), limits)
+}
+
+fn is_reserve(room: Room) -> bool {
+    room.free_bytes < DISK_RESERVE_BYTES.min(room.total_bytes / 20)
 }
 
 impl Accounts {
@@ -79,6 +88,13 @@ impl Accounts {
         Ok(all.filter_map(|(kind, most)| Some((kind.clone(), most.as_u64()?))).collect())
     }
 
+    /// Refuses a tenant's new document if the disk is nearly full.
+    pub(super) fn check_room(&self, caller: &Caller) -> Result<(), Rejection> {
+        let is_full = matches!(caller, Caller::Member(_))
+            && self.inner.host.disk.room().is_some_and(is_reserve);
+        if is_full { Err(Rejection::DiskNearlyFull) } else { Ok(()) }
+    }
+
     /// Writes the limits of a new account.
     pub(super) async fn create_limits(
         &self,
@@ -100,5 +116,19 @@ impl Accounts {
             return Ok(());
         }
         Err(Rejection::LimitReached { many: kind.many, most }.into())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reserve_fits_the_disk() {
+        let is = |free_mb: u64, total_mb: u64| {
+            is_reserve(Room { free_bytes: free_mb << 20, total_bytes: total_mb << 20 })
+        };
+        assert!(is(255, 100_000) && !is(257, 100_000));
+        assert!(is(1, 32) && !is(2, 32), "a router's flash");
     }
 }

@@ -61,6 +61,11 @@ pub enum Rejection {
     /// The account or the address has used up its share.
     #[error("too many requests: slow down and try again")]
     TooManyRequests,
+    /// The rest of the disk is reserved.
+    #[error(
+        "the disk of this node is nearly full: delete something, or ask the operator for space"
+    )]
+    DiskNearlyFull,
     /// The account is on other nodes, or does not exist.
     #[error("this node does not keep this account: ask another node")]
     Elsewhere,

@@ -146,6 +146,7 @@ impl Accounts {
             }
             tree.push(parent.to_owned());
             for above in &tree {
+                self.check_room(&requester.caller)?;
                 self.check_quantity(above, account_kind()).await?;
             }
         } else if requester.caller != Caller::Operator {

@@ -35,6 +35,9 @@ use crate::shares::Who;
 /// The routes that anyone can use, because they check a password or a key.
 const LOGINS: [&str; 3] = ["user_auth", "api_auth", "session"];
 
+/// The most JSON objects in a request. Each takes 600 bytes of memory, however short it is.
+const OBJECTS_MAX: usize = 32_768;
+
 /// The longest body of a login, in bytes. Names and digests take a few hundred.
 const LOGIN_MAX_BYTES: usize = 4 * 1024;
 
@@ -256,6 +259,9 @@ impl AccountRequest {
     fn data_in<T: DeserializeOwned>(&self, start: &str, form: &str) -> Result<T, Failure> {
         let data = self.data.as_ref().filter(|data| data.starts_with(start.as_bytes()));
         let data = data.ok_or_else(|| malformed(form))?;
+        if data.iter().filter(|byte| **byte == b'{').count() > OBJECTS_MAX {
+            return Err(malformed(&format!("it has more than {OBJECTS_MAX} objects: send fewer")));
+        }
         serde_json::from_slice(data).map_err(|error| malformed(&error.to_string()))
     }
 

@@ -7,14 +7,14 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
-use super::route::Content::{Data, List};
-use super::route::{LIST, Route, account_route};
 use super::account_request::AccountRequest;
 use super::crossbar::recovery::Welcome;
 use super::crossbar::{derived, secrets, speech};
 use super::outcome::{Failure, Success};
 use super::registered::registered_devices;
+use super::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
+use super::route::Content::{Data, List};
+use super::route::{LIST, Route, account_route};
 use super::state::ApiState;
 use crate::accounts::types::{TYPES, Type, type_of_collection};
 use crate::accounts::{
@@ -32,26 +32,14 @@ pub(super) fn routes() -> Vec<Route> {
             .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
             .takes("UserLogin")
             .creates("Session"),
-        account_route(
-            Method::PUT,
-            "/v2/api_auth",
-            Open,
-            log_in_with_key,
-            "Log in with an API key",
-        )
-        .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
-        .takes("KeyLogin")
-        .creates("Session"),
+        account_route(Method::PUT, "/v2/api_auth", Open, log_in_with_key, "Log in with an API key")
+            .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
+            .takes("KeyLogin")
+            .creates("Session"),
         account_route(Method::GET, "/v2/token_auth", LoggedIn, session, "Get your session")
             .returns(Data("Session")),
-        account_route(
-            Method::DELETE,
-            "/v2/token_auth",
-            LoggedIn,
-            log_out,
-            "Log out on all nodes",
-        )
-        .returns(Data("Empty")),
+        account_route(Method::DELETE, "/v2/token_auth", LoggedIn, log_out, "Log out on all nodes")
+            .returns(Data("Empty")),
         account_route(Method::GET, "/v2/schemas", Open, schemas, "List the kinds of documents")
             .returns(List("CollectionName")),
         account_route(
@@ -73,8 +61,14 @@ pub(super) fn routes() -> Vec<Route> {
         .returns(Data("Document")),
         account_route(Method::GET, "/v2/about", LoggedIn, about, "Get the version")
             .returns(Data("About")),
-        account_route(Method::GET, "/v2/accounts/{account_id}/about", AccountUser, about, "Get the version")
-            .returns(Data("About")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/about",
+            AccountUser,
+            about,
+            "Get the version",
+        )
+        .returns(Data("About")),
         account_route(Method::GET, "/v2/accounts", LoggedIn, list_accounts, "List the accounts")
             .parameters(LIST)
             .returns(List("Summary")),
@@ -84,15 +78,9 @@ pub(super) fn routes() -> Vec<Route> {
             .creates("accounts"),
         account_route(Method::GET, ACCOUNT, AccountUser, read_account, "Get an account")
             .returns(Data("accounts")),
-        account_route(
-            Method::PUT,
-            ACCOUNT,
-            AccountAdmin,
-            create_child,
-            "Create an account below",
-        )
-        .takes("accounts")
-        .creates("accounts"),
+        account_route(Method::PUT, ACCOUNT, AccountAdmin, create_child, "Create an account below")
+            .takes("accounts")
+            .creates("accounts"),
         account_route(Method::POST, ACCOUNT, AccountUser, replace_account, "Replace an account")
             .takes("accounts")
             .returns(Data("accounts")),

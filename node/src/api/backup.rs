@@ -2,20 +2,20 @@
 
 use std::sync::Arc;
 
-use axum::http::Method;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
+use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::route::Content::{Lines, List};
-use super::route::{Route, route};
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
+use super::route::Content::{Lines, List};
+use super::route::{Route, route};
 use super::state::ApiState;
 use crate::Error;
 use crate::documents::{BACKUP_FORMAT, Backup, Restored, SavedDocument};
@@ -53,11 +53,14 @@ pub(super) fn routes() -> Vec<Route> {
 /// number of documents. If the last line is missing, the backup is incomplete.
 async fn documents(State(state): State<Arc<ApiState>>) -> Result<Response, Failure> {
     let backup = state.documents.back_up().await?;
-    let first = json!({
+    let mut first = json!({
         "fipple_backup": BACKUP_FORMAT,
         "taken_at_ms": state.host.clock.unix_ms(),
         "node": state.cluster.local().to_string(),
     });
+    if !state.documents.keeps_everything() {
+        first["partial"] = true.into();
+    }
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     let pages = stream::try_unfold((Some(backup), 0_usize), next_lines);
     let lines = futures_util::StreamExt::chain(first, pages);

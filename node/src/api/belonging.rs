@@ -4,18 +4,18 @@
 use std::sync::Arc;
 
 use axum::extract::{FromRequestParts, State};
-use axum::http::{Method, StatusCode};
 use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
 use fipple_protocol::NodeId;
 use serde::{Deserialize, Serialize};
 
-use super::route::Content::{self, List};
-use super::route::{Route, route};
 use super::admin_key::TOKEN_HEADER;
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
 use super::path::Names;
+use super::route::Content::{self, List};
+use super::route::{Route, route};
 use super::state::ApiState;
 use crate::calls::Calls;
 use crate::cluster::{
@@ -138,10 +138,10 @@ async fn act(
     let new_state = match action {
         MemberAction::Revoke {} => {
             let revoked = exclude(&state, node, Exclusion::Revoked, admin_key).await?;
-            // Whoever has its keys could otherwise make sessions for anybody.
+            // Its keys could otherwise sign a session for any user.
             state.documents.change_session_salt(node).await.map_err(|error| {
                 let message = format!(
-                    "The node is revoked, but sessions have not ended, and whoever has its keys \
+                    "The node is revoked, but sessions have not ended, and anyone with its keys \
                      can still pose as any user: {error}. Solve this, and revoke {node} again."
                 );
                 Failure::new(StatusCode::SERVICE_UNAVAILABLE, "sessions_not_ended", message)
@@ -160,7 +160,10 @@ async fn act(
                            keys may have been stolen.";
             return Err(conflict("member_alive", message));
         }
-        MemberAction::Remove {} => exclude(&state, node, Exclusion::Removed, admin_key).await?,
+        MemberAction::Remove {} => {
+            check_keys_remain(&state, node).await?;
+            exclude(&state, node, Exclusion::Removed, admin_key).await?
+        }
         _ if !is_local => {
             let message = "Only the node itself can do this. Send the request to that node, or \
                            run the command on its machine.";
@@ -175,6 +178,8 @@ async fn act(
             MemberState::Alive.word()
         }
         MemberAction::Leave {} => {
+            check_keys_remain(&state, node).await?;
+            check_databases_remain(&state).await?;
             let cluster = state.cluster.clone();
             let leave = |calls: Calls| async move {
                 calls.drain().await;
@@ -185,6 +190,29 @@ async fn act(
         }
     };
     Success::ok(&ChangedMember { id: node.to_string(), state: new_state })
+}
+
+/// Refuses to lose the last copy of a key for secrets.
+async fn check_keys_remain(state: &ApiState, node: NodeId) -> Result<(), Failure> {
+    if !state.documents.has_lone_key(&state.cluster, node).await? {
+        return Ok(());
+    }
+    let message = "No other running member has all of its keys, so passwords and PINs would be \
+                   lost. Run it together with another full member for a minute, and try again. If \
+                   its disk is lost, revoke it.";
+    Err(conflict("last_key", message))
+}
+
+/// Refuses to lose the last copy of a database.
+async fn check_databases_remain(state: &ApiState) -> Result<(), Failure> {
+    let Some(database) = state.documents.kept_only_here(&state.cluster).await? else {
+        return Ok(());
+    };
+    let message = format!(
+        "No other running member keeps the database {database}. Start a full member that keeps it \
+         (see the setting `keep`), and try again."
+    );
+    Err(conflict("last_copy", message))
 }
 
 async fn exclude(

@@ -7,13 +7,13 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_protocol::peer::Refusal;
 
-use super::route::Access::{AccountUser};
-use super::route::Content::{Data, ListWithGaps};
-use super::route::{Route, account_route, route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Gaps, Success};
 use super::path::Names;
 use super::records::owners;
+use super::route::Access::AccountUser;
+use super::route::Content::{Data, ListWithGaps};
+use super::route::{Route, account_route, route};
 use super::state::ApiState;
 use crate::accounts::Reach;
 use crate::stories::{Stories, Story};

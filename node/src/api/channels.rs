@@ -9,13 +9,13 @@ use serde::{Deserialize, Deserializer, Serialize};
 #[cfg(feature = "streams")]
 use serde_json::{Map, Value};
 
-use super::route::Content::{self, ListWithGaps};
-use super::route::{Route, route};
 use super::body::{Data, RequestData};
 use super::idempotency::Key;
 use super::outcome::{Failure, Gaps, Success};
 use super::path::Names;
 use super::places::waits_for_people;
+use super::route::Content::{self, ListWithGaps};
+use super::route::{Route, route};
 use super::slot::Slot;
 use super::state::ApiState;
 #[cfg(feature = "streams")]

@@ -3,17 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use axum::http::Method;
 use axum::extract::State;
+use axum::http::Method;
 use fipple_protocol::NodeId;
 use serde::Serialize;
 
-use super::route::Content::{self, List};
-use super::route::{Route, route};
 use super::body::{Data, SwitchApiCommand};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
 use super::path::Names;
+use super::route::Content::{self, List};
+use super::route::{Route, route};
 use super::state::ApiState;
 use crate::calls::Calls;
 use crate::cluster::{Member, MemberState, Members, SwitchLink, SwitchTrouble};

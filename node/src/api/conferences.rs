@@ -8,11 +8,11 @@ use futures_util::future::try_join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::account_request::AccountRequest;
+use super::outcome::{Failure, Success};
 use super::route::Access::{AccountAdmin, AccountUser};
 use super::route::Content::{Data, List};
 use super::route::{Route, account_route};
-use super::account_request::AccountRequest;
-use super::outcome::{Failure, Success};
 use super::switches::ask_attached;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Place, Rejection};

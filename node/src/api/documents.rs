@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{FromRequestParts, Query, State};
-use axum::http::{Method, StatusCode};
 use axum::http::header::IF_MATCH;
 use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
 use fipple_crdt::{Claimant, Conflict, Contested, Edit, Entry, PastChange, Revision, Write};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -15,12 +15,12 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, timeout_at};
 
-use super::route::Content::{self, List};
-use super::route::{Route, route};
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
 use super::path::Names;
+use super::route::Content::{self, List};
+use super::route::{Route, route};
 use super::slot::Slot;
 use super::state::ApiState;
 use crate::accounts::filters::API_PAGE_ROWS_MAX;

@@ -2,21 +2,21 @@
 
 use std::time::Duration;
 
-use axum::http::Method;
 use axum::body::{Body, Bytes};
+use axum::http::Method;
 use axum::http::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
-use super::route::Access::{LoggedIn};
-use super::route::Content::{Other};
-use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::Failure;
 use super::proxies::UNBUFFERED;
 use super::recheck::Recheck;
+use super::route::Access::LoggedIn;
+use super::route::Content::Other;
+use super::route::{Route, account_route};
 use crate::Error;
 use crate::accounts::{Caller, Problems, Reach, Rejection};
 use crate::events::{EventId, Filter, Listening, LiveEvent};

@@ -3,21 +3,21 @@
 
 use std::time::Duration;
 
-use axum::http::Method;
 use axum::body::{Body, Bytes};
+use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use tokio::time::Instant;
 
-use super::route::Access::{AccountAdmin};
-use super::route::Content::{List};
-use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
 use super::outcome::{Failure, Success};
 use super::proxies::UNBUFFERED;
 use super::recheck::Recheck;
+use super::route::Access::AccountAdmin;
+use super::route::Content::List;
+use super::route::{Route, account_route};
 use crate::Error;
 use crate::accounts::filters::API_PAGE_ROWS_MAX;
 use crate::accounts::{Feed, Problems, Rejection};

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::{Method, StatusCode};
 use axum::http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::route::Content::{Other};
-use super::route::{Route, route};
 use super::body;
+use super::route::Content::Other;
+use super::route::{Route, route};
 use super::state::ApiState;
 use crate::directory::{FETCH_MAX_BYTES, NOT_FOUND};
 

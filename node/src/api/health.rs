@@ -6,16 +6,16 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::http::{Method, HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::json;
 
-use super::route::Content::{Data, Other};
-use super::route::{Route, route};
 use super::admin_key::{CHALLENGE_HEADER, KeyDigest, PROOF};
 use super::outcome::{Failure, Success};
 use super::refusal::API_RETRY_AFTER_SECONDS;
+use super::route::Content::{Data, Other};
+use super::route::{Route, route};
 use super::state::ApiState;
 use crate::cluster::{MemberState, SwitchLink};
 use crate::support;

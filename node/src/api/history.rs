@@ -4,12 +4,12 @@ use axum::http::Method;
 use axum::response::Response;
 use serde_json::Value;
 
-use super::route::Access::{AccountAdmin};
-use super::route::Content::{List};
-use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::log_pages::{log_page, page_size, place};
 use super::outcome::Failure;
+use super::route::Access::AccountAdmin;
+use super::route::Content::List;
+use super::route::{Route, account_route};
 use crate::changes::of_document;
 use crate::log::{Entry, Kind, Search, Term};
 

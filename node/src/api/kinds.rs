@@ -29,17 +29,19 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
         kind_route(kind, Method::GET, &collection, accounts::list, summary).returns(List("Summary"))
     };
     let list = list.parameters(LIST);
-    let read =
-        kind_route(kind, Method::GET, place, accounts::read, format!("Get {one}")).returns(Data(schema));
-    let replace = kind_route(kind, Method::POST, place, accounts::replace, format!("Replace {one}"))
-        .takes(schema)
+    let read = kind_route(kind, Method::GET, place, accounts::read, format!("Get {one}"))
         .returns(Data(schema));
+    let replace =
+        kind_route(kind, Method::POST, place, accounts::replace, format!("Replace {one}"))
+            .takes(schema)
+            .returns(Data(schema));
     let summary = format!("Change some fields of {one}");
     let patch = kind_route(kind, Method::PATCH, place, accounts::patch, summary)
         .takes("Patch")
         .returns(Data(schema));
-    let delete = kind_route(kind, Method::DELETE, &document, accounts::delete, format!("Delete {one}"))
-        .returns(Data(schema));
+    let delete =
+        kind_route(kind, Method::DELETE, &document, accounts::delete, format!("Delete {one}"))
+            .returns(Data(schema));
     let summary = format!("Create {one}");
     let create = if kind.naming == Naming::Number {
         kind_route(kind, Method::PUT, &document, accounts::create_number, summary)

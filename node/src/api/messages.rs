@@ -6,11 +6,11 @@ use fipple_crdt::{Edit, Write};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::route::Access::{AccountUser};
-use super::route::Content::{Data, List, Other};
-use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
+use super::route::Access::AccountUser;
+use super::route::Content::{Data, List, Other};
+use super::route::{Route, account_route};
 use super::sounds::download;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Place, Problems, Rejection};

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use axum::http::Method;
 use axum::extract::State;
+use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 
-use super::route::Access::{AccountAdmin};
-use super::route::Content::{List, ListWithGaps};
-use super::route::{Route, account_route, route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Gaps, Success};
+use super::route::Access::AccountAdmin;
+use super::route::Content::{List, ListWithGaps};
+use super::route::{Route, account_route, route};
 use super::state::ApiState;
 
 pub(super) fn routes() -> Vec<Route> {

@@ -9,8 +9,8 @@ use axum::http::{Method, header};
 use axum::response::{Html, IntoResponse};
 use serde_json::{Map, Value, json};
 
-use super::route::Content::{List, Other};
 use super::outcome::{Failure, Success};
+use super::route::Content::{List, Other};
 use super::route::{Access, Content, Handler, Route, route};
 use super::state::ApiState;
 use crate::accounts::types::TYPES;
@@ -19,14 +19,9 @@ use crate::packed::{Packed, packed};
 pub(super) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2", list, "List all routes").returns(List("Route")),
-        route(
-            Method::GET,
-            "/openapi.json",
-            document,
-            "Get the OpenAPI 3.1 description of the API",
-        )
-        .open()
-        .returns(Other),
+        route(Method::GET, "/openapi.json", document, "Get the OpenAPI 3.1 description of the API")
+            .open()
+            .returns(Other),
         route(Method::GET, "/docs", docs, "Read about the API and try it in a browser")
             .open()
             .returns(Content::Html),

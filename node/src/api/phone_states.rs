@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::http::Method;
 use axum::extract::State;
+use axum::http::Method;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::route::Content::{List};
-use super::route::{Route, route};
 use super::documents::Parameters;
 use super::outcome::{Failure, Success};
-use super::registered::{REGISTRATIONS, all_rows};
+use super::registered::{all_rows, ask_about};
+use super::route::Content::List;
+use super::route::{Route, route};
 use super::state::ApiState;
 use super::switches::ask_all;
 use crate::accounts::types::type_of_collection;
@@ -56,7 +56,7 @@ struct Absence {
     since_ms: Option<u64>,
 }
 
-/// What the switches say about all phones.
+/// What the switches say about phones.
 pub(super) struct Registrations {
     /// The switch and the address, by account and device.
     found: BTreeMap<(String, String), (String, String)>,
@@ -65,10 +65,10 @@ pub(super) struct Registrations {
 }
 
 impl Registrations {
-    /// Asks each switch once.
-    pub(super) async fn ask(state: &ApiState) -> Self {
+    /// Asks each switch once, about one account or about all.
+    pub(super) async fn ask(state: &ApiState, account: Option<&str>) -> Self {
         let (mut found, mut answered) = (BTreeMap::new(), Vec::new());
-        for (switch, answer) in ask_all(state, REGISTRATIONS).await {
+        for (switch, answer) in ask_about(state, account).await {
             let Some(Ok(answer)) = answer else { continue };
             for (phone, row) in all_rows(&answer) {
                 let address = format!("{}:{}", row.network_ip, row.network_port);
@@ -161,7 +161,7 @@ pub(super) async fn list(
     {
         return Err(Rejection::Unknown(format!("account {id:?}")).into());
     }
-    let registrations = Registrations::ask(&state).await;
+    let registrations = Registrations::ask(&state, None).await;
     let phones = page.entries.into_iter().map(|account| phones_of(&state, &registrations, account));
     let phones: Vec<_> = stream::iter(phones).buffered(ACCOUNTS_AT_ONCE).try_concat().await?;
     let mut refused = unknown_logins(&state, None).await;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use axum::Extension;
 use axum::extract::{Path, State};
 use axum::http::header::{CONTENT_TYPE, USER_AGENT};
-use axum::http::{Method, HeaderMap, StatusCode};
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::route::Content::{Other};
+use super::route::Content::Other;
 use super::route::{Route, route};
 use super::server::Peer;
 use super::state::ApiState;

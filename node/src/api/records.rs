@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::http::Method;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
+use axum::http::Method;
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
@@ -15,13 +15,13 @@ use futures_util::stream;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::route::Access::{AccountAdmin, AccountUser};
-use super::route::Content::{Data, List};
-use super::route::{LIST, Route, account_route, route};
 use super::account_request::AccountRequest;
 use super::documents::Parameters;
 use super::log_pages::{invalid, log_page, number, page_size, place};
 use super::outcome::{Failure, Gaps, Success};
+use super::route::Access::{AccountAdmin, AccountUser};
+use super::route::Content::{Data, List};
+use super::route::{LIST, Route, account_route, route};
 use super::state::ApiState;
 use crate::Error;
 use crate::accounts::filters::LIST_ROWS_DEFAULT;
@@ -107,8 +107,14 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .parameters(LIST)
         .returns(List("CallRecord")),
-        account_route(Method::GET, "/v2/accounts/{account_id}/cdrs/{id}", AccountAdmin, get, "Get a call record")
-            .returns(Data("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs/{id}",
+            AccountAdmin,
+            get,
+            "Get a call record",
+        )
+        .returns(Data("CallRecord")),
     ]
 }
 

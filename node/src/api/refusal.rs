@@ -124,6 +124,7 @@ impl From<Rejection> for Failure {
             Rejection::LimitReached { .. } => {
                 Self::new(StatusCode::FORBIDDEN, "limit_reached", message)
             }
+            Rejection::DiskNearlyFull => Self::new(StatusCode::FORBIDDEN, "disk_full", message),
             Rejection::Unknown(_) => not_found("bad_identifier", message),
             Rejection::Changed { requested, existing, revision } => {
                 let versions = json!({

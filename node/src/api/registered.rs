@@ -6,11 +6,9 @@ use serde::Deserialize;
 
 use super::account_request::AccountRequest;
 use super::outcome::Failure;
-use super::switches::ask_attached;
+use super::state::ApiState;
+use super::switches::{Answers, ask_all};
 use crate::directory::device_of_registration;
-
-/// The command that lists the registrations of a switch.
-pub(super) const REGISTRATIONS: &str = "show registrations as json";
 
 /// A row of the answer.
 #[derive(Default, Deserialize)]
@@ -46,8 +44,21 @@ fn rows(account: &str, answer: &str) -> Vec<(String, Row)> {
 
 /// The registrations of the account at all switches, by device.
 pub(super) async fn registered(request: &AccountRequest) -> Result<Vec<(String, Row)>, Failure> {
-    let answers = ask_attached(&request.state, REGISTRATIONS).await?;
-    Ok(answers.iter().flat_map(|(_, answer)| rows(request.account(), answer)).collect())
+    let answers = ask_about(&request.state, Some(request.account())).await.into_values().flatten();
+    let answers: Vec<String> = answers.collect::<Result<_, _>>()?;
+    Ok(answers.iter().flat_map(|answer| rows(request.account(), answer)).collect())
+}
+
+/// Asks all switches for the registrations of an account, or of all. A switch with older scripts
+/// answers with all.
+pub(super) async fn ask_about(state: &ApiState, account: Option<&str>) -> Answers {
+    if let Some(account) = account {
+        let answers = ask_all(state, &format!("lua fipple_phones.lua registered {account}")).await;
+        if answers.values().flatten().flatten().all(|answer| answer.starts_with('{')) {
+            return answers;
+        }
+    }
+    ask_all(state, "show registrations as json").await
 }
 
 /// The IDs of the devices that are registered.

@@ -124,7 +124,9 @@ fn account_router(routes: Vec<AccountRoute>) -> Router<Arc<ApiState>> {
                 key?;
                 let parameters = parameters.map_err(|error| malformed(&error.body_text()))?;
                 let request = AccountRequest::read(state.clone(), &parameters, request).await?;
-                let token = request.token().map(str::to_owned);
+                // People paste responses into tickets, and the admin key never expires.
+                let token = request.token().filter(|it| !state.admin_key.matches(it.as_bytes()));
+                let token = token.map(str::to_owned);
                 let response = dispatch(&routes, request).await?;
                 Ok(envelope::as_in_crossbar(&state, token, response))
             };

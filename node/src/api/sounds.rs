@@ -3,15 +3,15 @@
 use std::ops::Range;
 
 use axum::http::header::{ACCEPT_RANGES, CONTENT_DISPOSITION, CONTENT_RANGE, CONTENT_TYPE, RANGE};
-use axum::http::{Method, HeaderMap, StatusCode};
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value};
 
+use super::account_request::AccountRequest;
+use super::outcome::Failure;
 use super::route::Access::{AccountAdmin, AccountUser};
 use super::route::Content::{Data, Other};
 use super::route::{Route, account_route};
-use super::account_request::AccountRequest;
-use super::outcome::Failure;
 use crate::accounts::types::{Type, type_of_collection};
 use crate::accounts::{Edit, Rejection};
 use crate::sounds::{Refused, SoundId};

@@ -3,11 +3,11 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 
-use super::route::Access::{AccountAdmin};
-use super::route::Content::{List};
-use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
+use super::route::Access::AccountAdmin;
+use super::route::Content::List;
+use super::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

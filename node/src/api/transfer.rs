@@ -1,27 +1,33 @@
 //! `/v2/accounts/{account_id}/export` and `import`: an account as lines of JSON.
 
-use axum::http::Method;
 use axum::body::{Body, Bytes};
+use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::route::Access::{Operator};
-use super::route::Content::{Lines, List};
-use super::route::{Route, account_route};
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
+use super::route::Access::Operator;
+use super::route::Content::{Lines, List};
+use super::route::{Route, account_route};
 use crate::Error;
 use crate::accounts::{Accounts, Caller, Place, Reach};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        account_route(Method::GET, "/v2/accounts/{account_id}/export", Operator, export, "Export an account")
-            .describe("Sends lines of JSON. Needs the admin key.")
-            .parameters(&["Secrets"])
-            .returns(Lines),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/export",
+            Operator,
+            export,
+            "Export an account",
+        )
+        .describe("Sends lines of JSON. Needs the admin key.")
+        .parameters(&["Secrets"])
+        .returns(Lines),
         account_route(
             Method::POST,
             "/v2/accounts/{account_id}/import",

@@ -69,7 +69,14 @@ pub(super) async fn back_up(client: &Client, backup: Backup, json: bool) -> Resu
     let (saving, mut out) = Saving::begin(file.clone())?;
     client.download("/v2/backup", &mut out).await?;
     out.sync_all().map_err(Error::io(format!("write {}", saving.part().display())))?;
-    let documents = Lines::open(saving.part(), None)?.count()?;
+    let lines = Lines::open(saving.part(), None)?;
+    if lines.is_partial {
+        eprintln!(
+            "warning: this backup has only the databases that this node keeps. For all of them, \
+             back up a full member without the setting `keep`."
+        );
+    }
+    let (is_partial, documents) = (lines.is_partial, lines.count()?);
     let is_output = saving.is_output();
     saving.finish()?;
     if let Some(keys) = &keys {
@@ -79,7 +86,7 @@ pub(super) async fn back_up(client: &Client, backup: Backup, json: bool) -> Resu
         return Ok(());
     }
     if json {
-        return print_json(&json!({ "documents": documents, "file": file }));
+        return print_json(&json!({ "documents": documents, "file": file, "partial": is_partial }));
     }
     print(&format!("saved {} to {}", counted(documents, "document"), file.display()))?;
     if keys.is_none()
@@ -218,6 +225,8 @@ struct Lines {
     lines: io::Lines<Box<dyn BufRead>>,
     name: String,
     database: Option<String>,
+    /// Whether its node did not keep all databases.
+    is_partial: bool,
     seen: u64,
     ended: bool,
 }
@@ -230,8 +239,8 @@ impl Lines {
             Some(Ok(line)) => serde_json::from_str(&line).unwrap_or_default(),
             _ => Value::Null,
         };
-        let lines =
-            Self { lines, name, database: database.map(str::to_owned), seen: 0, ended: false };
+        let (database, is_partial) = (database.map(str::to_owned), head["partial"] == true);
+        let lines = Self { lines, name, database, is_partial, seen: 0, ended: false };
         match head["fipple_backup"].as_u64() {
             Some(format) if format <= u64::from(BACKUP_FORMAT) => Ok(lines),
             Some(_) => {

@@ -39,6 +39,10 @@ impl Documents {
             let Some(entry) = self.get(database, document).await? else { continue };
             let mut fields = entry.fields();
             remove(&mut fields, declared.path, value);
+            if index == "phone_number" {
+                // The account would otherwise go on seeing the number in service.
+                fields.insert("state".to_owned(), "port_out".into());
+            }
             let write = Write::new(database.as_str(), document.as_str(), Edit::Replace(fields));
             self.write_sealed(Write { expected: Some(entry.revision), ..write }).await?;
             taken_from.push((database.clone(), document.clone()));

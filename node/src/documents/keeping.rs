@@ -116,6 +116,26 @@ impl Documents {
         })
     }
 
+    /// Whether this node keeps every document of the cluster.
+    pub(crate) fn keeps_everything(&self) -> bool {
+        self.cluster().is_none_or(|cluster| {
+            cluster.is_full(cluster.local())
+                && *self.scope(&cluster).kept_by(cluster.local()) == Kept::All
+        })
+    }
+
+    /// A database of this node that no other living member keeps whole, if there is one.
+    pub(crate) async fn kept_only_here(&self, cluster: &Cluster) -> Result<Option<String>, Error> {
+        let (scope, members) = (self.scope(cluster), cluster.members().borrow().clone());
+        let others =
+            members.all.keys().filter(|it| **it != cluster.local() && members.is_alive(**it));
+        let is_lone = |database: &String| {
+            scope.keeps_all(cluster.local(), database)
+                && !others.clone().any(|other| scope.keeps_all(*other, database))
+        };
+        Ok(self.databases(None, usize::MAX).await?.into_iter().find(is_lone))
+    }
+
     /// The members that keep all of a database; none while this node has not joined its cluster.
     pub(crate) fn keepers(&self, database: &str) -> Option<BTreeSet<NodeId>> {
         let cluster = self.cluster()?;

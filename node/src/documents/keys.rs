@@ -173,6 +173,22 @@ impl Documents {
         }
     }
 
+    /// Whether a member has a key for secrets that no other living member has.
+    pub(crate) async fn has_lone_key(
+        &self,
+        cluster: &Cluster,
+        member: NodeId,
+    ) -> Result<bool, Error> {
+        let members = cluster.members().borrow().clone();
+        let has =
+            |fields: &Map<String, Value>, node: &NodeId| is_kept_for(fields, &node.to_string());
+        let others = members.all.keys().filter(|it| **it != member && members.is_alive(**it));
+        let keys = self.on_store_thread(|store| Ok(key_documents(store))).await??;
+        Ok(keys
+            .into_iter()
+            .any(|(_, key)| has(&key, &member) && !others.clone().any(|other| has(&key, other))))
+    }
+
     /// Publishes this node's own key, and gives the keys of secrets to those members that should
     /// have them and do not.
     pub(super) async fn share_keys(&self, cluster: &Cluster) -> Result<(), Error> {

@@ -67,6 +67,7 @@ pub(crate) use schema::{MAIL_SERVER, NOTIFY_INDEX};
 pub(crate) use schema::{MAILBOX_INDEX, PAYMENT_DOCUMENT, SOUND_INDEX, UNCOLLECTED_INDEX};
 pub use scope::{Kept, document_of};
 use scope::{Said, Scope};
+pub(crate) use secrets::newly_sealed;
 pub use secrets::{HIDDEN, SECRET_FIELDS, redact, redacted};
 use trust::MemberVerifier;
 

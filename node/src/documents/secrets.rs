@@ -320,6 +320,29 @@ pub fn redacted(value: Value) -> Value {
     }
 }
 
+/// The path of a value that looks encrypted, and that was not there before.
+pub(crate) fn newly_sealed(before: &Value, after: &Value) -> Option<String> {
+    let below = |name: &str, rest: String| {
+        if rest.is_empty() { name.to_owned() } else { format!("{name}.{rest}") }
+    };
+    match after {
+        _ if before == after => None,
+        Value::Object(fields) if fields.contains_key(SEALED) => Some(String::new()),
+        Value::Object(fields) => fields
+            .iter()
+            .find_map(|(name, value)| Some(below(name, newly_sealed(&before[name], value)?))),
+        Value::Array(elements) => {
+            // An element can move to another place.
+            let known = before.as_array().map_or(&[][..], Vec::as_slice);
+            let mut new = elements.iter().enumerate().filter(|(place, element)| {
+                newly_sealed(&before[place], element).is_some() && !known.contains(element)
+            });
+            new.next().map(|(place, _)| place.to_string())
+        }
+        _ => None,
+    }
+}
+
 /// Hides a secret that a change has written, whose path is given separately.
 pub(super) fn hide((path, value): &mut (Vec<String>, Option<Value>)) {
     if path.last().is_some_and(|name| name == SEALED) {

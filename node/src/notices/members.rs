@@ -1,6 +1,6 @@
 //! What is wrong with the members of the cluster and with their switches.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_protocol::Fence;
 
@@ -18,7 +18,23 @@ pub(super) fn findings(members: &Members) -> Vec<Notice> {
         }
     }
     found.extend(switches.into_iter().filter_map(|(name, facts)| switch(name, &facts)));
+    found.extend(misspelled_zone(members));
     found
+}
+
+/// `West` and `west` are two zones, which is rarely intended.
+fn misspelled_zone(members: &Members) -> Option<Notice> {
+    let of_switches = members.all.values().flat_map(|member| &member.switches).map(|it| &it.zone);
+    let zones: BTreeSet<_> = members.all.values().map(|it| &it.zone).chain(of_switches).collect();
+    let mut seen = BTreeMap::new();
+    let (one, other) =
+        zones.into_iter().find_map(|zone| Some((seen.insert(zone.to_lowercase(), zone)?, zone)))?;
+    Some(Notice::new(
+        "zone_spelling",
+        format!("{one} and {other} are different zones"),
+        "An edge in one of them gets neither the calls nor the accounts of the other.",
+        "If they are meant to be one zone, spell it the same way on all nodes.",
+    ))
 }
 
 fn node_down(Member { id, name, .. }: &Member) -> Notice {
@@ -45,7 +61,7 @@ fn switch(name: &str, facts: &[&SwitchFact]) -> Option<Notice> {
             format!("switch_down/{name}"),
             format!("No node controls switch {name}: {cause}"),
             "New calls there fail, or go to its fallback.",
-            format!("`fipple switch check {name}` says what to mend."),
+            format!("`fipple switch check {name}` says what to fix."),
         );
         return Some(down.critical());
     };
@@ -83,6 +99,16 @@ mod tests {
     fn titles(all: [Member; 2]) -> Vec<String> {
         let members = Members { all: all.into_iter().map(|one| (one.id, one)).collect() };
         findings(&members).into_iter().map(|notice| notice.title).collect()
+    }
+
+    #[test]
+    fn zones_that_differ_only_in_case_are_noticed() {
+        let one = |number, link| member(number, MemberState::Alive, link, Fence::Strict);
+        let other = Member { zone: "West".into(), ..one(2, SwitchLink::Standby) };
+        assert_eq!(
+            titles([one(1, SwitchLink::Attached), other]),
+            ["West and west are different zones"]
+        );
     }
 
     #[test]

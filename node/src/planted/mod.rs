@@ -10,4 +10,6 @@ mod twin;
 
 pub use fipple_cluster::planted::*;
 pub use twin::Inspector;
-pub(crate) use twin::{CallBugs, believed, hurry, progress, raise_late, stored_messages, written};
+#[cfg(feature = "webhooks")]
+pub(crate) use twin::progress;
+pub(crate) use twin::{CallBugs, believed, hurry, raise_late, stored_messages, written};

@@ -13,10 +13,11 @@ use crate::attached::reach::OwnerReach;
 use crate::attached::switch::Switch;
 use crate::documents::Documents;
 use crate::events::Events;
-use crate::log::{Log, Progress};
+use crate::log::Log;
 use crate::net::Host;
-use crate::outbox::Outbox;
 use crate::switch::attachment::Attachment;
+#[cfg(feature = "webhooks")]
+use crate::{log::Progress, outbox::Outbox};
 
 pub(crate) fn hurry<Takeover>(_: Bugs, takeover: Takeover) -> Takeover {
     takeover
@@ -47,6 +48,7 @@ pub(crate) async fn written(
     Ok(fields)
 }
 
+#[cfg(feature = "webhooks")]
 pub(crate) fn progress(_: &Outbox, progress: Option<Progress>) -> Option<Progress> {
     progress
 }

@@ -219,6 +219,8 @@ impl Provisioning {
         });
         let own = || fields.get("name").and_then(Value::as_str).map(str::to_owned);
         let base = text(account_fields, ["provision", "url"]).unwrap_or_default();
+        let callflows = self.documents.find_all(database, TYPE_INDEX, "callflow").await?;
+        let callflows: Vec<_> = callflows.iter().map(|entry| entry.fields()).collect();
         Ok(Some(Phone {
             name: names.filter(|name| !name.is_empty()).or_else(own).unwrap_or_default(),
             username,
@@ -230,35 +232,9 @@ impl Provisioning {
             language: language.to_ascii_lowercase(),
             clock: Clock::of(inherited("timezone"), self.host.clock.unix_ms()),
             keys: keys(account, fields),
-            pickup: self.pickup(database).await?,
-            book: self.book(database).await?,
+            pickup: pickup(&callflows),
+            book: book(&callflows),
         }))
-    }
-
-    /// SmartPBX has `*87` for pickup, and sends `**` to the mailbox.
-    async fn pickup(&self, database: &str) -> Result<String, Error> {
-        let callflows = self.documents.find_all(database, TYPE_INDEX, "callflow").await?;
-        let mut codes = callflows.iter().filter_map(|entry| entry.fields().remove("featurecode"));
-        let code = codes.find(|code| code["name"] == "directed_ext_pickup").unwrap_or_default();
-        Ok(format!("*{}", code["number"].as_str().unwrap_or("*")))
-    }
-
-    /// The callflows with a name and an extension: people, groups and rooms.
-    async fn book(&self, database: &str) -> Result<Vec<(String, String)>, Error> {
-        let callflows = self.documents.find_all(database, TYPE_INDEX, "callflow").await?;
-        let is_extension = |number: &&str| {
-            number.len() <= EXTENSION_MAX && number.bytes().all(|byte| byte.is_ascii_digit())
-        };
-        let entry = |callflow: Fields| {
-            let numbers = callflow.get("numbers")?.as_array()?.iter().filter_map(Value::as_str);
-            let extension = numbers.filter(is_extension).min_by_key(|one| (one.len(), *one))?;
-            let name = callflow.get("name")?.as_str().filter(|name| !name.is_empty())?;
-            Some((name.to_owned(), extension.to_owned()))
-        };
-        let mut book: Vec<_> = callflows.iter().filter_map(|one| entry(one.fields())).collect();
-        book.sort_unstable();
-        book.truncate(BOOK_MAX);
-        Ok(book)
     }
 
     async fn find(&self, database: &str, mac: &str) -> Result<Option<(String, Fields)>, Error> {
@@ -291,4 +267,28 @@ impl Provisioning {
         let opened = opened.ok_or(Error::SecretsLocked)?;
         Ok(opened.as_str().unwrap_or_default().to_owned())
     }
+}
+
+/// SmartPBX has `*87` for pickup, and sends `**` to the mailbox.
+fn pickup(callflows: &[Fields]) -> String {
+    let mut codes = callflows.iter().filter_map(|callflow| callflow.get("featurecode"));
+    let code = codes.find(|code| code["name"] == "directed_ext_pickup");
+    format!("*{}", code.and_then(|code| code["number"].as_str()).unwrap_or("*"))
+}
+
+/// The callflows with a name and an extension: people, groups and rooms.
+fn book(callflows: &[Fields]) -> Vec<(String, String)> {
+    let is_extension = |number: &&str| {
+        number.len() <= EXTENSION_MAX && number.bytes().all(|byte| byte.is_ascii_digit())
+    };
+    let entry = |callflow: &Fields| {
+        let numbers = callflow.get("numbers")?.as_array()?.iter().filter_map(Value::as_str);
+        let extension = numbers.filter(is_extension).min_by_key(|one| (one.len(), *one))?;
+        let name = callflow.get("name")?.as_str().filter(|name| !name.is_empty())?;
+        Some((name.to_owned(), extension.to_owned()))
+    };
+    let mut book: Vec<_> = callflows.iter().filter_map(entry).collect();
+    book.sort_unstable();
+    book.truncate(BOOK_MAX);
+    book
 }

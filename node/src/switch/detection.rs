@@ -8,8 +8,8 @@ use super::SwitchConfig;
 use super::connection::Connection;
 use super::fence::Fence;
 
-/// The versions of the scripts that this node can use: its own, and the one after it, which still
-/// understands this node. So nodes and scripts can be upgraded in any order.
+/// The versions of the scripts that this node can use. The scripts keep answering 3, and announce
+/// new abilities with `features`: a node that met an unknown version would run without the fence.
 const SCRIPTS_VERSIONS: RangeInclusive<u32> = 3..=4;
 
 /// The scripts that make a switch strict.

@@ -101,7 +101,9 @@ fn names_in(bytes: &[u8]) -> String {
     let (mut names, mut rest) = (Vec::new(), &bytes[..bytes.len().min(SEARCHED_BYTES)]);
     while let Some((head, after)) = rest.split_first() {
         let length = usize::from(head.wrapping_sub(TEXT));
-        let name = after.get(..length).filter(|name| (2..24).contains(&length) && name.iter().all(is_name));
+        let name = after
+            .get(..length)
+            .filter(|name| (2..24).contains(&length) && name.iter().all(is_name));
         let name = name.and_then(|name| str::from_utf8(name).ok());
         rest = &after[name.map_or(0, str::len)..];
         names.extend(name.filter(|name| !names.contains(name)));

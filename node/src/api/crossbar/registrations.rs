@@ -168,7 +168,7 @@ async fn sync(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/accounts/{account_id}/devices/status`
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let (state, devices) = (&request.state, devices(&request).await?);
-    let registrations = Registrations::ask(state).await;
+    let registrations = Registrations::ask(state, Some(request.account())).await;
     let mut states = registrations.states(state, request.account(), &devices).await;
     // Programs for Kazoo only look who is in the list.
     let wants_all = request.parameter("with_unregistered") == Some("true");
