@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use crate::Error;
 use crate::accounts::types::ACCOUNT;
-use crate::documents::{Action, Change, Documents};
+use crate::documents::{ACCOUNT_DATABASE, Action, Change, Documents};
 use crate::events::Events;
 use crate::log::{Entry, Kind, Log};
 use crate::webhooks::{Announcer, document_changed};
@@ -53,7 +53,7 @@ impl Changes {
         let (last, now_ms) = (*last, self.log.now_ms());
         let (mut entries, mut announcements) = (Vec::new(), Vec::new());
         for (number, change) in changes {
-            let account = change.database.strip_prefix("account.").unwrap_or_default();
+            let account = change.database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
             let object = (change.kind.as_str(), change.document.as_str());
             let action = match change.action {
                 Action::Created => "doc_created",

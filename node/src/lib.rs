@@ -68,6 +68,7 @@ mod terminal;
 #[cfg(test)]
 mod testing;
 mod text;
+mod topic;
 mod webhooks;
 
 pub use error::Error;

@@ -28,7 +28,7 @@ use crate::credit::Credit;
 #[cfg(feature = "webhooks")]
 use crate::delivery::{Couriers, Deliveries};
 use crate::directory::{Absences, Addresses, Directory, Locations};
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use crate::events::Events;
 #[cfg(feature = "fax")]
 use crate::faxes::Faxes;
@@ -58,6 +58,7 @@ use crate::streams::SoundNodes;
 #[cfg(feature = "streams")]
 use crate::streams::{Endpoint, Port, Transcriber};
 use crate::support::{RecentLog, Support};
+use crate::topic::Topic;
 #[cfg(feature = "webhooks")]
 use crate::webhooks::WebClient;
 use crate::webhooks::{Announcer, LiveCalls};
@@ -437,13 +438,15 @@ impl Handler for Rooms {
     }
 
     fn document(&self, from: NodeId, message: &[u8]) {
-        let is_taken = self.log.receive(from, message)
-            || self.sounds.receive(from, message)
-            || self.events.receive(from, message);
-        #[cfg(feature = "stewards")]
-        let is_taken = is_taken || self.inbox.receive(from, message);
-        if !is_taken {
-            self.documents.receive(from, message);
+        match Topic::split(message) {
+            Some((Topic::Events, rest)) => self.events.receive(from, rest),
+            Some((Topic::Log, rest)) => self.log.receive(from, rest),
+            Some((Topic::Sounds, rest)) => self.sounds.receive(from, rest),
+            #[cfg(feature = "stewards")]
+            Some((Topic::Texts, rest)) => self.inbox.receive(from, rest),
+            #[cfg(not(feature = "stewards"))]
+            Some((Topic::Texts, _)) => {}
+            None => self.documents.receive(from, message),
         }
     }
 
@@ -454,7 +457,7 @@ impl Handler for Rooms {
 
 impl Custody for Documents {
     fn keepers(&self, account: &str) -> Option<BTreeSet<NodeId>> {
-        Self::keepers(self, &format!("account.{account}"))
+        Self::keepers(self, &database_of(account))
     }
 
     fn may_report(&self, member: NodeId, account: &str, switch: &str) -> bool {

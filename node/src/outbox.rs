@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::Error;
 use crate::cluster::{Cluster, MemberState, Role};
-use crate::documents::{Documents, NOTIFY_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX};
 use crate::log::{Entry, Kind, Log};
 use crate::net::Host;
 
@@ -199,7 +199,7 @@ impl Outbox {
                 return Ok(false);
             }
         }
-        let account = database.strip_prefix("account.").unwrap_or_default();
+        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let content = match kind {
             Kind::Event => {
                 json!({ "only": fields.get("webhook_id"), "event": fields.get("event") })

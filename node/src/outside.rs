@@ -1,7 +1,7 @@
 //! Connections to servers that are not part of the cluster.
 
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use rustls::pki_types::ServerName;
@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 
 use crate::Error;
-use crate::net::BoxStream;
+use crate::net::{BoxStream, Locked};
 
 /// How long the machine's certificates are used before they are read again. Reading them takes some
 /// ten milliseconds, and an administrator may have added one.
@@ -44,7 +44,7 @@ impl From<io::Error> for Problem {
 static CONFIGURATION: Mutex<Option<(Instant, Arc<ClientConfig>)>> = Mutex::new(None);
 
 fn configuration() -> io::Result<Arc<ClientConfig>> {
-    let mut known = CONFIGURATION.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut known = CONFIGURATION.locked();
     if let Some((since, configuration)) = &*known
         && since.elapsed() < CERTIFICATES_USED
     {

@@ -1,12 +1,14 @@
 //! Questions to other nodes, each answered by a message of its own.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
+
+use crate::net::Locked;
 
 /// How long another node may take for an answer. Most take less than a second unless its disk is
 /// busy. Tests must not depend on the speed of the machine.
@@ -57,12 +59,8 @@ struct Waiting<'a, Answer> {
 
 impl<Answer> Drop for Waiting<'_, Answer> {
     fn drop(&mut self) {
-        lock(self.questions).waiting.remove(&self.asked);
+        self.questions.locked().waiting.remove(&self.asked);
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Asks another node. `send` sends the question with this number, and returns whether it is on its
@@ -74,7 +72,7 @@ pub(crate) async fn ask<Answer>(
 ) -> Option<Answer> {
     let (sender, answer) = oneshot::channel();
     let number = {
-        let mut questions = lock(questions);
+        let mut questions = questions.locked();
         if questions.waiting.len() >= QUESTIONS_MAX {
             return None;
         }
@@ -87,12 +85,12 @@ pub(crate) async fn ask<Answer>(
     if !send(number) {
         return None;
     }
-    let has_failed = lock(questions).silent.contains_key(&to);
+    let has_failed = questions.locked().silent.contains_key(&to);
     let answer = timeout(ANSWER_TIMEOUT, answer).await;
     if answer.is_err() {
-        lock(questions).silent.insert(to, (Instant::now(), has_failed));
+        questions.locked().silent.insert(to, (Instant::now(), has_failed));
     } else {
-        lock(questions).silent.remove(&to);
+        questions.locked().silent.remove(&to);
     }
     answer.ok()?.ok()
 }
@@ -108,8 +106,8 @@ mod tests {
         let (questions, node) = (Mutex::<Questions<()>>::default(), NodeId::from_bytes([1; 16]));
         let lost = || ask(&questions, node, |_| true);
         join(lost(), lost()).await;
-        assert!(!lock(&questions).is_silent(node));
+        assert!(!questions.locked().is_silent(node));
         lost().await;
-        assert!(lock(&questions).is_silent(node));
+        assert!(questions.locked().is_silent(node));
     }
 }

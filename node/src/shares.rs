@@ -8,10 +8,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_protocol::peer::Refusal;
 use tokio::sync::oneshot;
+
+use crate::net::Locked;
 
 /// Who wants a place.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -110,7 +112,7 @@ impl Shares {
     }
 
     fn taken(&self) -> MutexGuard<'_, Taken> {
-        self.inner.taken.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.taken.locked()
     }
 
     /// The rule.

@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::calls::Calls;
 use crate::cluster::{Cluster, Member, MemberState, Members, Role, SwitchLink};
-use crate::documents::Documents;
+use crate::documents::{ACCOUNT_DATABASE, Documents};
 use crate::switch::service::SwitchService;
 
 /// How often an attached steward looks without an event. One can be lost with a connection.
@@ -107,7 +107,7 @@ impl Stewards {
                 && member.is_steward == Some(true)
         });
         let mut able: Vec<_> = able.map(|member| member.id).collect();
-        let keep_all = self.documents.keepers("account.").unwrap_or_default();
+        let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
         if able.iter().any(|node| keep_all.contains(node)) {
             able.retain(|node| keep_all.contains(node));
         }

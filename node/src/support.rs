@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use serde_json::{Value, json};
 
 use crate::cluster::{Exclusion, Registry};
+use crate::net::Locked;
 
 /// How many bytes of log lines a node keeps for `fipple support`: about a thousand lines.
 pub const RECENT_LOG_BYTES: usize = 128 * 1024;
@@ -17,8 +18,7 @@ pub struct RecentLog(Arc<Mutex<VecDeque<u8>>>);
 
 impl RecentLog {
     fn text(&self) -> String {
-        let bytes: Vec<u8> =
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().copied().collect();
+        let bytes: Vec<u8> = self.0.locked().iter().copied().collect();
         String::from_utf8_lossy(&bytes).into_owned()
     }
 }
@@ -26,7 +26,7 @@ impl RecentLog {
 /// Accepts whole lines, and drops the oldest ones if there are too many.
 impl io::Write for RecentLog {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let mut bytes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut bytes = self.0.locked();
         bytes.extend(line);
         if bytes.len() > RECENT_LOG_BYTES {
             let surplus = bytes.len() - RECENT_LOG_BYTES;

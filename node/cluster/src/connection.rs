@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -26,6 +26,7 @@ use super::tls::wire_version;
 use crate::endpoint::QUIC_DATAGRAM_BUFFER_BYTES;
 use crate::facts::FACTS_SIGNED_MAX_BYTES;
 use crate::membership::MEMBERS;
+use crate::net::Locked;
 use crate::planted;
 use crate::request_id;
 use crate::streams::EVENT_STREAMS;
@@ -303,7 +304,7 @@ impl Connection {
     /// Whether the peer has not opened all streams of that kind yet. Each may hold an unfinished
     /// frame.
     fn may_open(&self, kind: StreamKind) -> bool {
-        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut opened = self.opened.locked();
         let count = opened.entry(kind).or_default();
         let may_open = *count < streams(kind);
         *count += u8::from(may_open);

@@ -5,11 +5,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use portable_atomic::{AtomicU64, Ordering};
 use prometheus_client::encoding::{EncodeLabelSet, EncodeMetric, MetricEncoder};
 use prometheus_client::metrics::{MetricType, TypedMetric, counter, gauge};
+
+use crate::net::Locked;
 
 /// A value that only rises.
 pub type Counter = counter::Counter<u64, Value>;
@@ -70,7 +72,7 @@ pub struct Family<Labels, Metric>(Arc<Mutex<BTreeMap<Labels, Metric>>>);
 impl<Labels: Clone + Ord, Metric: Clone + Default> Family<Labels, Metric> {
     /// The metric with these labels, which is made where there is none yet.
     pub fn get_or_create(&self, labels: &Labels) -> Metric {
-        let mut metrics = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut metrics = self.0.locked();
         if let Some(metric) = metrics.get(labels) {
             return metric.clone();
         }
@@ -79,7 +81,7 @@ impl<Labels: Clone + Ord, Metric: Clone + Default> Family<Labels, Metric> {
 
     /// The metrics of all labels.
     pub fn all(&self) -> Vec<Metric> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+        self.0.locked().values().cloned().collect()
     }
 }
 
@@ -99,7 +101,7 @@ impl<Labels: EncodeLabelSet, Metric: EncodeMetric + TypedMetric> EncodeMetric
     for Family<Labels, Metric>
 {
     fn encode(&self, mut encoder: MetricEncoder<'_>) -> fmt::Result {
-        let metrics = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let metrics = self.0.locked();
         metrics
             .iter()
             .try_for_each(|(labels, metric)| metric.encode(encoder.encode_family(labels)?))
@@ -110,7 +112,7 @@ impl<Labels: EncodeLabelSet, Metric: EncodeMetric + TypedMetric> EncodeMetric
     }
 
     fn is_empty(&self) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+        self.0.locked().is_empty()
     }
 }
 

@@ -1,7 +1,7 @@
 //! The QUIC endpoint: one UDP socket on which the node dials and is dialled.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_protocol::peer::WireVersions;
 use quinn::{
@@ -22,7 +22,7 @@ use super::wire_versions;
 use crate::Error;
 use crate::door::DOOR_ASK_MAX_BYTES;
 use crate::handshake::QUIC_HANDSHAKE_MAX_BYTES;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::relay::halves::QUIC_PACKET_BYTES;
 use crate::trust::CERTIFICATE_RENEWAL_BEFORE_END;
 use std::time::Duration;
@@ -204,7 +204,7 @@ impl Endpoint {
     }
 
     fn current(&self) -> MutexGuard<'_, Current> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.locked()
     }
 }
 

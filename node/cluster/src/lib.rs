@@ -59,7 +59,7 @@ mod watchdog;
 
 use std::collections::BTreeMap;
 use std::net::{Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -75,7 +75,7 @@ use facts::{Facts, check_text};
 use gossip::Gossip;
 use inbox::Inbox;
 use membership::{Membership, Parts, Publication};
-use net::Host;
+use net::{Host, Locked};
 use peers::Peers;
 use relay::socket::RELAY_QUEUE_PACKETS;
 use time::Time;
@@ -499,7 +499,7 @@ impl Cluster {
 
     /// Stops, and tells all peers at once that this node is down. Requests under way fail.
     pub async fn shutdown(&self) {
-        self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner).abort_all();
+        self.inner.tasks.locked().abort_all();
         // Peers that are gone themselves need not be waited for.
         let _some_did_not_answer = timeout(QUIC_CLOSE_TIMEOUT, self.inner.peers.shut_down()).await;
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{ProbeMessage, Refusal};
@@ -26,7 +26,7 @@ use super::table::{Dial, Table};
 use super::tls::{self, Peer};
 use super::trust::{Distrust, Trust};
 use crate::membership::MEMBERS;
-use crate::net::Random;
+use crate::net::{Locked, Random};
 use std::time::Duration;
 
 /// The pause between two renewal requests. It limits the rate of a node that all members refuse.
@@ -314,7 +314,7 @@ impl Peers {
 
     /// What strangers have cost lately.
     pub(super) fn strangers(&self) -> MutexGuard<'_, Strangers> {
-        self.strangers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.strangers.locked()
     }
 
     /// Ends all connections in a way that tells peers that the node stops.
@@ -593,7 +593,7 @@ impl Peers {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+        self.table.locked()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Requests that were sent on a connection and wait for their answers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -9,6 +9,7 @@ use fipple_protocol::peer::{Refusal, Response};
 use tokio::sync::oneshot;
 
 use super::metrics::Metrics;
+use crate::net::Locked;
 
 /// Requests to one peer that may be unanswered. At 1,000 calls a second and 1 ms a request a
 /// handful is.
@@ -76,7 +77,7 @@ impl Requests {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.locked()
     }
 }
 

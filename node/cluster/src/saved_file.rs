@@ -1,9 +1,9 @@
 //! A small file that a running node replaces as a whole. Calls do not wait for the disk meanwhile.
 
-use std::sync::{Arc, Mutex, PoisonError, TryLockError};
+use std::sync::{Arc, Mutex, TryLockError};
 
 use crate::Error;
-use crate::net::{Disk, Host};
+use crate::net::{Disk, Host, Locked};
 
 /// The versions of one file.
 #[derive(Clone)]
@@ -70,7 +70,7 @@ impl SavedFile {
 
     /// Writes this version, unless a newer one was faster.
     fn write(&self, disk: &dyn Disk) -> Result<(), Error> {
-        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut written = self.written.locked();
         if *written < self.newest {
             let failed = Error::io(format!("write {}", self.name));
             disk.replace(self.name, &self.unsaved).map_err(failed)?;

@@ -2,7 +2,7 @@
 //! frame.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use fipple_protocol::peer::{FrameDecoder, FrameError, Received, Refusal, StreamKind};
@@ -11,6 +11,7 @@ use quinn::{ReadError, RecvStream, WriteError};
 use tokio::sync::mpsc;
 
 use super::metrics::Metrics;
+use crate::net::Locked;
 
 /// Streams over which call events to one peer are spread, so that one lost packet holds up a
 /// quarter of the calls.
@@ -92,7 +93,7 @@ impl Outgoing {
     }
 
     fn queue(&self, slot: Slot) -> mpsc::Sender<Bytes> {
-        let mut queues = self.queues.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut queues = self.queues.locked();
         let start = || {
             let (sender, queue) = mpsc::channel(queue_frames(slot.0));
             let (quic, metrics) = (self.quic.clone(), self.metrics.clone());

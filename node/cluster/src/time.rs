@@ -1,12 +1,12 @@
 //! The time used for certificates: never impossibly early, and tolerant of the members' clock skew.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use rustls::pki_types::UnixTime;
 
 use crate::Error;
-use crate::net::{Clock, Host};
+use crate::net::{Clock, Host, Locked};
 
 /// No clock reads earlier than this, 2026-01-01: it is older than any release, and a router that
 /// boots in 1970 would find every certificate not yet valid.
@@ -88,13 +88,12 @@ impl Time {
 
     /// Takes note of how far the other members' clocks are ahead of this one.
     pub(super) fn compare(&self, others_ahead_ms: i64) {
-        *self.others_ahead_ms.lock().unwrap_or_else(PoisonError::into_inner) =
-            Some(others_ahead_ms);
+        *self.others_ahead_ms.locked() = Some(others_ahead_ms);
     }
 
     /// How far this machine's clock is ahead of the other members', in milliseconds.
     pub(super) fn skew_ms(&self) -> Option<i64> {
-        self.others_ahead_ms.lock().unwrap_or_else(PoisonError::into_inner).map(i64::wrapping_neg)
+        self.others_ahead_ms.locked().map(i64::wrapping_neg)
     }
 
     /// The time according to the other members; this node's until one has reported its time.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
@@ -12,7 +12,7 @@ use ring::hmac;
 use super::encode;
 use super::registry::{PublicKey, Role};
 use crate::Error;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 
 /// Most tokens that a node keeps: more than an operator can keep track of.
 pub const TOKENS_MAX: usize = 1_024;
@@ -181,7 +181,7 @@ static TURN: Mutex<()> = Mutex::new(());
 impl<'a> Tokens<'a> {
     /// Those that are still worth something.
     pub(super) fn load(host: &'a Host) -> Result<Self, Error> {
-        let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+        let turn = TURN.locked();
         let bytes = host.disk.read(TOKENS_FILE).map_err(Error::io("read tokens"))?;
         let damaged = |error: minicbor::decode::Error| Error::Damaged {
             file: TOKENS_FILE.into(),

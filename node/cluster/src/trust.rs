@@ -2,7 +2,7 @@
 //! if it has them, and its own certificate.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_protocol::NodeId;
 use minicbor::bytes::ByteVec;
@@ -22,7 +22,7 @@ use super::saved_file::SavedFile;
 use super::time::Time;
 use super::tls::{Peer, Shown, expires_ms, public_key};
 use crate::Error;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use std::time::Duration;
 
 /// A certificate is renewed after two thirds of its life, which leaves 56 hours to try again.
@@ -539,7 +539,7 @@ impl Trust {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.locked()
     }
 }
 

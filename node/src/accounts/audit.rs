@@ -7,9 +7,9 @@ use serde_json::{Map, Value, json};
 
 use super::collections::Place;
 use super::types::AUDIT;
-use super::{Accounts, Caller, GREGORIAN_S, Requester, database_of};
+use super::{Accounts, Caller, GREGORIAN_S, Requester};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::hex::to_hex;
 
 /// How long entries are kept, in milliseconds: 90 days.

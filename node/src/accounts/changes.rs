@@ -8,9 +8,9 @@ use super::audit::AUDIT_DOCUMENT;
 use super::collections::{Place, Shown};
 use super::sessions::SESSIONS;
 use super::types::TYPES;
-use super::{Accounts, Reach, Rejection, database_of, text_in};
+use super::{Accounts, Reach, Rejection, text_in};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::shares::{Share, Who};
 
 /// How many clients can wait for changes. Each change makes all clients of its account read it.

@@ -12,16 +12,16 @@ use super::lists::summary;
 use super::numbers::{MAY_ADD, number_of};
 use super::rights::check_from_above;
 use super::types::{
-    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES,
-    Type, USER, WHITELABEL, type_of_collection, webhook_problem,
+    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES, Type,
+    USER, WHITELABEL, type_of_collection, webhook_problem,
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
-    Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Reach, Rejection, Requester, database_of,
-    is_id, text_in, webhook_login,
+    Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Reach, Rejection, Requester, is_id, text_in,
+    webhook_login,
 };
 use crate::Error;
-use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, newly_sealed, redacted};
+use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, database_of, newly_sealed, redacted};
 
 /// How many documents a list reads at a time. This takes less than a millisecond, so that calls do
 /// not have to wait longer.

@@ -6,7 +6,7 @@
 //! stored in the same way.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
@@ -16,10 +16,11 @@ use tokio::time::Instant;
 
 use super::field::INHERIT;
 use super::types::{ACCOUNT, API_KEY, USER, WHITELABEL};
-use super::{Accounts, Problems, Rejection, database_of, text_in, webhook_login};
+use super::{Accounts, Problems, Rejection, text_in, webhook_login};
 use crate::Error;
-use crate::documents::{CLUSTER_DATABASE, HIDDEN};
+use crate::documents::{CLUSTER_DATABASE, HIDDEN, database_of};
 use crate::hex::to_hex;
+use crate::net::Locked;
 
 /// How many accounts' keys are cached, at about 200 bytes each.
 pub const ACCOUNT_KEYS_KEPT: usize = 1_024;
@@ -86,8 +87,7 @@ impl Accounts {
     /// the same keys.
     pub(super) async fn keys(&self, database: &str) -> Result<Arc<Vec<hmac::Key>>, Error> {
         let now = Instant::now();
-        let kept =
-            self.inner.keys.lock().unwrap_or_else(PoisonError::into_inner).0.get(database).cloned();
+        let kept = self.inner.keys.locked().0.get(database).cloned();
         if let Some((keys, _)) = kept.filter(|(_, until)| *until > now) {
             return Ok(keys);
         }
@@ -98,7 +98,7 @@ impl Accounts {
         let keys = Arc::new(
             derived.iter().map(|key| hmac::Key::new(hmac::HMAC_SHA256, key)).collect::<Vec<_>>(),
         );
-        let mut all = self.inner.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.inner.keys.locked();
         if all.0.len() >= ACCOUNT_KEYS_KEPT {
             all.0.clear();
         }

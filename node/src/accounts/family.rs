@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::Accounts;
 use super::collections::LIST_BATCH_ROWS;
 use super::rights::Standing;
-use super::{Accounts, DATABASE, database_of};
 use crate::Error;
+use crate::documents::{ACCOUNT_DATABASE, database_of};
 
 /// The accounts above and below each account. An entry takes about 100 bytes, a fortieth of what
 /// the account's document takes on the disk.
@@ -43,21 +44,23 @@ impl Family {
         if let Some(changed) = changed {
             let changed: BTreeSet<_> = changed.into_iter().collect();
             for (database, document) in changed {
-                if database.strip_prefix(DATABASE) == Some(&document) {
+                if database.strip_prefix(ACCOUNT_DATABASE) == Some(&document) {
                     self.read(accounts, &document).await?;
                 }
             }
         } else {
             *self = Self::default();
-            let mut after = DATABASE.to_owned();
+            let mut after = ACCOUNT_DATABASE.to_owned();
             loop {
                 let databases =
                     accounts.documents().databases(Some(after), LIST_BATCH_ROWS).await?;
-                for account in databases.iter().map_while(|name| name.strip_prefix(DATABASE)) {
+                for account in
+                    databases.iter().map_while(|name| name.strip_prefix(ACCOUNT_DATABASE))
+                {
                     self.read(accounts, account).await?;
                 }
                 match databases.last() {
-                    Some(last) if last.starts_with(DATABASE) => after = last.clone(),
+                    Some(last) if last.starts_with(ACCOUNT_DATABASE) => after = last.clone(),
                     _ => break,
                 }
             }

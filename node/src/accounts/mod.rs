@@ -56,7 +56,7 @@ use fipple_protocol::NodeId;
 use serde_json::{Map, Value};
 
 use crate::Error;
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use crate::hex::to_hex;
 use crate::net::Host;
 use crate::shares::Shares;
@@ -73,9 +73,6 @@ pub(crate) use token::operator_in;
 pub use transfer::Imported;
 pub use tree::Below;
 pub use validation::Problems;
-
-/// The name of an account's database is this prefix and the account's ID.
-const DATABASE: &str = "account.";
 
 /// The prefix of fields that clients can neither see nor write.
 const PRIVATE: &str = "pvt_";
@@ -173,11 +170,6 @@ impl Accounts {
             found => found,
         }
     }
-}
-
-/// The name of an account's database.
-fn database_of(account: &str) -> String {
-    format!("{DATABASE}{account}")
 }
 
 /// Whether this can be the ID of an account or a document. IDs appear in paths, logs and the names

@@ -5,11 +5,9 @@ use serde_json::{Map, Value, json};
 
 use super::collections::LIST_BATCH_ROWS;
 use super::types::CALLFLOW;
-use super::{
-    Accounts, Caller, DATABASE, Place, Problems, Reach, Rejection, Requester, database_of, text_in,
-};
+use super::{Accounts, Caller, Place, Problems, Reach, Rejection, Requester, text_in};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::emergency;
 
 /// The field of an account that says whether its admins may add any phone number. Only someone
@@ -92,7 +90,7 @@ impl Accounts {
         to: Place<'_>,
     ) -> Result<(), Error> {
         let owners = self.documents().claimants("phone_number", "", to.id).await?;
-        let owner = owners.first().and_then(|owner| owner.database.strip_prefix(DATABASE));
+        let owner = owners.first().and_then(|owner| owner.database.strip_prefix(ACCOUNT_DATABASE));
         let Some(account) = owner.filter(|owner| *owner != to.account) else { return Ok(()) };
         if !matches!(self.reach(&requester.caller, account).await, Ok(Reach::All)) {
             return Ok(());
@@ -190,7 +188,7 @@ impl Accounts {
         document: &str,
         fields: &Map<String, Value>,
     ) -> Result<(), Error> {
-        let Some(account) = database.strip_prefix(DATABASE) else { return Ok(()) };
+        let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { return Ok(()) };
         if !fields.contains_key(NUMBERS) {
             return Ok(());
         }

@@ -8,9 +8,9 @@ use super::credentials::whitelabel_realm;
 use super::field::Field;
 use super::types::{RATEDECK, TASK, USER, WHITELABEL};
 use super::validation::{correct, validate};
-use super::{Accounts, DATABASE, PRIVATE, Place, Reach, Rejection, Requester, database_of};
+use super::{Accounts, PRIVATE, Place, Reach, Rejection, Requester};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::rates::delete_parts;
 
 /// The kind of documents with files, such as a logo.
@@ -153,7 +153,7 @@ impl Accounts {
     pub(crate) async fn account_of_domain(&self, domain: &str) -> Result<String, Error> {
         let realm = whitelabel_realm(domain);
         let found = self.documents().claimants("plain_realm", "", &realm).await?;
-        let account = found.iter().find_map(|place| place.database.strip_prefix(DATABASE));
+        let account = found.iter().find_map(|place| place.database.strip_prefix(ACCOUNT_DATABASE));
         let unknown = || Rejection::Unknown(format!("branding for {domain:?}"));
         Ok(account.map(str::to_owned).ok_or_else(unknown)?)
     }

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use super::types::{ACCOUNT, Type, type_of_collection};
-use super::{Accounts, Caller, Place, Problems, Reach, Rejection, Requester, checked, database_of};
+use super::{Accounts, Caller, Place, Problems, Reach, Rejection, Requester, checked};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::net::Room;
 
 /// The document with the limits of an account has this ID.

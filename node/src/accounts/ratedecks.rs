@@ -6,9 +6,9 @@ use serde_json::{Map, Value};
 use super::quantities::LIMITS;
 use super::rights::Standing;
 use super::types::{RATEDECK, RESOURCE, type_of_collection};
-use super::{Accounts, Caller, Place, Problems, Reach, Rejection, database_of, text_in};
+use super::{Accounts, Caller, Place, Problems, Reach, Rejection, text_in};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::rates::{RATEDECK_ID, SMS_RATEDECK_ID, Stored, takes_calls};
 
 impl Accounts {

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use fipple_crdt::Entry;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
 
-use super::{Accounts, Caller, Place, Rejection, database_of};
+use super::{Accounts, Caller, Place, Rejection};
 use crate::Error;
+use crate::documents::database_of;
+use crate::net::Locked;
 
 /// How many requests an account can send at once.
 pub const ACCOUNT_REQUESTS_BURST: f64 = 2_000.0;
@@ -138,7 +140,7 @@ impl Attempt<'_> {
 
 impl Accounts {
     fn rates(&self) -> MutexGuard<'_, Rates> {
-        self.inner.rates.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.rates.locked()
     }
 
     fn take(&self, who: &str, count: f64, rate: Rate) -> Result<(), Rejection> {

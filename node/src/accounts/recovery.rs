@@ -10,9 +10,9 @@ use serde_json::{Map, Value, json};
 
 use super::rates::source;
 use super::types::USER;
-use super::{Accounts, GREGORIAN_S, Login, Rejection, UserLogin, database_of, is_id, text_in};
+use super::{Accounts, GREGORIAN_S, Login, Rejection, UserLogin, is_id, text_in};
 use crate::Error;
-use crate::documents::{NOTIFY_INDEX, TYPE_INDEX};
+use crate::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
 use crate::hex::to_hex;
 
 /// The kind of these documents, and what `notify` says of them.

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use fipple_callflow::number::{emergency_numbers, normalized};
 use fipple_callflow::user_of;
@@ -13,10 +13,11 @@ use serde_json::{Map, Value};
 
 use super::collections::LIST_BATCH_ROWS;
 use super::quantities::{LIMITS, PAID_CALLS};
-use super::{Accounts, DATABASE, database_of, text_in};
+use super::{Accounts, text_in};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::emergency;
+use crate::net::Locked;
 
 /// How many accounts, phones or extensions a finding names. The rest is counted.
 const NAMED: usize = 3;
@@ -130,7 +131,7 @@ impl Shown {
 
 impl Accounts {
     fn reviews(&self) -> MutexGuard<'_, Reviews> {
-        self.inner.reviews.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.reviews.locked()
     }
 
     /// What there is to say about all accounts, as far as they have been read.
@@ -166,7 +167,8 @@ impl Accounts {
         let (count, places) = self.documents().changed_since(since);
         let changed: BTreeSet<String> = match &places {
             Some(places) => {
-                let accounts = places.iter().filter_map(|(place, _)| place.strip_prefix(DATABASE));
+                let accounts =
+                    places.iter().filter_map(|(place, _)| place.strip_prefix(ACCOUNT_DATABASE));
                 accounts.map(str::to_owned).collect()
             }
             None => self.everywhere().await?,
@@ -195,13 +197,13 @@ impl Accounts {
     /// The IDs of all accounts, also of those that are known and may be gone.
     async fn everywhere(&self) -> Result<BTreeSet<String>, Error> {
         let mut all: BTreeSet<String> = self.reviews().known.keys().cloned().collect();
-        let mut after = DATABASE.to_owned();
+        let mut after = ACCOUNT_DATABASE.to_owned();
         loop {
             let databases = self.documents().databases(Some(after), LIST_BATCH_ROWS).await?;
-            let accounts = databases.iter().map_while(|name| name.strip_prefix(DATABASE));
+            let accounts = databases.iter().map_while(|name| name.strip_prefix(ACCOUNT_DATABASE));
             all.extend(accounts.map(str::to_owned));
             match databases.last() {
-                Some(last) if last.starts_with(DATABASE) => after = last.clone(),
+                Some(last) if last.starts_with(ACCOUNT_DATABASE) => after = last.clone(),
                 _ => return Ok(all),
             }
         }

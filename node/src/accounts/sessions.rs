@@ -19,9 +19,9 @@ use super::rates::{Attempt, source};
 use super::rights::Standing;
 use super::token::{self, Token};
 use super::types::{API_KEY, USER};
-use super::{Accounts, Caller, DATABASE, Rejection, database_of, is_id};
+use super::{Accounts, Caller, Rejection, is_id};
 use crate::Error;
-use crate::documents::CLUSTER_DATABASE;
+use crate::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, database_of};
 use crate::hex::to_hex;
 
 /// How long a session lasts, in seconds: as long as Kazoo's.
@@ -186,7 +186,8 @@ impl Accounts {
             let plain = value.to_lowercase();
             places = self.documents().claimants("plain_realm", "", &plain).await?;
         }
-        let accounts = places.iter().filter_map(|place| place.database.strip_prefix(DATABASE));
+        let accounts =
+            places.iter().filter_map(|place| place.database.strip_prefix(ACCOUNT_DATABASE));
         Ok(accounts.take(CLAIMANTS).map(str::to_owned).collect())
     }
 
@@ -249,7 +250,7 @@ impl Accounts {
                 found = found.or(claimants.into_iter().next());
             }
             let found = found.and_then(|found| {
-                Some((found.database.strip_prefix(DATABASE)?.to_owned(), found.document))
+                Some((found.database.strip_prefix(ACCOUNT_DATABASE)?.to_owned(), found.document))
             });
             self.begin(found).await
         };

@@ -11,9 +11,9 @@ use super::numbers::{MAY_ADD, emergency_numbers, is_number};
 use super::sessions::SESSIONS;
 use super::types::{ACCOUNT, API_KEY, CALLFLOW, NUMBER, TYPES, USER};
 use super::validation::{correct, validate};
-use super::{Accounts, PRIVATE, Rejection, Requester, database_of, is_id, text_in};
+use super::{Accounts, PRIVATE, Rejection, Requester, is_id, text_in};
 use crate::Error;
-use crate::documents::{HIDDEN, PAYMENT_DOCUMENT, TYPE_INDEX, redacted};
+use crate::documents::{HIDDEN, PAYMENT_DOCUMENT, TYPE_INDEX, database_of, redacted};
 use crate::emergency;
 
 /// What happened to an imported document.

@@ -8,8 +8,9 @@ use super::lists::summary;
 use super::quantities::{LIMITS, limits_of_new};
 use super::rights::Standing;
 use super::types::{TYPES, Type};
-use super::{Accounts, Caller, DATABASE, Query, Reach, Rejection, Requester, database_of, text_in};
+use super::{Accounts, Caller, Query, Reach, Rejection, Requester, text_in};
 use crate::Error;
+use crate::documents::{ACCOUNT_DATABASE, database_of};
 
 /// Which accounts to list.
 #[derive(Clone, Copy, Debug)]
@@ -90,14 +91,14 @@ impl Accounts {
         // The page includes the account it starts with.
         let mut batch = vec![database_of(&first)];
         loop {
-            for id in batch.iter().map_while(|database| database.strip_prefix(DATABASE)) {
+            for id in batch.iter().map_while(|database| database.strip_prefix(ACCOUNT_DATABASE)) {
                 if let Some(entry) = self.account(id).await?
                     && !add(page, query, id, &entry)
                 {
                     return Ok(());
                 }
             }
-            let last = batch.last().filter(|last| last.starts_with(DATABASE));
+            let last = batch.last().filter(|last| last.starts_with(ACCOUNT_DATABASE));
             let Some(last) = last.cloned() else { return Ok(()) };
             batch = self.documents().databases(Some(last), LIST_BATCH_ROWS).await?;
         }

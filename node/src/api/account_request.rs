@@ -1,6 +1,6 @@
 //! A request to an account route: what the client sent, and who the client is.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::body::Bytes;
@@ -30,6 +30,7 @@ use crate::accounts::{
     Caller, Page, Place, Query, Reach, Rejection, Requester, Shown, operator_in,
 };
 use crate::limits::UNPAGED_ROWS_MAX;
+use crate::net::Locked;
 use crate::shares::Who;
 
 /// The routes that anyone can use, because they check a password or a key.
@@ -268,7 +269,7 @@ impl AccountRequest {
     /// Whether the client sends a file instead of JSON.
     #[cfg(feature = "tasks")]
     pub(super) fn is_upload(&self) -> bool {
-        self.upload.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+        self.upload.locked().is_some()
     }
 
     /// The file that the client sends, as it is or in base64.
@@ -286,7 +287,7 @@ impl AccountRequest {
 
     /// The body of an upload. Accounts take turns, also if the operator uploads for them.
     pub(super) async fn upload_as_sent(&self, max_bytes: usize) -> Result<Vec<u8>, Failure> {
-        let request = self.upload.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let request = self.upload.locked().take();
         let request = request.ok_or_else(|| malformed("the body must be a file"))?;
         let who = match self.who() {
             Who::Operator => Who::Account(self.account().to_owned()),

@@ -20,6 +20,7 @@ use crate::accounts::types::{TYPES, Type, type_of_collection};
 use crate::accounts::{
     Below, Caller, Edit, Login, Place, Rejection, Session, Shown, UserLogin, checked,
 };
+use crate::documents::database_of;
 
 pub(super) fn routes() -> Vec<Route> {
     const ACCOUNT: &str = "/v2/accounts/{account_id}";
@@ -169,7 +170,7 @@ pub(super) async fn logged_in(state: &ApiState, login: Login) -> Result<Response
 pub(super) async fn described(state: &ApiState, session: &Session) -> Result<Value, Failure> {
     let account = state.accounts.account(&session.account).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let database = format!("account.{}", session.account);
+    let database = database_of(&session.account);
     let user = state.documents.get(&database, &session.subject).await?;
     let user = user.map(|entry| entry.fields()).unwrap_or_default();
     let text = |fields: &Map<String, Value>, name: &str| {

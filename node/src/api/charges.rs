@@ -11,6 +11,7 @@ use super::records::search_of;
 use super::route::Access::AccountAdmin;
 use super::route::Content::List;
 use super::route::{Route, account_route};
+use crate::documents::database_of;
 use crate::log::{PAGE_MAX, Search};
 use crate::records::totals::{Group, Totals};
 use crate::records::words;
@@ -72,6 +73,6 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
 
 /// A field of a document; null if the document is gone.
 async fn field(request: &AccountRequest, account: &str, id: &str, name: &str) -> Value {
-    let found = request.state.documents.get(&format!("account.{account}"), id).await;
+    let found = request.state.documents.get(&database_of(account), id).await;
     found.ok().flatten().and_then(|entry| entry.fields().remove(name)).unwrap_or_default()
 }

@@ -15,7 +15,7 @@ use super::route::Access::AccountAdmin;
 use super::route::Content::{Data, List, Other};
 use super::route::{Route, account_route};
 use crate::accounts::{Problems, Rejection};
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::faxes::{FAX, Order, Rejected};
 use crate::log::Key;
 use crate::outbox::text;
@@ -65,7 +65,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 fn database(request: &AccountRequest) -> String {
-    format!("account.{}", request.account())
+    database_of(request.account())
 }
 
 fn folder_of(fax: &Map<String, Value>) -> &'static str {

@@ -11,6 +11,7 @@ use super::outcome::{Failure, Success};
 use super::route::Access::AccountAdmin;
 use super::route::Content::Data;
 use super::route::{Route, account_route};
+use crate::documents::database_of;
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/fraud";
@@ -24,7 +25,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn alarm(request: &AccountRequest) -> Result<Value, Failure> {
-    let database = format!("account.{}", request.account());
+    let database = database_of(request.account());
     let found = request.state.documents.get(&database, FRAUD_ALARM).await?;
     let alarm = Value::Object(found.map(|alarm| alarm.fields()).unwrap_or_default());
     Ok(json!({

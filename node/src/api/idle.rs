@@ -4,10 +4,11 @@
 //! longest. So a client that opens connections without end closes only its own.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use tokio::sync::Notify;
 
+use crate::net::Locked;
 use crate::shares::Who;
 
 /// The idle connections of a server. Cloning is cheap: clones are the same connections.
@@ -32,10 +33,6 @@ pub(super) struct Connection {
     number: Mutex<Option<u64>>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Idle {
     pub(super) fn new(max: usize) -> Self {
         Self(Arc::new(Mutex::new(Table { max, count: 0, last: 0, by_client: BTreeMap::new() })))
@@ -51,13 +48,13 @@ impl Idle {
 
     /// Whether more than half of the allowed connections are idle.
     pub(super) fn is_crowded(&self) -> bool {
-        let table = lock(&self.0);
+        let table = self.0.locked();
         table.count > table.max / 2
     }
 
     /// Closes a connection, to make room.
     pub(super) fn close_one(&self) {
-        lock(&self.0).close_one();
+        self.0.locked().close_one();
     }
 }
 
@@ -86,15 +83,15 @@ impl Table {
 impl Connection {
     /// Its request has a place, so it stays open.
     pub(super) fn work(&self) {
-        if let Some(number) = lock(&self.number).take() {
-            lock(&self.idle.0).remove(&self.client, number);
+        if let Some(number) = self.number.locked().take() {
+            self.idle.0.locked().remove(&self.client, number);
         }
     }
 
     /// It is idle from now on.
     pub(super) fn rest(&self) {
         self.work();
-        let mut table = lock(&self.idle.0);
+        let mut table = self.idle.0.locked();
         table.last += 1;
         table.count += 1;
         let number = table.last;
@@ -103,7 +100,7 @@ impl Connection {
             table.close_one();
         }
         drop(table);
-        *lock(&self.number) = Some(number);
+        *self.number.locked() = Some(number);
     }
 
     /// Waits until it has to make room for another one.
@@ -135,6 +132,6 @@ mod tests {
         assert_eq!(flood.each_ref().map(is_closed), [true, true, false, false]);
         assert!(!is_closed(&switch) && !is_closed(&busy));
         drop((switch, busy, flood));
-        assert_eq!(lock(&idle.0).count, 0);
+        assert_eq!(idle.0.locked().count, 0);
     }
 }

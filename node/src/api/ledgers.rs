@@ -16,6 +16,7 @@ use super::route::Content::{Data, List};
 use super::route::{Route, account_route};
 use crate::accounts::{Caller, Rejection};
 use crate::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
+use crate::documents::database_of;
 use crate::rates::PREPAID;
 
 /// The largest payment, in millionths: a hundred million of the currency.
@@ -120,7 +121,7 @@ async fn available(_: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn is_prepaid(request: &AccountRequest) -> Result<bool, Failure> {
-    let database = format!("account.{}", request.account());
+    let database = database_of(request.account());
     let limits = request.state.documents.get(&database, "limits").await?;
     Ok(limits.is_some_and(|limits| limits.fields().get(PREPAID) == Some(&Value::Bool(true))))
 }

@@ -14,7 +14,7 @@ use super::route::{Route, account_route};
 use super::sounds::download;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Place, Problems, Rejection};
-use crate::documents::MAILBOX_INDEX;
+use crate::documents::{MAILBOX_INDEX, database_of};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -89,12 +89,10 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-const ACCOUNT_DATABASE: &str = "account.";
-
 type Fields = Map<String, Value>;
 
 fn database(request: &AccountRequest) -> String {
-    format!("{ACCOUNT_DATABASE}{}", request.account())
+    database_of(request.account())
 }
 
 /// A mailbox, and its number at the account's realm, as in `102@office.example`.

@@ -1,7 +1,7 @@
 //! The place that a request holds until its response has been sent.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use hyper::body::{Frame, SizeHint};
 use tokio::time::timeout;
 
 use super::idle::Connection;
+use crate::net::Locked;
 use crate::shares::{Share, Shares, Who};
 
 /// How much of a response goes to the connection at a time, in bytes. A client that reads slowly
@@ -41,7 +42,7 @@ impl Slot {
     }
 
     fn place(&self) -> MutexGuard<'_, Option<Share>> {
-        self.0.place.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.place.locked()
     }
 
     /// Holds this place, and gives back the one that the request had.

@@ -14,6 +14,7 @@ use super::route::Content::{Data, Other};
 use super::route::{Route, account_route};
 use crate::accounts::types::{Type, type_of_collection};
 use crate::accounts::{Edit, Rejection};
+use crate::documents::database_of;
 use crate::sounds::{Refused, SoundId};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -59,7 +60,7 @@ pub(super) async fn download(
     document: &str,
     sound: Option<&Value>,
 ) -> Result<Response, Failure> {
-    let database = format!("account.{}", request.account());
+    let database = database_of(request.account());
     let hash = sound.and_then(|sound| sound.get("hash")).and_then(Value::as_str);
     let sound = match hash.and_then(|hash| SoundId::new(&database, hash)) {
         Some(sound) => request.state.sounds.read(&sound).await?,

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex};
 use fipple_protocol::NodeId;
 use tokio::time::Instant;
 
-use super::lock;
 use super::peers::Peers;
 use crate::cluster::{MemberState, Members};
+use crate::net::Locked;
 
 /// For each member that is down, the time at which this node learned of it.
 #[derive(Debug, Default)]
@@ -31,13 +31,13 @@ impl Deaths {
 
     /// When a node died, if it did.
     pub(super) fn of(&self, node: NodeId) -> Option<Instant> {
-        lock(&self.since).get(&node).copied()
+        self.since.locked().get(&node).copied()
     }
 
     fn note(&self, members: &Members, now: Instant) {
         let is_down =
             |node: &NodeId| members.all.get(node).is_some_and(|one| one.state == MemberState::Down);
-        let mut since = lock(&self.since);
+        let mut since = self.since.locked();
         since.retain(|node, _| is_down(node));
         for node in members.all.keys().filter(|node| is_down(node)) {
             since.entry(*node).or_insert(now);

@@ -16,10 +16,10 @@ use std::time::Duration;
 use fipple_protocol::NodeId;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use super::lock;
 use super::standing::UNKNOWN_NODE_GRACE_MS;
 use super::switch::Switch;
 use crate::cluster::{MemberState, Members};
+use crate::net::Locked;
 use crate::switch::Fallback;
 use crate::switch::connection::Connection;
 use crate::switch::detection::has_watchdog;
@@ -134,13 +134,13 @@ impl Leases {
     }
 
     async fn run(&self, line: &str) -> Result<String, Loss> {
-        let kept = lock(&self.connection).take();
+        let kept = self.connection.locked().take();
         let connection = match kept {
             Some(connection) => connection,
             None => connect(&self.switch).await?,
         };
         let reply = connection.api(line).await?;
-        *lock(&self.connection) = Some(connection);
+        *self.connection.locked() = Some(connection);
         Ok(reply)
     }
 

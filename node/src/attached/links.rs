@@ -1,11 +1,12 @@
 //! The facts that this node publishes about its switches.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use super::peers::Peers;
 use super::switch::Switch;
 use crate::cluster::{SwitchFact, SwitchLink, SwitchTrouble};
+use crate::net::Locked;
 
 /// The facts that this node publishes about its switches.
 pub(crate) struct Links {
@@ -45,7 +46,7 @@ impl Links {
             restarted_at_ms: known.restarted_at_ms,
         };
         let facts = {
-            let mut facts = self.facts.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut facts = self.facts.locked();
             if facts.insert(config.name.clone(), fact.clone()) == Some(fact) {
                 return;
             }

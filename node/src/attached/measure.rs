@@ -10,8 +10,8 @@ use tokio::time::Instant;
 
 use super::control_metrics::SwitchControl;
 use super::deaths::Deaths;
-use super::lock;
 use super::trace::{Fate, Part, What};
+use crate::net::Locked;
 
 /// How late a new owner's first command may come and still count towards the takeover time, in
 /// milliseconds. A takeover takes a few seconds at worst; a longer wait is a caller waiting for a
@@ -33,18 +33,18 @@ impl Takeovers {
     /// A call was taken from a node.
     pub(super) fn begin(&self, call: &str, from: NodeId) {
         if let Some(died) = self.deaths.of(from) {
-            lock(&self.waiting).insert(call.to_owned(), died);
+            self.waiting.locked().insert(call.to_owned(), died);
         }
     }
 
     /// Drops all pending measurements.
     pub(super) fn forget_all(&self) {
-        lock(&self.waiting).clear();
+        self.waiting.locked().clear();
     }
 
     /// The switch has accepted something for the call, or the call is over.
     fn end(&self, call: &str) -> Option<Duration> {
-        let mut waiting = lock(&self.waiting);
+        let mut waiting = self.waiting.locked();
         // The map is nearly always empty, so skip the lookup.
         if waiting.is_empty() {
             return None;

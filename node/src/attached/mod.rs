@@ -39,10 +39,3 @@ pub(crate) mod supervisor;
 pub(crate) mod switch;
 pub(crate) mod table;
 pub(crate) mod trace;
-
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
-/// Locks a mutex, even after a panic: one call's bug must not stop the others.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}

@@ -5,7 +5,7 @@
 //! busy or the file is missing. Later failures appear in the trace.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::esl::{Event, names};
@@ -15,6 +15,7 @@ use tokio::time::timeout;
 
 use super::table::text;
 use super::trace::{Part, What, short};
+use crate::net::Locked;
 use crate::switch::Fence;
 use crate::switch::attachment::Attachment;
 use crate::switch::dump::ChannelData;
@@ -186,7 +187,7 @@ impl Outcomes {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Observed>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.locked()
     }
 }
 

@@ -6,7 +6,7 @@
 //! not answer to others.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -16,6 +16,7 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::switch::Switch;
 use crate::cluster::{MemberState, Members};
+use crate::net::Locked;
 
 /// How often the owners are asked, in milliseconds.
 pub const OWNERS_ASKED_MS: u64 = 2_000;
@@ -64,7 +65,7 @@ impl OwnerReach {
     }
 
     fn missed(&self) -> MutexGuard<'_, BTreeMap<NodeId, u32>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.locked()
     }
 }
 

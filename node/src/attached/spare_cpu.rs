@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 
-use super::lock;
+use crate::net::Locked;
 use crate::switch::attachment::Attachment;
 use crate::switch::pace::Pace;
 
@@ -19,7 +19,7 @@ impl SpareCpu {
         let Ok(status) = attachment.connection().api("status").await else { return };
         let Some(idle_percent) = idle_percent(&status) else { return };
         let too_little = (idle_percent < SPARE_CPU_PERCENT).then_some(idle_percent as u8);
-        let before = std::mem::replace(&mut *lock(&self.0), too_little);
+        let before = std::mem::replace(&mut *self.0.locked(), too_little);
         if let (None, Some(idle_percent)) = (before, too_little) {
             tracing::warn!(
                 switch,
@@ -34,7 +34,9 @@ impl SpareCpu {
     pub(crate) fn shortage(&self, pace: &Pace) -> Option<String> {
         let slow =
             pace.lasting_delay().map(|took| format!("replies take up to {} s", took.as_secs()));
-        slow.or_else(|| lock(&self.0).map(|percent| format!("{percent} % of its CPU time is free")))
+        slow.or_else(|| {
+            self.0.locked().map(|percent| format!("{percent} % of its CPU time is free"))
+        })
     }
 }
 

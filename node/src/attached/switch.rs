@@ -1,6 +1,6 @@
 //! A configured switch, whether this node is attached to it or not.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -20,7 +20,7 @@ use super::reach::OwnerReach;
 use super::spare_cpu::SpareCpu;
 use super::table::{Change, Table};
 use super::trace::{Trace, What, Why, short};
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::switch::answers::Answers;
 use crate::switch::attachment::Attachment;
 use crate::switch::commands::SwitchFacts;
@@ -123,7 +123,7 @@ impl Switch {
 
     /// The commands that had an idempotency key, across all attachments.
     pub(super) fn keys(&self) -> MutexGuard<'_, Keys> {
-        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+        self.keys.locked()
     }
 
     /// The epoch of a call; none if it is not known.
@@ -138,7 +138,7 @@ impl Switch {
     }
 
     pub(crate) fn table(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+        self.table.locked()
     }
 
     /// The attachment that sends commands to the switch.
@@ -146,7 +146,7 @@ impl Switch {
     /// # Errors
     /// If this node is not attached to it.
     pub(crate) fn attachment(&self) -> Result<Arc<Attachment>, Refusal> {
-        let attachment = self.attachment.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let attachment = self.attachment.locked().clone();
         attachment.ok_or_else(|| Refusal::SwitchUnavailable {
             switch: self.config.name.clone(),
             detail: "this node is not attached to it".to_owned(),
@@ -155,7 +155,7 @@ impl Switch {
 
     /// Whether this node is attached.
     pub(crate) fn is_attached(&self) -> bool {
-        self.attachment.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+        self.attachment.locked().is_some()
     }
 
     /// Whether the switch is behind with this node's commands.
@@ -167,7 +167,7 @@ impl Switch {
     pub(crate) fn attach(&self, attachment: Arc<Attachment>) {
         self.metrics.control.fence(attachment.fence());
         self.note_gate("this node attached to the switch");
-        *self.attachment.lock().unwrap_or_else(PoisonError::into_inner) = Some(attachment);
+        *self.attachment.locked() = Some(attachment);
         self.metrics.attached.set(1);
         self.metrics.attachments.inc();
         self.work.notify_one();
@@ -175,7 +175,7 @@ impl Switch {
 
     /// Forgets the channels, which another node will track.
     pub(crate) fn detach(&self) {
-        let before = { self.attachment.lock().unwrap_or_else(PoisonError::into_inner).take() };
+        let before = { self.attachment.locked().take() };
         if before.is_some() {
             self.note_gate("this node detached from the switch");
         }

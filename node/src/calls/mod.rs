@@ -35,14 +35,13 @@ use self::locations::Locations;
 use self::owned::OwnedCalls;
 use crate::Error;
 use crate::attached::deaths::Deaths;
-use crate::attached::lock;
 use crate::attached::peers::Peers;
 use crate::attached::standing::has_successor;
 use crate::attached::supervisor::{Intent, Links, Supervisor};
 use crate::attached::switch::Switch;
 use crate::attached::trace::Trace;
 use crate::cluster::Cluster;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::switch::gateways::GatewayWatch;
 use crate::switch::service::{Services, SwitchService};
 
@@ -121,13 +120,13 @@ impl Calls {
     /// Lets accounts' callflows decide the steps of their calls. To be called before
     /// [`Calls::run`].
     pub fn decide_by(&self, callflows: Arc<dyn Callflows>) {
-        *lock(&self.inner.callflows) = Some(callflows);
+        *self.inner.callflows.locked() = Some(callflows);
     }
 
     /// Lets a module work on every switch that this node attaches to. To be called before
     /// [`Calls::run`].
     pub(crate) fn add_service(&self, service: Arc<dyn SwitchService>) {
-        lock(&self.inner.services).push(service);
+        self.inner.services.locked().push(service);
     }
 
     /// Begins to serve the configured switches.
@@ -142,7 +141,7 @@ impl Calls {
 
     /// The calls that this node owns, each with its epoch and its number of finished steps.
     pub fn owned(&self) -> Vec<(String, u64, u32)> {
-        lock(&self.inner.running).as_ref().map(|it| it.owned.positions()).unwrap_or_default()
+        self.inner.running.locked().as_ref().map(|it| it.owned.positions()).unwrap_or_default()
     }
 
     /// The attached switches that are short of CPU time, each with the evidence.
@@ -161,19 +160,19 @@ impl Calls {
         let started = Instant::now();
         let trace = Arc::new(Trace::new(inner.host.clock.clone()));
         let deaths = Arc::new(Deaths::default());
-        let services: Services = lock(&inner.services).clone().into();
+        let services: Services = inner.services.locked().clone().into();
         let owned = OwnedCalls::new(
             inner.flows.clone(),
             peers.clone(),
             started,
             inner.metrics.owned.clone(),
             trace.clone(),
-            lock(&inner.callflows).clone(),
+            inner.callflows.locked().clone(),
             services.clone(),
         );
         let owned = Arc::new(owned.with_bugs(inner.host.bugs()));
         let links = Arc::new(Links::new(peers.clone()));
-        let (mut tasks, watchdog) = (lock(&inner.tasks), peers.watchdog());
+        let (mut tasks, watchdog) = (inner.tasks.locked(), peers.watchdog());
         let mut switches = BTreeMap::new();
         for config in &inner.config.switches {
             let metrics = inner.metrics.switch(&config.name);
@@ -186,7 +185,7 @@ impl Calls {
                 deaths.clone(),
                 services.clone(),
             );
-            if let Some(callflows) = lock(&inner.callflows).clone() {
+            if let Some(callflows) = inner.callflows.locked().clone() {
                 switch.deciders = Some(Box::new(move |origin| callflows.deciders(origin)));
             }
             let switch = Arc::new(switch);
@@ -200,7 +199,7 @@ impl Calls {
         tasks.spawn(crate::boxed(
             watchdog.vital("load", load::tell(inner.metrics.clone(), peers.clone())),
         ));
-        *lock(&inner.running) = Some(Arc::new(Running { peers, switches, owned, trace }));
+        *inner.running.locked() = Some(Arc::new(Running { peers, switches, owned, trace }));
     }
 
     /// Hands calls and switches over to other nodes, if there are any, and waits a limited time for
@@ -233,7 +232,7 @@ impl Calls {
     /// Releases all switches, so that other nodes can attach at once, and ends all work.
     pub async fn shutdown(&self) {
         self.inner.intent.send_replace(Intent::Stop);
-        let mut tasks = std::mem::take(&mut *lock(&self.inner.tasks));
+        let mut tasks = std::mem::take(&mut *self.inner.tasks.locked());
         let supervisors = self.inner.config.switches.len();
         let released = async {
             // Waits for all tasks but the timer, the death watch and the load reporter, which never
@@ -250,13 +249,13 @@ impl Calls {
         }
         tasks.shutdown().await;
         // The cluster holds a clone of this: let go of it.
-        *lock(&self.inner.running) = None;
+        *self.inner.running.locked() = None;
     }
 
     fn running(&self) -> Result<Arc<Running>, Refusal> {
         let starting =
             || Refusal::Overloaded { detail: "the node is starting or stopping".to_owned() };
-        lock(&self.inner.running).clone().ok_or_else(starting)
+        self.inner.running.locked().clone().ok_or_else(starting)
     }
 }
 

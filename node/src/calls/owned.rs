@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -23,6 +23,7 @@ use crate::attached::peers::accepted;
 use crate::attached::trace::{Trace, What};
 use crate::calls::attendance::OWNED_UNATTENDED_MS;
 use crate::metrics::Gauge;
+use crate::net::Locked;
 use crate::planted::{Bugs, CallBugs};
 use crate::switch::run::{RUN_ARGUMENTS_MAX_BYTES, RUN_STEPS_MAX};
 use crate::switch::service::Services;
@@ -556,12 +557,12 @@ impl OwnedCalls {
     }
 
     fn calls(&self) -> MutexGuard<'_, BTreeMap<String, OwnedCall>> {
-        self.calls.lock().unwrap_or_else(PoisonError::into_inner)
+        self.calls.locked()
     }
 
     /// To be locked before the calls.
     fn attendance(&self) -> MutexGuard<'_, Attendance> {
-        self.attendance.lock().unwrap_or_else(PoisonError::into_inner)
+        self.attendance.locked()
     }
 
     fn now_ms(&self) -> u64 {

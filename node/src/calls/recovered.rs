@@ -5,7 +5,7 @@
 //! come, and corrects the channel.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -13,6 +13,7 @@ use fipple_protocol::call::{CallMachine, Flow, Place};
 use fipple_protocol::peer::{CallSnapshot, Request, Response};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
+use crate::net::Locked;
 
 /// How many calls that died with their switch are remembered, at about 200 bytes each: a node's
 /// full design load.
@@ -128,7 +129,7 @@ impl OwnedCalls {
     }
 
     fn lost(&self) -> MutexGuard<'_, LostCalls> {
-        self.lost.lock().unwrap_or_else(PoisonError::into_inner)
+        self.lost.locked()
     }
 }
 

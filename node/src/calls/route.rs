@@ -13,10 +13,11 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::locations::{Location, Locations};
-use super::{Calls, Running, lock};
+use super::{Calls, Running};
 use crate::attached::peers::accepted;
 use crate::attached::trace::{Part, What};
 use crate::cluster::{Member, MemberState, Members, Role, SwitchLink};
+use crate::net::Locked;
 use crate::request_id;
 use crate::switch::Fence;
 use crate::switch::attachment::originate_deadline;
@@ -348,7 +349,7 @@ impl Calls {
     }
 
     fn locations(&self) -> MutexGuard<'_, Locations> {
-        lock(&self.inner.locations)
+        self.inner.locations.locked()
     }
 }
 

@@ -6,10 +6,9 @@ use std::net::IpAddr;
 
 use serde_json::{Map, Value};
 
-use super::ACCOUNT_DATABASE;
 use super::gateway::networks;
 use crate::Error;
-use crate::documents::{Documents, TYPE_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
 
 /// The kind of documents that describe carriers.
 const KIND: &str = "resource";
@@ -73,7 +72,7 @@ impl Book {
     }
 
     async fn read_carriers(&mut self, documents: &Documents, account: &str) -> Result<(), Error> {
-        let (database, mut after) = (format!("{ACCOUNT_DATABASE}{account}"), None);
+        let (database, mut after) = (database_of(account), None);
         loop {
             let page =
                 documents.find_entries(&database, TYPE_INDEX, KIND, after, BATCH_ROWS).await?;
@@ -145,7 +144,7 @@ async fn read(
     account: &str,
     document: &str,
 ) -> Result<Option<Map<String, Value>>, Error> {
-    match documents.get(&format!("{ACCOUNT_DATABASE}{account}"), document).await {
+    match documents.get(&database_of(account), document).await {
         Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(None),
         found => Ok(found?.map(|entry| entry.fields())),
     }

@@ -19,14 +19,11 @@ use std::sync::Arc;
 use tokio::sync::Mutex;
 
 use crate::Error;
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use book::Book;
 
 pub(crate) use addresses::Network;
 pub(crate) use gateway::{ADDRESSES, Place, problem};
-
-/// The name of an account's database is this prefix and the account's ID.
-const ACCOUNT_DATABASE: &str = "account.";
 
 /// The carriers of all accounts that this node keeps. Cloning is cheap: clones share what they
 /// know.
@@ -56,7 +53,7 @@ impl Carriers {
         }
         // The gateways of accounts begin with the account's ID.
         let Some((account, _)) = carrier.split_once('-') else { return Ok(BTreeSet::new()) };
-        let found = self.documents.get(&format!("{ACCOUNT_DATABASE}{account}"), account).await;
+        let found = self.documents.get(&database_of(account), account).await;
         match found {
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(BTreeSet::new()),
             found => Ok(found?.map(|_| account.to_owned()).into_iter().collect()),

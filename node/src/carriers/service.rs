@@ -13,11 +13,12 @@ use fipple_protocol::peer::Refusal;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
 
+use super::Carriers;
 use super::addresses::extension;
 use super::book::Id;
 use super::gateway::{Gateway, MARK, Place, Problem, gateway, gateways, networks};
-use super::{ACCOUNT_DATABASE, Carriers};
 use crate::Error;
+use crate::documents::database_of;
 use crate::hex::to_hex;
 use crate::switch::service::{SwitchApi, SwitchService};
 use crate::switch::{EMERGENCY_GATEWAYS, PROBE};
@@ -158,7 +159,7 @@ impl Carriers {
         for (index, settings) in gateways(fields).enumerate() {
             let mut password = None;
             if let Some(sealed) = settings.get("password").filter(|sealed| sealed.is_object()) {
-                let database = format!("{ACCOUNT_DATABASE}{account}");
+                let database = database_of(account);
                 password = self.documents.open_secret(&database, sealed).await?;
                 if password.is_none() {
                     wanted.locked.insert(id.clone());
@@ -356,8 +357,7 @@ where
         if known.contains(&id) {
             return Ok(true);
         }
-        let (documents, database) =
-            (&self.carriers.documents, format!("{ACCOUNT_DATABASE}{}", id.0));
+        let (documents, database) = (&self.carriers.documents, database_of(&id.0));
         match documents.get(&database, &id.1).await {
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(false),
             found => drop(found?),

@@ -17,6 +17,7 @@ use crate::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
 use crate::carriers::{ADDRESSES, Network, Place, problem};
+use crate::documents::database_of;
 use crate::net::Host;
 
 /// How long `carrier add` waits for a new gateway to come up, and how often it looks.
@@ -313,7 +314,7 @@ async fn states_of(
 
 /// The document with the fields that only operators see.
 fn document_path(account: &str, document: &str) -> String {
-    let database = format!("account.{account}");
+    let database = database_of(account);
     format!("/v2/databases/{}/documents/{}", segment(&database), segment(document))
 }
 

@@ -13,6 +13,7 @@ use super::output::{print, print_json};
 use super::phones::find_account;
 use super::table::counted;
 use crate::Error;
+use crate::documents::database_of;
 
 pub(super) const HELP: &str = "\
 The file contains a callflow document, {\"numbers\": [...], \"flow\": {...}}, or only its flow. With
@@ -123,7 +124,7 @@ impl Documents {
 
     /// A document's fields; none if it does not exist.
     async fn get(&self, id: &str) -> Result<Option<Fields>, Error> {
-        let database = segment(&format!("account.{}", self.account.id));
+        let database = segment(&database_of(&self.account.id));
         let path = format!("/v2/databases/{database}/documents/{}", segment(id));
         match self.client.get(&path).await {
             Ok(Value::Object(fields)) => Ok(Some(fields)),

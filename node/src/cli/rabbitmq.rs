@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use clap::Args;
@@ -29,6 +29,7 @@ use super::belonging::write_secret;
 use super::client::{Client, segment};
 use super::files;
 use crate::Error;
+use crate::net::Locked;
 
 /// Events that wait while the server is away, 400 bytes each. When they are all waiting, the nodes
 /// keep the next ones for a minute.
@@ -132,7 +133,7 @@ impl Waiting {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.locked()
     }
 
     /// Adds an event. Returns false if there is no room.

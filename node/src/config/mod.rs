@@ -72,7 +72,7 @@ pub struct Config {
     pub sip_addresses: BTreeMap<String, SocketAddr>,
     /// Where SIP proxies send phones, by the name of the switch.
     pub phone_addresses: BTreeMap<String, SocketAddr>,
-    /// Call flows in addition to the built-in ones.
+    /// Flows in addition to the built-in ones.
     pub flows: Vec<Flow>,
     /// The format of the log.
     pub log_format: LogFormat,

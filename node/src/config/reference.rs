@@ -48,7 +48,7 @@ name = "fs2"
 address = "192.0.2.10:8021"
 password = "another-secret"
 
-# One [[flow]] for each call flow.
+# One [[flow]] for each flow.
 [[flow]]
 name = "reception"
 steps = [
@@ -143,7 +143,7 @@ fence = "strict"
 "#,
     ),
     (
-        "Call flows",
+        "Flows",
         "[flows.md](flows.md) lists the steps. Define the same flows on every node.",
         r#"[[flow]]
 name = "busy"

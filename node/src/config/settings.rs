@@ -17,7 +17,7 @@ const NODE: &str = "Node";
 const CLUSTER: &str = "Connections to other nodes";
 const REST: &str = "REST";
 const SWITCHES: &str = "Switches";
-const FLOWS: &str = "Call flows";
+const FLOWS: &str = "Flows";
 const LOG: &str = "Log";
 
 /// All settings, each optional, as one of the three places gives them: flags, variables or the
@@ -48,9 +48,9 @@ pub struct Settings {
         env = "FIPPLE_WEIGHT",
         help_heading = NODE,
         allow_negative_numbers = true,
-        value_parser = values::weight
+        value_parser = values::positive
     )]
-    #[serde(deserialize_with = "file::weight")]
+    #[serde(deserialize_with = "file::positive")]
     pub weight: Option<u16>,
 
     /// The databases of documents that a full member keeps: `all`, `zone` for those that its zone
@@ -74,9 +74,9 @@ pub struct Settings {
         env = "FIPPLE_RECORD_DAYS",
         help_heading = NODE,
         allow_negative_numbers = true,
-        value_parser = values::weight
+        value_parser = values::positive
     )]
-    #[serde(deserialize_with = "file::weight")]
+    #[serde(deserialize_with = "file::positive")]
     pub record_days: Option<u16>,
 
     /// An IPv4 address of this machine and a UDP port, at which the node carries the sound of calls
@@ -91,7 +91,7 @@ pub struct Settings {
     #[serde(deserialize_with = "file::address")]
     pub streams: Option<SocketAddr>,
 
-    /// The address and UDP port for connections from other nodes. `[::]` stands for every address
+    /// The address and UDP port for connections from other nodes. `[::]` means every address
     /// of the machine, IPv4 and IPv6 [default: [::]:7400]
     #[arg(
         long,
@@ -264,7 +264,7 @@ pub struct Settings {
     #[serde(deserialize_with = "file::seconds")]
     pub fallback_seconds: Option<u64>,
 
-    /// Call flows in addition to the built-in ones, as a TOML array. In the file each flow is a
+    /// Flows in addition to the built-in ones, as a TOML array. In the file each flow is a
     /// table `[[flow]]`: see docs/flows.md [default: none]
     #[arg(
         long,
@@ -317,7 +317,7 @@ pub struct SwitchSettings {
     pub fence: Option<Fence>,
 }
 
-/// Call flows in the file.
+/// Flows in the file.
 #[derive(Clone, Debug, Default)]
 pub struct FlowList(pub(super) Vec<Flow>);
 

@@ -44,9 +44,9 @@ pub(super) fn address(text: &str) -> Result<SocketAddr, String> {
     })
 }
 
-pub(super) fn weight(text: &str) -> Result<u16, String> {
-    let weight = bare(text).parse().ok().filter(|weight| *weight > 0);
-    weight.ok_or_else(|| format!("use a whole number from 1 to {}", u16::MAX))
+pub(super) fn positive(text: &str) -> Result<u16, String> {
+    let number = bare(text).parse().ok().filter(|number| *number > 0);
+    number.ok_or_else(|| format!("use a whole number from 1 to {}", u16::MAX))
 }
 
 pub(super) fn seconds(text: &str) -> Result<u64, String> {
@@ -90,8 +90,8 @@ pub(super) mod file {
         read(file, super::address)
     }
 
-    pub(crate) fn weight<'de, D: Deserializer<'de>>(file: D) -> Result<Option<u16>, D::Error> {
-        read(file, super::weight)
+    pub(crate) fn positive<'de, D: Deserializer<'de>>(file: D) -> Result<Option<u16>, D::Error> {
+        read(file, super::positive)
     }
 
     pub(crate) fn seconds<'de, D: Deserializer<'de>>(file: D) -> Result<Option<u64>, D::Error> {
@@ -190,9 +190,9 @@ mod tests {
 
     #[test]
     fn numbers_name_their_range() {
-        assert_eq!((weight("7"), seconds("60")), (Ok(7), Ok(60)));
+        assert_eq!((positive("7"), seconds("60")), (Ok(7), Ok(60)));
         for text in ["-1", "0", "70000", "1.5", "many", ""] {
-            assert!(weight(text).unwrap_err().contains("from 1 to 65535"), "{text}");
+            assert!(positive(text).unwrap_err().contains("from 1 to 65535"), "{text}");
         }
         for text in ["-1", "60s", ""] {
             assert!(seconds(text).unwrap_err().contains("seconds"), "{text}");

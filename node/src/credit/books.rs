@@ -10,10 +10,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use super::Credit;
 use super::pot::Pot;
-use super::{Credit, database_of};
 use crate::Error;
-use crate::documents::{PAYMENT_DOCUMENT, TYPE_INDEX};
+use crate::documents::{PAYMENT_DOCUMENT, TYPE_INDEX, database_of};
 use crate::hex::to_hex;
 
 /// The `pvt_type` of each kind of document.

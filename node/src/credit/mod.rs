@@ -17,10 +17,11 @@ mod script;
 mod watching;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use crate::documents::Documents;
 use crate::log::Log;
+use crate::net::Locked;
 use crate::planted::Bugs;
 use crate::stewards::Stewards;
 
@@ -52,10 +53,6 @@ impl Credit {
 
     /// The accounts that have ever had a payment.
     pub(crate) fn accounts(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.accounts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.accounts.locked()
     }
-}
-
-fn database_of(account: &str) -> String {
-    format!("account.{account}")
 }

@@ -4,13 +4,14 @@ use fipple_crdt::{Edit, Write};
 use fipple_rates::Money;
 use serde_json::{Map, Value};
 
+use super::Credit;
 use super::books::{AboutSwitch, Books, HOME, PAYMENT, Payment, WRITE_OFF, once, typed};
 use super::moves::Want;
 use super::pot::{Pot, TOTAL_MAX};
 use super::reconciling::Round;
-use super::{Credit, database_of};
 use crate::Error;
 use crate::cluster::Role;
+use crate::documents::database_of;
 use crate::log::Kind;
 use crate::planted::Planted;
 

@@ -13,7 +13,7 @@ use super::Credit;
 use super::books::{AboutSwitch, PAYMENT, WRITE_OFF};
 use super::script::Attention;
 use crate::Error;
-use crate::documents::{PAYMENT_DOCUMENT, TYPE_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, PAYMENT_DOCUMENT, TYPE_INDEX};
 
 /// How often a steward looks again while a call waits for money, and how often it polls a switch
 /// whose events it does not get.
@@ -124,7 +124,7 @@ impl Credit {
             };
             count = Some(next);
             let own = places.iter().filter(|(_, id)| id.starts_with(PAYMENT_DOCUMENT));
-            let accounts = own.filter_map(|(database, _)| database.strip_prefix("account."));
+            let accounts = own.filter_map(|(database, _)| database.strip_prefix(ACCOUNT_DATABASE));
             let accounts: BTreeSet<_> = accounts.map(str::to_owned).collect();
             self.accounts().extend(accounts.iter().cloned());
             if !accounts.is_empty() {

@@ -18,6 +18,7 @@ use serde_json::json;
 use tokio::time::{Instant, interval, sleep_until};
 
 use crate::cluster::MemberState;
+use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::log::{Entry, Kind, receiver_of};
 use crate::outbox::Outbox;
 use crate::outside::Problem;
@@ -163,7 +164,7 @@ impl Deliveries {
     /// Reads the webhooks again that somebody has changed.
     fn forget_changed(&mut self, places: &[(String, String)]) {
         for (database, document) in places {
-            let Some(account) = database.strip_prefix("account.") else {
+            let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else {
                 // The operator may have allowed an address, or set up a server for emails.
                 continue;
             };
@@ -276,8 +277,7 @@ impl Deliveries {
             self.noting.push(Box::pin(async move {
                 let problem = format!("nothing has arrived for three days: {problem}");
                 let change = json!({ "enabled": false, "last_problem": problem });
-                if let Err(error) = outbox.change(&format!("account.{account}"), &id, change).await
-                {
+                if let Err(error) = outbox.change(&database_of(&account), &id, change).await {
                     tracing::warn!(account, webhook = id, %error, "cannot disable a webhook");
                 }
             }));

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::line::Line;
 use super::servers::{Permission, Server, Servers, mail_server};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::log::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 #[cfg(feature = "email")]
 use crate::mailboxes::Mailer;
@@ -231,7 +231,7 @@ impl Receivers {
 
     /// Reads which receivers there are.
     async fn load(&mut self, outbox: &Outbox, account: &str) -> Result<(), Error> {
-        let (database, documents) = (format!("account.{account}"), &outbox.documents);
+        let (database, documents) = (database_of(account), &outbox.documents);
         let mut all = vec![Addressee { id: MAIL.to_owned(), webhook: None }];
         let webhooks = match documents.find_all(&database, TYPE_INDEX, "webhook").await {
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Vec::new(),

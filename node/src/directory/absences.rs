@@ -3,7 +3,7 @@
 //! The notes are in the switch's hash. There, every node can read them, and they outlive nodes.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use super::phone::is_name;
 use super::{Directory, device_of_registration};
 use crate::Error;
-use crate::net::Clock;
+use crate::net::{Clock, Locked};
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// The realm of the notes in the hash is this prefix and the account's ID.
@@ -102,7 +102,7 @@ impl Absences {
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<String, VecDeque<Note>>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.locked()
     }
 
     fn next(&self, switch: &str) -> Option<Note> {

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_crdt::{Claimant, Entry};
 
+use super::name_of_device;
 use super::realms::Realms;
-use super::{ACCOUNT_DATABASE, name_of_device};
 use crate::Error;
-use crate::documents::{Documents, TYPE_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
 
 /// How many usernames are kept, at about 100 bytes each. Above that, all are forgotten and read
 /// again as they are needed.
@@ -70,7 +70,7 @@ impl Book {
     }
 
     async fn read_realm(&mut self, documents: &Documents, account: &str) -> Result<(), Error> {
-        let entry = match documents.get(&format!("{ACCOUNT_DATABASE}{account}"), account).await {
+        let entry = match documents.get(&database_of(account), account).await {
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => None,
             found => found?,
         };
@@ -139,7 +139,7 @@ async fn devices_named(
     account: &str,
     username: &str,
 ) -> Result<Vec<String>, Error> {
-    let (database, mut devices) = (format!("{ACCOUNT_DATABASE}{account}"), Vec::new());
+    let (database, mut devices) = (database_of(account), Vec::new());
     for Claimant { document, .. } in
         documents.claimants("sip_username", &database, username).await?
     {
@@ -156,8 +156,7 @@ async fn devices_named(
 }
 
 async fn read_names(documents: &Documents, account: &str) -> Result<Names, Error> {
-    let (database, mut names, mut after) =
-        (format!("{ACCOUNT_DATABASE}{account}"), Names::new(), None);
+    let (database, mut names, mut after) = (database_of(account), Names::new(), None);
     loop {
         let devices =
             documents.find_entries(&database, TYPE_INDEX, "device", after, BATCH_ROWS).await?;

@@ -11,9 +11,9 @@ use serde_json::{Map, Value};
 use super::answer::{document, domain};
 use super::emergency::NUMBER_INDEX;
 use super::phone::{a1_hash, shown};
-use super::{ACCOUNT_DATABASE, Directory, Entry, Found};
+use super::{Directory, Entry, Found};
 use crate::Error;
-use crate::documents::{BROWSER_DEVICE, TYPE_INDEX};
+use crate::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
 use crate::emergency::is_emergency;
 use crate::hex::to_hex;
 
@@ -63,7 +63,7 @@ fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
 
 impl Directory {
     async fn password(&self, account: &str, login: &str) -> Result<String, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let keys = self.documents.derived_keys(&database, "browser login").await?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, keys.first().ok_or(Error::SecretsLocked)?);
         Ok(to_hex(&hmac::sign(&key, login.as_bytes()).as_ref()[..16]))
@@ -185,7 +185,7 @@ impl Directory {
 
     /// None unless it is enabled, and names a callflow.
     async fn button(&self, account: &str, id: &str) -> Result<Option<Button>, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let read = async |id: &str, kind: &str| {
             let fields = self.documents.get(&database, id).await?.map(|entry| entry.fields());
             let is_on = |it: &Fields| it.get("enabled") != Some(&Value::Bool(false));

@@ -9,10 +9,10 @@ use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
+use super::Directory;
 use super::phone::{is_name, registered_name};
-use super::{ACCOUNT_DATABASE, Directory};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 
 /// The SIP profile in which phones register. `fipple switch install` prepares it.
 const PROFILE: &str = "internal";
@@ -186,7 +186,7 @@ impl Directory {
         account: &str,
         owner: Option<&str>,
     ) -> Result<Vec<String>, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let (mut devices, mut after) = (Vec::new(), None);
         loop {
             let page =

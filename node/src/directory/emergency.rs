@@ -4,9 +4,9 @@
 use fipple_callflow::number::emergency_numbers;
 use serde_json::{Map, Value};
 
-use super::{ACCOUNT_DATABASE, Directory};
+use super::Directory;
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::emergency;
 
 /// The index of the numbers of call flows, and how many documents with one of them are looked at: a
@@ -43,7 +43,7 @@ impl Directory {
     /// Whether a call flow of the account has this number. It takes a look at the index, however
     /// many call flows there are.
     async fn is_extension(&self, account: &str, number: &str) -> Result<bool, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let found =
             self.documents.find_entries(&database, NUMBER_INDEX, number, None, LOOKED_AT).await?;
         let is_callflow = |fields: Map<String, Value>| {
@@ -59,7 +59,7 @@ impl Directory {
         account: &str,
         callflow: &str,
     ) -> Result<bool, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let entry = match self.documents.get(&database, account).await {
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => None,
             found => found?,

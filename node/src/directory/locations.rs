@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -20,11 +20,12 @@ use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
 
 use super::changes::FLUSH_ALL;
-use super::{ACCOUNT_DATABASE, Directory, device_of_registration, tickets};
+use super::{Directory, device_of_registration, tickets};
 use crate::Error;
 use crate::cluster::{Cluster, Members};
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use crate::hex::to_hex;
+use crate::net::Locked;
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// The private field of a device that names the switch.
@@ -178,7 +179,7 @@ impl Locations {
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<String, BTreeSet<String>>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.locked()
     }
 
     fn next(&self, switch: &str) -> Option<String> {
@@ -189,7 +190,7 @@ impl Locations {
     /// before the node attached may have moved away since.
     async fn note(&self, switch: &str, name: &str, has_moved: bool) -> Result<(), Error> {
         let Some((account, device)) = device_of_registration(name) else { return Ok(()) };
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let known = match self.documents.get(&database, device).await {
             // Another node keeps the account.
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(()),

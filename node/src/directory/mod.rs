@@ -31,7 +31,7 @@ use serde_json::{Map, Value};
 use tokio::sync::{Mutex, watch};
 
 use crate::Error;
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use answer::{User, document, domain};
 use book::Book;
 use phone::{Phone, is_name, name_of_device};
@@ -49,9 +49,6 @@ pub(crate) use phone::device_of_registration;
 #[cfg(feature = "stewards")]
 pub(crate) use phone::registered_name;
 pub(crate) use request::FETCH_MAX_BYTES;
-
-/// The name of an account's database is this prefix and the account's ID.
-const ACCOUNT_DATABASE: &str = "account.";
 
 /// The variable of a phone's calls with the emergency numbers that the dialplan sends straight to
 /// the emergency gateway.
@@ -160,7 +157,7 @@ impl Directory {
             }
             // A node that keeps only some documents does not know who exists, and a router knows
             // no browsers.
-            let is_partial = self.documents.keeps_part(&format!("{ACCOUNT_DATABASE}{account}"))
+            let is_partial = self.documents.keeps_part(&database_of(&account))
                 || !cfg!(feature = "console") && user.contains('.');
             return Ok(empty().filter(|_| !is_partial));
         };
@@ -185,7 +182,7 @@ impl Directory {
         let Some(sealed) = sealed.filter(|_| phone.is_enabled() && found.login().is_some()) else {
             return Ok(None);
         };
-        let database = format!("{ACCOUNT_DATABASE}{}", found.account);
+        let database = database_of(&found.account);
         // Another node may have the key.
         let password = self.documents.open_secret(&database, sealed).await?;
         let password = password.ok_or(Error::SecretsLocked)?;
@@ -265,7 +262,7 @@ impl Directory {
             0 => return Ok(None),
             1 => None,
             _ => {
-                let database = format!("{ACCOUNT_DATABASE}{account}");
+                let database = database_of(account);
                 let claimants = self.documents.claimants("sip_username", &database, user).await?;
                 claimants
                     .into_iter()
@@ -279,7 +276,7 @@ impl Directory {
 
     /// Reads a device with everything that it inherits settings from; none if it does not exist.
     async fn find(&self, account: &str, device: &str) -> Result<Option<Found>, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let read = async |document: &str| {
             let entry = self.documents.get(&database, document).await?;
             Ok::<_, Error>(entry.map(|entry| entry.fields()))

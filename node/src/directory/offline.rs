@@ -1,9 +1,10 @@
 //! The switch's own copy of an account's phones. It lets them register, and call for help, while no
 //! node answers, even if the switch has restarted since.
 
+use super::Directory;
 use super::answer::domain;
-use super::{ACCOUNT_DATABASE, Directory};
 use crate::Error;
+use crate::documents::database_of;
 use crate::hex::to_hex;
 
 /// How much of a file one command carries, in bytes. The command is twice as long.
@@ -39,7 +40,7 @@ impl Directory {
 
     /// False if the account is on other nodes, or was created while this node was away.
     pub(super) async fn knows(&self, account: &str) -> Result<bool, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         Ok(self.documents.check_kept(&database).is_ok()
             && self.documents.has_heard_of(&database, account).await?)
     }

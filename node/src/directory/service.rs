@@ -1,7 +1,7 @@
 //! Keeps an attached switch up to date about its phones.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -14,6 +14,7 @@ use super::changes::{FLUSH_ALL, Stale};
 use super::copies::Copies;
 use super::{Directory, device_of_registration};
 use crate::Error;
+use crate::net::Locked;
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// The pause after the documents or the switch could not be read.
@@ -94,7 +95,7 @@ impl SwitchService for Directory {
 
 impl Directory {
     fn seen(&self) -> MutexGuard<'_, Seen> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+        self.seen.locked()
     }
 
     /// Notes that a phone has registered with a switch.

@@ -1,6 +1,6 @@
 //! Backups: a snapshot of all documents, and restoring from it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use fipple_crdt::{Edit, Entry, Snapshot, Write};
 use serde::{Deserialize, Serialize};
@@ -10,6 +10,7 @@ use super::scope::MEMBER_DOCUMENT;
 use super::secrets::KEY_DOCUMENT;
 use super::{CLUSTER_DATABASE, Documents};
 use crate::Error;
+use crate::net::Locked;
 
 /// The format of backups that this program writes, and the newest that it reads.
 pub const BACKUP_FORMAT: u32 = 1;
@@ -53,7 +54,7 @@ impl Backup {
     /// If the disk cannot be read.
     pub async fn next_page(&self) -> Result<Vec<(String, Entry)>, Error> {
         let snapshot = self.snapshot.clone();
-        let read = move |_: &_| snapshot.lock().unwrap_or_else(PoisonError::into_inner).next_page();
+        let read = move |_: &_| snapshot.locked().next_page();
         self.documents.on_store_thread(read).await
     }
 }

@@ -1,7 +1,7 @@
 //! Which databases this node keeps, if not all of them; and copies of others, pulled on demand.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use fipple_crdt::{Edit, Part, Selection, Store, SyncMessage, Write};
 use fipple_protocol::NodeId;
@@ -15,6 +15,7 @@ use super::trust::MemberVerifier;
 use super::{CLUSTER_DATABASE, Documents, Inner, Kept, document_of};
 use crate::Error;
 use crate::cluster::{Cluster, Role, Standing};
+use crate::net::Locked;
 use std::time::Duration;
 
 /// How long a node that fetches a copy of a database waits for the next page: 256 KB over a slow
@@ -42,15 +43,15 @@ impl Documents {
     /// Sets the databases that this node keeps; for an edge, those that it keeps only in part. It
     /// keeps the others until another member has all their contents.
     pub fn keep(&self, kept: Kept) {
-        *self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner) = kept;
+        *self.inner.kept.locked() = kept;
     }
 
     fn wanted(&self) -> Kept {
-        self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.inner.kept.locked().clone()
     }
 
     fn pulls(&self) -> MutexGuard<'_, BTreeMap<String, Pull>> {
-        self.inner.pulls.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.pulls.locked()
     }
 
     /// Whether this node may write a document: it keeps the database, and other members would

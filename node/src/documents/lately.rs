@@ -1,9 +1,10 @@
 //! The documents that have changed lately, in all databases.
 
 use std::collections::VecDeque;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use super::{Documents, Inner};
+use crate::net::Locked;
 
 /// How many changes are remembered, at about 100 bytes each. A reader that has missed more rereads
 /// everything: a bulk import is that large, daily work is not.
@@ -45,7 +46,7 @@ impl Documents {
 
 impl Inner {
     pub(super) fn lately(&self) -> MutexGuard<'_, Lately> {
-        self.lately.lock().unwrap_or_else(PoisonError::into_inner)
+        self.lately.locked()
     }
 }
 

@@ -31,7 +31,7 @@ mod trust;
 pub(crate) mod writing;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_crdt::limits::MAX_PAGE_ROWS;
@@ -47,7 +47,7 @@ use tokio::time::sleep;
 
 use crate::Error;
 use crate::cluster::{Cluster, EARLIEST_UNIX_MS, Identity};
-use crate::net::{Host, StoreJob, StoreThread};
+use crate::net::{Host, Locked, StoreJob, StoreThread};
 
 pub use backup::{BACKUP_FORMAT, Backup, Restored, SavedDocument};
 pub use format::FormatState;
@@ -62,6 +62,7 @@ pub(crate) use schema::BROWSER_DEVICE;
 pub(crate) use schema::OPERATORS_DATABASE;
 #[cfg(test)]
 pub(crate) use schema::SCHEMA;
+pub(crate) use schema::{ACCOUNT_DATABASE, database_of};
 pub use schema::{CLUSTER_DATABASE, TYPE_INDEX};
 pub(crate) use schema::{MAIL_SERVER, NOTIFY_INDEX};
 pub(crate) use schema::{MAILBOX_INDEX, PAYMENT_DOCUMENT, SOUND_INDEX, UNCOLLECTED_INDEX};
@@ -718,7 +719,7 @@ impl Documents {
     }
 
     fn reservations(&self) -> MutexGuard<'_, reservations::Reservations> {
-        self.inner.reservations.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.reservations.locked()
     }
 
     /// Runs `job` on the store thread, where it may block, and returns its result.
@@ -864,7 +865,7 @@ impl Inner {
     }
 
     fn running(&self) -> MutexGuard<'_, Option<Running>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.locked()
     }
 
     fn cluster(&self) -> Option<Cluster> {
@@ -872,11 +873,11 @@ impl Inner {
     }
 
     fn said(&self) -> MutexGuard<'_, Arc<Said>> {
-        self.said.lock().unwrap_or_else(PoisonError::into_inner)
+        self.said.locked()
     }
 
     fn acknowledged(&self) -> MutexGuard<'_, Acknowledged> {
-        self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner)
+        self.acknowledged.locked()
     }
 
     fn origin(&self, time_ms: Option<u64>) -> Origin<'_> {

@@ -13,11 +13,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use tokio::sync::Notify;
 
+use super::ACCOUNT_DATABASE;
 use super::{Documents, TYPE_INDEX};
 use crate::Error;
-
-/// The name prefix of accounts' databases.
-const ACCOUNT_DATABASE: &str = "account.";
 
 /// The types of documents that only this program writes, for its own bookkeeping.
 const BOOKKEEPING_TYPES: [&str; 5] = ["audit", "pot", "recovery", "session", "webhook_event"];

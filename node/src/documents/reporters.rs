@@ -4,6 +4,7 @@
 use fipple_protocol::NodeId;
 
 use super::Documents;
+use super::database_of;
 use crate::cluster::{Member, Members, Role};
 
 impl Documents {
@@ -15,7 +16,7 @@ impl Documents {
         cluster.is_full(member)
             || is_own_switch(&cluster.members().borrow(), member, switch)
             || account.is_empty() && switch.is_empty()
-            || self.scope(&cluster).keeps(member, &format!("account.{account}"))
+            || self.scope(&cluster).keeps(member, &database_of(account))
     }
 
     /// Whether a zone has members or databases, which an edge that joins it would get at.

@@ -2,6 +2,14 @@
 
 use fipple_crdt::{Index, Schema, Scope};
 
+/// The name of an account's database begins with this, and ends with the account's ID.
+pub(crate) const ACCOUNT_DATABASE: &str = "account.";
+
+/// The database of an account.
+pub(crate) fn database_of(account: &str) -> String {
+    format!("{ACCOUNT_DATABASE}{account}")
+}
+
 /// The cluster's own database: what concerns all nodes.
 pub const CLUSTER_DATABASE: &str = "cluster";
 

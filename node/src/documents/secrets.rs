@@ -8,7 +8,7 @@
 //! part is derived from `node.key`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use curve25519_dalek::montgomery::MontgomeryPoint;
 use fipple_crdt::{Edit, Store, Write};
@@ -20,7 +20,7 @@ use serde_json::{Map, Value, json};
 use super::{CLUSTER_DATABASE, document_of};
 use crate::Error;
 use crate::hex::{from_hex, to_hex};
-use crate::net::Random;
+use crate::net::{Locked, Random};
 
 /// The fields that are secret wherever they occur in a document.
 pub const SECRET_FIELDS: [&str; 7] =
@@ -86,7 +86,7 @@ impl Keyring {
     }
 
     pub(super) fn unwrap(&self, wrapped: &str) -> Option<Key> {
-        let unwrapped = || self.unwrapped.lock().unwrap_or_else(PoisonError::into_inner);
+        let unwrapped = || self.unwrapped.locked();
         if let Some(key) = unwrapped().get(wrapped) {
             return Some(*key);
         }

@@ -1,12 +1,11 @@
 //! Group commit: writes that arrive while the disk is busy with one commit join the next.
 
-use std::sync::PoisonError;
-
 use fipple_crdt::{Store, Write, Written};
 use tokio::sync::oneshot;
 
 use super::{Documents, Inner};
 use crate::Error;
+use crate::net::Locked;
 use crate::planted::Planted;
 
 /// Writes that may wait for the disk to finish a commit: two seconds of work for a slow disk.
@@ -28,7 +27,7 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
     let (done, outcome) = oneshot::channel();
     let inner = &documents.inner;
     let is_first = {
-        let mut waiting = inner.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = inner.waiting.locked();
         if waiting.len() == WAITING_WRITES {
             return Err(Error::StoreBusy);
         }
@@ -39,7 +38,7 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
         let working = inner.clone();
         if inner.host.store_thread.run(Box::new(move || working.commit())).is_err() {
             // No other task will commit them.
-            inner.waiting.lock().unwrap_or_else(PoisonError::into_inner).clear();
+            inner.waiting.locked().clear();
         }
     }
     let outcomes = outcome.await.map_err(|_| Error::StoreBusy)??;
@@ -56,8 +55,7 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
 impl Inner {
     /// Commits all waiting writes.
     fn commit(&self) {
-        let waiting =
-            std::mem::take(&mut *self.waiting.lock().unwrap_or_else(PoisonError::into_inner));
+        let waiting = std::mem::take(&mut *self.waiting.locked());
         let time_ms = waiting.first().and_then(|first| first.time_ms);
         let (groups, done): (Vec<_>, Vec<_>) =
             waiting.into_iter().map(|one| (one.group, one.done)).unzip();

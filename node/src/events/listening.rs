@@ -7,7 +7,8 @@ use tokio::sync::broadcast::{self, error::RecvError};
 
 use super::live_event::{Filter, LiveEvent};
 use super::recent::Page;
-use super::{Events, WAITING_MAX, lock};
+use super::{Events, WAITING_MAX};
+use crate::net::Locked;
 
 /// How often a program may fall so far behind that it misses events. It is disconnected then,
 /// unless it has caught up in between.
@@ -115,13 +116,13 @@ impl Listening {
 impl Drop for Listening {
     fn drop(&mut self) {
         let inner = &self.events.inner;
-        let mut listeners = lock(&inner.listeners);
+        let mut listeners = inner.listeners.locked();
         listeners.accounts.remove(&self.id);
         listeners.with_headers.remove(&self.id);
         inner.metrics.listeners.set(listeners.accounts.len() as u64);
         drop(listeners);
         if let Some(group) = &self.filter.group {
-            lock(&inner.groups).leave(group, self.id);
+            inner.groups.locked().leave(group, self.id);
             inner.asks.notify_one();
         }
     }

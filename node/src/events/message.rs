@@ -6,10 +6,7 @@ use minicbor::{Decode, Encode};
 
 use super::live_event::LiveEvent;
 use super::recent::Page;
-
-/// The first byte of each message about events. Messages about documents, which use the same
-/// streams, start with another one.
-const TAG: u8 = b'E';
+use crate::topic::Topic;
 
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub(super) enum Message {
@@ -49,15 +46,10 @@ pub(super) struct Details {
 
 impl Message {
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = vec![TAG];
+        let mut bytes = vec![Topic::Events as u8];
         // Writing to a Vec cannot fail.
         let _infallible = minicbor::encode(self, &mut bytes);
         bytes
-    }
-
-    /// Reads a message; none if it is not about events.
-    pub(super) fn read(bytes: &[u8]) -> Option<Result<Self, minicbor::decode::Error>> {
-        bytes.strip_prefix(&[TAG]).map(minicbor::decode)
     }
 }
 

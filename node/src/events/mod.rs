@@ -12,7 +12,7 @@ mod metrics;
 mod recent;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -25,7 +25,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::cluster::{Cluster, MemberState};
 use crate::documents::Documents;
-use crate::net::{Clock, Host};
+use crate::net::{Clock, Host, Locked};
 use crate::planted::{Bugs, Planted};
 use crate::questions::{self, Questions};
 use crate::switch::service::{SwitchApi, SwitchService};
@@ -126,10 +126,6 @@ impl Asked {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Events {
     pub(crate) fn new(host: &Host, documents: Documents) -> Self {
         let inner = Inner {
@@ -156,7 +152,7 @@ impl Events {
     /// Begins to listen. Events from other nodes come within a moment.
     pub(crate) fn listen(&self, filter: Filter) -> Listening {
         let receiver = self.inner.here.subscribe();
-        let mut listeners = lock(&self.inner.listeners);
+        let mut listeners = self.inner.listeners.locked();
         listeners.last += 1;
         let id = listeners.last;
         listeners.accounts.insert(id, filter.account.clone());
@@ -166,9 +162,9 @@ impl Events {
         self.inner.metrics.listeners.set(listeners.accounts.len() as u64);
         drop(listeners);
         if let Some(group) = &filter.group {
-            lock(&self.inner.groups).join(group, id);
+            self.inner.groups.locked().join(group, id);
         }
-        lock(&self.inner.reported).remember(self.inner.clock.unix_ms());
+        self.inner.reported.locked().remember(self.inner.clock.unix_ms());
         self.inner.asks.notify_one();
         Listening::new(self.clone(), id, filter, receiver)
     }
@@ -177,7 +173,7 @@ impl Events {
     pub(crate) async fn listen_after(&self, filter: Filter, last: &EventId) -> Listening {
         let account = filter.account.clone();
         let mut listening = self.listen(filter);
-        let mut earlier = vec![lock(&self.inner.reported).recent.after(last, account.as_deref())];
+        let mut earlier = vec![self.inner.reported.locked().recent.after(last, account.as_deref())];
         if let Some(cluster) = self.inner.cluster.get()
             && cluster.is_full(cluster.local())
         {
@@ -225,7 +221,7 @@ impl Events {
             if let Some((accounts, has_headers)) = self.wanted() {
                 let groups = self.inner.group_message();
                 for node in others(&cluster) {
-                    let heard = lock(&self.inner.numbers).get(&node).copied();
+                    let heard = self.inner.numbers.locked().get(&node).copied();
                     let heard = Some(heard.unwrap_or_default());
                     let details = Details { has_headers, is_renewed, heard };
                     let message = Message::Subscribe(accounts.clone(), Some(details)).to_bytes();
@@ -241,7 +237,7 @@ impl Events {
                 }
             } else {
                 is_renewed = false;
-                lock(&self.inner.numbers).clear();
+                self.inner.numbers.locked().clear();
                 self.inner.asks.notified().await;
             }
         }
@@ -250,7 +246,7 @@ impl Events {
     /// The accounts whose events are needed here, and whether with headers. An empty list means
     /// all, and none no events.
     fn wanted(&self) -> Option<(Vec<String>, bool)> {
-        let listeners = lock(&self.inner.listeners);
+        let listeners = self.inner.listeners.locked();
         if listeners.accounts.is_empty() {
             return None;
         }
@@ -260,14 +256,13 @@ impl Events {
         Some((accounts, !listeners.with_headers.is_empty()))
     }
 
-    /// Takes a message of another node without waiting. Returns false if it is not about events.
-    pub(crate) fn receive(&self, from: NodeId, message: &[u8]) -> bool {
-        let message = match Message::read(message) {
-            None => return false,
-            Some(Ok(message)) => message,
-            Some(Err(error)) => {
+    /// Takes a message of another node without waiting.
+    pub(crate) fn receive(&self, from: NodeId, message: &[u8]) {
+        let message = match minicbor::decode(message) {
+            Ok(message) => message,
+            Err(error) => {
                 tracing::warn!(%from, %error, "received a malformed event");
-                return true;
+                return;
             }
         };
         // An edge may only see the calls of its own switches.
@@ -276,7 +271,7 @@ impl Events {
             Message::Subscribe(accounts, details) => {
                 if is_full() {
                     let now_ms = self.inner.clock.unix_ms();
-                    let mut reported = lock(&self.inner.reported);
+                    let mut reported = self.inner.reported.locked();
                     reported.remember(now_ms);
                     let is_first = details.is_some_and(|details| !details.is_renewed);
                     let Details { has_headers, is_renewed, heard } = details.unwrap_or_default();
@@ -297,7 +292,7 @@ impl Events {
                 }
             }
             Message::Event(number, live_event) => {
-                let last = lock(&self.inner.numbers).insert(from, number).unwrap_or_default();
+                let last = self.inner.numbers.locked().insert(from, number).unwrap_or_default();
                 let missed = number.saturating_sub(last.saturating_add(1));
                 if missed > 0 {
                     self.tell_here(LiveEvent::missed(Some(missed)).into());
@@ -318,14 +313,13 @@ impl Events {
             }
             Message::Groups(sizes) => {
                 if is_full() {
-                    lock(&self.inner.groups).hear(from, Instant::now() + ASKED_FOR, sizes);
+                    self.inner.groups.locked().hear(from, Instant::now() + ASKED_FOR, sizes);
                 }
             }
             Message::Replayed(number, page) => {
-                lock(&self.inner.questions).answered(from, number, page);
+                self.inner.questions.locked().answered(from, number, page);
             }
         }
-        true
     }
 
     /// Whether an event of another node is well-formed, and about something that this node serves.
@@ -340,7 +334,7 @@ impl Events {
     /// in between.
     fn answer(&self, to: NodeId, number: u64, last: &EventId, account: Option<String>) {
         let Some(cluster) = self.inner.cluster.get() else { return };
-        let mut reported = lock(&self.inner.reported);
+        let mut reported = self.inner.reported.locked();
         let page = reported.recent.after(last, account.as_deref());
         let is_new = !reported.asked.contains_key(&to);
         let asked = reported.asked_by(to);
@@ -360,7 +354,7 @@ impl Events {
         let now_ms = self.inner.clock.unix_ms();
         if self.is_needed(now_ms) {
             let number = {
-                let mut reported = lock(&self.inner.reported);
+                let mut reported = self.inner.reported.locked();
                 reported.own_count += 1;
                 reported.own_count
             };
@@ -378,7 +372,7 @@ impl Events {
 
     /// Whether somebody listens, or has listened a moment ago.
     fn is_needed(&self, now_ms: u64) -> bool {
-        let mut reported = lock(&self.inner.reported);
+        let mut reported = self.inner.reported.locked();
         if !reported.asked.is_empty() {
             let now = Instant::now();
             reported.asked.retain(|_, asked| asked.until > now);
@@ -394,8 +388,8 @@ impl Events {
 
     /// Whether some program wants the headers of the switch.
     fn needs_headers(&self) -> bool {
-        !lock(&self.inner.listeners).with_headers.is_empty()
-            || lock(&self.inner.reported).asked.values().any(|asked| asked.has_headers)
+        !self.inner.listeners.locked().with_headers.is_empty()
+            || self.inner.reported.locked().asked.values().any(|asked| asked.has_headers)
     }
 
     /// Sends an event to another node, which notices the gap if the connection is full.
@@ -410,7 +404,7 @@ impl Events {
 
     fn tell(&self, now_ms: u64, live_event: LiveEvent) {
         let live_event = Arc::new(live_event);
-        let mut reported = lock(&self.inner.reported);
+        let mut reported = self.inner.reported.locked();
         for (node, asked) in &mut reported.asked {
             let accounts = &asked.accounts;
             if accounts.is_empty() || accounts.iter().any(|account| live_event.is_for(account)) {
@@ -434,7 +428,7 @@ impl Events {
 impl Inner {
     /// What other nodes have to know of the groups here; none if there has never been one.
     fn group_message(&self) -> Option<Vec<u8>> {
-        let groups = lock(&self.groups);
+        let groups = self.groups.locked();
         groups.is_used().then(|| Message::Groups(groups.sizes()).to_bytes())
     }
 
@@ -445,7 +439,8 @@ impl Inner {
         };
         let members = cluster.members().borrow().clone();
         let member = (group, listener);
-        lock(&self.groups)
+        self.groups
+            .locked()
             .is_for(member, &live_event.id, cluster.local(), |node| members.is_alive(node))
     }
 }

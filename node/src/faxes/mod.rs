@@ -15,7 +15,7 @@ use fipple_crdt::{Edit, Write};
 use serde_json::{Value, json};
 
 use crate::Error;
-use crate::documents::{NOTIFY_INDEX, TYPE_INDEX};
+use crate::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
 use crate::outbox::{Fields, Outbox};
 use crate::routing::Router;
 use crate::routing::outside::{Outgoing, reason_for};
@@ -91,7 +91,7 @@ impl Faxes {
         Order { from_number, to_number, retries, requester }: Order,
         pdf: Vec<u8>,
     ) -> Result<String, Rejected> {
-        let (database, documents) = (format!("account.{account}"), &self.outbox.documents);
+        let (database, documents) = (database_of(account), &self.outbox.documents);
         let legs = self.router.legs_to(&call_of(account, &from_number, &to_number)).await?;
         if legs.dial_strings.is_empty() {
             return Err(Rejected::Invalid("to_number", reason_for(&legs.cause)));
@@ -145,5 +145,5 @@ fn call_of<'a>(account: &'a str, from: &'a str, to: &'a str) -> Outgoing<'a> {
 
 fn pages_of(account: &str, fax: &Fields) -> Option<SoundId> {
     let hash = fax.get("sound")?.get("hash").and_then(Value::as_str)?;
-    SoundId::new(&format!("account.{account}"), hash)
+    SoundId::new(&database_of(account), hash)
 }

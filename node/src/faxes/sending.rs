@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 
 use super::{Faxes, ID_PREFIX, SEND, call_of, pages_of};
 use crate::Error;
-use crate::documents::NOTIFY_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX};
 use crate::hex::to_hex;
 use crate::outbox::{Fields, Place, text};
 use crate::routing::outside::reason_for;
@@ -112,7 +112,7 @@ impl Faxes {
     /// Does what is next for a fax. Returns false if its switch does not answer.
     async fn step(&self, place: &Place, fax: &Fields, silent: Duration) -> Result<bool, Error> {
         let ((database, id), attempt) = (place, number(fax, "attempts"));
-        let account = database.strip_prefix("account.").unwrap_or_default();
+        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         if text(fax, "status") == "pending" {
             let mut switches: Vec<_> = self.stewards.switches().into_iter().collect();
             switches.retain(|it| {

@@ -7,14 +7,15 @@ use fipple_protocol::NodeId;
 use serde_json::{Map, Value};
 use tokio::time::{MissedTickBehavior, interval};
 
+use super::Log;
 use super::calendar::day_of;
 use super::days::{Appended, COPIED_BYTES};
 use super::entry::{Entry, Kind};
 use super::head::Head;
 use super::nodes::{Answer, Question, ask};
 use super::series::Series;
-use super::{Log, lock};
 use crate::Error;
+use crate::net::Locked;
 use crate::planted::Planted;
 
 /// How often old entries are deleted and missing copies made.
@@ -152,7 +153,7 @@ impl Log {
         able.retain(|other| {
             other.is_full
                 && (other.has_log || series == Series::Calls)
-                && !lock(&self.inner.questions).is_silent(other.node)
+                && !self.inner.questions.locked().is_silent(other.node)
         });
         // Each node starts with the next one, so that the copies are spread over all of them. Older
         // releases lose fields that they do not know.

@@ -32,7 +32,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use fipple_protocol::NodeId;
 use futures_util::future::{join, join_all};
@@ -41,7 +41,7 @@ use tokio::task::AbortHandle;
 
 use crate::Error;
 use crate::cluster::Cluster;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::shares::{Shares, Who};
 use days::Days;
 use follow::{Heard, Listening};
@@ -120,10 +120,6 @@ impl Page {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Log {
     /// The log in the host's data directory. Call records are kept for so many days, and found by
     /// these words.
@@ -152,36 +148,36 @@ impl Log {
 
     /// Exchanges entries with the other nodes and deletes old ones, until [`Log::shutdown`].
     pub(crate) fn run(&self, cluster: Cluster, custody: Arc<dyn Custody>) {
-        *lock(&self.inner.custody) = Some(custody);
+        *self.inner.custody.locked() = Some(custody);
         let watchdog = cluster.watchdog();
         let others: Arc<dyn Others> = Arc::new(cluster);
         if others.is_full(self.inner.node) {
             self.keep_indexes();
         }
-        *lock(&self.inner.others) = Some(others);
+        *self.inner.others.locked() = Some(others);
         let log = self.clone();
         let keeping_up = crate::spawn(watchdog.restarting("log", move || log.clone().keep_up()));
-        lock(&self.inner.tasks).push(keeping_up.abort_handle());
+        self.inner.tasks.locked().push(keeping_up.abort_handle());
     }
 
     fn keep_indexes(&self) {
         for days in [&self.inner.calls, &self.inner.entries, &self.inner.queue] {
-            lock(days).keep_indexes();
+            days.locked().keep_indexes();
         }
     }
 
     /// Stops. Everything that was stored stays on the disk.
     pub(crate) fn shutdown(&self) {
-        lock(&self.inner.tasks).drain(..).for_each(|task| task.abort());
-        *lock(&self.inner.others) = None;
+        self.inner.tasks.locked().drain(..).for_each(|task| task.abort());
+        *self.inner.others.locked() = None;
     }
 
     fn others(&self) -> Option<Arc<dyn Others>> {
-        lock(&self.inner.others).clone()
+        self.inner.others.locked().clone()
     }
 
     fn custody(&self) -> Option<Arc<dyn Custody>> {
-        lock(&self.inner.custody).clone()
+        self.inner.custody.locked().clone()
     }
 
     /// Replaces a small file beside the log.
@@ -297,7 +293,7 @@ impl Log {
         let asked = believed.map(|(question, other)| {
             let others = others.clone();
             async move {
-                let is_silent = lock(&self.inner.questions).is_silent(other.node);
+                let is_silent = self.inner.questions.locked().is_silent(other.node);
                 let ask = ask(&*others, &self.inner.questions, other.node, question);
                 (other.node, if is_silent { None } else { ask.await })
             }
@@ -312,14 +308,13 @@ impl Log {
         (answers, unanswered)
     }
 
-    /// Takes a message of another node without waiting. Returns false if it is not about the log.
-    pub(crate) fn receive(&self, from: NodeId, message: &[u8]) -> bool {
-        match Message::read(message) {
-            None => return false,
-            Some(Ok(Message::Answer(number, answer))) => {
-                lock(&self.inner.questions).answered(from, number, answer);
+    /// Takes a message of another node without waiting.
+    pub(crate) fn receive(&self, from: NodeId, message: &[u8]) {
+        match minicbor::decode(message) {
+            Ok(Message::Answer(number, answer)) => {
+                self.inner.questions.locked().answered(from, number, answer);
             }
-            Some(Ok(Message::Question(number, question))) => {
+            Ok(Message::Question(number, question)) => {
                 // A node that gets no answer asks another one, or asks again later.
                 if let Ok(permit) = self.inner.answering.clone().try_acquire_owned() {
                     let log = self.clone();
@@ -332,11 +327,10 @@ impl Log {
                     });
                 }
             }
-            Some(Err(error)) => {
+            Err(error) => {
                 tracing::warn!(%from, %error, "received a malformed message about the log");
             }
         }
-        true
     }
 
     async fn answer(&self, from: NodeId, question: Question) -> Answer {
@@ -426,7 +420,7 @@ impl Log {
                 Series::Log => &inner.entries,
                 Series::Queue => &inner.queue,
             };
-            let result = job(&mut lock(days));
+            let result = job(&mut days.locked());
             // The caller may close the log next, and expect its files to be free.
             drop(inner);
             // The caller may have stopped waiting.

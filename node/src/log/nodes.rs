@@ -13,10 +13,7 @@ use super::search::{Found, Search};
 use super::series::Series;
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
 use crate::questions;
-
-/// The first byte of each message about the log. Messages about documents, which use the same
-/// streams, start with another one.
-const TAG: u8 = b'R';
+use crate::topic::Topic;
 
 /// A node that may keep copies, or have entries of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -190,15 +187,10 @@ pub(super) enum Answer {
 
 impl Message {
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = vec![TAG];
+        let mut bytes = vec![Topic::Log as u8];
         // Writing to a Vec cannot fail.
         let _infallible = minicbor::encode(self, &mut bytes);
         bytes
-    }
-
-    /// Reads a message; none if it is not about the log.
-    pub(super) fn read(bytes: &[u8]) -> Option<Result<Self, minicbor::decode::Error>> {
-        bytes.strip_prefix(&[TAG]).map(minicbor::decode)
     }
 }
 

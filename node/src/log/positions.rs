@@ -9,13 +9,13 @@ use fipple_crdt::Backend;
 use minicbor::{Decode, Encode};
 use redb::{Builder, Database, ReadableDatabase, ReadableTable, TableDefinition};
 
+use super::Log;
 use super::index::failed;
 use super::nodes::{Answer, Question, ask};
 use super::queue::Position;
 use super::series::{QUEUE_KEPT_DAYS, Series};
-use super::{Log, lock};
 use crate::Error;
-use crate::net::Disk;
+use crate::net::{Disk, Locked};
 
 /// The ID of the receiver for the emails of an account. Webhooks have those of their documents.
 pub(crate) const MAIL: &str = "mail";
@@ -165,7 +165,7 @@ impl Log {
         let (receiver, disk, inner) =
             (receiver.to_owned(), self.inner.host.disk.clone(), self.inner.clone());
         self.on_disk(Series::Queue, move |_| {
-            let mut positions = lock(&inner.positions);
+            let mut positions = inner.positions.locked();
             positions.load(&disk)?;
             Ok(positions.all.get(&receiver).cloned())
         })
@@ -179,7 +179,7 @@ impl Log {
     pub(crate) async fn failing(&self) -> Result<Report, Error> {
         let (disk, inner) = (self.inner.host.disk.clone(), self.inner.clone());
         self.on_disk(Series::Queue, move |_| {
-            let mut positions = lock(&inner.positions);
+            let mut positions = inner.positions.locked();
             positions.load(&disk)?;
             let failing = positions.all.iter().filter(|(_, one)| one.failing_since_ms.is_some());
             Ok(failing.map(|(receiver, progress)| (receiver.clone(), progress.clone())).collect())
@@ -207,7 +207,8 @@ impl Log {
     pub(super) async fn join(&self, report: Report) -> Result<(), Error> {
         let (disk, inner, now_ms) =
             (self.inner.host.disk.clone(), self.inner.clone(), self.now_ms());
-        let joined = move |_: &mut _| lock(&inner.positions).join(&disk, report, now_ms).map(drop);
+        let joined =
+            move |_: &mut _| inner.positions.locked().join(&disk, report, now_ms).map(drop);
         self.on_disk(Series::Queue, joined).await
     }
 
@@ -215,7 +216,7 @@ impl Log {
     pub(super) async fn report(&self, after: String) -> Result<Report, Error> {
         let (disk, inner) = (self.inner.host.disk.clone(), self.inner.clone());
         self.on_disk(Series::Queue, move |_| {
-            let mut positions = lock(&inner.positions);
+            let mut positions = inner.positions.locked();
             positions.load(&disk)?;
             let later = positions.all.range(after..).take(PER_MESSAGE);
             Ok(later.map(|(receiver, progress)| (receiver.clone(), progress.clone())).collect())

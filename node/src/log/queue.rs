@@ -17,8 +17,9 @@ use super::index::{EVERYBODY, Spot, scope_of};
 use super::nodes::{Answer, Question, ask};
 use super::series::Series;
 use super::terms::{RECEIVING_ACCOUNT, of_sender};
-use super::{Log, day_file, lock};
+use super::{Log, day_file};
 use crate::Error;
+use crate::net::Locked;
 
 /// Up to which number of each node a receiver has everything.
 pub(crate) type Position = BTreeMap<String, u64>;
@@ -85,7 +86,7 @@ impl Log {
     /// Asks another node to send entries. Returns whether it will.
     async fn let_send(&self, node: NodeId, entries: &[Fields]) -> bool {
         let Some(others) = self.others() else { return false };
-        if lock(&self.inner.questions).is_silent(node) {
+        if self.inner.questions.locked().is_silent(node) {
             return false;
         }
         let line = |fields: &Fields| serde_json::Value::Object(fields.clone()).to_string();
@@ -114,7 +115,7 @@ impl Log {
         if !self.copy_queued(&lines).await {
             self.mark_uncopied(Series::Queue, &stored).await?;
         }
-        lock(&self.inner.waiting).extend(accounts);
+        self.inner.waiting.locked().extend(accounts);
         self.inner.queued.send_replace(());
         Ok(())
     }
@@ -159,7 +160,7 @@ impl Log {
 
     /// The accounts that got something to send since this was called last.
     pub(crate) fn newly_waiting(&self) -> BTreeSet<String> {
-        std::mem::take(&mut *lock(&self.inner.waiting))
+        std::mem::take(&mut *self.inner.waiting.locked())
     }
 
     /// All accounts that had something to send within the last days.

@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 use fipple_protocol::NodeId;
 
 use super::nodes::{Other, Others};
-use super::{CallTerms, Log, Search, lock};
-use crate::net::Host;
+use super::{CallTerms, Log, Search};
+use crate::net::{Host, Locked};
 use crate::testing::TestDirectory;
 
 /// How long the logs keep call records, in days.
@@ -37,8 +37,8 @@ impl Others for Place {
     }
 
     fn alive(&self) -> Vec<Other> {
-        let old = lock(&self.wires.old);
-        let nodes: Vec<_> = lock(&self.wires.logs).keys().copied().collect();
+        let old = self.wires.old.locked();
+        let nodes: Vec<_> = self.wires.logs.locked().keys().copied().collect();
         let others = nodes.into_iter().filter(|node| *node != self.node);
         let other = |node| Other {
             node,
@@ -63,7 +63,7 @@ impl Others for Place {
     }
 
     fn send(&self, to: NodeId, message: &[u8]) -> bool {
-        let log = lock(&self.wires.logs).get(&to).cloned();
+        let log = self.wires.logs.locked().get(&to).cloned();
         log.is_some_and(|log| log.receive(self.node, message))
     }
 
@@ -82,18 +82,18 @@ impl Wires {
         let node = id(number);
         let log = Log::new(host, node, RECORD_DAYS, call_terms);
         log.keep_indexes();
-        *lock(&log.inner.others) = Some(Arc::new(Place { wires: self.clone(), node }));
-        lock(&self.logs).insert(node, log.clone());
+        *log.inner.others.locked() = Some(Arc::new(Place { wires: self.clone(), node }));
+        self.logs.locked().insert(node, log.clone());
         log
     }
 
     pub(crate) fn kill(&self, number: u8) {
-        lock(&self.logs).remove(&id(number));
+        self.logs.locked().remove(&id(number));
     }
 
     /// Lets a node behave like one of an older release.
     pub(crate) fn make_old(&self, number: u8) {
-        lock(&self.old).insert(id(number));
+        self.old.locked().insert(id(number));
     }
 }
 

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::mailer::{Letter, Letters};
 use super::template::fill;
+use crate::documents::ACCOUNT_DATABASE;
 use crate::email_address::addresses;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
@@ -29,7 +30,7 @@ pub(super) async fn letters(
     sender: &Mailbox,
 ) -> Result<Option<Letters>, Problem> {
     let Some(message) = outbox.fields(database, document).await? else { return Ok(None) };
-    let account = database.strip_prefix("account.").unwrap_or_default();
+    let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
     let account = outbox.fields(database, account).await?.unwrap_or_default();
     let mailbox = outbox.fields(database, text(&message, "mailbox_id")).await?.unwrap_or_default();
     let owner = outbox.fields(database, text(&mailbox, "owner_id")).await?.unwrap_or_default();

@@ -7,6 +7,7 @@ use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
 use serde_json::Value;
 
 use super::mailer::{Letter, Letters};
+use crate::documents::ACCOUNT_DATABASE;
 use crate::email_address::addresses;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
@@ -40,7 +41,7 @@ pub(super) async fn letters(
     sender: &Mailbox,
 ) -> Result<Option<Letters>, Problem> {
     let Some(fax) = outbox.fields(database, document).await? else { return Ok(None) };
-    let account = database.strip_prefix("account.").unwrap_or_default();
+    let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
     let account = outbox.fields(database, account).await?.unwrap_or_default();
     let owner = outbox.fields(database, text(&fax, "owner_id")).await?.unwrap_or_default();
     let listed = fax.get("emails").and_then(Value::as_array).into_iter().flatten();

@@ -3,7 +3,7 @@
 //! FreeSWITCH sends a phone this news when a script fires the event `MESSAGE_WAITING`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -14,11 +14,9 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::Error;
 use crate::directory::{Directory, Subscriber, device_of_registration};
-use crate::documents::{Documents, MAILBOX_INDEX, TYPE_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, Documents, MAILBOX_INDEX, TYPE_INDEX, database_of};
+use crate::net::Locked;
 use crate::switch::service::{SwitchApi, SwitchService};
-
-/// The name of an account's database is this prefix and the account's ID.
-const ACCOUNT_DATABASE: &str = "account.";
 
 /// Phones that are notified at a time, and the pause after them. A switch needs about a millisecond
 /// for each, and all of its phones register at once after it restarts.
@@ -147,7 +145,7 @@ impl Lamps {
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<String, BTreeSet<Phone>>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.locked()
     }
 
     fn note(&self, switch: &str, phones: impl IntoIterator<Item = Phone>) {
@@ -237,7 +235,7 @@ impl Lamps {
 
     /// How many new and saved messages a user has.
     async fn count(&self, account: &str, user: &str) -> Result<(usize, usize), Error> {
-        let (documents, database) = (&self.documents, format!("{ACCOUNT_DATABASE}{account}"));
+        let (documents, database) = (&self.documents, database_of(account));
         let (mut new, mut saved) = (0, 0);
         let mailboxes = documents.find_all(&database, TYPE_INDEX, "vmbox");
         for mailbox in mailboxes.await?.iter().filter(|one| owner(&one.fields()) == Some(user)) {

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::smtp::Server;
 use super::{email, recovery};
 use crate::Error;
+use crate::documents::database_of;
 use crate::log::Entry;
 use crate::outbox::{Outbox, text};
 use crate::outside::Problem;
@@ -46,7 +47,7 @@ impl Mailer {
 
     /// Sends what an entry of the log's queue names.
     pub(crate) async fn send(&self, account: &str, entry: &Entry) -> Result<(), Problem> {
-        let (database, document) = (format!("account.{account}"), text(&entry.content, "document"));
+        let (database, document) = (database_of(account), text(&entry.content, "document"));
         // Nobody has set up a server: then nobody expects emails.
         let Some(server) = Server::of_cluster(&self.outbox).await? else { return Ok(()) };
         let place = (&*database, document);

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::mailer::{Letter, Letters};
 use super::template::fill;
+use crate::documents::ACCOUNT_DATABASE;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
 
@@ -32,7 +33,7 @@ pub(super) async fn letters(
     if request.get("expires_s").and_then(Value::as_u64).is_some_and(|until_s| until_s <= now_s) {
         return Err(Problem::Final("the link has expired".to_owned()));
     }
-    let account = database.strip_prefix("account.").unwrap_or_default();
+    let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
     let account = outbox.fields(database, account).await?.unwrap_or_default();
     let user = outbox.fields(database, text(&request, "user")).await?.unwrap_or_default();
     let link = outbox.secret(database, request.get("secret")).await?;

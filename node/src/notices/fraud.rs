@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::{Notice, Notices};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::log::{Search, Term};
 use crate::records::Record;
 
@@ -103,7 +103,7 @@ impl Notices {
         }
         let mut found = Vec::new();
         for account in alarmed.iter() {
-            let database = format!("account.{account}");
+            let database = database_of(account);
             let reason = self.field(&database, FRAUD_ALARM, "reason").await;
             let Some(reason) = reason.as_str() else { continue };
             let name = self.field(&database, account, "name").await;
@@ -128,7 +128,8 @@ impl Notices {
     /// The accounts that have ever had an alarm.
     pub(super) async fn alarmed(&self) -> Result<BTreeSet<String>, Error> {
         let found = self.documents.find_everywhere(TYPE_INDEX, ALARM).await?;
-        let accounts = found.iter().filter_map(|(database, _)| database.strip_prefix("account."));
+        let accounts =
+            found.iter().filter_map(|(database, _)| database.strip_prefix(ACCOUNT_DATABASE));
         Ok(accounts.map(str::to_owned).collect())
     }
 
@@ -160,7 +161,7 @@ impl Notices {
 
     /// Raises an account's alarm if its legs call for it. Returns whether the alarm is active.
     async fn judge(&self, account: &str, mut legs: Vec<Leg>) -> Result<bool, Error> {
-        let (database, now_ms) = (format!("account.{account}"), self.log.now_ms());
+        let (database, now_ms) = (database_of(account), self.log.now_ms());
         let limits = self.field(&database, "limits", "fraud").await;
         let limits: Limits = serde_json::from_value(limits).unwrap_or_default();
         let alarm = self.documents.get(&database, FRAUD_ALARM).await?;
@@ -253,7 +254,7 @@ impl Notices {
     /// If the document cannot be written.
     pub(crate) async fn clear_fraud(&self, account: &str) -> Result<(), Error> {
         let cleared = json!({ TYPE_INDEX: ALARM, "cleared_at_ms": self.log.now_ms() });
-        self.documents.put(&format!("account.{account}"), FRAUD_ALARM, cleared).await
+        self.documents.put(&database_of(account), FRAUD_ALARM, cleared).await
     }
 }
 

@@ -31,7 +31,7 @@ use crate::Error;
 use crate::accounts::Accounts;
 use crate::calls::Calls;
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
-use crate::documents::Documents;
+use crate::documents::{ACCOUNT_DATABASE, Documents, database_of};
 use crate::events::Events;
 use crate::log::{Entry, Kind, Log, Search};
 use crate::net::Host;
@@ -195,7 +195,7 @@ impl Notices {
     /// that keeps all accounts if any does.
     fn is_lead(&self) -> bool {
         let members = self.cluster.members().borrow().clone();
-        let keep_all = self.documents.keepers("account.").unwrap_or_default();
+        let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
         let able = members.all.values().filter(|member| {
             member.role == Role::Full
                 && member.state != MemberState::Down
@@ -216,7 +216,7 @@ impl Notices {
 
     /// A document as people know it, such as `Front desk (Office)`; none if it is gone.
     async fn name_of(&self, account: &str, document: &str) -> Option<String> {
-        let database = format!("account.{account}");
+        let database = database_of(account);
         let own = self.field(&database, document, "name").await;
         let owner = self.field(&database, account, "name").await;
         Some(format!("{} ({})", own.as_str()?, owner.as_str()?))

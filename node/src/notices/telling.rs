@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{Notice, Notices};
 use crate::Error;
-use crate::documents::CLUSTER_DATABASE;
+use crate::documents::{CLUSTER_DATABASE, database_of};
 use crate::log::{Entry, Kind};
 use crate::webhooks::{Announcement, NOTICE};
 
@@ -26,7 +26,7 @@ impl Notices {
             let account = account.as_str().unwrap_or_default().to_owned();
             (account, self.field(CLUSTER_DATABASE, SETTINGS, "email").await)
         } else {
-            let database = format!("account.{account_id}");
+            let database = database_of(account_id);
             (account_id.clone(), self.field(&database, account_id, ACCOUNT_EMAIL).await)
         };
         if !account.is_empty() {

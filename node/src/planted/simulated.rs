@@ -1,7 +1,7 @@
 //! Planted bugs, and the simulator's view of a node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use fipple_crdt::Write;
@@ -20,7 +20,7 @@ use crate::attached::switch::Switch;
 use crate::documents::Documents;
 use crate::events::{Events, Filter, Listening, LiveEvent};
 use crate::log::{Log, News, Progress, Search};
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::outbox::Outbox;
 use crate::records::Record;
 use crate::switch::attachment::Attachment;
@@ -28,10 +28,6 @@ use crate::switch::fence::Taken;
 
 /// How long an impatient node waits for a takeover.
 const IMPATIENCE: Duration = Duration::from_secs(2);
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 /// Gives up a takeover that takes long, if that is planted.
 pub(crate) async fn hurry<T>(
@@ -126,20 +122,20 @@ impl CallBugs {
     /// This node becomes the owner of a call.
     pub(crate) fn take(&self, snapshot: &CallSnapshot, is_new: impl FnOnce() -> bool) {
         if self.bugs.has(Planted::FinalAdoption) && snapshot.running.is_some() {
-            lock(&self.adopted).insert(snapshot.channel.uuid.clone());
+            self.adopted.locked().insert(snapshot.channel.uuid.clone());
         }
         if self.bugs.has(Planted::LosesCursor) && snapshot.channel.done > 0 && is_new() {
-            lock(&self.taken_over).insert(snapshot.channel.uuid.clone());
+            self.taken_over.locked().insert(snapshot.channel.uuid.clone());
         }
     }
 
     /// Where this node believes that a call is in its callflow.
     pub(crate) fn place(&self, call: &str, place: Option<Place>) -> Option<Place> {
-        let place = place.filter(|_| !lock(&self.taken_over).remove(call));
+        let place = place.filter(|_| !self.taken_over.locked().remove(call));
         if !self.bugs.has(Planted::DecidesTwice) {
             return place;
         }
-        let before = lock(&self.before).insert(call.to_owned(), place.clone()?);
+        let before = self.before.locked().insert(call.to_owned(), place.clone()?);
         before.filter(|_| place.as_ref().is_some_and(|place| place.step == 2)).or(place)
     }
 
@@ -147,10 +143,10 @@ impl CallBugs {
     pub(crate) fn ignores_event(&self, event: &CallEvent) -> bool {
         match &event.kind {
             CallEventKind::Step { result: StepResult::Done, .. } => {
-                lock(&self.adopted).remove(&event.call);
+                self.adopted.locked().remove(&event.call);
                 false
             }
-            CallEventKind::Step { .. } => lock(&self.adopted).contains(&event.call),
+            CallEventKind::Step { .. } => self.adopted.locked().contains(&event.call),
             _ => false,
         }
     }
@@ -158,7 +154,7 @@ impl CallBugs {
     /// Whether the node ignores that the channel does not run an adopted step.
     pub(crate) fn ignores_response(&self, response: &Response) -> bool {
         let Response::Snapshot(Some(snapshot)) = response else { return false };
-        snapshot.running.is_none() && lock(&self.adopted).contains(&snapshot.channel.uuid)
+        snapshot.running.is_none() && self.adopted.locked().contains(&snapshot.channel.uuid)
     }
 }
 
@@ -177,7 +173,7 @@ impl Inspector {
     /// The names and legs of the events that a program at this node has heard since the last call.
     /// The first call starts to listen, and returns `begins`.
     pub fn heard(&self) -> Vec<(String, String)> {
-        let mut listening = lock(&self.listening);
+        let mut listening = self.listening.locked();
         let Some(listening) = listening.as_mut() else {
             *listening = Some(self.events.listen(Filter::default()));
             return vec![("begins".to_owned(), String::new())];

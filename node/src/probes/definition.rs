@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::{Probes, database_of};
 use crate::Error;
-use crate::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, Documents, TYPE_INDEX};
 use crate::routing::outside::{Outgoing, reason_for};
 
 /// The `pvt_type` of a probe, and what its ID begins with.
@@ -164,7 +164,9 @@ impl Probes {
         };
         let mut all = Vec::new();
         for (database, id) in places {
-            all.extend(self.get(database.strip_prefix("account.").unwrap_or_default(), &id).await?);
+            all.extend(
+                self.get(database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default(), &id).await?,
+            );
         }
         Ok(all)
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
@@ -11,6 +11,7 @@ use prometheus_client::metrics::gauge::ConstGauge;
 
 use super::sums::{Sums, uptime};
 use super::{Path, ProbeResult};
+use crate::net::Locked;
 
 /// What the node that makes the calls knows of a path.
 #[derive(Clone, Debug)]
@@ -27,7 +28,7 @@ pub(crate) struct Latest(Arc<Mutex<BTreeMap<String, Known>>>);
 
 impl Latest {
     pub(super) fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Known>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.locked()
     }
 }
 

@@ -54,5 +54,9 @@ impl Probes {
 
 /// The database with the probes of an account, or with those between switches if that is empty.
 pub(crate) fn database_of(account: &str) -> String {
-    if account.is_empty() { CLUSTER_DATABASE.to_owned() } else { format!("account.{account}") }
+    if account.is_empty() {
+        CLUSTER_DATABASE.to_owned()
+    } else {
+        crate::documents::database_of(account)
+    }
 }

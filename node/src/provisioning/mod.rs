@@ -17,7 +17,7 @@ use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value, json};
 
 use crate::Error;
-use crate::documents::{Documents, TYPE_INDEX};
+use crate::documents::{Documents, TYPE_INDEX, database_of};
 use crate::hex::to_hex;
 use crate::net::Host;
 use brands::{BOOK, Brand};
@@ -83,7 +83,7 @@ impl Provisioning {
     /// is not the right one.
     pub(crate) async fn file(&self, request: &FileRequest<'_>) -> Result<Option<File>, Error> {
         let FileRequest { account, key, file, agent, .. } = *request;
-        let (database, wanted) = (format!("account.{account}"), mac_in(file));
+        let (database, wanted) = (database_of(account), mac_in(file));
         if wanted.is_none() && file != BOOK {
             return Ok(None);
         }
@@ -195,7 +195,7 @@ impl Provisioning {
         fields: &Fields,
         key: &str,
     ) -> Result<Option<Phone>, Error> {
-        let (account, database) = (request.account, &format!("account.{}", request.account));
+        let (account, database) = (request.account, &database_of(request.account));
         let text = |fields: &Fields, path: [&str; 2]| {
             fields.get(path[0]).and_then(|one| one.get(path[1])?.as_str()).map(str::to_owned)
         };

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::{Fields, FileRequest, Provisioning};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 
 const DOCUMENT: &str = "new_phones";
 
@@ -66,7 +66,7 @@ impl Provisioning {
 
     /// Takes a phone off the list. Returns whether it was there.
     pub(crate) async fn forget(&self, account: &str, mac: &str) -> Result<bool, Error> {
-        let database = format!("account.{account}");
+        let database = database_of(account);
         if !self.noted(&database).await?.is_some_and(|phones| phones.contains_key(mac)) {
             return Ok(false);
         }
@@ -78,7 +78,7 @@ impl Provisioning {
     /// The phones that wait, by their MAC addresses.
     #[cfg(feature = "console")]
     pub(crate) async fn waiting(&self, account: &str) -> Result<Fields, Error> {
-        let mut phones = self.noted(&format!("account.{account}")).await?.unwrap_or_default();
+        let mut phones = self.noted(&database_of(account)).await?.unwrap_or_default();
         phones.retain(|_, phone| self.is_listed(phone));
         Ok(phones)
     }

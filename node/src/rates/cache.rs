@@ -1,12 +1,13 @@
 //! The price lists that calls have needed lately.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use fipple_rates::Deck;
 
 use super::{Rates, Stored};
 use crate::Error;
+use crate::net::Locked;
 use crate::shares::Who;
 
 /// How much memory the lists may take, apart from the latest: some eighty of 100,000 prefixes, and
@@ -59,7 +60,7 @@ impl Cache {
 
 impl Rates {
     fn cache(&self) -> MutexGuard<'_, Cache> {
-        self.inner.cache.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.cache.locked()
     }
 
     /// The prices of a list. Until all parts of a new version have arrived, those that this node

@@ -5,9 +5,9 @@ use std::cmp::Reverse;
 use fipple_rates::{Money, Price, Rate};
 use serde_json::Value;
 
-use super::{Fields, Rates, database_of, kept, text};
+use super::{Fields, Rates, kept, text};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 
 /// The minimum and the increment of a rate that names none, in seconds, as in Kazoo.
 const USUAL_STEP_S: u16 = 60;

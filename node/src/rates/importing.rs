@@ -8,9 +8,9 @@ use serde_json::json;
 use tokio::sync::oneshot;
 
 use super::stored::{LIST, PART};
-use super::{Fields, Rates, Stored, database_of, delete_parts};
+use super::{Fields, Rates, Stored, delete_parts};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::shares::Who;
 
 /// The largest file: some 500,000 rows of CSV. It is in memory as a whole, as a sound is.

@@ -17,7 +17,7 @@ use serde_json::{Map, Value};
 use tokio::sync::oneshot;
 
 use crate::Error;
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use crate::net::Host;
 use crate::shares::Shares;
 use cache::Cache;
@@ -204,10 +204,6 @@ fn kept<T: Default>(found: Result<T, Error>) -> Result<T, Error> {
         Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(T::default()),
         found => found,
     }
-}
-
-fn database_of(account: &str) -> String {
-    format!("account.{account}")
 }
 
 fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {

@@ -8,9 +8,9 @@ use fipple_crdt::{Edit, Write};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Fields, Rates, database_of, text};
+use super::{Fields, Rates, text};
 use crate::Error;
-use crate::documents::{Documents, TYPE_INDEX};
+use crate::documents::{Documents, TYPE_INDEX, database_of};
 
 /// The field of a list's document with a [`Stored`]. It is one text, so that two imports at the
 /// same time cannot be merged into a third list.

@@ -9,7 +9,8 @@ use tokio::time::{Instant, sleep, timeout};
 use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content, FILES_PER_COMMAND, LISTED_FILES};
-use super::{Records, cdr, faxes, lock, steps};
+use super::{Records, cdr, faxes, steps};
+use crate::net::Locked;
 use crate::sounds::Length;
 
 /// How often a node looks for new files, if nobody leaves a message. Starting `ls` on the switch
@@ -63,12 +64,12 @@ struct Trouble<'a> {
 impl Trouble<'_> {
     /// Returns whether the problem is a new one.
     fn note(&self, problem: &str) -> bool {
-        let mut problems = lock(&self.records.inner.problems);
+        let mut problems = self.records.inner.problems.locked();
         problems.insert(self.switch.to_owned(), problem.to_owned()).as_deref() != Some(problem)
     }
 
     fn clear(&self) {
-        lock(&self.records.inner.problems).remove(self.switch);
+        self.records.inner.problems.locked().remove(self.switch);
     }
 }
 
@@ -81,7 +82,7 @@ impl Drop for Trouble<'_> {
 impl Records {
     /// Why this node cannot collect records, by switch.
     pub(crate) fn problems(&self) -> BTreeMap<String, String> {
-        lock(&self.inner.problems).clone()
+        self.inner.problems.locked().clone()
     }
 
     /// Collects the records of a switch until it is canceled, which is possible at any time.

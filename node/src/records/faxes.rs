@@ -5,6 +5,7 @@ use fipple_crdt::{Edit, Write};
 use serde_json::{Value, json};
 
 use super::record::Record;
+use crate::documents::database_of;
 
 /// The document for the fax of a leg; none if not even one page has arrived.
 pub(super) fn read(cdr: &Value, record: &Record) -> Option<Write> {
@@ -34,5 +35,5 @@ pub(super) fn read(cdr: &Value, record: &Record) -> Option<Write> {
         fields["owner_id"] = owner.into();
     }
     let (account, edit) = (path.rsplit('/').nth(2)?, Edit::Create(fields.as_object()?.clone()));
-    Some(Write::new(format!("account.{account}"), format!("fax-{}", record.uuid), edit))
+    Some(Write::new(database_of(account), format!("fax-{}", record.uuid), edit))
 }

@@ -9,10 +9,11 @@ use std::time::Duration;
 use fipple_protocol::peer::ChannelInfo;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
+use super::Records;
 use super::record::Record;
-use super::{Records, lock};
 use crate::Error;
 use crate::log::Leg;
+use crate::net::Locked;
 
 /// How long the node waits for a switch to return before it writes the records without having seen
 /// its files, in milliseconds.
@@ -42,7 +43,7 @@ impl Records {
     pub(crate) fn lost_leg(&self, channel: &ChannelInfo, account: &str, ended_at_ms: u64) {
         let mut record = Record::of_lost_leg(channel, account, ended_at_ms).clean();
         record.stored_at_ms = self.inner.host.clock.unix_ms();
-        let mut lost = lock(&self.inner.lost);
+        let mut lost = self.inner.lost.locked();
         if lost.0.len() < LOST_LEGS_MAX {
             lost.0.insert(record.uuid.clone(), record);
             self.inner.lost_more.notify_one();
@@ -84,7 +85,7 @@ impl Records {
             Some(switch) => record.switch == switch,
             None => now_ms.saturating_sub(record.stored_at_ms) > SWITCH_RETURNS_MS,
         };
-        let due: Vec<_> = lock(&self.inner.lost).0.values().filter(is_due).cloned().collect();
+        let due: Vec<_> = self.inner.lost.locked().0.values().filter(is_due).cloned().collect();
         if due.is_empty() {
             return Ok(());
         }
@@ -93,7 +94,7 @@ impl Records {
             let known = self.inner.log.known_legs(legs).await?;
             let missing = some.iter().filter(|record| !known.contains(&record.uuid));
             self.keep(missing.cloned().collect()).await?;
-            let mut lost = lock(&self.inner.lost);
+            let mut lost = self.inner.lost.locked();
             some.iter().for_each(|record| drop(lost.0.remove(&record.uuid)));
         }
         self.save_lost().await
@@ -101,7 +102,7 @@ impl Records {
 
     /// Saves the legs that wait, in case this node dies too.
     pub(super) async fn save_lost(&self) -> Result<(), Error> {
-        let records: Vec<_> = lock(&self.inner.lost).0.values().cloned().collect();
+        let records: Vec<_> = self.inner.lost.locked().0.values().cloned().collect();
         // Strings and numbers always serialise.
         let bytes = serde_json::to_vec(&records).unwrap_or_default();
         self.inner.log.save(LOST_FILE, bytes).await
@@ -113,7 +114,7 @@ impl Records {
         // Reading bytes would compile a second parser for records: 35 KB on a router.
         let text = String::from_utf8_lossy(&bytes);
         let records: Vec<Record> = serde_json::from_str(&text).unwrap_or_default();
-        let mut lost = lock(&self.inner.lost);
+        let mut lost = self.inner.lost.locked();
         for record in records {
             lost.0.entry(record.uuid.clone()).or_insert(record);
         }

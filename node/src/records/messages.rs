@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::record::Record;
 use super::{Records, cdr};
 use crate::Error;
+use crate::documents::database_of;
 use crate::sounds::Length;
 
 /// A caller who hangs up at the beep leaves no message, but is still recorded for a second or two.
@@ -93,7 +94,7 @@ fn call(record: &Record, step: u64, path: &str) -> Option<Write> {
     });
     let id = format!("recording-{}-{step}", record.uuid);
     let edit = Edit::Create(fields.as_object()?.clone());
-    Some(Write::new(format!("account.{account}"), id, edit))
+    Some(Write::new(database_of(account), id, edit))
 }
 
 /// The document for a message. The names of the folders are the account and the mailbox.
@@ -115,7 +116,7 @@ fn message_document(record: &Record, step: u64, path: &str) -> Option<Write> {
     });
     let id = format!("message-{}-{step}", record.uuid);
     let edit = Edit::Create(fields.as_object()?.clone());
-    Some(Write::new(format!("account.{account}"), id, edit))
+    Some(Write::new(database_of(account), id, edit))
 }
 
 impl Records {

@@ -30,7 +30,7 @@ pub(crate) mod totals;
 pub(crate) mod words;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use async_trait::async_trait;
 use fipple_protocol::NodeId;
@@ -41,7 +41,7 @@ use tokio::task::AbortHandle;
 use crate::Error;
 use crate::cluster::Watchdog;
 use crate::log::{Key, Log, News, Search};
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::sounds::Sounds;
 use lost::Lost;
 
@@ -118,10 +118,6 @@ pub(crate) struct Ended {
     pub(crate) event: Value,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Records {
     /// The records in this log.
     pub(crate) fn new(host: Host, log: Log) -> Self {
@@ -156,12 +152,12 @@ impl Records {
         let records = self.clone();
         let settle = move || records.clone().settle_all_lost();
         let settling = crate::spawn(watchdog.restarting("lost calls", settle));
-        lock(&self.inner.tasks).push(settling.abort_handle());
+        self.inner.tasks.locked().push(settling.abort_handle());
     }
 
     /// Stops.
     pub(crate) fn shutdown(&self) {
-        lock(&self.inner.tasks).drain(..).for_each(|task| task.abort());
+        self.inner.tasks.locked().drain(..).for_each(|task| task.abort());
     }
 
     /// A page of the records of all nodes.

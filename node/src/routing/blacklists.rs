@@ -4,8 +4,9 @@ use fipple_callflow::engine::{Account, Fields};
 use fipple_callflow::number::normalized;
 use serde_json::Value;
 
-use super::{ACCOUNT_DATABASE, Router};
+use super::Router;
 use crate::Error;
+use crate::documents::database_of;
 
 /// What switches write for callers who hide their number.
 const ANONYMOUS: [&str; 6] = ["", "0000000000", "anonymous", "private", "restricted", "unknown"];
@@ -13,7 +14,7 @@ const ANONYMOUS: [&str; 6] = ["", "0000000000", "anonymous", "private", "restric
 impl Router {
     /// Whether the account rejects calls from outside with this caller's number.
     pub(super) async fn is_blocked(&self, account: &Account, caller: &str) -> Result<bool, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let database = database_of(&account.id);
         let lists =
             account.fields.get("blacklists").and_then(Value::as_array).into_iter().flatten();
         for id in lists.filter_map(Value::as_str) {

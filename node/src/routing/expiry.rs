@@ -2,7 +2,7 @@
 //! from web servers go when their call has ended.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -10,7 +10,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, interval, interval_at};
 
 use crate::calls::SwitchStore;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// How long a switch keeps a callflow after the last start, in seconds. The longest pause in a
@@ -46,7 +46,7 @@ impl Starts {
     ) {
         let now = now_ms / 1_000;
         {
-            let mut noted = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut noted = self.0.locked();
             let callflow = (switch.to_owned(), name.to_owned());
             if noted.get(&callflow).is_some_and(|before| now < before + NOTED_EVERY_SECONDS) {
                 return;

@@ -5,10 +5,10 @@ use fipple_callflow::{has_conference_number, user_of};
 use fipple_rates::{Money, Rate, Tariff};
 use serde_json::Value;
 
-use super::{ACCOUNT_DATABASE, Router};
+use super::Router;
 use crate::Error;
 use crate::calls::AccountCall;
-use crate::documents::{MAILBOX_INDEX, TYPE_INDEX};
+use crate::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 use crate::rates::{Found, RATEDECK_ID, takes_calls};
 use crate::sounds::SoundId;
 use crate::streams::{SCRIPT_FEATURE, seal};
@@ -40,7 +40,7 @@ impl Router {
         call: &AccountCall<'_>,
     ) -> Result<Vec<(String, Fields)>, Error> {
         let switch = call.channel.switch.as_str();
-        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let database = database_of(&account.id);
         let all = |kind, field: &'static str, value: &str| {
             let value = value.to_owned();
             self.all(&database, kind, move |fields| {
@@ -80,7 +80,7 @@ impl Router {
             }
             Wanted::Sound(hash) => {
                 let path = match SoundId::new(&database, hash) {
-                    Some(sound) => self.recordings.place(switch, &sound).await,
+                    Some(sound) => self.sounds.place(switch, &sound).await,
                     None => None,
                 };
                 path.map(|path| (path, Fields::new())).into_iter().collect()
@@ -149,7 +149,7 @@ impl Router {
     /// The carriers of an account, or else of the nearest account above it that has any.
     pub(super) async fn carriers(&self, account: &Account) -> Result<Vec<(String, Fields)>, Error> {
         for id in line_of(account).into_iter().rev() {
-            let database = format!("{ACCOUNT_DATABASE}{id}");
+            let database = database_of(id);
             let found = self.documents.find_all(&database, TYPE_INDEX, "resource");
             let found: Vec<_> = found
                 .await?

@@ -17,7 +17,7 @@ mod voices;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use fipple_callflow::engine::{
@@ -35,9 +35,9 @@ use crate::Error;
 use crate::accounts::Rejection;
 use crate::calls::{AccountCall, Callflows};
 use crate::carriers::Carriers;
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use crate::events::Events;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::rates::Rates;
 use crate::records::steps::{NOTE_VARIABLE, Note};
 use crate::sounds::Sounds;
@@ -47,9 +47,6 @@ use programs::Programs;
 use voices::Voices;
 
 pub(crate) use expiry::Expiry;
-
-/// The name of an account's database is this prefix and the account's ID.
-const ACCOUNT_DATABASE: &str = "account.";
 
 /// How often a decision may ask for more documents. A step needs two or three rounds: a group, its
 /// users, their devices.
@@ -63,14 +60,14 @@ pub(crate) struct Router {
     documents: Documents,
     carriers: Carriers,
     rates: Rates,
-    recordings: Sounds,
+    sounds: Sounds,
     events: Events,
     announcer: Announcer,
     host: Host,
     programs: Programs,
     starts: Starts,
     /// The folder for recordings on each switch. A cluster has a few switches.
-    sounds: Mutex<BTreeMap<String, String>>,
+    folders: Mutex<BTreeMap<String, String>>,
     voices: Voices,
     #[cfg(feature = "webhooks")]
     pivots: pivot::Pivots,
@@ -83,23 +80,23 @@ impl Router {
         documents: Documents,
         carriers: Carriers,
         rates: Rates,
-        recordings: Sounds,
+        sounds: Sounds,
         events: Events,
         announcer: Announcer,
     ) -> Self {
         let (programs, starts) = (Programs::default(), Starts::default());
-        let (sounds, voices) = (Mutex::default(), Voices::default());
+        let (folders, voices) = (Mutex::default(), Voices::default());
         Self {
             host,
             documents,
             carriers,
             rates,
-            recordings,
+            sounds,
             events,
             announcer,
             programs,
             starts,
-            sounds,
+            folders,
             voices,
             #[cfg(feature = "webhooks")]
             pivots: pivot::Pivots::default(),
@@ -289,7 +286,7 @@ impl Router {
             is_answered: channel.answered_at_ms.is_some() || channel.state == "active",
             variables,
             switch: channel.switch.clone(),
-            sounds: self.sounds(call).await?,
+            sounds: self.folder(call).await?,
             context: PHONE_CONTEXT.to_owned(),
             live: BTreeMap::new(),
         })
@@ -306,7 +303,7 @@ impl Router {
         if channel.direction != "outbound" || device.is_empty() {
             return Ok((channel.caller_id_number.clone(), channel.caller_id_name.clone()));
         }
-        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let database = database_of(&account.id);
         let fields = self.documents.get(&database, device).await?;
         let fields = fields.map(|entry| entry.fields()).unwrap_or_default();
         let text =
@@ -316,15 +313,14 @@ impl Router {
     }
 
     /// The folder for fipple's recordings on the call's switch.
-    async fn sounds(&self, call: &AccountCall<'_>) -> Result<String, Error> {
+    async fn folder(&self, call: &AccountCall<'_>) -> Result<String, Error> {
         let switch = &call.channel.switch;
-        let known = self.sounds.lock().unwrap_or_else(PoisonError::into_inner).get(switch).cloned();
+        let known = self.folders.locked().get(switch).cloned();
         if let Some(folder) = known {
             return Ok(folder);
         }
         let folder = format!("{}/fipple", call.switch.global("recordings_dir").await?);
-        let mut sounds = self.sounds.lock().unwrap_or_else(PoisonError::into_inner);
-        sounds.insert(switch.clone(), folder.clone());
+        self.folders.locked().insert(switch.clone(), folder.clone());
         Ok(folder)
     }
 
@@ -335,7 +331,7 @@ impl Router {
         call: &AccountCall<'_>,
         account: &Account,
     ) -> Result<Option<String>, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let database = database_of(&account.id);
         let text = |fields: &Fields, name: &str| {
             fields.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
         };
@@ -361,7 +357,7 @@ impl Router {
     /// it changes nothing.
     async fn write(&self, account: &str, write: Write) -> Result<(), Error> {
         let Value::Object(fields) = write.fields else { return Ok(()) };
-        let database = format!("{ACCOUNT_DATABASE}{account}");
+        let database = database_of(account);
         let place = (database.as_str(), write.document.as_str());
         let fields = crate::planted::written(&self.host, &self.documents, place, fields).await?;
         let edit = if write.is_new {
@@ -388,7 +384,7 @@ impl Callflows for Router {
     fn deciders(&self, origin: &Origin) -> Option<BTreeSet<NodeId>> {
         // Only who keeps all accounts knows whose number a carrier's call is for. For others, an
         // account without a name is one that they do not keep.
-        self.documents.keepers(&format!("{ACCOUNT_DATABASE}{}", origin.account))
+        self.documents.keepers(&database_of(&origin.account))
     }
 
     async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {

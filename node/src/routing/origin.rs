@@ -9,11 +9,12 @@ use fipple_callflow::engine::Account;
 use fipple_callflow::number::{country_of, normalized};
 use serde_json::Value;
 
-use super::{ACCOUNT_DATABASE, Router};
+use super::Router;
 use crate::Error;
 use crate::accounts::Rejection;
 use crate::calls::AccountCall;
 use crate::carriers::Network;
+use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::records::{Ended, Numbers, Record};
 use crate::webhooks::Announcement;
 
@@ -111,7 +112,7 @@ impl Router {
 
     /// What a callflow has to know of an account.
     pub(super) async fn account(&self, id: &str) -> Result<Account, Error> {
-        let entry = self.documents.get(&format!("{ACCOUNT_DATABASE}{id}"), id).await?;
+        let entry = self.documents.get(&database_of(id), id).await?;
         let entry = entry.ok_or_else(|| Rejection::Unknown(format!("account {id:?}")))?;
         let fields = entry.fields();
         let text = |name: &str| {

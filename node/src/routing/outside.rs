@@ -8,8 +8,9 @@ use fipple_callflow::engine::{
 use fipple_rates::Tariff;
 use serde_json::{Value, json};
 
-use super::{ACCOUNT_DATABASE, Router};
+use super::Router;
 use crate::Error;
+use crate::documents::database_of;
 
 /// How many gateways are tried at most, and how many decisions that may take.
 const LEGS_MAX: usize = 8;
@@ -87,7 +88,7 @@ impl Router {
                             }
                             Wanted::Tariffs(number) => self.tariffs(&account, number, None).await?,
                             Wanted::Document(id) => {
-                                let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+                                let database = database_of(&account.id);
                                 let found = self.documents.get(&database, id).await?;
                                 Vec::from_iter(found.map(|entry| (id.clone(), entry.fields())))
                             }

@@ -1,7 +1,7 @@
 //! Asks the web servers of accounts what calls do next.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use fipple_callflow::engine::Fields;
@@ -11,6 +11,7 @@ use tokio::time::{Instant, timeout};
 
 use super::Router;
 use crate::calls::AccountCall;
+use crate::net::Locked;
 use crate::outside::Problem;
 use crate::webhooks::WebClient;
 
@@ -42,7 +43,7 @@ struct Recent {
 
 impl Pivots {
     fn answer(&self, id: &str) -> Answer {
-        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = self.recent.locked();
         let Recent { answers, order } = &mut *recent;
         while let Some((since, old)) = order.front()
             && (since.elapsed() >= KEPT_FOR || answers.len() >= KEPT_MAX)

@@ -2,7 +2,7 @@
 //! call continues the same callflow, whatever has been edited since.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -10,12 +10,13 @@ use fipple_callflow::engine::{Account, Compiler, Fields, Program};
 use fipple_callflow::{Routing, Selected};
 use ring::digest;
 
-use super::{ACCOUNT_DATABASE, Router};
+use super::Router;
 use crate::Error;
 use crate::accounts::Rejection;
 use crate::calls::SwitchStore;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::hex::to_hex;
+use crate::net::Locked;
 
 /// How many programs a node keeps in memory: those of the accounts that are in use. Each takes some
 /// 10 KB, and the switch has all of them.
@@ -94,7 +95,7 @@ impl Programs {
     }
 
     fn kept(&self) -> MutexGuard<'_, Kept> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.locked()
     }
 }
 
@@ -106,7 +107,7 @@ impl Router {
         number: &str,
         is_trusted: bool,
     ) -> Result<Option<Selected>, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let database = database_of(&account.id);
         let (mut callflows, mut after) = (Vec::new(), None);
         loop {
             let batch = self
@@ -126,7 +127,7 @@ impl Router {
 
     /// Compiles a callflow with everything that it leads to.
     pub(super) async fn compile(&self, account: &Account, id: &str) -> Result<Program, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let database = database_of(&account.id);
         let entry = self.documents.get(&database, id).await?;
         let entry = entry.ok_or_else(|| Rejection::Unknown(format!("callflow {id:?}")))?;
         self.compile_fields(account, id, &entry.fields()).await
@@ -139,7 +140,7 @@ impl Router {
         id: &str,
         fields: &Fields,
     ) -> Result<Program, Error> {
-        let database = format!("{ACCOUNT_DATABASE}{}", account.id);
+        let database = database_of(&account.id);
         let mut compiler = Compiler::new(account.clone(), id, fields);
         loop {
             let wanted = compiler.wanted();

@@ -1,13 +1,14 @@
 //! The languages in which a switch can speak to callers.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::peer::Refusal;
 use tokio::time::Instant;
 
 use crate::calls::SwitchStore;
+use crate::net::Locked;
 
 /// The sounds that FreeSWITCH offers, by language, with their folders. All have the same names.
 const OFFERED: [(&str, &str); 9] = [
@@ -78,7 +79,7 @@ impl Voices {
     }
 
     fn known(&self) -> MutexGuard<'_, BTreeMap<Key, (Instant, Option<String>)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.locked()
     }
 }
 

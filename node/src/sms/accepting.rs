@@ -4,9 +4,11 @@ use fipple_callflow::number::{Class, country_of, normalized};
 use serde_json::Value;
 
 use super::message::{Direction, SENT_OUT, State};
-use super::{Message, Sms, alphabet, database_of, lock, text_at};
+use super::{Message, Sms, alphabet, text_at};
 use crate::Error;
+use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::log::{Kind, Search, Term};
+use crate::net::Locked;
 use crate::outbox::Fields;
 use crate::rates::PREPAID;
 
@@ -59,7 +61,7 @@ struct Counted<'a>(&'a Sms, &'a str);
 
 impl Drop for Counted<'_> {
     fn drop(&mut self) {
-        let mut all = lock(&self.0.accepting);
+        let mut all = self.0.accepting.locked();
         all.entry(self.1.to_owned()).and_modify(|count| *count -= 1);
         all.retain(|_, count| *count > 0);
     }
@@ -176,7 +178,9 @@ impl Sms {
     /// The account that has a phone number.
     pub(super) async fn owner_of(&self, number: &str) -> Result<Option<String>, Error> {
         let claimants = self.outbox.documents.claimants("phone_number", "", number).await?;
-        Ok(claimants.first().and_then(|it| Some(it.database.strip_prefix("account.")?.to_owned())))
+        Ok(claimants
+            .first()
+            .and_then(|it| Some(it.database.strip_prefix(ACCOUNT_DATABASE)?.to_owned())))
     }
 
     /// The same for the SMSC of an account. As for calls, a callflow is enough for the numbers of
@@ -230,7 +234,7 @@ impl Sms {
             if limits.get(PREPAID) == Some(&Value::Bool(true)) { -1 } else { USUAL_PER_DAY };
         let most = limits.get("sms_per_day").and_then(Value::as_i64).unwrap_or(usual);
         let mut count = {
-            let mut all = lock(&self.accepting);
+            let mut all = self.accepting.locked();
             *all.entry(account.to_owned()).and_modify(|count| *count += 1).or_insert(1)
         };
         let counted = Counted(self, account);

@@ -9,8 +9,10 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::dispatching::Dispatcher;
 use super::link::{Link, Submission, WINDOW};
-use super::{Sms, database_of, lock, pdu, text_at};
+use super::{Sms, pdu, text_at};
 use crate::Error;
+use crate::documents::database_of;
+use crate::net::Locked;
 use crate::outbox::Fields;
 use crate::outside::{Problem, encrypt};
 use crate::webhooks::{Reach, connect};
@@ -58,7 +60,7 @@ impl Connection {
 
     /// Takes submissions, if the connection is bound.
     pub(super) fn bound(&self) -> Option<mpsc::Sender<Submission>> {
-        lock(&self.sender).clone().filter(|sender| !sender.is_closed())
+        self.sender.locked().clone().filter(|sender| !sender.is_closed())
     }
 }
 
@@ -126,7 +128,7 @@ impl Dispatcher<'_> {
             let problem = match self.sms.bind(&carrier).await {
                 Ok(link) => {
                     let (submit, mut submissions) = mpsc::channel(WINDOW);
-                    *lock(&sender) = Some(submit);
+                    *sender.locked() = Some(submit);
                     self.sms.inbox.note_problem(&carrier, None);
                     self.hurry();
                     link.run(&mut submissions, |delivered| self.take(&carrier, delivered)).await

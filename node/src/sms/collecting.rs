@@ -7,6 +7,7 @@ use tokio::time::sleep;
 use super::{Draft, Refused, Sms};
 use crate::accounts::is_id;
 use crate::credit;
+use crate::documents::database_of;
 use crate::hex::from_hex;
 
 /// How often a steward polls a switch whose events it does not get.
@@ -79,7 +80,7 @@ impl Sms {
 
     /// Stores a message, unless a node has done so and died before it could delete the file.
     async fn take(&self, draft: &Draft) -> Result<(), Refused> {
-        self.outbox.documents.check_kept(&super::database_of(&draft.account))?;
+        self.outbox.documents.check_kept(&database_of(&draft.account))?;
         if let Some(stored) = self.get(&draft.account, &draft.id).await? {
             self.hand_over(&stored);
             return Ok(());

@@ -15,17 +15,16 @@ use tokio::time::{Instant, sleep, timeout};
 use super::carriers::{Carrier, Connection};
 use super::link::WINDOW;
 use super::message::{Direction, State};
-use super::{Message, Sms, lock, text_at};
+use super::{Message, Sms, text_at};
 use crate::Error;
 use crate::cluster::MemberState;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX};
 use crate::log::{Kind, Search};
+use crate::net::Locked;
+use crate::topic::Topic;
 
 /// The name of the work for which one node is chosen.
 const DISPATCHING: &str = "text messages";
-
-/// The first byte of what other nodes send: a new message, as JSON.
-const TAG: u8 = b'T';
 
 /// How many messages are in memory, at about 1 KB each. The others wait in the log.
 const OPEN_MAX: usize = 50_000;
@@ -65,16 +64,13 @@ struct Arrivals {
 }
 
 impl Inbox {
-    /// Takes a message of another node without waiting. Returns false if it is about something
-    /// else.
-    pub(crate) fn receive(&self, from: NodeId, bytes: &[u8]) -> bool {
-        let Some(json) = bytes.strip_prefix(&[TAG]) else { return false };
+    /// Takes a message of another node without waiting.
+    pub(crate) fn receive(&self, from: NodeId, json: &[u8]) {
         serde_json::from_slice(json).into_iter().for_each(|message| self.add(from, message));
-        true
     }
 
     fn add(&self, from: NodeId, message: Message) {
-        let mut messages = lock(&self.0.messages);
+        let mut messages = self.0.messages.locked();
         // The next search finds the others.
         if messages.len() < SENDING_MAX {
             messages.push((from, message));
@@ -84,7 +80,7 @@ impl Inbox {
 
     pub(super) fn note_problem(&self, carrier: &Carrier, problem: Option<String>) {
         let (mut all, key) =
-            (lock(&self.0.problems), (carrier.account.clone(), carrier.id.clone()));
+            (self.0.problems.locked(), (carrier.account.clone(), carrier.id.clone()));
         match problem {
             Some(problem) => all.insert(key, problem),
             None => all.remove(&key),
@@ -93,7 +89,7 @@ impl Inbox {
 
     /// Why this node's SMSCs are not connected, by account and carrier.
     pub(crate) fn problems(&self) -> BTreeMap<(String, String), String> {
-        lock(&self.0.problems).clone()
+        self.0.problems.locked().clone()
     }
 }
 
@@ -128,7 +124,7 @@ impl Sms {
             Some(node) if node == cluster.local() => self.inbox.add(node, message.clone()),
             Some(node) => {
                 let json = serde_json::to_vec(message).unwrap_or_default();
-                let _ = cluster.send_document(node, &[&[TAG], &json[..]].concat());
+                let _ = cluster.send_document(node, &[&[Topic::Texts as u8], &json[..]].concat());
             }
             None => {}
         }
@@ -145,7 +141,7 @@ impl Sms {
                 () = self.stewards.wait_until(|| !self.stewards.is_chosen_for(DISPATCHING)) => {}
                 () = dispatcher.run() => {}
             }
-            lock(&self.inbox.0.problems).clear();
+            self.inbox.0.problems.locked().clear();
         }
     }
 }
@@ -161,7 +157,7 @@ impl Dispatcher<'_> {
     }
 
     pub(super) fn add(&self, message: Message) {
-        let mut open = lock(&self.open);
+        let mut open = self.open.locked();
         let key = key_of(&message);
         if open.get(&key).is_some_and(|known| known.message.revision >= message.revision) {
             return;
@@ -177,7 +173,7 @@ impl Dispatcher<'_> {
     /// Tries all SMS again at once, because a connection is bound.
     pub(super) fn hurry(&self) {
         let now = Instant::now();
-        let mut open = lock(&self.open);
+        let mut open = self.open.locked();
         let waiting = open.values_mut().filter(|it| it.message.direction == Direction::Outbound);
         waiting.for_each(|open| open.due = now);
         self.sms.inbox.0.bell.notify_one();
@@ -193,7 +189,7 @@ impl Dispatcher<'_> {
         change: impl FnOnce(&mut Message),
     ) -> Result<(), Error> {
         let (message, is_news) = {
-            let mut open = lock(&self.open);
+            let mut open = self.open.locked();
             let Some(Open { message, .. }) = open.get_mut(key) else { return Ok(()) };
             let before = message.clone();
             change(message);
@@ -204,7 +200,7 @@ impl Dispatcher<'_> {
             (message.clone(), message.state != before.state)
         };
         let stored = self.sms.store(&message, is_news).await;
-        let mut open = lock(&self.open);
+        let mut open = self.open.locked();
         if !message.is_open() {
             open.remove(key);
         } else if let Some(known) = open.get_mut(key).filter(|_| is_news) {
@@ -269,14 +265,14 @@ impl Dispatcher<'_> {
             };
             count = places.is_ok().then_some(next);
             for (database, id) in places.into_iter().flatten() {
-                let Some(account) = database.strip_prefix("account.") else { continue };
+                let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { continue };
                 let Ok(fields) = self.sms.fields(account, &id).await else {
                     count = None;
                     continue;
                 };
                 let is_carrier = text_at(&fields, &[TYPE_INDEX]) == Some("resource");
                 let wanted = Carrier::of(account, &id, &fields).filter(|_| is_carrier);
-                let (mut all, name) = (lock(&self.connections), format!("{account}/{id}"));
+                let (mut all, name) = (self.connections.locked(), format!("{account}/{id}"));
                 if all.get(&name).map(|known| &known.carrier) == wanted.as_ref() {
                     continue;
                 }
@@ -302,7 +298,7 @@ impl Dispatcher<'_> {
         let (mut sending, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         let arrivals = &self.sms.inbox.0;
         loop {
-            for (from, message) in std::mem::take(&mut *lock(&arrivals.messages)) {
+            for (from, message) in std::mem::take(&mut *arrivals.messages.locked()) {
                 if self.sms.stewards.cluster.is_full(from) {
                     self.add(message);
                 }
@@ -326,7 +322,7 @@ impl Dispatcher<'_> {
     fn due(&self, busy: &mut BTreeSet<Lane>) -> (Vec<(Lane, Message)>, Duration) {
         let (now, mut next) = (Instant::now(), RETRY_MAX);
         let (mut due, mut blocked) = (Vec::new(), BTreeSet::new());
-        for Open { message, due: at } in lock(&self.open).values() {
+        for Open { message, due: at } in self.open.locked().values() {
             let is_sms = message.direction == Direction::Outbound;
             // One that only waits for something holds nobody up.
             let to = if message.state == State::Queued { &message.to } else { &message.id };
@@ -363,7 +359,7 @@ impl Dispatcher<'_> {
             State::Sent => RETRY_MAX * 20,
             _ => Duration::from_millis(age_ms / 10).clamp(RETRY_MIN, RETRY_MAX),
         };
-        let mut open = lock(&self.open);
+        let mut open = self.open.locked();
         if let Some(known) = open.get_mut(&key).filter(|it| it.message.state == message.state) {
             known.due = Instant::now() + pause;
         }
@@ -377,7 +373,7 @@ impl Dispatcher<'_> {
         let is_later = |it: &Message| (it.at_ms, it.revision) > (message.at_ms, message.revision);
         let Some(later) = latest.filter(is_later) else { return Ok(true) };
         if later.at_ms != message.at_ms {
-            lock(&self.open).remove(&key_of(message));
+            self.open.locked().remove(&key_of(message));
         }
         self.add(later);
         Ok(false)

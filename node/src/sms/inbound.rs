@@ -7,9 +7,10 @@ use super::carriers::Carrier;
 use super::dispatching::{Dispatcher, Key, key_of};
 use super::message::{Direction, Pieces, State};
 use super::pdu::{Delivered, Place};
-use super::{Message, alphabet, lock};
+use super::{Message, alphabet};
 use crate::Error;
 use crate::hex::{from_hex, to_hex};
+use crate::net::Locked;
 
 /// How long the parts of a long message may take, in milliseconds. Then it is delivered with gaps.
 const PARTS_WAIT_MS: u64 = 600_000;
@@ -100,12 +101,12 @@ impl Dispatcher<'_> {
                 && (&known.from, &known.to, known.parts) == (&new.from, &new.to, count)
                 && known.pieces.as_ref().is_some_and(|pieces| pieces.reference == reference)
         };
-        let known = lock(&self.open).values().map(|open| &open.message).find(is_same).map(key_of);
+        let known = self.open.locked().values().map(|open| &open.message).find(is_same).map(key_of);
         let key = known.unwrap_or_else(|| key_of(&new));
         if key.1 == new.id {
             self.add(new);
         }
-        if !lock(&self.open).contains_key(&key) {
+        if !self.open.locked().contains_key(&key) {
             return Err(Error::StoreBusy);
         }
         let add = |message: &mut Message| {

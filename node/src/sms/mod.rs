@@ -19,13 +19,14 @@ mod phones;
 mod pricing;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use futures_util::future::join;
 use serde_json::Value;
 
 use crate::Error;
 use crate::credit::Credit;
+use crate::documents::database_of;
 use crate::outbox::{Fields, Outbox};
 use crate::rates::Rates;
 use crate::stewards::Stewards;
@@ -47,14 +48,6 @@ pub(crate) struct Sms {
     inbox: Inbox,
     /// How many SMS of each account this node is accepting at the moment.
     accepting: Arc<Mutex<BTreeMap<String, u64>>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-fn database_of(account: &str) -> String {
-    format!("account.{account}")
 }
 
 impl Sms {

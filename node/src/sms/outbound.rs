@@ -10,8 +10,9 @@ use super::dispatching::{Dispatcher, Key, key_of};
 use super::link::{Submission, named};
 use super::message::{State, Submitted};
 use super::pdu::{self, Place};
-use super::{Message, alphabet, lock};
+use super::{Message, alphabet};
 use crate::Error;
+use crate::net::Locked;
 
 /// How long an SMS waits for a connection, and for its receipts, in milliseconds. SMSCs give up
 /// after two or three days.
@@ -83,7 +84,7 @@ impl Dispatcher<'_> {
         let mut names =
             names.filter(|name| message.submitted.is_empty() || *name == message.carrier);
         let bound =
-            names.find_map(|name| Some((lock(&self.connections).get(&name)?.bound()?, name)));
+            names.find_map(|name| Some((self.connections.locked().get(&name)?.bound()?, name)));
         let is_over = age_ms > CONNECTION_WAITS_MS;
         if bound.is_none() && !is_over || !self.is_current(message).await? {
             return Ok(());
@@ -119,7 +120,7 @@ impl Dispatcher<'_> {
                 Answer::Later => {}
             };
             self.update(&key, note).await?;
-            if !goes_on || !lock(&self.open).contains_key(&key) {
+            if !goes_on || !self.open.locked().contains_key(&key) {
                 break;
             }
         }
@@ -139,7 +140,7 @@ impl Dispatcher<'_> {
 
     /// The message and the part that a receipt names, and how well it does.
     fn part_named(&self, carrier: &str, id: &str) -> Option<(u8, Key, usize)> {
-        let open = lock(&self.open);
+        let open = self.open.locked();
         let own = open.iter().filter(|(_, open)| open.message.carrier == carrier);
         let parts = own.flat_map(|(key, open)| {
             let parts = open.message.submitted.iter().enumerate();

@@ -6,9 +6,10 @@ use fipple_callflow::user_of;
 use serde_json::Value;
 
 use super::message::Direction;
-use super::{Message, Sms, database_of, text_at};
+use super::{Message, Sms, text_at};
 use crate::Error;
 use crate::directory::registered_name;
+use crate::documents::database_of;
 use crate::hex::to_hex;
 use crate::outbox::Fields;
 

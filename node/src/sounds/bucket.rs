@@ -23,6 +23,7 @@ use super::expiring::Need;
 use super::{SOUND_MAX_BYTES, SoundId, Sounds};
 use crate::Error;
 use crate::cluster::Role;
+use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::net::Host;
 use crate::outside::encrypt;
 
@@ -65,12 +66,12 @@ fn forbidden(permission: &str, reason: &[u8]) -> Error {
 
 /// The name of a recording in the store: its account and its hash.
 fn object(sound: &SoundId) -> String {
-    let account = sound.database.strip_prefix("account.").unwrap_or(&sound.database);
+    let account = sound.database.strip_prefix(ACCOUNT_DATABASE).unwrap_or(&sound.database);
     format!("{account}/{}{SUFFIX}", sound.hash)
 }
 
 fn sound(object: &str) -> Option<SoundId> {
-    SoundId::read(&format!("account.{}", object.strip_suffix(SUFFIX)?))
+    SoundId::read(&database_of(object.strip_suffix(SUFFIX)?))
 }
 
 impl Store {

@@ -13,9 +13,10 @@ use tokio::time::{interval, sleep};
 
 use super::reporting::may_have_recording;
 use super::script::{self, Read};
-use super::{SOUND_MAX_BYTES, SoundId, Sounds, lock, wav};
+use super::{SOUND_MAX_BYTES, SoundId, Sounds, wav};
 use crate::Error;
 use crate::documents::UNCOLLECTED_INDEX;
+use crate::net::Locked;
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// How long a node waits after a failure. The recordings wait on the switch.
@@ -55,14 +56,14 @@ struct Attached<'a>(&'a Sounds, &'a str);
 
 impl Drop for Attached<'_> {
     fn drop(&mut self) {
-        lock(&self.0.inner.attached).remove(self.1);
+        self.0.inner.attached.locked().remove(self.1);
     }
 }
 
 #[async_trait]
 impl SwitchService for Sounds {
     async fn serve(&self, switch: &str, api: SwitchApi) {
-        lock(&self.inner.attached).insert(switch.to_owned(), api.clone());
+        self.inner.attached.locked().insert(switch.to_owned(), api.clone());
         let _attached = Attached(self, switch);
         let documents = &self.inner.documents;
         let (mut changed, mut count) = (documents.changed(), None);
@@ -72,7 +73,7 @@ impl SwitchService for Sounds {
             let reported_more = self.inner.reported_more.notified();
             tokio::pin!(reported_more);
             reported_more.as_mut().enable();
-            waiting.extend(lock(&self.inner.reported).keys().cloned());
+            waiting.extend(self.inner.reported.locked().keys().cloned());
             changed.borrow_and_update();
             let (next, places) = documents.changed_since(count);
             match places {
@@ -131,7 +132,7 @@ impl Sounds {
         let fields = match self.inner.documents.get(database, document).await {
             Ok(entry) => entry.map(|entry| entry.fields()),
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => {
-                lock(&self.inner.reported).get(place).cloned()
+                self.inner.reported.locked().get(place).cloned()
             }
             Err(error) => return Err(error.to_string()),
         };

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::{SoundId, Sounds};
 use crate::Error;
 use crate::cluster::Cluster;
-use crate::documents::SOUND_INDEX;
+use crate::documents::{ACCOUNT_DATABASE, SOUND_INDEX};
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
@@ -47,7 +47,7 @@ impl Sounds {
             return Ok(Need::Needed);
         }
         let (documents, database) = (&self.inner.documents, &sound.database);
-        let account = database.strip_prefix("account.").unwrap_or_default();
+        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let own = self.inner.cluster.get().map(Cluster::local);
         let keepers = documents.keepers(database).unwrap_or_default();
         // A node that keeps no documents of the account, or only some, or that is still fetching
@@ -85,7 +85,7 @@ impl Sounds {
         if text("pvt_type") != "recording" {
             return Ok(Some(DELETED_DAYS).filter(|_| text("folder") == "deleted"));
         }
-        let account = database.strip_prefix("account.").unwrap_or_default();
+        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let account = self.inner.documents.get(database, account).await?;
         let days = account.and_then(|entry| entry.fields().get(RECORDING_DAYS)?.as_u64());
         Ok(days.filter(|days| *days > 0))

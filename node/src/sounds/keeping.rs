@@ -10,10 +10,11 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::disk::PIECE_BYTES;
 use super::others::{Answer, Question};
-use super::{SOUND_MAX_BYTES, SoundId, Sounds, lock};
+use super::{SOUND_MAX_BYTES, SoundId, Sounds};
 use crate::Error;
 use crate::cluster::{MemberState, Role};
 use crate::hex::to_hex;
+use crate::net::Locked;
 
 /// How many nodes keep each recording.
 const COPIES: usize = 2;
@@ -272,7 +273,7 @@ impl Sounds {
 
     /// Sends another node what it lacks of these recordings.
     async fn complete(&self, node: NodeId, sounds: &[SoundId]) -> Result<(), Error> {
-        if lock(&self.inner.questions).is_silent(node) {
+        if self.inner.questions.locked().is_silent(node) {
             return Ok(());
         }
         let keys = sounds.iter().map(SoundId::key).collect();

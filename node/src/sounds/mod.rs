@@ -27,7 +27,7 @@ mod uploading;
 mod wav;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use fipple_protocol::NodeId;
 use serde_json::{Map, Value};
@@ -39,7 +39,7 @@ use self::others::{Answer, Message, Question};
 use crate::Error;
 use crate::cluster::Cluster;
 use crate::documents::Documents;
-use crate::net::Host;
+use crate::net::{Host, Locked};
 use crate::questions::{self, Questions};
 use crate::shares::Shares;
 use crate::switch::service::SwitchApi;
@@ -115,10 +115,6 @@ impl SoundId {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Sounds {
     pub(crate) fn new(host: Host, documents: Documents) -> Self {
         let inner = Inner {
@@ -142,24 +138,22 @@ impl Sounds {
         let sounds = self.clone();
         let upkeep = cluster.watchdog().restarting("recordings", move || sounds.clone().keep_up());
         let _ = self.inner.cluster.set(cluster);
-        *lock(&self.inner.upkeep) = Some(crate::spawn(upkeep).abort_handle());
+        *self.inner.upkeep.locked() = Some(crate::spawn(upkeep).abort_handle());
     }
 
     pub(crate) fn shutdown(&self) {
-        if let Some(upkeep) = lock(&self.inner.upkeep).take() {
+        if let Some(upkeep) = self.inner.upkeep.locked().take() {
             upkeep.abort();
         }
     }
 
-    /// Takes a message of another node without waiting. Returns false if it is not about
-    /// recordings.
-    pub(crate) fn receive(&self, from: NodeId, message: &[u8]) -> bool {
-        match Message::read(message) {
-            None => return false,
-            Some(Ok(Message::Answer(number, answer))) => {
-                lock(&self.inner.questions).answered(from, number, answer);
+    /// Takes a message of another node without waiting.
+    pub(crate) fn receive(&self, from: NodeId, message: &[u8]) {
+        match minicbor::decode(message) {
+            Ok(Message::Answer(number, answer)) => {
+                self.inner.questions.locked().answered(from, number, answer);
             }
-            Some(Ok(Message::Question(number, question))) => {
+            Ok(Message::Question(number, question)) => {
                 // A node that gets no answer asks another one, or asks again later.
                 if let Ok(permit) = self.inner.answering.clone().try_acquire_owned() {
                     let sounds = self.clone();
@@ -170,11 +164,10 @@ impl Sounds {
                     });
                 }
             }
-            Some(Err(error)) => {
+            Err(error) => {
                 tracing::warn!(%from, %error, "received a malformed message about recordings");
             }
         }
-        true
     }
 
     async fn answer(&self, from: NodeId, question: Question) -> Answer {
@@ -224,7 +217,7 @@ impl Sounds {
         let (sender, result) = oneshot::channel();
         let inner = self.inner.clone();
         let job = Box::new(move || {
-            let mut disk = lock(&inner.disk);
+            let mut disk = inner.disk.locked();
             let opened = match disk.take() {
                 Some(open) => Ok(open),
                 None => SoundDisk::open(&inner.host),

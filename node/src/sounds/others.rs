@@ -3,9 +3,7 @@
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
-/// The first byte of each message about recordings. Those about documents and records, which use
-/// the same streams, start with another one.
-const TAG: u8 = b'S';
+use crate::topic::Topic;
 
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub(super) enum Message {
@@ -87,15 +85,10 @@ pub(super) enum Answer {
 
 impl Message {
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = vec![TAG];
+        let mut bytes = vec![Topic::Sounds as u8];
         // Writing to a Vec cannot fail.
         let _infallible = minicbor::encode(self, &mut bytes);
         bytes
-    }
-
-    /// Reads a message; none if it is not about recordings.
-    pub(super) fn read(bytes: &[u8]) -> Option<Result<Self, minicbor::decode::Error>> {
-        bytes.strip_prefix(&[TAG]).map(minicbor::decode)
     }
 }
 

@@ -1,14 +1,15 @@
 //! Puts copies of recordings on the switches whose callers are to hear them.
 
 use super::others::{Answer, Question};
-use super::{SoundId, Sounds, lock, script, wav};
+use super::{SoundId, Sounds, script, wav};
 use crate::cluster::SwitchLink;
+use crate::net::Locked;
 
 impl Sounds {
     /// Puts a copy of a recording on a switch, unless it is there. Returns its path; none if that
     /// is not possible at the moment.
     pub(crate) async fn place(&self, switch: &str, sound: &SoundId) -> Option<String> {
-        if lock(&self.inner.attached).contains_key(switch) {
+        if self.inner.attached.locked().contains_key(switch) {
             return self.place_here(switch, sound).await;
         }
         let members = self.inner.cluster.get()?.members().borrow().clone();
@@ -28,7 +29,7 @@ impl Sounds {
 
     /// [`Sounds::place`], on a switch that this node is attached to.
     pub(super) async fn place_here(&self, switch: &str, sound: &SoundId) -> Option<String> {
-        let api = lock(&self.inner.attached).get(switch).cloned()?;
+        let api = self.inner.attached.locked().get(switch).cloned()?;
         let run = |command: String| {
             let api = api.clone();
             async move {

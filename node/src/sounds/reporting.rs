@@ -4,10 +4,11 @@
 use fipple_crdt::{Edit, Write};
 use serde_json::{Map, Value};
 
+use super::Sounds;
 use super::others::{Answer, Question};
-use super::{Sounds, lock};
 use crate::Error;
-use crate::documents::{SOUND_INDEX, UNCOLLECTED_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, SOUND_INDEX, UNCOLLECTED_INDEX};
+use crate::net::Locked;
 
 /// Documents in other nodes' databases whose recordings this node is still to fetch, at most. They
 /// take 500 bytes each.
@@ -44,7 +45,7 @@ impl Sounds {
                 is_new,
             };
             if self.ask(node, question).await == Some(Answer::Reported) {
-                let mut reported = lock(&self.inner.reported);
+                let mut reported = self.inner.reported.locked();
                 let place = (database, document);
                 if is_new && reported.len() < REPORTED_MAX {
                     reported.insert(place, fields);
@@ -85,7 +86,7 @@ impl Sounds {
         is_new: bool,
     ) -> Result<Answer, Error> {
         let fields: Option<Map<String, Value>> = serde_json::from_str(fields).ok();
-        let is_allowed = database.starts_with("account.") && may_have_recording(document);
+        let is_allowed = database.starts_with(ACCOUNT_DATABASE) && may_have_recording(document);
         let Some(fields) = fields.filter(|_| is_allowed) else { return Ok(Answer::Failed) };
         if !is_new {
             let documents = &self.inner.documents;

@@ -5,7 +5,7 @@ use tokio::sync::oneshot;
 
 use super::{ACCOUNT_MAX_MB, Sounds};
 use crate::Error;
-use crate::documents::TYPE_INDEX;
+use crate::documents::{TYPE_INDEX, database_of};
 use crate::shares::Who;
 
 /// The kinds of documents that have recordings.
@@ -60,7 +60,7 @@ impl Sounds {
         account: &str,
         file: &[u8],
     ) -> Result<Value, Refused> {
-        let database = format!("account.{account}");
+        let database = database_of(account);
         let documents = &self.inner.documents;
         let limit = documents.get(&database, account).await?.map(|entry| entry.fields());
         let limit = limit.and_then(|fields| fields.get("pvt_sounds_max_mb")?.as_u64());

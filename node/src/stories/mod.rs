@@ -17,7 +17,7 @@ use serde_json::{Map, Value};
 
 use crate::Error;
 use crate::cluster::Cluster;
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 use crate::log::{Kind, Log, Search};
 use crate::records::steps::{self, Step, Steps};
 use crate::records::{Record, Records, words};
@@ -123,7 +123,7 @@ impl Stories<'_> {
             _ => None,
         });
         let devices = others.iter().chain([first]).map(|leg| &leg.device);
-        let database = format!("account.{}", first.account);
+        let database = database_of(&first.account);
         for id in documents.chain(devices).filter(|id| !id.is_empty()).collect::<BTreeSet<_>>() {
             // What was deleted since has no name.
             let Ok(Some(entry)) = self.documents.get(&database, id).await else { continue };

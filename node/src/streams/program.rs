@@ -12,6 +12,7 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, WebSocketConfig};
 
+use crate::documents::database_of;
 use crate::net::BoxStream;
 use crate::outbox::Outbox;
 use crate::outside::{Problem, encrypt};
@@ -77,7 +78,7 @@ pub(super) async fn open(
 }
 
 async fn api_key(outbox: &Outbox, account: &str, id: &str) -> Result<String, Problem> {
-    let database = format!("account.{account}");
+    let database = database_of(account);
     let fields = outbox.fields(&database, id).await?.unwrap_or_default();
     let key = outbox.secret(&database, fields.get("api_key")).await?;
     key.ok_or_else(|| Problem::Final(format!("the account has no API key with the ID {id:?}")))

@@ -3,7 +3,7 @@
 //! It speaks Twilio's format on both sides. [`Replay`] decides what each side gets.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_audio::replay::Replay;
@@ -23,7 +23,7 @@ use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
 
 use super::program::{CONNECT_TIMEOUT, SIGNATURE, Socket, is_done, open, settings};
 use super::stream::PLAYS_OUT;
-use crate::net::{BoxStream, Listener, Network};
+use crate::net::{BoxStream, Listener, Locked, Network};
 use crate::outside::Problem;
 
 /// How long a stream waits for its next node. The switch gives up sooner.
@@ -106,7 +106,7 @@ fn json_of(message: &Message) -> Value {
 
 impl Relay {
     fn streams(&self) -> MutexGuard<'_, BTreeMap<String, mpsc::Sender<Arrival>>> {
-        self.streams.lock().unwrap_or_else(PoisonError::into_inner)
+        self.streams.locked()
     }
 
     /// Gives a node to its stream, or runs a new stream.

@@ -1,7 +1,7 @@
 //! What the endpoint and the conversation of one stream share.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_audio::leg::Hangup;
@@ -9,6 +9,8 @@ use fipple_audio::playout::Playout;
 use fipple_audio::twilio::Track;
 use tokio::sync::Notify;
 use tokio::time::Instant;
+
+use crate::net::Locked;
 
 /// How many events wait for a program that is slow or not yet connected: two seconds of both
 /// tracks. The oldest sound is dropped first.
@@ -67,7 +69,7 @@ pub(super) struct Stream {
 
 impl Stream {
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.locked()
     }
 
     pub(super) fn tell(&self, event: Event) {

@@ -10,7 +10,7 @@ use ring::hmac;
 use serde_json::{Map, Value};
 
 use crate::Error;
-use crate::documents::{CLUSTER_DATABASE, Documents};
+use crate::documents::{CLUSTER_DATABASE, Documents, database_of};
 use crate::hex::to_hex;
 
 const NO_ACCOUNT: &str = "-";
@@ -25,7 +25,7 @@ fn cipher(key: &[u8; 32]) -> Option<LessSafeKey> {
 async fn keys(documents: &Documents, account: &str) -> Result<Vec<[u8; 32]>, Error> {
     let database = match account {
         "" => CLUSTER_DATABASE.to_owned(),
-        account => format!("account.{account}"),
+        account => database_of(account),
     };
     documents.derived_keys(&database, "stream ticket").await
 }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -17,7 +17,9 @@ use tokio_tungstenite::tungstenite::Message;
 
 use super::program::{Socket, open_for};
 use crate::Error;
+use crate::documents::ACCOUNT_DATABASE;
 use crate::hex::to_hex;
+use crate::net::Locked;
 use crate::outbox::{Fields, Outbox, Place, Preparation, text};
 use crate::outside::Problem;
 use crate::shares::{Shares, Who};
@@ -73,7 +75,7 @@ impl Transcriber {
     }
 
     fn begun(&self) -> MutexGuard<'_, BTreeSet<Place>> {
-        self.begun.lock().unwrap_or_else(PoisonError::into_inner)
+        self.begun.locked()
     }
 
     async fn transcribe(self, place: Place, message: Fields, url: String) {
@@ -95,7 +97,7 @@ impl Transcriber {
 
     async fn ask(&self, place: &Place, message: &Fields, url: &str) -> Result<String, Problem> {
         let (database, document) = place;
-        let account = database.strip_prefix("account.").unwrap_or_default();
+        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let _share = self.shares.turn(Who::Account(account.to_owned())).await;
         let hash = message.get("sound").and_then(|sound| sound.get("hash")?.as_str());
         let file = match hash.and_then(|hash| SoundId::new(database, hash)) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::call::{Place, step_uuid};
@@ -33,6 +33,7 @@ use super::variables::{
     CALL_VARIABLE, DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE, LEFT_VARIABLE, PLACE_VARIABLE,
     RUN_VARIABLE, running_mark,
 };
+use crate::net::Locked;
 
 /// How long a `bgapi` job may run, in milliseconds. The longest sensible jobs are an `originate`
 /// that rings for minutes, or an operator's file conversion; a REST client has given up by then.
@@ -115,7 +116,7 @@ impl Attachment {
                 reply: format!("show interfaces: {}", list.trim()),
             });
         }
-        *self.applications.lock().unwrap_or_else(PoisonError::into_inner) = applications;
+        *self.applications.locked() = applications;
         Ok(())
     }
 
@@ -158,7 +159,7 @@ impl Attachment {
 
     /// Whether the switch is known to have a dialplan application.
     pub(crate) fn has_application(&self, name: &str) -> bool {
-        self.applications.lock().unwrap_or_else(PoisonError::into_inner).contains(name)
+        self.applications.locked().contains(name)
     }
 
     /// Whether the switch has a dialplan application. Asks again before reporting one as unknown,
@@ -487,7 +488,7 @@ impl Attachment {
     }
 
     fn answers(&self) -> MutexGuard<'_, Answers> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.answers.locked()
     }
 }
 

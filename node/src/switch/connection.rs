@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::esl::{Command, Decoder, Event, EventFormat, Frame, FrameKind, names};
@@ -24,7 +24,7 @@ use super::loss::Loss;
 use super::pace::{Pace, SWITCH_SLOW_MS};
 use crate::cluster::SwitchTrouble;
 use crate::metrics::Counter;
-use crate::net::{BoxStream, Host};
+use crate::net::{BoxStream, Host, Locked};
 
 /// Commands of one connection that may wait for replies. At 10,600 commands/s
 /// (`tests/fixtures/freeswitch/README.md`, "Takeover") these are 0.4 s of the switch's work.
@@ -355,7 +355,7 @@ impl Drop for ForgetJob<'_> {
 
 impl Shared {
     fn queues(&self) -> MutexGuard<'_, Queues> {
-        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queues.locked()
     }
 
     fn unavailable(&self) -> Refusal {

@@ -1,13 +1,14 @@
 //! Tells the operator when a carrier's gateway goes down or comes back, and why it is down.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use async_trait::async_trait;
 use fipple_protocol::esl::Event;
 use tokio::sync::watch;
 
 use super::service::{SwitchApi, SwitchService};
+use crate::net::Locked;
 
 /// Where the switch stores why a gateway is down: `hash select/fipple_gateway/NAME`. FreeSWITCH
 /// itself reports the reason only once, in an event.
@@ -111,14 +112,14 @@ fn reason(status: &str, phrase: &str) -> Option<String> {
 impl GatewayWatch {
     fn note(&self, switch: &str, gateway: &str, news: News) {
         let place = (switch.to_owned(), gateway.to_owned());
-        self.news.lock().unwrap_or_else(PoisonError::into_inner).insert(place, news);
+        self.news.locked().insert(place, news);
         self.changed.send_replace(());
     }
 
     /// The commands that apply the pending updates to a switch.
     fn commands(&self, switch: &str) -> Vec<String> {
         let mut commands = Vec::new();
-        self.news.lock().unwrap_or_else(PoisonError::into_inner).retain(|(of, gateway), news| {
+        self.news.locked().retain(|(of, gateway), news| {
             if of != switch {
                 return true;
             }

@@ -2,10 +2,12 @@
 //! dead: its timeouts grow, because attaching again would give it even more work.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use tokio::time::Instant;
+
+use crate::net::Locked;
 
 /// How long a command may wait for the reply of a switch that has been quick, in milliseconds. The
 /// node's own commands take under 1 ms each (`tests/fixtures/freeswitch/README.md`, "Takeover").
@@ -71,7 +73,7 @@ impl Pace {
     }
 
     fn recent(&self) -> MutexGuard<'_, VecDeque<(Instant, Duration)>> {
-        let mut recent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = self.0.locked();
         recent.retain(|(at, _)| at.elapsed() < REMEMBERED);
         recent
     }

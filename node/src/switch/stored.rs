@@ -5,11 +5,13 @@
 //! milliseconds of CPU time.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_protocol::peer::Refusal;
 use tokio::time::Instant;
+
+use crate::net::Locked;
 
 /// The realm of the switch's hash in which it keeps callflows.
 pub(crate) const CALLFLOWS_REALM: &str = "fipple_callflow";
@@ -52,7 +54,7 @@ impl StoredTexts {
     }
 
     fn names(&self) -> MutexGuard<'_, BTreeMap<String, Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.locked()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Full, Limited};
@@ -17,6 +17,8 @@ use super::address::{Reach, connect};
 use super::request::{Secrets, Target, request, target};
 use super::{ANSWERS, TAX, tax_answer};
 use crate::accounts::webhook_login::URL_PASSWORD;
+use crate::documents::database_of;
+use crate::net::Locked;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::{Problem, encrypt};
 
@@ -66,7 +68,7 @@ impl WebClient {
         id: &str,
         event: &Fields,
     ) -> Result<(), Problem> {
-        let (database, is_tax) = (&format!("account.{account}"), text(webhook, "hook") == TAX);
+        let (database, is_tax) = (&database_of(account), text(webhook, "hook") == TAX);
         let password = webhook.get(URL_PASSWORD).and_then(|stored| stored.get("secret"));
         let secrets = Secrets {
             key: self.outbox.secret(database, webhook.get("secret")).await?,
@@ -178,7 +180,7 @@ impl WebClient {
     }
 
     fn idle(&self) -> MutexGuard<'_, BTreeMap<Server, Vec<(Instant, Connection)>>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+        self.idle.locked()
     }
 
     fn take(&self, server: &Server) -> Option<Connection> {

@@ -1,7 +1,7 @@
 //! Tells webhooks about calls that go on.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use super::{Announcement, Announcer};
 use crate::events::called_number;
-use crate::net::Clock;
+use crate::net::{Clock, Locked};
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// The names of events at the switch, and those of their hooks.
@@ -55,7 +55,7 @@ impl LiveCalls {
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<String, Waiting>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.locked()
     }
 
     /// The events that come next. They stay here until they have been stored.

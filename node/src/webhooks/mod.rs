@@ -16,14 +16,15 @@ mod tax_answer;
 mod taxes;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::{Map, Value, json};
 
 use crate::Error;
-use crate::documents::{Documents, TYPE_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
 use crate::log::{Entry, Kind, Log, Term};
+use crate::net::Locked;
 use crate::records::{Record, ended};
 
 #[cfg(any(feature = "stewards", feature = "streams"))]
@@ -126,7 +127,7 @@ impl Known {
         match places {
             Some(places) => {
                 for (database, _) in places {
-                    self.hooks.remove(database.strip_prefix("account.").unwrap_or_default());
+                    self.hooks.remove(database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default());
                 }
             }
             None => self.hooks.clear(),
@@ -195,7 +196,7 @@ impl Announcer {
             }
             known.count
         };
-        let database = format!("account.{account}");
+        let database = database_of(account);
         let webhooks = match self.documents.find_all(&database, TYPE_INDEX, "webhook").await {
             // The node that sends the event keeps the account, and knows.
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(true),
@@ -218,7 +219,7 @@ impl Announcer {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.locked()
     }
 }
 

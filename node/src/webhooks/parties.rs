@@ -2,12 +2,12 @@
 
 use serde_json::Value;
 
-use crate::documents::Documents;
+use crate::documents::{Documents, database_of};
 
 /// Adds the user of the leg's phone, and the addresses that the switch has not reported. A node
 /// that lacks the documents leaves them out: the event itself matters more.
 pub(crate) async fn add_parties(documents: &Documents, account: &str, event: &mut Value) {
-    let database = format!("account.{account}");
+    let database = database_of(account);
     let field = async |document: &str, name: &str| {
         let entry = documents.get(&database, document).await.ok()??;
         entry.fields().get(name)?.as_str().map(str::to_owned)

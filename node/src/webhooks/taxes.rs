@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 
 use super::{Announcement, Announcer, TAX};
 use crate::Error;
+use crate::documents::database_of;
 use crate::log::time_text;
 use crate::records::Record;
 
@@ -47,7 +48,7 @@ impl Announcer {
 
     /// The fields of a document; none if this node does not have it.
     async fn fields(&self, account: &str, id: &str) -> Result<Fields, Error> {
-        match self.documents.get(&format!("account.{account}"), id).await {
+        match self.documents.get(&database_of(account), id).await {
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(Fields::new()),
             found => Ok(found?.map(|entry| entry.fields()).unwrap_or_default()),
         }

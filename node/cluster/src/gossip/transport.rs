@@ -6,7 +6,7 @@
 //! about 900 invented members overflow the digest; and zstd blocks expand without a total limit.
 
 use std::net::SocketAddr;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use anyhow::Context;
 use async_trait::async_trait;
@@ -16,6 +16,7 @@ use fipple_protocol::NodeId;
 use tokio::sync::mpsc;
 
 use super::format;
+use crate::net::Locked;
 use crate::relay::node_at;
 
 /// Messages that wait in each direction: a few for each member. The next comparison makes up for
@@ -52,7 +53,7 @@ pub(super) fn transport() -> (GossipTransport, mpsc::Receiver<Outgoing>, mpsc::S
 #[async_trait]
 impl Transport for GossipTransport {
     async fn open(&self, _listen_addr: SocketAddr) -> anyhow::Result<Box<dyn Socket>> {
-        let mut socket = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut socket = self.0.locked();
         Ok(Box::new(socket.take().context("chitchat has opened its socket before")?))
     }
 }

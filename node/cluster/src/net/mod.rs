@@ -21,6 +21,7 @@ mod access_list;
 mod capacity;
 pub(crate) mod disk;
 pub mod isolated;
+mod locked;
 mod memory;
 pub(crate) mod priority;
 mod service_manager;
@@ -29,6 +30,7 @@ mod udp;
 
 pub use capacity::Room;
 pub use disk::{DataDirectory, Disk};
+pub use locked::Locked;
 pub use service_manager::ServiceManager;
 pub use system::address_towards;
 pub use udp::PlainUdpSocket;

@@ -3,7 +3,7 @@
 use std::io::{self, IoSliceMut};
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 
 use fipple_protocol::NodeId;
@@ -12,6 +12,7 @@ use quinn::{AsyncUdpSocket, UdpPoller};
 use tokio::sync::mpsc;
 
 use super::address::{address_of, node_at};
+use crate::net::Locked;
 
 /// Packets that wait to be relayed, and packets that wait at either end: 0.3 MB, which a busy node
 /// deals with in milliseconds.
@@ -64,7 +65,7 @@ impl AsyncUdpSocket for TunnelSocket {
         let (Some(buffer), Some(meta)) = (buffers.first_mut(), metas.first_mut()) else {
             return Poll::Ready(Ok(0));
         };
-        let mut inward = self.inward.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut inward = self.inward.locked();
         // Nothing comes any more once the node stops; an error would be taken for one of the
         // network.
         let Some((from, packet)) = ready!(inward.poll_recv(context)) else { return Poll::Pending };

@@ -7,7 +7,8 @@ use super::office::Document;
 use super::{Fields, kind};
 use crate::Error;
 use crate::accounts::types::Type;
-use crate::accounts::{Accounts, Edit, Place, Reach, Requester, database_of};
+use crate::accounts::{Accounts, Edit, Place, Reach, Requester};
+use crate::documents::database_of;
 
 pub(in crate::accounts) struct Draft<'a> {
     pub(super) accounts: &'a Accounts,

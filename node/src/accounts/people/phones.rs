@@ -8,8 +8,8 @@ use super::draft::Draft;
 use super::office::{Office, full_name};
 use super::saving::{invalid, label};
 use super::{at, kind};
-use crate::accounts::{Accounts, Place, Reach, Rejection, Requester, database_of, text_in};
-use crate::documents::{BROWSER_DEVICE, TYPE_INDEX};
+use crate::accounts::{Accounts, Place, Reach, Rejection, Requester, text_in};
+use crate::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
 use crate::{Error, generated};
 
 /// What a phone logs in with.

@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use super::office::{Office, Person, numbers_of, owned};
 use super::{Fields, at, kind};
 use crate::Error;
-use crate::accounts::{Accounts, Edit, Place, Reach, Rejection, Requester, database_of, text_in};
-use crate::documents::MAILBOX_INDEX;
+use crate::accounts::{Accounts, Edit, Place, Reach, Rejection, Requester, text_in};
+use crate::documents::{MAILBOX_INDEX, database_of};
 
 /// A document of somebody else that names a person, or something of his.
 #[derive(Debug, Serialize)]

@@ -20,6 +20,7 @@ use crate::api::records::{of_devices, owners, search_of};
 use crate::api::route::Access::AccountUser;
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
+use crate::documents::database_of;
 use crate::log::{Key, Search};
 use crate::records::spreadsheet::Spreadsheet;
 use crate::records::{Record, words};
@@ -165,8 +166,7 @@ async fn with_other_legs(
 /// Gives calls the names that the account has for their parties, and leaves out those that the
 /// caller may not see.
 async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Call>, Failure> {
-    let (documents, database) =
-        (&request.state.documents, format!("account.{}", request.account()));
+    let (documents, database) = (&request.state.documents, database_of(request.account()));
     // What was deleted since keeps the name in the record.
     let read = async |id: &str| {
         let entry = if id.is_empty() { None } else { documents.get(&database, id).await.ok()? };

@@ -20,6 +20,7 @@ use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::AccountAdmin;
 use crate::api::route::Content::Data;
 use crate::api::route::{Route, account_route};
+use crate::documents::database_of;
 
 /// The private field that names the trunks to which a document belongs.
 const OWNER: &str = "pvt_connectivity";
@@ -161,7 +162,7 @@ impl Trunks<'_> {
             let password = server.get("auth").and_then(|auth| auth.get("auth_password"));
             let password = match password {
                 Some(sealed) => {
-                    let database = format!("account.{}", self.account);
+                    let database = database_of(self.account);
                     self.request.state.documents.open_secret(&database, sealed).await?
                 }
                 None => None,

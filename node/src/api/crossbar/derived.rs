@@ -11,7 +11,7 @@ use crate::accounts::types::Type;
 use crate::accounts::{Place, Reach};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
-use crate::documents::{MAILBOX_INDEX, TYPE_INDEX};
+use crate::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 
 type Fields = Map<String, Value>;
 
@@ -51,7 +51,7 @@ pub(in crate::api) async fn count_messages(
     request: &AccountRequest,
     mailbox: &mut Value,
 ) -> Result<(), Failure> {
-    let database = format!("account.{}", request.account());
+    let database = database_of(request.account());
     let id = mailbox["id"].as_str().unwrap_or_default();
     let messages = request.state.documents.find_all(&database, MAILBOX_INDEX, id).await?;
     let [new, saved] = ["new", "saved"].map(|folder| {
@@ -98,7 +98,7 @@ fn gather<'a>(flow: &'a Value, ids: &mut BTreeSet<&'a str>) {
 async fn names_in(request: &AccountRequest, flow: &Value) -> Result<Fields, Failure> {
     let (mut ids, mut names) = (BTreeSet::new(), Fields::new());
     gather(flow, &mut ids);
-    let database = format!("account.{}", request.account());
+    let database = database_of(request.account());
     for id in ids.into_iter().take(NAMED_MAX) {
         // A tone or a URL is no ID.
         let Ok(Some(entry)) = request.state.documents.get(&database, id).await else { continue };

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use crate::accounts::{Caller, Place, Reach};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
-use crate::documents::HIDDEN;
+use crate::documents::{HIDDEN, database_of};
 
 /// Where they are, by the kind of document.
 const SHOWN: [(&str, &str); 4] = [
@@ -33,7 +33,7 @@ async fn secrets(
     let stored = Value::Object(request.state.accounts.stored(&Reach::All, place).await?);
     let servers = stored["servers"].as_array().filter(|_| is_trunk).map_or(0, Vec::len);
     pointers.extend((0..servers).map(|server| format!("/servers/{server}/auth/auth_password")));
-    let (database, mut secrets) = (format!("account.{}", place.account), Vec::new());
+    let (database, mut secrets) = (database_of(place.account), Vec::new());
     for pointer in pointers {
         if let Some(sealed) = stored.pointer(&pointer)
             && let Some(secret) = request.state.documents.open_secret(&database, sealed).await?

@@ -6,13 +6,13 @@
 mod what;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::TraceEntry;
 
 pub(crate) use self::what::{Fate, Part, What, Why, short};
-use crate::net::Clock;
+use crate::net::{Clock, Locked};
 use crate::switch::dump::CHANNEL_TEXT_MAX_BYTES;
 
 /// The trace's capacity in entries. A short call has about 30, so this holds some 1,000 recent
@@ -108,7 +108,7 @@ impl Trace {
     }
 
     fn ring(&self) -> MutexGuard<'_, Ring> {
-        self.ring.lock().unwrap_or_else(PoisonError::into_inner)
+        self.ring.locked()
     }
 }
 

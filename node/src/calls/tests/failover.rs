@@ -5,11 +5,11 @@ use fipple_protocol::peer::ChannelCommand;
 use tokio::time::{Instant, sleep};
 
 use super::world::{FENCES, World, applications, id};
-use crate::attached::lock;
 use crate::attached::serving::RECONCILE_INTERVAL_MS;
 use crate::calls::attendance::OWNED_UNATTENDED_MS;
 use crate::calls::route::COMMAND_DEADLINE_MS;
 use crate::cluster::SwitchLink;
+use crate::net::Locked;
 use crate::switch::Fence;
 use crate::switch::connection::SWITCH_PENDING_JOBS;
 
@@ -76,7 +76,7 @@ async fn an_owner_that_the_attached_node_does_not_reach_loses_its_calls() {
     let world = World::new(3).await;
     let (uuid, owner) = call_with_remote_owner(&world, "park").await;
     let attached = world.attached().await;
-    *lock(&world.apart) = Some([attached, owner]);
+    *world.apart.locked() = Some([attached, owner]);
     let info = world.channel_when(&uuid, |info| info.owner != Some(owner)).await;
     assert_eq!(info.epoch, 2);
     let third = world.other_than(&[attached, owner]);
@@ -89,7 +89,7 @@ async fn an_owner_that_the_attached_node_does_not_reach_loses_its_calls() {
         assert_ne!(info.owner, Some(owner));
     }
     assert!(begun.elapsed() < Duration::from_secs(2));
-    *lock(&world.apart) = None;
+    *world.apart.locked() = None;
     sleep(Duration::from_secs(10)).await;
     assert_eq!(world.attached().await, attached);
     third.command(&uuid, set("together")).await.unwrap();

@@ -4,8 +4,8 @@ use fipple_protocol::peer::{
 use tokio::time::{Duration, sleep};
 
 use super::world::{World, applications, id};
-use crate::attached::lock;
 use crate::cluster::Handler;
+use crate::net::Locked;
 
 fn key(text: &str) -> IdempotencyKey {
     text.parse().unwrap()
@@ -142,10 +142,10 @@ async fn a_command_takes_two_hops_at_most_whatever_the_nodes_believe() {
                 },
             ];
             for request in request {
-                lock(&world.commands).clear();
+                world.commands.locked().clear();
                 let to_owner = matches!(request, Request::CommandCall { .. });
                 let answer = Handler::request(&world.node(asked), asking, request).await;
-                let passed_on = std::mem::take(&mut *lock(&world.commands));
+                let passed_on = std::mem::take(&mut *world.commands.locked());
                 let expected = if to_owner && asked == owner {
                     vec![(owner, attached, false)]
                 } else {

@@ -6,7 +6,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::world::{FALLBACK_REACHED, World, id};
 use crate::attached::lease::LEASE_LEFT_SECONDS;
-use crate::attached::lock;
+use crate::net::Locked;
 use crate::switch::Fence;
 use crate::switch::fallback::{FALLBACK_SECONDS_DEFAULT, LEASE_WATCHDOG_SECONDS};
 
@@ -218,7 +218,7 @@ async fn a_node_that_cannot_use_the_scripts_keeps_the_leases_of_waiting_callers(
         let attached = world.attached().await;
         let other = (1..=2).map(id).find(|node| *node != attached).unwrap();
         // As if the scripts on the switch had a version that this node does not know.
-        *lock(&world.wanted_fence) = Some(fence);
+        *world.wanted_fence.locked() = Some(fence);
         world.kill(other);
         world.start(number_of(other));
         sleep(SEEN).await;

@@ -23,10 +23,11 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::attached::peers::Peers;
-use crate::calls::{AccountCall, Callflows, Calls, CallsConfig, lock};
+use crate::calls::{AccountCall, Callflows, Calls, CallsConfig};
 use crate::cluster::{Handler, Member, MemberState, Members, SwitchFact, SwitchLink};
 use crate::net::{
-    BoxStorage, BoxStream, Clock, Disk, Host, Listener, Network, Random, StoreJob, StoreThread,
+    BoxStorage, BoxStream, Clock, Disk, Host, Listener, Locked, Network, Random, StoreJob,
+    StoreThread,
 };
 use crate::switch::{Fallback, Fence, SwitchConfig};
 
@@ -187,16 +188,16 @@ impl World {
     /// Starts or restarts a node.
     pub(super) fn start(self: &Arc<Self>, number: u8) {
         let node = id(number);
-        let fence = *lock(&self.wanted_fence);
+        let fence = *self.wanted_fence.locked();
         let switch = SwitchConfig {
             fence,
-            ..SwitchConfig::example("192.0.2.1:8021", &lock(&self.password))
+            ..SwitchConfig::example("192.0.2.1:8021", &self.password.locked())
         };
         let config = CallsConfig { switches: vec![switch], flows: flows() };
         let calls = Calls::new(self.host(number), config).unwrap();
         calls.decide_by(Arc::new(TestCallflows));
-        lock(&self.nodes).insert(node, calls.clone());
-        lock(&self.dead).remove(&node);
+        self.nodes.locked().insert(node, calls.clone());
+        self.dead.locked().remove(&node);
         self.change(node, |member| {
             member.state = MemberState::Alive;
             member.started_at_ms += 1;
@@ -208,13 +209,13 @@ impl World {
     /// `kill -9`: the node's connections end without notice, and the others detect it after a
     /// while.
     pub(super) fn kill(self: &Arc<Self>, node: NodeId) {
-        lock(&self.dead).insert(node);
-        let calls = lock(&self.nodes).remove(&node).unwrap();
-        drop(std::mem::take(&mut *lock(&calls.inner.tasks)));
+        self.dead.locked().insert(node);
+        let calls = self.nodes.locked().remove(&node).unwrap();
+        drop(std::mem::take(&mut *calls.inner.tasks.locked()));
         let world = self.clone();
         tokio::spawn(async move {
             sleep(NOTICED_AFTER).await;
-            if lock(&world.dead).contains(&node) {
+            if world.dead.locked().contains(&node) {
                 world.change(node, |member| member.state = MemberState::Down);
             }
         });
@@ -222,12 +223,12 @@ impl World {
 
     /// Cuts a node off from everything. Its outgoing data is held back.
     pub(super) fn cut_off(self: &Arc<Self>, node: NodeId) {
-        lock(&self.cut_off).insert(node);
+        self.cut_off.locked().insert(node);
         self.line(node).cut(true);
         let world = self.clone();
         tokio::spawn(async move {
             sleep(NOTICED_AFTER).await;
-            if lock(&world.cut_off).contains(&node) {
+            if world.cut_off.locked().contains(&node) {
                 world.change(node, |member| member.state = MemberState::Down);
             }
         });
@@ -276,8 +277,8 @@ impl World {
 
     /// Reconnects a node, and delivers the data that was held back first.
     pub(super) fn reconnect(&self, node: NodeId) {
-        lock(&self.cut_off).remove(&node);
-        let said = lock(&self.said).get(&node).cloned().unwrap_or_default();
+        self.cut_off.locked().remove(&node);
+        let said = self.said.locked().get(&node).cloned().unwrap_or_default();
         self.change(node, |member| {
             member.state = MemberState::Alive;
             member.switches = said;
@@ -286,11 +287,11 @@ impl World {
     }
 
     pub(super) fn is_cut_off(&self, node: NodeId) -> bool {
-        lock(&self.cut_off).contains(&node)
+        self.cut_off.locked().contains(&node)
     }
 
     fn line(&self, node: NodeId) -> Arc<Line> {
-        lock(&self.lines).entry(node).or_default().clone()
+        self.lines.locked().entry(node).or_default().clone()
     }
 
     fn change(&self, node: NodeId, change: impl FnOnce(&mut Member)) {
@@ -300,12 +301,12 @@ impl World {
     }
 
     pub(super) fn node(&self, node: NodeId) -> Calls {
-        lock(&self.nodes)[&node].clone()
+        self.nodes.locked()[&node].clone()
     }
 
     /// Some living node that is none of these.
     pub(super) fn other_than(&self, nodes: &[NodeId]) -> Calls {
-        lock(&self.nodes).iter().find(|(id, _)| !nodes.contains(id)).unwrap().1.clone()
+        self.nodes.locked().iter().find(|(id, _)| !nodes.contains(id)).unwrap().1.clone()
     }
 
     pub(super) fn link(&self, node: NodeId) -> SwitchLink {
@@ -351,7 +352,7 @@ impl World {
         uuid: &str,
         is: impl Fn(&ChannelInfo) -> bool,
     ) -> ChannelInfo {
-        let apart: Vec<_> = lock(&self.apart).iter().flatten().copied().collect();
+        let apart: Vec<_> = self.apart.locked().iter().flatten().copied().collect();
         for _ in 0..400 {
             if let Ok(info) = self.other_than(&apart).find(uuid).await
                 && is(&info)
@@ -395,7 +396,7 @@ impl World {
     }
 
     fn perhaps_panic(&self, action: &str) {
-        let panics = lock(&self.panics).take_if(|panics| *panics == action).is_some();
+        let panics = self.panics.locked().take_if(|panics| *panics == action).is_some();
         assert!(!panics, "as the test wants it: {action}");
     }
 
@@ -451,7 +452,7 @@ struct TestPeers {
 
 impl TestPeers {
     fn reaches(&self, to: NodeId) -> bool {
-        let apart = *lock(&self.world.apart);
+        let apart = *self.world.apart.locked();
         !self.world.is_cut_off(self.node)
             && !self.world.is_cut_off(to)
             && apart.is_none_or(|pair| !pair.contains(&self.node) || !pair.contains(&to))
@@ -476,15 +477,15 @@ impl Peers for TestPeers {
     async fn request(&self, to: NodeId, request: Request, deadline: Duration) -> Response {
         match request {
             Request::Appoint { .. } => self.world.perhaps_panic("appoint"),
-            Request::CommandCall { .. } => lock(&self.world.commands).push((self.node, to, true)),
+            Request::CommandCall { .. } => self.world.commands.locked().push((self.node, to, true)),
             Request::CommandChannel { .. } => {
-                lock(&self.world.commands).push((self.node, to, false))
+                self.world.commands.locked().push((self.node, to, false))
             }
             _ => {}
         }
         if let Request::RunStep { step, .. } = &request
             && to == self.node
-            && lock(&self.world.cut_off_at_step).take_if(|at| at == step).is_some()
+            && self.world.cut_off_at_step.locked().take_if(|at| at == step).is_some()
         {
             self.world.cut_off(self.node);
         }
@@ -495,18 +496,18 @@ impl Peers for TestPeers {
             while to != self.node && is_cut() {
                 sleep(Duration::from_millis(1)).await;
             }
-            let calls = lock(&self.world.nodes).get(&to).cloned();
+            let calls = self.world.nodes.locked().get(&to).cloned();
             let response = match calls {
                 Some(calls) => Handler::request(&calls, self.node, request).await,
                 None => std::future::pending().await,
             };
             // One that died meanwhile says nothing any more.
-            if lock(&self.world.dead).contains(&to) {
+            if self.world.dead.locked().contains(&to) {
                 std::future::pending::<()>().await;
             }
             response
         };
-        if lock(&self.world.dead).contains(&self.node) {
+        if self.world.dead.locked().contains(&self.node) {
             return silence();
         }
         timeout(deadline, answer).await.unwrap_or_else(|_| silence())
@@ -515,7 +516,8 @@ impl Peers for TestPeers {
     fn send_event(&self, to: NodeId, event: CallEvent) -> Result<(), Refusal> {
         self.world.perhaps_panic("send_event");
         let heard = self.reaches(to);
-        let calls = lock(&self.world.nodes).get(&to).cloned().filter(|_| heard || to == self.node);
+        let calls =
+            self.world.nodes.locked().get(&to).cloned().filter(|_| heard || to == self.node);
         let calls =
             calls.ok_or_else(|| Refusal::Unreachable { node: to, detail: "dead".to_owned() })?;
         Handler::event(&calls, self.node, event);
@@ -526,8 +528,8 @@ impl Peers for TestPeers {
         if switches[0].link == SwitchLink::Standby {
             self.world.perhaps_panic("stand_by");
         }
-        lock(&self.world.said).insert(self.node, switches.clone());
-        if !lock(&self.world.dead).contains(&self.node) && !self.world.is_cut_off(self.node) {
+        self.world.said.locked().insert(self.node, switches.clone());
+        if !self.world.dead.locked().contains(&self.node) && !self.world.is_cut_off(self.node) {
             self.world.change(self.node, |member| member.switches = switches);
         }
     }
@@ -582,7 +584,7 @@ impl Clock for Machine {
 
 impl Random for Machine {
     fn fill(&self, bytes: &mut [u8]) -> io::Result<()> {
-        let mut state = lock(&self.random);
+        let mut state = self.random.locked();
         for byte in bytes {
             // Knuth's MMIX generator.
             *state = state
@@ -627,12 +629,12 @@ struct Line {
 
 impl Line {
     fn cut(&self, is_cut: bool) {
-        let waiting = std::mem::replace(&mut *lock(&self.waiting), is_cut.then(Vec::new));
+        let waiting = std::mem::replace(&mut *self.waiting.locked(), is_cut.then(Vec::new));
         waiting.into_iter().flatten().for_each(Waker::wake);
     }
 
     fn is_cut(&self, context: &Context<'_>) -> bool {
-        lock(&self.waiting).as_mut().is_some_and(|waiting| {
+        self.waiting.locked().as_mut().is_some_and(|waiting| {
             waiting.push(context.waker().clone());
             true
         })

@@ -14,6 +14,7 @@ use super::record::source;
 use super::script::{Content, uuid_of};
 use super::*;
 use crate::log::testing::host_at;
+use crate::net::Locked;
 use crate::testing::TestDirectory;
 
 mod lists;
@@ -68,7 +69,7 @@ impl Switch {
         // A real one answers later.
         tokio::task::yield_now().await;
         let words: Vec<_> = command.split(' ').collect();
-        let mut files = lock(&self.0);
+        let mut files = self.0.locked();
         let answer = match words[2] {
             "list" => files.keys().map(|name| format!("{name}\n")).collect(),
             "read" => {
@@ -188,7 +189,7 @@ async fn each_leg_has_one_record_wherever_the_node_dies() {
         let found = uuids(&records, everything()).await;
         assert_eq!(found.len(), 4, "{steps}");
         assert_eq!(found.into_iter().collect::<BTreeSet<_>>().len(), 4, "{steps}");
-        assert!(lock(&switch.0).is_empty());
+        assert!(switch.0.locked().is_empty());
         if is_done {
             return;
         }
@@ -218,7 +219,7 @@ async fn a_file_that_was_cut_off_still_makes_a_record() {
     collect(&records, &switch).await.unwrap();
     assert!(uuids(&records, everything()).await.is_empty());
     let long_ago = Instant::now().checked_sub(std::time::Duration::from_secs(61)).unwrap();
-    let unfinished = lock(&switch.0).keys().map(|name| (name.clone(), long_ago)).collect();
+    let unfinished = switch.0.locked().keys().map(|name| (name.clone(), long_ago)).collect();
     let api = |command: String| {
         let switch = &switch;
         async move { switch.api(&command).await }
@@ -230,7 +231,7 @@ async fn a_file_that_was_cut_off_still_makes_a_record() {
     let caller = of(TRANSFERRED_CALLER);
     assert_eq!((caller.source.as_str(), caller.billing_seconds), (source::DAMAGED, 10));
     assert_eq!(of(CANCELED_PHONE).ended_at_ms, NOW_MS);
-    assert!(lock(&switch.0).is_empty());
+    assert!(switch.0.locked().is_empty());
     // Wherever the file ends, there is a record, and nothing breaks.
     for end in (0..content.len()).step_by(37) {
         let record = cdr::read("x", &cdr::parse(&content[..end]), "fs1", NOW_MS);
@@ -317,5 +318,5 @@ async fn a_leg_that_died_with_the_switch_gets_a_record_unless_it_has_one() {
     let sources: Vec<_> =
         page.records.iter().map(|record| (record.uuid.as_str(), record.source.as_str())).collect();
     assert_eq!(sources, [("lost", source::NODE), (TRANSFERRED_CALLER, source::SWITCH)]);
-    assert!(lock(&records.inner.lost).0.keys().eq(["elsewhere"]));
+    assert!(records.inner.lost.locked().0.keys().eq(["elsewhere"]));
 }
