@@ -56,10 +56,6 @@ const FILLS_AFTER_MS: u64 = 200;
 /// reached another node: this phone sends no silence, and marks never wait again.
 const DOUBTS_MS: Range<u64> = 60..2_500;
 
-/// If the sound returns after so long, the switch may have given up in the same moment. Marks then
-/// wait as long again, for its BYE.
-const NARROW_ESCAPE_MS: u64 = 200;
-
 /// After a longer pause of the machine, the ticks that were missed are not made up for.
 const CATCHES_UP: Duration = Duration::from_millis(200);
 
@@ -112,8 +108,6 @@ struct Line {
     /// The track that it brings, if the program only listens.
     listens_to: Option<Track>,
     heard_ms: u64,
-    /// Marks wait until then, although the switch is heard again.
-    doubts_until_ms: u64,
     /// Whether its sound has ever paused for longer than [`DOUBTS_MS`].
     pauses: bool,
 }
@@ -244,15 +238,7 @@ impl Endpoint {
         for address in [leg.sound_address, leg.offered_address] {
             self.by_sound_address.insert(address, self.last_number);
         }
-        let line = Line {
-            call_id,
-            leg,
-            stream,
-            listens_to,
-            heard_ms: now_ms,
-            doubts_until_ms: 0,
-            pauses: false,
-        };
+        let line = Line { call_id, leg, stream, listens_to, heard_ms: now_ms, pauses: false };
         self.lines.insert(self.last_number, line);
         Ok(())
     }
@@ -289,9 +275,6 @@ impl Line {
         let Some(stream) = &self.stream else { return };
         match self.leg.hear(packet, from, now_ms) {
             Some(Heard::Sound(sound)) => {
-                if now_ms >= self.heard_ms + NARROW_ESCAPE_MS {
-                    self.doubts_until_ms = now_ms + NARROW_ESCAPE_MS;
-                }
                 self.heard_ms = now_ms;
                 stream.tell(Event::Sound(self.track(), now_ms, sound.to_vec()));
             }
@@ -310,8 +293,7 @@ impl Line {
         }
         let (mut state, quiet_ms) = (stream.state(), now_ms.saturating_sub(self.heard_ms));
         self.pauses |= quiet_ms >= DOUBTS_MS.end;
-        state.marks_wait =
-            !self.pauses && (DOUBTS_MS.contains(&quiet_ms) || now_ms < self.doubts_until_ms);
+        state.marks_wait = !self.pauses && DOUBTS_MS.contains(&quiet_ms);
         let is_over = |latest| state.playout.is_silent() || Instant::now() >= latest;
         let end = match (state.hangup, &state.ending) {
             (Some(Hangup::Moved), _) => Some((Cause::Moved, String::new())),

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use fipple_audio::FRAME_BYTES;
 use fipple_audio::g711::SILENCE;
 use fipple_audio::rtp::{Packet, Sender};
 use fipple_audio::sdp::Description;
@@ -38,8 +37,6 @@ pub(super) struct Leg {
     due: Time,
     /// None until the node has answered.
     heard: Option<Time>,
-    /// The timestamp of the last packet.
-    timestamp: Option<u32>,
 }
 
 impl Leg {
@@ -71,7 +68,6 @@ impl Leg {
             media_timeout: Duration::from_millis(variable("media_timeout")?.parse().ok()?),
             due: world.now(),
             heard: None,
-            timestamp: None,
         })
     }
 
@@ -100,20 +96,13 @@ impl Leg {
         let _ = world.act(self.switch, |switch, now| switch.far_end_does(now, &self.uuid, act));
     }
 
-    /// Returns the numbers of the frames that the caller hears, each with the number of packets
-    /// that the network has dropped before it.
-    pub(super) fn tick(&mut self, world: &mut World) -> Vec<(u32, u32)> {
+    /// Returns the numbers of the frames that the caller hears.
+    pub(super) fn tick(&mut self, world: &mut World) -> Vec<u32> {
         let (now, mut frames) = (world.now(), Vec::new());
-        let leg = world.switch(self.switch).and_then(|switch| switch.ledger().call(&self.uuid));
-        let is_up = leg.is_some_and(|leg| leg.hung_up_by.is_none());
         while let Some(datagram) = self.receive() {
             if let Some(packet) = Packet::read(&datagram) {
                 self.heard = self.heard.map(|_| now);
-                let last = self.timestamp.replace(packet.timestamp).unwrap_or(packet.timestamp);
-                let ahead = u32::try_from(packet.timestamp.wrapping_sub(last).cast_signed());
-                let dropped = (ahead.unwrap_or(0) / FRAME_BYTES as u32).saturating_sub(1);
-                let frame = number_of(packet.payload).filter(|_| is_up && self.heard.is_some());
-                frames.extend(frame.map(|frame| (frame, dropped)));
+                frames.extend(number_of(packet.payload).filter(|_| self.heard.is_some()));
             } else if let Some(message) = Message::read(&datagram) {
                 self.take(&message, world);
             }

@@ -143,12 +143,11 @@ impl Callers {
             }
         }
         for ((switch, _), leg) in &mut self.legs {
-            for (frame, dropped) in leg.tick(world) {
+            for frame in leg.tick(world) {
                 let heard = (frame, world.now());
                 let before = self.heard.insert((*switch, leg.call.clone()), heard);
                 let expected = before.map_or(0, |(last, _)| last + 1);
-                // RTP does not repeat packets.
-                if frame + SLIP_FRAMES < expected || frame > expected + dropped + SLIP_FRAMES {
+                if frame.abs_diff(expected) > SLIP_FRAMES {
                     return Err(format!("{} hears frame {frame} in place of {expected}", leg.call));
                 }
             }
