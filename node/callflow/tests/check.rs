@@ -47,12 +47,12 @@ fn each_fault_is_reported_with_its_step_and_its_cure() {
             step("dance", json!({}), json!({})),
             "dance: fipple has no module `dance`, so calls go on with `_`. It has acdc_agent, \
              acdc_member, acdc_queue, answer, branch_variable, call_forward, callflow, \
-             cidlistmatch, collect_dtmf, conference, device, directory, do_not_disturb, echo, \
-             group_pickup, group_pickup_feature, hangup, hotdesk, intercom, listen, lookupcidname, \
-             menu, noop, offnet, page_group, park, pivot, play, prepend_cid, privacy, \
-             receive_fax, record_call, record_greeting, resources, response, ring_group, set_cid, \
-             set_variable, set_variables, sleep, stream, temporal_route, transfer, tts, user, \
-             voicemail",
+             cidlistmatch, collect_dtmf, conference, device, directory, disa, do_not_disturb, \
+             dynamic_cid, echo, group_pickup, group_pickup_feature, hangup, hotdesk, intercom, \
+             listen, lookupcidname, menu, noop, offnet, page_group, park, pivot, play, \
+             prepend_cid, privacy, receive_fax, record_call, record_greeting, resources, response, \
+             ring_group, set_cid, set_variable, set_variables, sleep, stream, temporal_route, \
+             transfer, tts, user, voicemail",
         ),
         (
             step("sleep", json!({ "seconds": 5 }), json!({ "_": end() })),

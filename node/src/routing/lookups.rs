@@ -96,6 +96,12 @@ impl Router {
                 let ticket = self.ticket(account, wish, call).await?;
                 ticket.map(|ticket| (ticket, Fields::new())).into_iter().collect()
             }
+            Wanted::Secret(sealed) => {
+                let sealed = serde_json::from_str(sealed).unwrap_or_default();
+                let secret = self.documents.open_secret(&database, &sealed).await?;
+                let text = |it: Value| it.as_str().map_or_else(|| it.to_string(), str::to_owned);
+                secret.map(|secret| (text(secret), Fields::new())).into_iter().collect()
+            }
             Wanted::Speaker => {
                 let switch = &call.switch;
                 let speaker = match switch.global("tts_engine").await? {

@@ -51,6 +51,8 @@ pub enum Wanted {
     /// `uri`, `http_verb`, `format`, `timeout_ms` and `fields`. Give the first step, unless the
     /// request fails.
     Pivot(String),
+    /// An encrypted setting of a step, as JSON. Give its plain text as the ID.
+    Secret(String),
 }
 
 /// The caller, the time, and the current state of documents that people change during calls.

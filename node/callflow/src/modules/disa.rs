@@ -9,7 +9,7 @@ use super::pins::{self, TRIES, Verdict};
 use super::{Module, PREFIX};
 use crate::caller::{CID_NAME, CID_NUMBER, Party};
 use crate::carriers::meant;
-use crate::engine::{Fields, Move, Node, Turn, flag, number};
+use crate::engine::{Fields, Move, Node, Turn, Wanted, flag, number};
 use crate::sound::{prompt, question};
 use crate::text::value;
 
@@ -37,16 +37,17 @@ impl Module for Disa {
     /// switch counts it, `number` while he dials, and `over` at the end.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let (state, tries) = turn.memory.split_once(' ').unwrap_or((turn.memory, ""));
-        let (pin, tries) = (pin(turn.data), tries.parse().unwrap_or(TRIES));
+        let tries = tries.parse().unwrap_or(TRIES);
         let digits = turn.outcome.digits.as_str();
         match state {
-            "" | "answered" => answer(turn, "answered").unwrap_or_else(|| match pin.as_str() {
-                "" => ask_number(turn),
-                _ => ask_pin(turn, Vec::new(), 1),
+            "" | "answered" => answer(turn, "answered").unwrap_or_else(|| {
+                if has_pin(turn.data) { ask_pin(turn, Vec::new(), 1) } else { ask_number(turn) }
             }),
             "pin" => {
-                let word = if digits == pin { "right" } else { "wrong" };
-                let counted = pins::count(turn, "disa", &[&pin], digits == pin);
+                let pin = pin(turn).unwrap_or_default();
+                let is_right = !pin.is_empty() && digits == pin;
+                let word = if is_right { "right" } else { "wrong" };
+                let counted = pins::count(turn, "disa", &[&pin], is_right);
                 Move::run(counted, format!("{word} {tries}"))
             }
             "right" | "wrong" => match pins::verdict(turn, state == "right", tries) {
@@ -63,17 +64,23 @@ impl Module for Disa {
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_open = pin(&node.data).is_empty();
+        let is_open = !has_pin(&node.data);
         is_open.then(|| "anybody can call at the account's expense: set `pin`".to_owned())
     }
 }
 
-/// A PIN that was saved as a number must not leave the step open.
-fn pin(data: &Fields) -> String {
-    match data.get("pin") {
-        None | Some(Value::Null) => String::new(),
-        Some(Value::String(pin)) => pin.clone(),
-        Some(other) => other.to_string(),
+fn has_pin(data: &Fields) -> bool {
+    data.get("pin").is_some_and(|pin| !pin.is_null() && pin != "")
+}
+
+/// The PIN in plain text. None if the node cannot decrypt it: then no PIN is right.
+fn pin(turn: &Turn<'_>) -> Option<String> {
+    match turn.data.get("pin")? {
+        Value::String(pin) => Some(pin.clone()),
+        sealed @ Value::Object(_) => {
+            turn.look(Wanted::Secret(sealed.to_string())).first().map(|(pin, _)| pin.clone())
+        }
+        number => Some(number.to_string()),
     }
 }
 

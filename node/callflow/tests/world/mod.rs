@@ -112,6 +112,11 @@ impl World {
             Wanted::Conference(number) => {
                 self.all("conference", |one| fipple_callflow::has_conference_number(one, number))
             }
+            // `{"$sealed": "2468"}` stands for that PIN, and one without digits for a lost key.
+            Wanted::Secret(sealed) => {
+                let digits: String = sealed.chars().filter(char::is_ascii_digit).collect();
+                (!digits.is_empty()).then(|| (digits, Default::default())).into_iter().collect()
+            }
             Wanted::Speaker => Vec::new(),
             // A document simulates a web server: it returns its `answer` if the request matches
             // `asked`.
