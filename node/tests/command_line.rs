@@ -259,6 +259,11 @@ fn a_running_node_answers_and_explains_errors() {
         let (status, _, body) = node.http("GET", "/v2/channels", key, "");
         assert!(status == 401 && body.contains("admin.key"), "{body}");
     }
+    let (status, _, body) = node.http("GET", "/v2/accounts", Some(&node.admin_key()), "");
+    assert!(status == 200 && !body.contains(&node.admin_key()), "{body}");
+    let crowd = format!(r#"{{"data":{{"name":"x","list":[{}1]}}}}"#, "{},".repeat(40_000));
+    let (status, _, body) = node.http("PUT", "/v2/accounts", Some(&node.admin_key()), &crowd);
+    assert!(status == 400 && body.contains("objects"), "{body}");
     let (_, head, body) = node.http("GET", "/v2", Some(&node.admin_key()), "");
     assert!(
         body.contains("/v2/channels/{uuid}") && head.contains("x-request-id: test-1"),

@@ -247,6 +247,31 @@ async fn passwords_are_not_stored_and_keys_are_shown_once() {
 }
 
 #[tokio::test]
+async fn a_client_cannot_forge_an_encrypted_value() {
+    let lab = lab("forged");
+    let (account, operator) = (lab.account(None, "Office").await, by(Caller::Operator));
+    for data in [json!({ "name": { "$sealed": "x" } }), json!({ "mine": [{ "$sealed": "x" }] })] {
+        let place = Place::of_account(&account);
+        let changed = lab.change(&operator, &Reach::All, place, Edit::Patch, fields(data), None);
+        assert!(rejection(changed.await).to_string().contains("only a node can encrypt"));
+    }
+}
+
+#[tokio::test]
+async fn only_the_account_above_deletes_what_only_it_may_change() {
+    let lab = lab("from-above");
+    let account = lab.account(None, "Office").await;
+    let (_, token) = lab.user(&account, "ada", "admin").await;
+    let admin = by(lab.authenticate(&token).await.unwrap());
+    let brand = lab.make(&account, "whitelabel", json!({ "domain": "a.example" })).await.unwrap();
+    let place =
+        Place { account: &account, kind: kind("whitelabel"), id: brand["id"].as_str().unwrap() };
+    let deleted = lab.delete(&admin, &Reach::All, place, None).await;
+    assert_eq!(rejection(deleted), Rejection::ForAccountAbove);
+    lab.delete(&by(Caller::Operator), &Reach::All, place, None).await.unwrap();
+}
+
+#[tokio::test]
 async fn values_that_must_be_unique_are_refused_if_they_are_taken() {
     let lab = lab("unique");
     let (one, two) = (lab.account(None, "One").await, lab.account(None, "Two").await);

@@ -146,8 +146,8 @@ impl Accounts {
                 tree = Standing::of(&entry).pvt_tree;
             }
             tree.push(parent.to_owned());
+            self.check_room(&requester.caller)?;
             for above in &tree {
-                self.check_room(&requester.caller)?;
                 self.check_quantity(above, account_kind()).await?;
             }
         } else if requester.caller != Caller::Operator {

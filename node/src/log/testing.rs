@@ -9,6 +9,7 @@ use super::nodes::{Other, Others};
 use super::{CallTerms, Log, Search};
 use crate::net::{Host, Locked};
 use crate::testing::TestDirectory;
+use crate::topic::Topic;
 
 /// How long the logs keep call records, in days.
 const RECORD_DAYS: u16 = 90;
@@ -64,7 +65,9 @@ impl Others for Place {
 
     fn send(&self, to: NodeId, message: &[u8]) -> bool {
         let log = self.wires.logs.locked().get(&to).cloned();
-        log.is_some_and(|log| log.receive(self.node, message))
+        let Some((log, (Topic::Log, rest))) = log.zip(Topic::split(message)) else { return false };
+        log.receive(self.node, rest);
+        true
     }
 
     fn is_clock_wrong(&self) -> bool {

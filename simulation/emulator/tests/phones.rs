@@ -167,6 +167,21 @@ fn a_node_that_does_not_answer_is_passed_over_and_at_last_the_copy_counts() {
     assert_eq!(bench.replies.pop().unwrap().status, 200);
 }
 
+#[test]
+fn the_script_lists_the_registrations_of_one_account() {
+    let mut bench = bench(1);
+    registered(&mut bench, "101");
+    registered(&mut bench, "102");
+    let mut rows = |command: &str| {
+        serde_json::from_str::<serde_json::Value>(&bench.ask(command)).unwrap()["rows"].clone()
+    };
+    let all = rows("api show registrations as json");
+    let (_, account) = all[1]["reg_user"].as_str().unwrap().split_once('*').unwrap();
+    assert_eq!(rows(&format!("api lua fipple_phones.lua registered {account}")), all);
+    let other = format!("api lua fipple_phones.lua registered {}", &account[1..]);
+    assert_eq!(rows(&other), serde_json::json!([]));
+}
+
 /// The last call that a phone has made, and a variable of it.
 fn variable(bench: &mut Bench, uuid: &str, name: &str) -> String {
     bench.ask(&format!("api uuid_getvar {uuid} {name}"))

@@ -54,6 +54,13 @@ fn a_node_keeps_the_databases_that_it_is_told() {
     write(&cluster, &["put", "account.1", "new", "{}"]);
     shows(node, "account.1", &["desk", "new", "old"]);
 
+    let file = cluster.directory().join("backup").display().to_string();
+    for (index, is_partial) in [(0, false), (2, true)] {
+        let saved = NodeProcess::attempt(cluster.nodes[index].data_directory(), &["backup", &file]);
+        let warns = saved.said.contains("only the databases that this node keeps");
+        assert_eq!((saved.status, warns), (0, is_partial), "{}", saved.said);
+    }
+
     // A copy stays as it was until the next.
     let pull = || NodeProcess::run(node.data_directory(), &["docs", "pull", "account.2"]);
     assert!(pull().starts_with("2 documents"));
@@ -223,4 +230,30 @@ fn leaves_the_phones_of_an_unknown_account_alone(setting: &str) {
     });
     cluster.nodes[1].stop();
     assert_eq!(registers(&lobby), Ok(()));
+}
+
+#[test]
+fn a_node_with_the_last_copy_of_a_key_or_a_database_cannot_leave() {
+    let mut cluster = TestCluster::start(2, &[]);
+    let leave = |cluster: &TestCluster, reason: &str| {
+        let left = NodeProcess::attempt(cluster.nodes[0].data_directory(), &["leave"]);
+        assert!(left.status != 0 && left.said.contains(reason), "{}", left.said);
+    };
+    docs(&cluster.nodes[0], &["put", "account.1", "desk", r#"{"password":"secret77"}"#]);
+    cluster.nodes[1].stop();
+    eventually("the other node counts as down", || {
+        let members = NodeProcess::run(cluster.nodes[0].data_directory(), &["members"]);
+        members.contains("down").then_some(()).ok_or(members)
+    });
+    leave(&cluster, "all of its keys");
+
+    cluster.restart_node(1);
+    restart_with(&mut cluster, 1, "keep = [\"account.2\"]");
+    let about = format!("member.{}", cluster.ids()[1]);
+    eventually("the other node has the keys, and keeps another database", || {
+        let said = docs(&cluster.nodes[0], &["get", "cluster", &about]);
+        let keys = cluster.nodes[1].data("/v2/backup/keys")?;
+        (said.contains("account.2") && !keys[0].is_null()).then_some(()).ok_or(said)
+    });
+    leave(&cluster, "keeps the database account.1");
 }
