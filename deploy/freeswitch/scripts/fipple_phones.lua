@@ -15,7 +15,8 @@
 
 local VERSION = "fipple_phones 1"
 
-local USAGE = "-USAGE: fipple_phones.lua add <account> <offset> <hex> | end <account> <length>\n"
+local USAGE = "-USAGE: fipple_phones.lua add <account> <offset> <hex> | end <account> <length>"
+  .. " | registered <account>\n"
 
 -- The IDs of a device and an account, with the names of the fields around them.
 local USER_MAX_BYTES = 300

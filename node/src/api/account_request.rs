@@ -36,7 +36,7 @@ use crate::shares::Who;
 /// The routes that anyone can use, because they check a password or a key.
 const LOGINS: [&str; 3] = ["user_auth", "api_auth", "session"];
 
-/// The most JSON objects in a request. Each takes 600 bytes of memory, however short it is.
+/// The most JSON objects in a request. Even a short one takes hundreds of bytes of memory.
 const OBJECTS_MAX: usize = 32_768;
 
 /// The longest body of a login, in bytes. Names and digests take a few hundred.

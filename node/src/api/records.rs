@@ -59,7 +59,7 @@ pub(super) fn routes() -> Vec<Route> {
                 "RecordCallsOnly",
             ])
             .returns(List("CallRecord")),
-        route(Method::GET, "/v2/records/new", follow, "Get call records that are new")
+        route(Method::GET, "/v2/records/new", follow, "Get new call records")
             .describe("`after` is `next` of the previous response, or 0.")
             .parameters(&["RecordAccount", "RecordAfter"])
             .returns(List("CallRecord")),

@@ -18,7 +18,7 @@ pub(super) fn routes() -> Vec<Route> {
             add,
             "Add the usual star codes",
         )
-        .describe("A code that the account has stays as it is.")
+        .describe("Existing codes are not changed.")
         .returns(List("StarCode")),
     ]
 }

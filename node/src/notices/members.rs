@@ -32,7 +32,7 @@ fn misspelled_zone(members: &Members) -> Option<Notice> {
     Some(Notice::new(
         "zone_spelling",
         format!("{one} and {other} are different zones"),
-        "An edge in one of them gets neither the calls nor the accounts of the other.",
+        "An edge in one zone does not get the other zone's calls or accounts.",
         "If they are meant to be one zone, spell it the same way on all nodes.",
     ))
 }

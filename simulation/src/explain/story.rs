@@ -123,7 +123,11 @@ impl Explanation {
             }
             None if lost.is_empty() => "no message was lost".to_owned(),
             None => {
-                format!("no message about {} (lost messages in all: {})", self.subject, lost.len())
+                format!(
+                    "no message about {} was lost (lost messages in all: {})",
+                    self.subject,
+                    lost.len()
+                )
             }
         }
     }

@@ -66,7 +66,11 @@ fn event_of(seen: &Seen<'_>, entry: &Entry) -> Option<Event> {
             }
             event(Kind::Step, uuid, "runs", text)
         }
-        Entry::CommandRan { uuid, run } => event(Kind::Step, uuid, "command", format!("{run:?}")),
+        Entry::CommandRan { uuid, run } => {
+            let fate = if run.refused { "fails" } else { "runs" };
+            let text = format!("the command {} {fate}, from {}", run.command, by(&run.connection));
+            event(Kind::Step, uuid, "command", text)
+        }
         Entry::StepTold { uuid, verdict } => {
             let what = match &verdict.key {
                 Some(key) => format!("command {key}"),
