@@ -19,7 +19,9 @@ async function addWebhook({ ui, web, find }, name, hook, choose = async () => {}
 
 const requestsTo = (web, name, count, isWanted = () => true) =>
   eventually(`${name} gets ${count} requests`, () => {
-    const found = web.requests.filter(({ path, fields }) => path === `/${name}` && isWanted(fields));
+    const found = web.requests.filter(
+      ({ path, fields }) => path === `/${name}` && isWanted(fields),
+    );
     return found.length >= count && found;
   });
 

@@ -27,11 +27,18 @@ const lifeline = (machine) => 2 * run.machines.indexOf(machine) + 3;
 
 function arrow(event) {
   const [from, to] = [lifeline(event.machine), lifeline(event.to)];
-  const cell = element("div", "", `arrow ${to < from ? "left" : ""} ${isLost(event) ? "lost" : ""}`);
+  const cell = element(
+    "div",
+    "",
+    `arrow ${to < from ? "left" : ""} ${isLost(event) ? "lost" : ""}`,
+  );
   const delay = event.arrived_us - event.at_us;
   const late = delay > LATE_US ? `, arrived after ${seconds(delay)}` : "";
   const fate = isLost(event) ? ", never arrived" : late;
-  cell.append(element("small", `${event.machine} → ${event.to}${fate}: `), element("span", event.text));
+  cell.append(
+    element("small", `${event.machine} → ${event.to}${fate}: `),
+    element("span", event.text),
+  );
   cell.style.gridColumn = `${Math.min(from, to)} / ${Math.max(from, to)}`;
   return cell;
 }
@@ -85,7 +92,9 @@ function drawEvents() {
 function drawSteps() {
   const leg = form.elements.search.value.trim();
   const kinds = ["call", "answer", "epoch", "step", "application", "hangup"];
-  const own = events.filter((it) => it.subject === leg && kinds.includes(it.kind) && !it.is_routine);
+  const own = events.filter(
+    (it) => it.subject === leg && kinds.includes(it.kind) && !it.is_routine,
+  );
   const steps = document.querySelector("#steps");
   steps.hidden = own.length === 0;
   steps.querySelector("h2").textContent = `The steps of call ${leg} on ${own[0]?.machine}`;
