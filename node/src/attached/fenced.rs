@@ -135,7 +135,10 @@ impl Channel {
         self.info.epoch = self.info.epoch.max(epoch);
         claim.owner = claim.owner.or(before.owner);
         claim.control = before.control.unaccepted();
-        claim.saved_epoch = claim.saved_epoch.or(before.saved_epoch);
+        // The channel's variable outlasts the recovery. If an owner has accepted the call since,
+        // what it knows belongs to the previous flow.
+        let is_just_recovered = claim.needs_new_epoch;
+        claim.saved_epoch = claim.saved_epoch.filter(|_| is_just_recovered).or(before.saved_epoch);
         claim.running = None;
         claim.needs_new_epoch = true;
         true

@@ -271,6 +271,22 @@ async fn people_who_talk_again_after_a_crash_are_left_alone() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_recovered_call_that_is_transferred_runs_its_new_flow() {
+    let world = World::new(3).await;
+    world.attached().await;
+    let uuid = world.call("three").await;
+    let plays = |info: &ChannelInfo| info.application.as_deref() == Some("playback");
+    let before = world.channel_when(&uuid, plays).await;
+    crash(&world, Duration::ZERO).await;
+    world.channel_when(&uuid, |info| plays(info) && info.epoch > before.epoch).await;
+    let transfer = format!("uuid_transfer {uuid} back");
+    world.other_than(&[]).switch_api("pbx", &transfer).await.unwrap();
+    let record = world.record_at_end(&uuid).await;
+    let expected = ["answer", "playback", "playback", "answer", "playback", "hangup"];
+    assert_eq!(applications(&record), expected);
+}
+
 fn hex(text: &str) -> String {
     text.bytes().map(|byte| format!("{byte:02x}")).collect()
 }
