@@ -472,6 +472,15 @@ fn others(cluster: &Cluster) -> Vec<NodeId> {
     alive.map(|member| member.id).filter(|id| *id != local).collect()
 }
 
+impl Events {
+    fn tell_of_gap(&self) {
+        let now_ms = self.inner.clock.unix_ms();
+        if self.is_needed(now_ms) {
+            self.tell(now_ms, LiveEvent::missed(None));
+        }
+    }
+}
+
 /// Publishes that this node is attached to a switch, and when it no longer is.
 struct Attached<'a> {
     events: &'a Events,
@@ -489,6 +498,8 @@ impl Drop for Attached<'_> {
     fn drop(&mut self) {
         let content = json!({ "switch": self.switch });
         self.events.publish("switch_detached", "", self.switch, content);
+        // The switch's last events may have been lost with it, and it may never come back.
+        self.events.tell_of_gap();
     }
 }
 
@@ -517,10 +528,7 @@ impl SwitchService for Events {
     async fn serve(&self, switch: &str, _api: SwitchApi) {
         // Another node may have had the switch until now, and nobody has heard of what happened
         // since.
-        let now_ms = self.inner.clock.unix_ms();
-        if self.is_needed(now_ms) {
-            self.tell(now_ms, LiveEvent::missed(None));
-        }
+        self.tell_of_gap();
         let _attached = Attached::new(self, switch);
         std::future::pending().await
     }
