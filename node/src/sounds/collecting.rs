@@ -65,6 +65,17 @@ impl SwitchService for Sounds {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         self.inner.attached.locked().insert(switch.to_owned(), api.clone());
         let _attached = Attached(self, switch);
+        tokio::select! {
+            biased;
+            () = self.collect_all(switch, &api) => {}
+            never = self.inherit(switch) => match never {},
+        }
+    }
+}
+
+impl Sounds {
+    /// Fetches each new recording, while this node is attached to the switch.
+    async fn collect_all(&self, switch: &str, api: &SwitchApi) {
         let documents = &self.inner.documents;
         let (mut changed, mut count) = (documents.changed(), None);
         let mut waiting = BTreeSet::new();
@@ -93,7 +104,7 @@ impl SwitchService for Sounds {
             }
             count = Some(next);
             for place in std::mem::take(&mut waiting) {
-                match self.collect(switch, &api, &place).await {
+                match self.collect(switch, api, &place).await {
                     Ok(true) => {}
                     // Another node has to have it, too.
                     Ok(false) => {
@@ -122,9 +133,7 @@ impl SwitchService for Sounds {
             }
         }
     }
-}
 
-impl Sounds {
     /// Fetches the recording of a document, if it has a new one. It leaves the switch when as many
     /// nodes have it as are to keep it: false if some are missing.
     async fn collect(&self, switch: &str, api: &SwitchApi, place: &Place) -> Result<bool, String> {

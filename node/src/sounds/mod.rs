@@ -182,6 +182,7 @@ impl Sounds {
             Question::Report { database, document, fields, is_new } => {
                 self.reported(&database, &document, &fields, is_new).await
             }
+            Question::Uncollected(switch) => self.uncollected(from, &switch).await,
             Question::Place { .. } if !is_full => Ok(Answer::Placed(None)),
             Question::Place { sound, switch } => {
                 let path = match SoundId::read(&sound) {

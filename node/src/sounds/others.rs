@@ -60,6 +60,9 @@ pub(super) enum Question {
         #[n(3)]
         is_new: bool,
     },
+    /// Which of your documents have recordings that wait on this switch?
+    #[n(5)]
+    Uncollected(#[n(0)] String),
 }
 
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
@@ -81,6 +84,9 @@ pub(super) enum Answer {
     /// The document is written.
     #[n(5)]
     Reported,
+    /// Each has a database, a document, and its fields about the recording as JSON.
+    #[n(6)]
+    Uncollected(#[n(0)] Vec<(String, String, String)>),
 }
 
 impl Message {
@@ -102,6 +108,7 @@ pub(crate) fn examples() -> Vec<Vec<u8>> {
         Question::Keep { sound: sound.clone(), number: 0, bytes, length: Some(100) },
         Question::Read { sound: sound.clone(), number: 0 },
         Question::Lack(vec![sound.clone()]),
+        Question::Uncollected(switch.clone()),
         Question::Place { sound, switch },
         Question::Report { database, document, fields: "{}".to_owned(), is_new: true },
     ];

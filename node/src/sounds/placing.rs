@@ -1,8 +1,10 @@
 //! Puts copies of recordings on the switches whose callers are to hear them.
 
+use fipple_protocol::NodeId;
+
 use super::others::{Answer, Question};
 use super::{SoundId, Sounds, script, wav};
-use crate::cluster::SwitchLink;
+use crate::cluster::{Member, SwitchLink};
 use crate::net::Locked;
 
 impl Sounds {
@@ -12,19 +14,23 @@ impl Sounds {
         if self.inner.attached.locked().contains_key(switch) {
             return self.place_here(switch, sound).await;
         }
-        let members = self.inner.cluster.get()?.members().borrow().clone();
-        let is_attached = |member: &&crate::cluster::Member| {
-            member
-                .switches
-                .iter()
-                .any(|fact| fact.name == switch && fact.link == SwitchLink::Attached)
-        };
-        let node = members.all.values().find(is_attached)?.id;
+        let node = *self.attached_to(switch).first()?;
         let question = Question::Place { sound: sound.key(), switch: switch.to_owned() };
         match self.ask(node, question).await {
             Some(Answer::Placed(path)) => path,
             _ => None,
         }
+    }
+
+    /// The members that say that they are attached to a switch.
+    pub(super) fn attached_to(&self, switch: &str) -> Vec<NodeId> {
+        let Some(cluster) = self.inner.cluster.get() else { return Vec::new() };
+        let members = cluster.members().borrow().clone();
+        let is_attached = |member: &&Member| {
+            let mut facts = member.switches.iter();
+            facts.any(|fact| fact.name == switch && fact.link == SwitchLink::Attached)
+        };
+        members.all.values().filter(is_attached).map(|member| member.id).collect()
     }
 
     /// [`Sounds::place`], on a switch that this node is attached to.

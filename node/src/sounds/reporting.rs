@@ -1,8 +1,13 @@
 //! Writes the documents about recordings, whichever nodes keep them. The node that is attached to a
 //! switch may be an edge, which keeps few accounts.
 
+use std::convert::Infallible;
+use std::time::Duration;
+
 use fipple_crdt::{Edit, Write};
+use fipple_protocol::NodeId;
 use serde_json::{Map, Value};
+use tokio::time::sleep;
 
 use super::Sounds;
 use super::others::{Answer, Question};
@@ -13,6 +18,14 @@ use crate::net::Locked;
 /// Documents in other nodes' databases whose recordings this node is still to fetch, at most. They
 /// take 500 bytes each.
 const REPORTED_MAX: usize = 10_000;
+
+/// Documents in one answer about waiting recordings, so that it stays under 50 KB.
+const INHERITED_MAX: usize = 100;
+
+/// The pause between questions about waiting recordings. Late reports of the previous node come
+/// soon after a takeover, so the pause doubles: each question makes a member search all accounts.
+const INHERIT_PAUSE_MIN: Duration = Duration::from_secs(5);
+const INHERIT_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 
 /// What the names of documents about recordings begin with. Other nodes write no others here.
 const KINDS: [&str; 4] = ["message-", "greeting-", "recording-", "fax-"];
@@ -61,6 +74,61 @@ impl Sounds {
             }
         }
         written
+    }
+
+    /// Asks the full members again and again for recordings that wait on a switch. Another node
+    /// may have reported them and then lost the switch, or this one before it restarted.
+    pub(super) async fn inherit(&self, switch: &str) -> Infallible {
+        let mut pause = INHERIT_PAUSE_MIN;
+        loop {
+            sleep(pause).await;
+            let is_settled = self.inner.documents.keeps_everything() || self.ask_all(switch).await;
+            pause = if is_settled { (2 * pause).min(INHERIT_PAUSE_MAX) } else { INHERIT_PAUSE_MIN };
+        }
+    }
+
+    /// Whether a full member has answered, and none has more recordings.
+    async fn ask_all(&self, switch: &str) -> bool {
+        let Some(cluster) = self.inner.cluster.get() else { return false };
+        let members = cluster.members().borrow().clone();
+        let is_asked = |node: &NodeId| {
+            *node != cluster.local() && members.is_alive(*node) && cluster.is_full(*node)
+        };
+        let (mut is_answered, mut has_more) = (false, false);
+        for node in members.all.keys().copied().filter(is_asked) {
+            let answer = self.ask(node, Question::Uncollected(switch.to_owned())).await;
+            let Some(Answer::Uncollected(waiting)) = answer else { continue };
+            is_answered = true;
+            has_more |= waiting.len() == INHERITED_MAX;
+            let mut reported = self.inner.reported.locked();
+            for (database, document, fields) in waiting {
+                if let Ok(fields) = serde_json::from_str(&fields)
+                    && !self.inner.documents.keeps_whole(&database)
+                    && reported.len() < REPORTED_MAX
+                {
+                    reported.entry((database, document)).or_insert(fields);
+                    self.inner.reported_more.notify_waiters();
+                }
+            }
+        }
+        is_answered && !has_more
+    }
+
+    /// Tells the node that is attached to a switch which recordings wait there.
+    pub(super) async fn uncollected(&self, from: NodeId, switch: &str) -> Result<Answer, Error> {
+        if !self.attached_to(switch).contains(&from) {
+            return Ok(Answer::Failed);
+        }
+        let documents = &self.inner.documents;
+        let places = documents.find_everywhere(UNCOLLECTED_INDEX, switch).await?;
+        let mut waiting = Vec::new();
+        for (database, document) in places.into_iter().take(INHERITED_MAX) {
+            let Some(entry) = documents.get(&database, &document).await? else { continue };
+            let mut fields = entry.fields();
+            fields.retain(|name, _| COLLECTED.contains(&name.as_str()));
+            waiting.push((database, document, Value::Object(fields).to_string()));
+        }
+        Ok(Answer::Uncollected(waiting))
     }
 
     async fn write_here(
