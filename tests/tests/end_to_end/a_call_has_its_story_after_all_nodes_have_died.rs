@@ -8,7 +8,7 @@ use fipple_emulator::far_end::Act;
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, channel, dial, wait_for};
+use crate::office::{Office, channel, dial, wait_for};
 
 #[test]
 fn a_call_has_its_story_after_all_nodes_have_died() {

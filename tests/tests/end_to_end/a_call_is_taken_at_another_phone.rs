@@ -7,7 +7,7 @@ use fipple_emulator::config::{Answer, Destination};
 use fipple_emulator::registrar::Phone;
 use fipple_tests::{EventSocket, NodeProcess, TestCluster, TestSwitch, eventually};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 #[test]
 fn a_call_is_taken_at_another_phone() {

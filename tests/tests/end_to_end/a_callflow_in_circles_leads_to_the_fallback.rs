@@ -4,7 +4,7 @@
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::json;
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 #[test]
 fn a_callflow_in_circles_leads_to_the_fallback() {

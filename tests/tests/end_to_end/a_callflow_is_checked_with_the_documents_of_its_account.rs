@@ -3,7 +3,7 @@
 use fipple_tests::{NodeProcess, TestCluster};
 use serde_json::json;
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::Office;
+use crate::office::Office;
 
 #[test]
 fn a_callflow_is_checked_with_the_documents_of_its_account() {

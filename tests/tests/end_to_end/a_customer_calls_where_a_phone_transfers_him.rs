@@ -5,7 +5,7 @@ use fipple_emulator::InboundCall;
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually, step_runs};
 use serde_json::json;
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::Office;
+use crate::office::Office;
 
 #[test]
 fn a_customer_calls_where_a_phone_transfers_him() {

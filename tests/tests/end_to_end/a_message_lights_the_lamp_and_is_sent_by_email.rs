@@ -8,7 +8,7 @@ use fipple_emulator::far_end::Act;
 use fipple_tests::{EventSocket, MailServer, NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{MESSAGE, Office, dial, wait_for};
+use crate::office::{MESSAGE, Office, dial, wait_for};
 
 /// What the switch tells phones about messages: the phone and the numbers.
 type Lamps = Arc<Mutex<Vec<(String, String)>>>;

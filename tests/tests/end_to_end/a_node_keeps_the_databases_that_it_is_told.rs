@@ -5,7 +5,7 @@
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually, own_address};
 use serde_json::Value;
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::Office;
+use crate::office::Office;
 
 /// Starts a node again with another line in its configuration.
 fn restart_with(cluster: &mut TestCluster, index: usize, line: &str) {

@@ -4,7 +4,7 @@ use std::fs;
 
 use fipple_tests::{TestCluster, TestSwitch, eventually};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::Office;
+use crate::office::Office;
 
 /// Restarts the only node with two switches at these addresses.
 fn use_switches(cluster: &mut TestCluster, addresses: &[String]) {

@@ -9,7 +9,7 @@ use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 use tungstenite::{Message, client};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 /// Waits for a request without a body. Returns its lines, and the connection for the answer.
 fn request(server: &TcpListener) -> (Vec<String>, TcpStream) {

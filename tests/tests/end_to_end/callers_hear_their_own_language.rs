@@ -8,7 +8,7 @@ use fipple_emulator::registrar::Phone;
 use fipple_tests::{EventSocket, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 const SOUNDS: &str = "/usr/share/freeswitch/sounds";
 const FRENCH: &str = "/usr/share/freeswitch/sounds/fr/ca/june";

@@ -9,7 +9,7 @@ use fipple_tests::{Client, NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
 use crate::accounts_work_as_with_crossbar_and_stay_apart::{ask, done, id};
-use crate::phones_of_accounts_call_each_other_whoever_dies::dial;
+use crate::office::dial;
 
 /// A seller with a carrier, its customer, and a branch of that with a phone.
 pub(crate) struct Market {

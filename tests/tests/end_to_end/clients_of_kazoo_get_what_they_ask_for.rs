@@ -8,7 +8,7 @@ use std::fs;
 use fipple_tests::{Answer, Client, MailServer, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 const TABLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/kazoo-requests.txt");
 

@@ -14,6 +14,8 @@
     reason = "a test that cannot go on says why and stops"
 )]
 
+mod office;
+
 mod a_bundle_for_support_holds_no_secret;
 mod a_call_goes_on_wherever_its_controller_is_killed;
 mod a_call_has_its_story_after_all_nodes_have_died;

@@ -3,7 +3,7 @@
 use fipple_tests::{TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 #[test]
 fn people_in_a_conference_are_listed_and_muted() {

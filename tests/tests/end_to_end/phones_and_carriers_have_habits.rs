@@ -11,7 +11,7 @@ use fipple_emulator::{Cause, Config, InboundCall, Uuid};
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::json;
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{dial, wait_for};
+use crate::office::{dial, wait_for};
 
 /// A number of the office that customers call: phone 101 rings.
 const DESK: &str = "+13125550100";

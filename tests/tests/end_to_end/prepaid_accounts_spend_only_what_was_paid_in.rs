@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::accounts_work_as_with_crossbar_and_stay_apart::{ask, done};
 use crate::calls_have_prices_and_costs::Market;
-use crate::phones_of_accounts_call_each_other_whoever_dies::dial;
+use crate::office::dial;
 
 const BERLIN: &str = "+4930123456";
 const CUBA: &str = "+5372345678";

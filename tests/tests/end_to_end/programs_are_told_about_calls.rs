@@ -10,7 +10,7 @@ use fipple_emulator::far_end::Act;
 use fipple_tests::{TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 /// Takes one request, answers with this status, and returns what came.
 pub(crate) fn take(server: &TcpListener, status: &str) -> (String, Value) {

@@ -11,7 +11,7 @@ use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 use tungstenite::{Message, WebSocket, client};
 
-use crate::phones_of_accounts_call_each_other_whoever_dies::{Office, dial, wait_for};
+use crate::office::{Office, dial, wait_for};
 
 /// The lines that a node sends from now on.
 pub(crate) fn listen(

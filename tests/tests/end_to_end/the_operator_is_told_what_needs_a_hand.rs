@@ -54,7 +54,7 @@ fn the_operator_is_told_what_needs_a_hand() {
     let node = &cluster.nodes[0];
     let email = wait_for_email(&mail, "Subject: [fipple] Node node2 does not answer");
     assert!(email.contains("To: operator@example.com") && email.contains("What to do"), "{email}");
-    // The disk of this machine may need a hand too.
+    // The disk of this machine may need attention too.
     let mut events = std::iter::repeat_with(|| take(&web, "200 OK\r\nconnection: close").1);
     let event = events.find(|event| event["key"] == key).unwrap();
     assert_eq!((&event["hook_event"], &event["is_cleared"]), (&json!("notice"), &json!(false)));
