@@ -233,10 +233,7 @@ impl Receivers {
     async fn load(&mut self, outbox: &Outbox, account: &str) -> Result<(), Error> {
         let (database, documents) = (database_of(account), &outbox.documents);
         let mut all = vec![Addressee { id: MAIL.to_owned(), webhook: None }];
-        let webhooks = match documents.find_all(&database, TYPE_INDEX, "webhook").await {
-            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Vec::new(),
-            found => found?,
-        };
+        let webhooks = documents.find_all(&database, TYPE_INDEX, "webhook").await?;
         all.extend(webhooks.iter().map(|entry| Addressee {
             id: entry.document.clone(),
             webhook: Some(Arc::new(entry.fields())),

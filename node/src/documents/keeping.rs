@@ -117,6 +117,12 @@ impl Documents {
         })
     }
 
+    /// Whether this node keeps all of a database. Only then does an empty search prove anything.
+    pub(crate) fn keeps_whole(&self, database: &str) -> bool {
+        self.cluster()
+            .is_none_or(|cluster| self.scope(&cluster).keeps_all(cluster.local(), database))
+    }
+
     /// Whether this node keeps every document of the cluster.
     pub(crate) fn keeps_everything(&self) -> bool {
         self.cluster().is_none_or(|cluster| {

@@ -19,7 +19,10 @@ pub(crate) mod lately;
 mod maintenance;
 mod metrics;
 mod outgoing;
+mod per_account;
 mod putting;
+mod reading;
+mod receiving;
 pub(crate) mod replication;
 mod reporters;
 pub(crate) mod reservations;
@@ -30,20 +33,13 @@ mod session_salt;
 mod trust;
 pub(crate) mod writing;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
 
-use fipple_crdt::limits::MAX_PAGE_ROWS;
-use fipple_crdt::{
-    ChangeId, Claimant, Conflict, Contested, Cursor, Edit, Entry, FeedEntry, Origin, PastChange,
-    Received, SignedChange, Store, SyncMessage, Write, Written,
-};
+use fipple_crdt::{ChangeId, Edit, Origin, SignedChange, Store, Write, Written};
 use fipple_protocol::NodeId;
-use serde_json::{Map, Value};
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot, watch};
 use tokio::task::AbortHandle;
-use tokio::time::sleep;
 
 use crate::Error;
 use crate::cluster::{Cluster, EARLIEST_UNIX_MS, Identity};
@@ -54,9 +50,10 @@ pub use format::FormatState;
 pub use keeping::Pulled;
 pub use metrics::Metrics;
 pub use outgoing::{Action, Change};
+pub(crate) use per_account::PerAccount;
+use replication::Incoming;
 #[cfg(test)]
 pub(crate) use replication::examples;
-use replication::{Incoming, Message};
 pub(crate) use schema::BROWSER_DEVICE;
 #[cfg(feature = "console")]
 pub(crate) use schema::OPERATORS_DATABASE;
@@ -127,11 +124,6 @@ struct Inner {
     /// Wakes the reader of [`Documents::outgoing`].
     outgoing_added: Arc<Notify>,
 }
-
-/// Databases that are searched at a time, and the pause before the next, which leaves the disk to
-/// others.
-const SEARCHED_DATABASES: usize = 100;
-const SEARCH_PAUSE: Duration = Duration::from_millis(50);
 
 /// Numbers of changes, by database and member.
 type Acknowledged = BTreeMap<String, BTreeMap<NodeId, u64>>;
@@ -273,6 +265,30 @@ impl Documents {
         self.commit(self.seal(write).await?, entry).await
     }
 
+    /// Gives a document the fields that it had after one of its changes, secrets included. False if
+    /// these are not known any more.
+    ///
+    /// # Errors
+    /// As for [`Documents::write`].
+    pub async fn restore_fields(
+        &self,
+        database: &str,
+        document: &str,
+        change: ChangeId,
+    ) -> Result<bool, Error> {
+        let Some(fields) = self.fields_after(database, document, change).await? else {
+            return Ok(false);
+        };
+        let edit = match self.get(database, document).await? {
+            Some(_) => Edit::Replace(fields),
+            None => Edit::Create(fields),
+        };
+        let write = Write::new(database, document, edit);
+        self.reserve(&write).await?;
+        self.write_sealed(write).await?;
+        Ok(true)
+    }
+
     /// Writes a document in which there is nothing to be sealed.
     async fn write_sealed(&self, write: Write) -> Result<Written, Error> {
         self.commit(write, None).await
@@ -302,374 +318,6 @@ impl Documents {
         written
     }
 
-    /// Reads a document; none if it does not exist.
-    ///
-    /// # Errors
-    /// If the disk cannot be read or is overloaded; or if this node does not keep the database, and
-    /// has no copy with the document.
-    pub async fn get(&self, database: &str, document: &str) -> Result<Option<Arc<Entry>>, Error> {
-        if let Some(entry) = self.inner.store.cached(database, document) {
-            return Ok(Some(entry));
-        }
-        let (place, name) = (database.to_owned(), document.to_owned());
-        let found = self.on_read_thread(move |store| store.get(&place, &name)).await?;
-        if found.is_none() {
-            self.check_known(database, document).await?;
-        }
-        Ok(found)
-    }
-
-    /// Whether this node knows that a document was deleted.
-    ///
-    /// # Errors
-    /// If the disk cannot be read, or is overloaded.
-    pub(crate) async fn is_deleted(&self, database: &str, document: &str) -> Result<bool, Error> {
-        let (database, document) = (database.to_owned(), document.to_owned());
-        self.on_read_thread(move |store| store.is_deleted(&database, &document)).await
-    }
-
-    /// The size of a document with its history, in bytes.
-    ///
-    /// # Errors
-    /// If the disk cannot be read, or is overloaded.
-    pub(crate) async fn history_bytes(
-        &self,
-        database: &str,
-        document: &str,
-    ) -> Result<usize, Error> {
-        let (database, document) = (database.to_owned(), document.to_owned());
-        self.on_read_thread(move |store| store.history_bytes(&database, &document)).await
-    }
-
-    /// A page of a database's documents after the one named `after`, in the order of their names.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn list(
-        &self,
-        database: &str,
-        after: Option<String>,
-        limit: usize,
-    ) -> Result<Vec<Entry>, Error> {
-        let (place, is_first) = (database.to_owned(), after.is_none());
-        let found =
-            self.on_read_thread(move |store| store.list(&place, after.as_deref(), limit)).await?;
-        if found.is_empty() && is_first {
-            self.check_kept(database)?;
-        }
-        Ok(found)
-    }
-
-    /// A page of the documents that have a value in an index such as [`TYPE_INDEX`], in name order,
-    /// starting after `after`. An empty page marks the end.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn find_entries(
-        &self,
-        database: &str,
-        index: &str,
-        value: &str,
-        after: Option<String>,
-        limit: usize,
-    ) -> Result<Vec<Arc<Entry>>, Error> {
-        let [database, index, value] = [database, index, value].map(str::to_owned);
-        self.on_read_thread(move |store| {
-            let names = store.find(&database, &index, &value, after.as_deref(), limit)?;
-            names.iter().filter_map(|name| store.get(&database, name).transpose()).collect()
-        })
-        .await
-    }
-
-    /// All documents of a database that have a value: see [`Documents::find_entries`].
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub(crate) async fn find_all(
-        &self,
-        database: &str,
-        index: &str,
-        value: &str,
-    ) -> Result<Vec<Arc<Entry>>, Error> {
-        let mut all: Vec<Arc<Entry>> = Vec::new();
-        loop {
-            let after = all.last().map(|last| last.document.clone());
-            let page = self.find_entries(database, index, value, after, MAX_PAGE_ROWS).await?;
-            // A document that is deleted at this moment makes a page a little shorter.
-            let is_last = page.len() < MAX_PAGE_ROWS / 2;
-            all.extend(page);
-            if is_last {
-                return Ok(all);
-            }
-        }
-    }
-
-    /// The names of these documents: see [`Documents::find_entries`].
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub(crate) async fn find(
-        &self,
-        database: &str,
-        index: &str,
-        value: &str,
-        after: Option<String>,
-        limit: usize,
-    ) -> Result<Vec<String>, Error> {
-        let [database, index, value] = [database, index, value].map(str::to_owned);
-        self.on_read_thread(move |store| {
-            store.find(&database, &index, &value, after.as_deref(), limit)
-        })
-        .await
-    }
-
-    /// All documents that have a value in an index, each with its database. This is slow if there
-    /// are many databases.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub(crate) async fn find_everywhere(
-        &self,
-        index: &'static str,
-        value: &str,
-    ) -> Result<Vec<(String, String)>, Error> {
-        let (mut last, mut found) = (None, Vec::new());
-        loop {
-            let databases = self.databases(last, SEARCHED_DATABASES).await?;
-            last = databases.last().cloned();
-            if last.is_none() {
-                return Ok(found);
-            }
-            let value = value.to_owned();
-            let page = self.on_store_thread(move |store| {
-                let mut page = Vec::new();
-                for database in &databases {
-                    let mut after = None;
-                    loop {
-                        let names =
-                            store.find(database, index, &value, after.as_deref(), MAX_PAGE_ROWS)?;
-                        after = names.last().cloned().filter(|_| names.len() == MAX_PAGE_ROWS);
-                        page.extend(names.into_iter().map(|name| (database.clone(), name)));
-                        if after.is_none() {
-                            break;
-                        }
-                    }
-                }
-                Ok(page)
-            });
-            found.extend(page.await?);
-            sleep(SEARCH_PAUSE).await;
-        }
-    }
-
-    /// A page of the databases after the one named `after`, in the order of their names.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn databases(
-        &self,
-        after: Option<String>,
-        limit: usize,
-    ) -> Result<Vec<String>, Error> {
-        self.on_store_thread(move |store| store.databases(after.as_deref(), limit)).await
-    }
-
-    /// The documents of a database that have changed after the number `since`, each at its latest
-    /// change.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn changes(
-        &self,
-        database: &str,
-        since: u64,
-        limit: usize,
-    ) -> Result<Vec<FeedEntry>, Error> {
-        let database = database.to_owned();
-        self.on_store_thread(move |store| store.changes(&database, since, limit)).await
-    }
-
-    /// The history of a document, the latest change last.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn history(&self, database: &str, document: &str) -> Result<Vec<PastChange>, Error> {
-        let (database, document) = (database.to_owned(), document.to_owned());
-        let mut changes =
-            self.on_store_thread(move |store| store.history(&database, &document)).await?;
-        changes.iter_mut().flat_map(|change| &mut change.writes).for_each(secrets::hide);
-        Ok(changes)
-    }
-
-    /// The texts that a field of a document has and had lately.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn latest_texts(
-        &self,
-        database: &str,
-        document: &str,
-        path: &'static [&'static str],
-    ) -> Result<BTreeSet<String>, Error> {
-        let (database, document) = (database.to_owned(), document.to_owned());
-        self.on_store_thread(move |store| store.latest_texts(&database, &document, path)).await
-    }
-
-    /// The fields that a document had after one of its changes. None if this is not known any more.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn fields_after(
-        &self,
-        database: &str,
-        document: &str,
-        change: ChangeId,
-    ) -> Result<Option<Map<String, Value>>, Error> {
-        let (database, document) = (database.to_owned(), document.to_owned());
-        self.on_store_thread(move |store| store.fields_after(&database, &document, change)).await
-    }
-
-    /// Gives a document the fields that it had after one of its changes, secrets included. False if
-    /// these are not known any more.
-    ///
-    /// # Errors
-    /// As for [`Documents::write`].
-    pub async fn restore_fields(
-        &self,
-        database: &str,
-        document: &str,
-        change: ChangeId,
-    ) -> Result<bool, Error> {
-        let Some(fields) = self.fields_after(database, document, change).await? else {
-            return Ok(false);
-        };
-        let edit = match self.get(database, document).await? {
-            Some(_) => Edit::Replace(fields),
-            None => Edit::Create(fields),
-        };
-        let write = Write::new(database, document, edit);
-        self.reserve(&write).await?;
-        self.write_sealed(write).await?;
-        Ok(true)
-    }
-
-    /// The documents in which people have written different values to the same field at the same
-    /// time.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn contested(&self) -> Result<Vec<Contested>, Error> {
-        let mut contested = self.on_store_thread(Store::contested).await?;
-        for (path, values) in contested.iter_mut().flat_map(|one| &mut one.fields) {
-            secrets::hide_all(path, values);
-        }
-        Ok(contested)
-    }
-
-    /// The unique values that occur in several documents.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn conflicts(&self) -> Result<Vec<Conflict>, Error> {
-        self.on_store_thread(Store::conflicts).await
-    }
-
-    /// The documents that have a unique value. The first one wins.
-    ///
-    /// # Errors
-    /// As for [`Documents::get`].
-    pub async fn claimants(
-        &self,
-        index: &str,
-        database: &str,
-        value: &str,
-    ) -> Result<Vec<Claimant>, Error> {
-        let [index, database, value] = [index, database, value].map(str::to_owned);
-        self.on_read_thread(move |store| store.claimants(&index, &database, &value)).await
-    }
-
-    /// Queues a replication message from another member without waiting. If the queue is full, it
-    /// is dropped, and the next round of replication makes up for it.
-    pub fn receive(&self, from: NodeId, message: &[u8]) {
-        let incoming = match replication::read(message).map_err(|error| error.to_string()) {
-            Ok(Message::Sync(message)) => SyncMessage::from_bytes(&message)
-                .map(Incoming::Sync)
-                .map_err(|error| error.to_string()),
-            Ok(Message::Ask { number, claims }) => Ok(Incoming::Ask { number, claims }),
-            Ok(Message::Pull { database, message }) => {
-                let message = message.map(|message| SyncMessage::from_bytes(&message)).transpose();
-                message
-                    .map(|message| Incoming::Pull { database, message })
-                    .map_err(|error| error.to_string())
-            }
-            Ok(Message::Answer { number, taken }) => {
-                return self.reservations().answered(from, number, taken);
-            }
-            Err(error) => Err(error),
-        };
-        let queued = match incoming {
-            Ok(incoming) => self
-                .running()
-                .as_ref()
-                .is_some_and(|running| running.messages.try_send((from, incoming)).is_ok()),
-            Err(error) => {
-                tracing::warn!(%from, error, "received a malformed replication message");
-                false
-            }
-        };
-        if !queued {
-            self.inner.metrics.messages_dropped.inc();
-        }
-    }
-
-    /// Deals with a replication message.
-    async fn merge(
-        &self,
-        cluster: &Cluster,
-        from: NodeId,
-        message: SyncMessage,
-    ) -> Result<Received, Error> {
-        let (verifier, inner) = (self.verifier(cluster, from), self.inner.clone());
-        let received = self.on_store_thread(move |store| {
-            let received = store.receive(message.clone(), &verifier)?;
-            let mut acknowledged = inner.acknowledged();
-            for (database, sequence) in &received.in_step {
-                acknowledged.entry(database.clone()).or_default().insert(from, *sequence);
-            }
-            drop(acknowledged);
-            let dropped = received.dropped.iter().map(|(database, name)| (&**database, &**name));
-            let applied = received.merged.applied.iter().filter_map(SignedChange::place);
-            inner.heed(applied.chain(dropped));
-            Ok(received)
-        });
-        let received = received.await?;
-        let merged = received.merged.applied.len() as u64;
-        self.inner.metrics.changes_merged.inc_by(merged);
-        if merged > 0 || !received.dropped.is_empty() {
-            self.tell_change();
-        }
-        for refused in &received.merged.refused {
-            self.inner.metrics.changes_refused.inc();
-            tracing::warn!(%from, error = %refused, "rejected a change to a document");
-        }
-        Ok(received)
-    }
-
-    /// Asks a member for the next page of changes.
-    async fn go_on(
-        &self,
-        cluster: &Cluster,
-        from: NodeId,
-        next: Cursor,
-    ) -> Result<SyncMessage, Error> {
-        let verifier = self.verifier(cluster, from);
-        self.on_store_thread(move |store| match store.refusal() {
-            None => store.go_on(next.clone(), &verifier),
-            Some(detail) => Err(fipple_crdt::Error::WritesRefused { detail }),
-        })
-        .await
-    }
-
     /// Checks what a member sends.
     fn verifier(&self, cluster: &Cluster, peer: NodeId) -> MemberVerifier {
         MemberVerifier {
@@ -678,12 +326,6 @@ impl Documents {
             peer,
             pulled: None,
         }
-    }
-
-    /// The message that starts an exchange with another member.
-    async fn overview(&self, cluster: &Cluster, peer: NodeId) -> Result<SyncMessage, Error> {
-        let verifier = self.verifier(cluster, peer);
-        self.on_store_thread(move |store| store.overview(&verifier)).await
     }
 
     /// Who keeps what, as of now.

@@ -1,5 +1,7 @@
 //! This node's documents by themselves.
 
+use std::collections::BTreeSet;
+
 use fipple_crdt::{Edit, Signer};
 use serde_json::{Map, Value, json};
 

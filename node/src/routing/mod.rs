@@ -24,7 +24,7 @@ use fipple_callflow::engine::{
     Account, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then, Write, next,
     uses_variables,
 };
-use fipple_callflow::{PREFIX, user_of};
+use fipple_callflow::{PREFIX, Routing, user_of};
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::peer::Refusal;
@@ -35,7 +35,7 @@ use crate::Error;
 use crate::accounts::Rejection;
 use crate::calls::{AccountCall, Callflows};
 use crate::carriers::Carriers;
-use crate::documents::{Documents, database_of};
+use crate::documents::{Documents, PerAccount, database_of};
 use crate::events::Events;
 use crate::net::{Host, Locked};
 use crate::rates::Rates;
@@ -65,6 +65,8 @@ pub(crate) struct Router {
     announcer: Announcer,
     host: Host,
     programs: Programs,
+    /// With the country or time zone by which the numbers were read.
+    routings: PerAccount<(String, Arc<Routing>)>,
     starts: Starts,
     /// The folder for recordings on each switch. A cluster has a few switches.
     folders: Mutex<BTreeMap<String, String>>,
@@ -95,6 +97,7 @@ impl Router {
             events,
             announcer,
             programs,
+            routings: PerAccount::new(programs::ROUTINGS_KEPT),
             starts,
             folders,
             voices,

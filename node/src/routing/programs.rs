@@ -26,8 +26,9 @@ const PROGRAMS_KEPT: usize = 1_024;
 /// people draw have a tenth of it.
 const PROGRAM_MAX_BYTES: usize = 256 * 1024;
 
-/// How many callflows are read at a time.
-const BATCH_ROWS: usize = 100;
+/// Of how many accounts a node keeps the numbers and patterns in memory, so that a call does not
+/// parse all callflows. An office of a hundred people takes some 20 KB.
+pub(super) const ROUTINGS_KEPT: usize = 1_024;
 
 /// The name of a program on the switch, and the text that is stored there.
 pub(super) fn encode(program: &Program) -> Result<(String, String), Error> {
@@ -107,22 +108,19 @@ impl Router {
         number: &str,
         is_trusted: bool,
     ) -> Result<Option<Selected>, Error> {
-        let database = database_of(&account.id);
-        let (mut callflows, mut after) = (Vec::new(), None);
-        loop {
-            let batch = self
-                .documents
-                .find_entries(&database, TYPE_INDEX, "callflow", after, BATCH_ROWS)
-                .await?;
-            callflows.extend(batch.iter().map(|entry| (entry.document.clone(), entry.fields())));
-            match batch.last() {
-                Some(last) if batch.len() == BATCH_ROWS => after = Some(last.document.clone()),
-                _ => break,
-            }
-        }
-        let callflows = callflows.iter().map(|(id, fields)| (id.as_str(), fields));
         let place = if account.country.is_empty() { &account.timezone } else { &account.country };
-        Ok(Routing::new(place, callflows).select(number, is_trusted))
+        let read = async { Ok((place.clone(), self.routing(&account.id, place).await?)) };
+        let (read_for, routing) = self.routings.get(&self.documents, &account.id, read).await?;
+        // A call that began before the account moved to another country still has the old one.
+        let routing =
+            if read_for == *place { routing } else { self.routing(&account.id, place).await? };
+        Ok(routing.select(number, is_trusted))
+    }
+
+    async fn routing(&self, account: &str, place: &str) -> Result<Arc<Routing>, Error> {
+        let found = self.documents.find_all(&database_of(account), TYPE_INDEX, "callflow").await?;
+        let callflows: Vec<_> = found.iter().map(|one| (&*one.document, one.fields())).collect();
+        Ok(Arc::new(Routing::new(place, callflows.iter().map(|(id, fields)| (*id, fields)))))
     }
 
     /// Compiles a callflow with everything that it leads to.

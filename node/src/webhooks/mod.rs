@@ -15,16 +15,14 @@ pub(crate) mod request;
 mod tax_answer;
 mod taxes;
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::{Map, Value, json};
 
 use crate::Error;
-use crate::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
+use crate::documents::{Documents, PerAccount, TYPE_INDEX, database_of};
 use crate::log::{Entry, Kind, Log, Term};
-use crate::net::Locked;
 use crate::records::{Record, ended};
 
 #[cfg(any(feature = "stewards", feature = "streams"))]
@@ -42,7 +40,7 @@ pub(crate) const OBJECT: &str = "object";
 /// The hook for ended legs.
 const ENDED: &str = "channel_destroy";
 
-/// The hook for what needs a hand.
+/// The hook for what needs attention.
 pub(crate) const NOTICE: &str = "notice";
 
 /// The hooks for text messages: one has come for the account, and one has a new state.
@@ -62,7 +60,7 @@ pub(crate) const HOOKS: [(&str, &str, &str); 10] = [
     ("channel_bridge", "Channel Bridge", "Two legs are connected"),
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
-    (NOTICE, "Notice", "Something needs a hand, or is in order again"),
+    (NOTICE, "Notice", "Something needs attention, or is in order again"),
     (INBOUND_SMS, "Inbound SMS", "A text message has arrived for a number or extension"),
     (SMS_STATE, "SMS State", "A text message was sent or delivered, or has failed"),
     (TAX, "Tax", "Rated calls are ready to be taxed"),
@@ -108,31 +106,7 @@ pub(crate) struct Announcement {
 pub(crate) struct Announcer {
     documents: Documents,
     log: Log,
-    known: Arc<Mutex<Known>>,
-}
-
-/// The hooks of accounts, until one of their documents changes.
-#[derive(Default)]
-struct Known {
-    hooks: BTreeMap<String, Vec<String>>,
-    /// How many changes of documents have been seen.
-    count: Option<u64>,
-}
-
-impl Known {
-    /// Forgets the accounts whose documents have changed.
-    fn refresh(&mut self, documents: &Documents) {
-        let (count, places) = documents.changed_since(self.count);
-        self.count = Some(count);
-        match places {
-            Some(places) => {
-                for (database, _) in places {
-                    self.hooks.remove(database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default());
-                }
-            }
-            None => self.hooks.clear(),
-        }
-    }
+    hooks: Arc<PerAccount<Arc<[String]>>>,
 }
 
 /// Whether a webhook with the hook `own` gets the events of a hook.
@@ -160,7 +134,7 @@ pub(crate) fn wants(webhook: &Map<String, Value>, hook: &str, event: &Value) -> 
 
 impl Announcer {
     pub(crate) fn new(documents: Documents, log: Log) -> Self {
-        Self { documents, log, known: Arc::default() }
+        Self { documents, log, hooks: Arc::new(PerAccount::new(KNOWN_MAX)) }
     }
 
     /// Tells the webhooks of accounts. After that, nothing is lost if this node dies.
@@ -187,39 +161,20 @@ impl Announcer {
 
     /// Whether a webhook of the account may want such events. A disabled one may be enabled again.
     async fn has_hook(&self, account: &str, hook: &str) -> Result<bool, Error> {
-        let has = |hooks: &[String]| hooks.iter().any(|own| covers(own, hook));
-        let count = {
-            let mut known = self.known();
-            known.refresh(&self.documents);
-            if let Some(hooks) = known.hooks.get(account) {
-                return Ok(has(hooks));
-            }
-            known.count
-        };
         let database = database_of(account);
-        let webhooks = match self.documents.find_all(&database, TYPE_INDEX, "webhook").await {
-            // The node that sends the event keeps the account, and knows.
-            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(true),
-            found => found?,
+        if !self.documents.keeps_whole(&database) {
+            // The node that sends the event keeps the account, and decides.
+            return Ok(true);
+        }
+        let read = async {
+            let webhooks = self.documents.find_all(&database, TYPE_INDEX, "webhook").await?;
+            let hooks = webhooks.iter().filter_map(|webhook| {
+                webhook.fields().get("hook").and_then(Value::as_str).map(str::to_owned)
+            });
+            Ok(hooks.collect())
         };
-        let hooks = webhooks.iter().filter_map(|webhook| {
-            webhook.fields().get("hook").and_then(Value::as_str).map(str::to_owned)
-        });
-        let hooks: Vec<_> = hooks.collect();
-        let has_hook = has(&hooks);
-        let mut known = self.known();
-        if known.hooks.len() >= KNOWN_MAX {
-            known.hooks.clear();
-        }
-        // Otherwise a document may have changed meanwhile.
-        if known.count == count {
-            known.hooks.insert(account.to_owned(), hooks);
-        }
-        Ok(has_hook)
-    }
-
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.locked()
+        let hooks = self.hooks.get(&self.documents, account, read).await?;
+        Ok(hooks.iter().any(|own| covers(own, hook)))
     }
 }
 
