@@ -202,6 +202,12 @@ impl Channel {
         }
     }
 
+    /// Notes that the application has ended which the channel is listed with.
+    pub(crate) fn end_application(&mut self) {
+        self.info.application = self.info.parked.then(|| "park".to_owned());
+        self.application_uuid = None;
+    }
+
     /// Notes that the bridge has ended. No event reports that the channel is back in `park` after
     /// an application that bridged it.
     pub(crate) fn end_bridge(&mut self) {

@@ -5,31 +5,50 @@ use fipple_protocol::esl::{Event, names};
 use fipple_protocol::peer::{CallEventKind, StepResult};
 
 use super::channel::{Channel, Claim, fenced_by};
-use super::table::{Change, Table};
+use super::table::{Change, Table, begin_application};
 use crate::switch::Fence;
 use crate::switch::fence::InEpoch;
 
 /// The subclass of the events in which a channel reports the result of a step.
-const STEP_EVENT: &str = "fipple::step";
+pub(super) const STEP_EVENT: &str = "fipple::step";
+
+/// The subclass of those in which it names the application of a step that begins.
+pub(super) const BEGUN_EVENT: &str = "fipple::begun";
 
 impl Table {
+    /// Takes a report of the scripts.
+    pub(super) fn on_report(&mut self, uuid: &str, event: Event<'_>) -> Change {
+        match event.get(names::EVENT_SUBCLASS).filter(|_| self.fence().checks_steps()) {
+            Some(subclass) if subclass.is(BEGUN_EVENT) => self.on_begun(uuid, event),
+            Some(subclass) if subclass.is(STEP_EVENT) => self.on_step(uuid, event),
+            _ => Change::default(),
+        }
+    }
+
+    fn on_begun(&mut self, uuid: &str, event: Event<'_>) -> Change {
+        let Some(channel) = self.channels.get_mut(uuid) else { return Change::default() };
+        channel.hear(&event);
+        let kind = begin_application(channel, event);
+        self.notify_owner(uuid, kind)
+    }
+
     /// Takes the channel's report on a step. The end of the script proves nothing: it also ends
     /// after refusing the step.
-    pub(super) fn on_step(&mut self, uuid: &str, event: Event<'_>) -> Change {
-        if !self.fence().checks_steps()
-            || !event.get(names::EVENT_SUBCLASS).is_some_and(|name| name.is(STEP_EVENT))
-        {
-            return Change::default();
-        }
+    fn on_step(&mut self, uuid: &str, event: Event<'_>) -> Change {
         let number = |name: &str| event.get(name).and_then(|value| value.parse::<u64>());
         let result = event.get("Result").and_then(|word| StepResult::from_word(&word.text()));
         let Some(channel) = self.channels.get_mut(uuid) else { return Change::default() };
+        let step = number("Step").and_then(|step| u32::try_from(step).ok());
+        let shown = channel.application_uuid.as_ref();
+        let shown = shown.and_then(|application| parse_step_application(uuid, application));
+        if shown.is_some() && shown == step && result.is_some_and(StepResult::ends_application) {
+            channel.end_application();
+        }
         let Some(claim) = &mut channel.claim else { return Change::default() };
         let is_outdated = number("Current-Epoch").is_some_and(|epoch| epoch > channel.info.epoch);
         if is_outdated {
             self.outdated.insert(uuid.to_owned());
         }
-        let step = number("Step").and_then(|step| u32::try_from(step).ok());
         let said_at_us = number(names::EVENT_DATE_TIMESTAMP);
         let is_old = said_at_us.is_some_and(|at_us| at_us < claim.since_us);
         if result == Some(StepResult::Interrupted) && !is_old {

@@ -13,6 +13,7 @@ use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use super::appoint::keep_calls_owned;
+use super::fenced::{BEGUN_EVENT, STEP_EVENT};
 use super::inventory::Inventory;
 use super::lease::Leases;
 use super::links::{Known, Links};
@@ -50,8 +51,7 @@ pub const SHOW_CHANNELS_LAG_MS: u64 = 1_000;
 
 /// The events that change what is known of a channel. FreeSWITCH copies and writes up to 300
 /// headers for each, so `CHANNEL_HANGUP_COMPLETE` is not among them: `CHANNEL_HANGUP` says the
-/// same. Filters would cost more than they save, because the switch looks through all headers for
-/// each (`tests/fixtures/freeswitch/README.md`, "What costs a switch CPU time").
+/// same (`tests/fixtures/freeswitch/README.md`, "What costs a switch CPU time").
 const EVENTS: &[&str] = &[
     "CHANNEL_CREATE",
     "CHANNEL_UUID",
@@ -70,7 +70,11 @@ const EVENTS: &[&str] = &[
 ];
 
 /// Events that fipple's own scripts in the switch fire, and that nodes send each other over it.
-const SUBCLASSES: &[&str] = &["fipple::step", GateMessage::SUBCLASS, Inventory::SUBCLASS];
+const SUBCLASSES: &[&str] = &[BEGUN_EVENT, STEP_EVENT, GateMessage::SUBCLASS, Inventory::SUBCLASS];
+
+/// The header and value that mark the long events of a step, for which `fipple_step.lua` sends
+/// short ones. With older scripts, no event has them.
+const REPLACED_EVENTS: (&str, &str) = ("Application-UUID-Name", "fipple_step");
 
 /// All that a node needs to serve a switch.
 #[derive(Clone)]
@@ -153,6 +157,9 @@ async fn attach(parts: &Parts) -> Result<(Arc<Attachment>, Connection, Leases), 
         wanted.chain(services.clone().flat_map(|service| service.events())).copied().collect();
     let subclasses = services.flat_map(|service| service.subclasses());
     let subclasses: Vec<_> = SUBCLASSES.iter().chain(subclasses).copied().collect();
+    if let Some(core_uuid) = &parts.known.core_uuid {
+        events.exclude(core_uuid, REPLACED_EVENTS)?;
+    }
     events.subscribe(&wanted, &subclasses).await?;
     if switch.host.bugs().has(Planted::AnswersHastily) {
         switch.attach(attachment.clone());

@@ -187,7 +187,7 @@ impl Table {
                 self.on_rename(&uuid, event);
                 Change::default()
             }
-            b"CUSTOM" => self.on_step(&uuid, event),
+            b"CUSTOM" => self.on_report(&uuid, event),
             name => self.on_change(name, &uuid, event),
         }
     }
@@ -522,7 +522,7 @@ impl Ended {
     }
 }
 
-fn begin_application(channel: &mut Channel, event: Event<'_>) -> CallEventKind {
+pub(super) fn begin_application(channel: &mut Channel, event: Event<'_>) -> CallEventKind {
     let application = text(event.get(names::APPLICATION));
     let application_uuid = event.get(names::APPLICATION_UUID).map(|uuid| bounded(uuid.text()));
     channel.recorded |= application == "record";
@@ -535,8 +535,7 @@ fn end_application(channel: &mut Channel, event: Event<'_>, fence: Fence) -> Cal
     let application = text(event.get(names::APPLICATION));
     let application_uuid = event.get(names::APPLICATION_UUID).map(|uuid| bounded(uuid.text()));
     if channel.application_uuid == application_uuid {
-        channel.info.application = channel.info.parked.then(|| "park".to_owned());
-        channel.application_uuid = None;
+        channel.end_application();
     }
     // A fenced channel says itself which step is done.
     if !fence.checks_steps()

@@ -596,6 +596,9 @@ impl OwnedCall {
                 info.application = Some(application.clone())
             }
             CallEventKind::Executed { .. } => info.application = None,
+            CallEventKind::Step { result, .. } if result.ends_application() => {
+                info.application = None;
+            }
             CallEventKind::Dtmf { .. }
             | CallEventKind::HungUp { .. }
             | CallEventKind::Gap

@@ -229,6 +229,11 @@ pub enum StepResult {
 }
 
 impl StepResult {
+    /// Whether the step is over, and was not just refused.
+    pub fn ends_application(self) -> bool {
+        matches!(self, Self::Done | Self::Interrupted)
+    }
+
     /// Parses the word that the channel reports; none for a word from a newer version.
     pub fn from_word(word: &str) -> Option<Self> {
         let all = [Self::Done, Self::Stale, Self::Duplicate, Self::Gap, Self::Interrupted];

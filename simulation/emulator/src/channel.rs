@@ -1,6 +1,6 @@
 //! One leg of a call: its state, and the stack of applications that its thread is in.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::applications::media::Tap;
@@ -408,6 +408,8 @@ pub(crate) struct Channel {
     pub(crate) reported: bool,
     /// What `show channels` shows that it runs.
     pub(crate) shown_application: Option<Action>,
+    /// The `Application-UUID-Name` of running applications, by their `Application-UUID`.
+    pub(crate) application_names: BTreeMap<String, String>,
     /// When holds began and ended, in microseconds since 1970; 0 for one that lasts.
     pub(crate) holds: Vec<(u64, u64)>,
 }

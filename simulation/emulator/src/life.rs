@@ -165,6 +165,7 @@ impl Switch {
             applications: Vec::new(),
             reported: false,
             shown_application: None,
+            application_names: Default::default(),
             is_stranded: false,
             refusal: None,
             holds: Vec::new(),

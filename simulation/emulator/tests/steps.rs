@@ -70,6 +70,25 @@ fn a_step_is_done_once_in_its_order_and_its_epoch() {
 }
 
 #[test]
+fn a_filter_leaves_only_the_short_events_of_a_step() {
+    let mut bench = Bench::subscribed();
+    call(&mut bench, "u");
+    let core = bench.ask("api global_getvar core_uuid");
+    bench.ask(&format!("filter Core-UUID {core}"));
+    bench.ask("filter Application-UUID-Name -fipple_step");
+    bench.events();
+    bench.ask(&step("u", 1, 1, "sleep", "10"));
+    bench.wait_ms(100);
+    let events = bench.events();
+    let of_applications = events.iter().filter(|event| !event.get("Application").is_empty());
+    let heard: Vec<_> = of_applications
+        .map(|event| ["Event-Name", "Application"].map(|name| event.get(name)).join(" "))
+        .collect();
+    assert_eq!(heard, ["CHANNEL_EXECUTE lua", "CUSTOM sleep", "CHANNEL_EXECUTE_COMPLETE lua"]);
+    assert_eq!(results(&events), ["1 done epoch 1 done 1"]);
+}
+
+#[test]
 fn arguments_may_hold_anything() {
     let mut bench = Bench::subscribed();
     call(&mut bench, "u");

@@ -223,9 +223,14 @@ impl Switch {
     fn announce(&mut self, uuid: &Uuid, action: &Action, application_uuid: &str) {
         let Action { application, argument } = action;
         let logged = self.config.mod_json_cdr.then(|| (action.clone(), self.wall_micros()));
+        let name = self.channels.get(uuid).and_then(|channel| channel.value_of("app_uuid_name"));
+        let name = name.map(str::to_owned);
         self.modify(uuid, |channel| {
             channel.applications.extend(logged);
+            let named = name.clone().map(|name| (application_uuid.to_owned(), name));
+            channel.application_names.extend(named);
             let variables = &mut channel.variables;
+            variables.unset("app_uuid_name");
             variables.unset("current_application_response");
             variables.unset("current_application_data");
             variables.set("current_application", application.as_str());
@@ -238,7 +243,7 @@ impl Switch {
             ("Application-Data", argument.as_str()),
             ("Application-UUID", application_uuid),
         ];
-        self.fire_channel(uuid, "CHANNEL_EXECUTE", &[], &after);
+        self.fire_channel(uuid, "CHANNEL_EXECUTE", &[], &with_name(&after, name.as_deref()));
         self.modify(uuid, |channel| {
             channel.variables.set("current_application_data", argument.as_str());
             channel.variables.set("current_application", application.as_str());
@@ -268,6 +273,9 @@ impl Switch {
             ("Application-Response", shown.as_str()),
             ("Application-UUID", application_uuid),
         ];
+        let mut name = None;
+        self.modify(uuid, |channel| name = channel.application_names.remove(application_uuid));
+        let after = with_name(&after, name.as_deref());
         self.fire_channel(uuid, "CHANNEL_EXECUTE_COMPLETE", &[], &after);
         self.modify(uuid, Channel::close_scope);
         self.ledger.completed(uuid, application_uuid, self.now);
@@ -427,4 +435,12 @@ impl Switch {
             _ => self.start_simple(uuid, action, by),
         }
     }
+}
+
+/// The last headers of an application's events, with the name from `app_uuid_name` if it had one.
+fn with_name<'a>(
+    headers: &[(&'static str, &'a str)],
+    name: Option<&'a str>,
+) -> Vec<(&'static str, &'a str)> {
+    headers.iter().copied().chain(name.map(|name| ("Application-UUID-Name", name))).collect()
 }
