@@ -45,6 +45,11 @@ impl<Answer> Questions<Answer> {
         }
     }
 
+    /// Forgets that a node has not answered: it may be too old to know that question.
+    pub(crate) fn excuse(&mut self, node: NodeId) {
+        self.silent.remove(&node);
+    }
+
     /// Whether a node keeps failing to answer.
     pub(crate) fn is_silent(&self, node: NodeId) -> bool {
         self.silent.get(&node).is_some_and(|(since, again)| *again && since.elapsed() < SILENCE)

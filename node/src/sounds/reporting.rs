@@ -27,6 +27,9 @@ const INHERITED_MAX: usize = 100;
 const INHERIT_PAUSE_MIN: Duration = Duration::from_secs(5);
 const INHERIT_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 
+/// The longest pause while a member does not answer, or recordings are left. Their listeners wait.
+const INHERIT_RETRY: Duration = Duration::from_secs(20);
+
 /// What the names of documents about recordings begin with. Other nodes write no others here.
 const KINDS: [&str; 4] = ["message-", "greeting-", "recording-", "fax-"];
 
@@ -83,23 +86,25 @@ impl Sounds {
         loop {
             sleep(pause).await;
             let is_settled = self.inner.documents.keeps_everything() || self.ask_all(switch).await;
-            pause = if is_settled { (2 * pause).min(INHERIT_PAUSE_MAX) } else { INHERIT_PAUSE_MIN };
+            pause = (2 * pause).min(if is_settled { INHERIT_PAUSE_MAX } else { INHERIT_RETRY });
         }
     }
 
-    /// Whether a full member has answered, and none has more recordings.
+    /// Whether all full members have answered, and none has more recordings.
     async fn ask_all(&self, switch: &str) -> bool {
         let Some(cluster) = self.inner.cluster.get() else { return false };
         let members = cluster.members().borrow().clone();
-        let is_asked = |node: &NodeId| {
-            *node != cluster.local() && members.is_alive(*node) && cluster.is_full(*node)
-        };
-        let (mut is_answered, mut has_more) = (false, false);
+        let is_asked = |node: &NodeId| *node != cluster.local() && cluster.is_full(*node);
+        let mut is_settled = true;
         for node in members.all.keys().copied().filter(is_asked) {
             let answer = self.ask(node, Question::Uncollected(switch.to_owned())).await;
-            let Some(Answer::Uncollected(waiting)) = answer else { continue };
-            is_answered = true;
-            has_more |= waiting.len() == INHERITED_MAX;
+            // A member of the previous release does not answer this, but still takes copies.
+            self.inner.questions.locked().excuse(node);
+            let Some(Answer::Uncollected(waiting)) = answer else {
+                is_settled = false;
+                continue;
+            };
+            is_settled &= waiting.len() < INHERITED_MAX;
             let mut reported = self.inner.reported.locked();
             for (database, document, fields) in waiting {
                 if let Ok(fields) = serde_json::from_str(&fields)
@@ -111,7 +116,7 @@ impl Sounds {
                 }
             }
         }
-        is_answered && !has_more
+        is_settled
     }
 
     /// Tells the node that is attached to a switch which recordings wait there.
