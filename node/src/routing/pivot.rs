@@ -21,6 +21,10 @@ const KEPT_FOR: Duration = Duration::from_secs(15);
 /// As many answers as 500 calls a second need.
 const KEPT_MAX: usize = 8_192;
 
+/// How long they may be together, in bytes as received. Most have a few hundred, but each may have
+/// 64 KB, and takes several times that in memory.
+const KEPT_MAX_BYTES: usize = 4 * 1024 * 1024;
+
 /// The first step of a server's answer; none if the request has failed.
 type Answer = Arc<OnceCell<Option<Fields>>>;
 
@@ -35,8 +39,9 @@ pub(super) struct Pivots {
 
 #[derive(Default)]
 struct Recent {
-    /// By the ID of the request.
-    answers: BTreeMap<String, Answer>,
+    /// By the ID of the request, with the length of each.
+    answers: BTreeMap<String, (Answer, usize)>,
+    bytes: usize,
     /// The IDs, oldest first.
     order: VecDeque<(Instant, String)>,
 }
@@ -44,18 +49,26 @@ struct Recent {
 impl Pivots {
     fn answer(&self, id: &str) -> Answer {
         let mut recent = self.recent.locked();
-        let Recent { answers, order } = &mut *recent;
+        let Recent { answers, bytes, order } = &mut *recent;
         while let Some((since, old)) = order.front()
-            && (since.elapsed() >= KEPT_FOR || answers.len() >= KEPT_MAX)
+            && (since.elapsed() >= KEPT_FOR || answers.len() >= KEPT_MAX || *bytes > KEPT_MAX_BYTES)
         {
-            answers.remove(old);
+            *bytes -= answers.remove(old).map_or(0, |(_, length)| length);
             order.pop_front();
         }
         let new = || {
             order.push_back((Instant::now(), id.to_owned()));
-            Answer::default()
+            Default::default()
         };
-        answers.entry(id.to_owned()).or_insert_with(new).clone()
+        answers.entry(id.to_owned()).or_insert_with(new).0.clone()
+    }
+
+    fn note_length(&self, id: &str, length: usize) {
+        let Recent { answers, bytes, .. } = &mut *self.recent.locked();
+        if let Some((_, known)) = answers.get_mut(id) {
+            *known += length;
+            *bytes += length;
+        }
     }
 
     async fn ask(&self, account: &str, id: &str, request: &str) -> Result<Fields, Problem> {
@@ -66,7 +79,9 @@ impl Pivots {
         let limit = request.get("timeout_ms").and_then(Value::as_u64).unwrap_or_default();
         let asked = client.ask(account, &request, id, &fields);
         let body = timeout(Duration::from_millis(limit), asked).await;
-        first_step(&body.map_err(|_| Problem::TimedOut)??).map_err(Problem::Final)
+        let body = body.map_err(|_| Problem::TimedOut)??;
+        self.note_length(id, body.len());
+        first_step(&body).map_err(Problem::Final)
     }
 }
 
@@ -119,6 +134,17 @@ fn first_step(body: &[u8]) -> Result<Fields, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn long_answers_push_out_the_oldest() {
+        let pivots = Pivots::default();
+        for id in ["first", "second", "third"] {
+            pivots.answer(id).set(None).unwrap();
+            pivots.note_length(id, KEPT_MAX_BYTES / 2);
+        }
+        assert!(pivots.answer("second").initialized());
+        assert!(!pivots.answer("first").initialized());
+    }
 
     #[test]
     fn an_answer_is_a_step_or_nothing() {
