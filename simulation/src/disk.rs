@@ -115,6 +115,11 @@ impl MemoryDisk {
             lock(content).lose_power(chance);
         }
     }
+
+    /// How many writes a power failure would put at risk.
+    pub(crate) fn unsynced_writes(&self) -> usize {
+        lock(&self.storages).values().map(|content| lock(content).unsynced.len()).sum()
+    }
 }
 
 impl Disk for MemoryDisk {

@@ -321,7 +321,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
     }
     scenario.upgraded.iter().for_each(|node| world.upgrade_node(node - 1));
     if scenario.prepaid.calls_per_100_s > 0 {
-        // Whoever steals an edge takes out its own checks.
+        // The thief of an edge removes its own checks.
         scenario.edges.iter().for_each(|edge| world.plant_in_node(edge - 1, Planted::TrustsEdges));
     }
     if let Some(bug) = scenario.planted {
@@ -386,7 +386,7 @@ fn event_of(fault: &Fault, begins: bool) -> Event {
     if begins {
         Event::new(Kind::Fault, machine, name, fault.to_string())
     } else {
-        Event::new(Kind::Repair, machine, name, format!("repaired: {fault}"))
+        Event::new(Kind::Repair, machine, name, format!("end of the fault “{fault}”"))
     }
 }
 

@@ -32,6 +32,7 @@ use self::node_host::NodeHost;
 use self::switch_host::SwitchHost;
 use crate::clock;
 use crate::error::Error;
+use crate::history;
 use crate::network::{Fabric, HostId, HostNetwork, LinkQuality, Rewrite, UdpTraffic};
 use crate::trace::Trace;
 
@@ -271,7 +272,13 @@ impl World {
     /// Cuts the power of a node's machine: peers are not notified, and data that was not synced to
     /// disk may be lost.
     pub fn power_off_node(&mut self, node: usize) {
-        self.with_node(node, |host, _, power| host.power_off(power));
+        self.with_node(node, |host, _, power| {
+            let (place, unsynced) = (Place::Node(node), host.power_off(power));
+            if unsynced > 0 {
+                let text = format!("the disk of {place} still had {unsynced} writes in its cache");
+                history::note(history::Event::new(history::Kind::Disk, place, "", text));
+            }
+        });
     }
 
     /// Sets how long each write to a node's disk takes.

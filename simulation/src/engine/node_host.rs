@@ -228,9 +228,10 @@ impl NodeHost {
     }
 
     /// Cuts the power during a write: peers are not notified, and data that was not synced may be
-    /// lost.
-    pub(super) fn power_off(&mut self, chance: &mut Stream) {
+    /// lost. Returns how many earlier writes were still in the disk's cache.
+    pub(super) fn power_off(&mut self, chance: &mut Stream) -> usize {
         self.fabric.switch_off(self.id);
+        let unsynced = self.machine.disk.unsynced_writes();
         let last_operation = chance.in_range(0..=OPERATIONS_OF_A_WRITE) as usize;
         self.machine.disk.fail_after(last_operation);
         let number = chance.next_u64() >> 32;
@@ -239,6 +240,7 @@ impl NodeHost {
         self.machine.disk.end_life();
         self.machine.disk.lose_power(chance);
         self.kill();
+        unsynced
     }
 
     /// Plants this bug in the node, from its next start.

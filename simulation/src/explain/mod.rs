@@ -2,11 +2,13 @@
 
 mod story;
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
 
 use crate::checkers::Violation;
 use crate::engine::Place;
-use crate::history::{Event, uuids};
+use crate::history::{Event, Kind, uuids};
 use crate::run::Report;
 
 /// How much of a UUID is shown.
@@ -33,6 +35,7 @@ impl Explanation {
             event.text = shortened(&event.text, node_ids);
             event.subject = shortened(&event.subject, node_ids);
         }
+        tie_responses_to_requests(&mut events);
         let violation =
             violation.map(|it| Violation { what: shortened(&it.what, node_ids), ..it.clone() });
         let what = violation.as_ref().map_or("", |violation| &violation.what);
@@ -67,6 +70,24 @@ impl Explanation {
     }
 }
 
+/// Gives each response the subject of its request, so that a search for a call finds both.
+fn tie_responses_to_requests(events: &mut [Event]) {
+    let mut subjects: BTreeMap<(Place, Place, String), String> = BTreeMap::new();
+    for event in events.iter_mut().filter(|event| event.kind == Kind::Message) {
+        let (Some(to), Some(id)) = (event.to, event.text.split([' ', ':']).nth(1)) else {
+            continue;
+        };
+        if event.name == "request" {
+            subjects.insert((event.machine, to, id.to_owned()), event.subject.clone());
+        } else if event.name == "response"
+            && let Some(subject) = subjects.remove(&(to, event.machine, id.to_owned()))
+            && event.subject.is_empty()
+        {
+            event.subject = subject;
+        }
+    }
+}
+
 /// A text with the names of nodes for their IDs, and with the first digits of each UUID.
 fn shortened(text: &str, node_ids: &[String]) -> String {
     let mut short = text.to_owned();
@@ -77,4 +98,27 @@ fn shortened(text: &str, node_ids: &[String]) -> String {
         short = short.replace(id, &Place::Node(node).to_string());
     }
     short
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_response_is_about_the_call_of_its_request() {
+        let message = |from, to, text: &str, subject| {
+            let name = text.split(' ').next().unwrap();
+            let event = Event::new(Kind::Message, Place::Node(from), name, text.to_owned());
+            Event { to: Some(Place::Node(to)), ..event.about(subject) }
+        };
+        let mut events = [
+            message(0, 1, "request 7: you own a", "a"),
+            message(0, 2, "request 7: you own b", "b"),
+            message(2, 0, "response 7: done", ""),
+            message(1, 0, "response 7: done", ""),
+            message(1, 0, "response 8: done", ""),
+        ];
+        tie_responses_to_requests(&mut events);
+        assert_eq!(events.map(|event| event.subject), ["a", "b", "b", "a", ""]);
+    }
 }

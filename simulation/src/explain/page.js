@@ -9,7 +9,7 @@ const ROWS = 400;
 const LATE_US = 300_000;
 
 /** These concern all calls, so no search hides them. */
-const CONTEXT = ["fault", "repair", "gate", "broken"];
+const CONTEXT = ["fault", "repair", "disk", "gate", "broken"];
 
 const { events } = run;
 
@@ -66,15 +66,18 @@ function chosenEvents() {
   // "d1" must not find "d12".
   const escaped = word.replace(/\W/g, "\\$&");
   const isSubject = events.some((event) => word && event.subject === word);
+  const isMachine = run.machines.includes(word);
   const pattern = new RegExp(isSubject ? `\\b${escaped}\\b` : escaped, "i");
   return events.filter((event) => {
     if (event.at_us < first || event.at_us > last) return false;
     if (CONTEXT.includes(event.kind)) return true;
     if (lost.checked && !isLost(event)) return false;
-    if (word && event.kind === "belief" && !event.subject) return true;
+    const isGeneral = !event.subject && (event.kind === "belief" || event.name === "warning");
+    if (word && isGeneral && !isMachine) return true;
     // Polling is rarely about the subject, but replication is.
     const isShown = routine.checked || !event.is_routine || (word && event.name === "documents");
-    return isShown && (event.subject === word || pattern.test(event.text));
+    const names = [event.subject, event.machine, event.to];
+    return isShown && (names.includes(word) || pattern.test(event.text));
   });
 }
 

@@ -7,7 +7,7 @@ use crate::history::{Event, Kind};
 /// A message that was sent this shortly before the end may still be on its way, in microseconds.
 pub(super) const IN_FLIGHT_US: u64 = 500_000;
 
-/// How many faults and how many events of the subject a story names.
+/// How many faults in a row, and how many events of the subject, a story names.
 const FAULTS: usize = 3;
 const EVENTS: usize = 4;
 
@@ -37,13 +37,16 @@ impl Explanation {
         self.events[..end.unwrap_or(self.events.len())].iter()
     }
 
-    /// The faults up to the last thing that happened to the subject.
+    /// The faults around the last thing that happened to the subject, and the last of all.
     fn faults(&self) -> String {
         let until_us = self.of_subject().next_back().map_or(u64::MAX, |event| event.at_us);
-        let all: Vec<_> = self.past().filter(|event| event.kind == Kind::Fault).collect();
+        let is_fault = |event: &&Event| matches!(event.kind, Kind::Fault | Kind::Disk);
+        let all: Vec<_> = self.past().filter(is_fault).collect();
         // The first fault after that may have destroyed its result.
         let end = (all.partition_point(|fault| fault.at_us <= until_us) + 1).min(all.len());
-        let shown = &all[end.saturating_sub(FAULTS)..end];
+        // A later one may have kept the call from recovering.
+        let last = &all[end.max(all.len().saturating_sub(FAULTS))..];
+        let shown = [&all[end.saturating_sub(FAULTS)..end], last].concat();
         let mut texts: Vec<_> =
             shown.iter().map(|it| format!("{} {}", time(it), it.text)).collect();
         match all.len() - shown.len() {

@@ -35,6 +35,7 @@ const TEXT_MAX_BYTES: usize = 400;
 pub(crate) enum Kind {
     Fault,
     Repair,
+    Disk,
     Call,
     Answer,
     Application,
