@@ -336,3 +336,15 @@ fn try_altered_changes(round: u64) {
     exchange(&here, &there);
     assert_eq!((read(&here, "d"), read(&there, "d")), (json!({"a": 2}), json!({"a": 2})));
 }
+
+/// Nodes of different releases compute these hashes, so a new automerge must not change them.
+#[test]
+fn changes_have_the_hashes_that_earlier_releases_gave_them() {
+    let store = merging();
+    let edits = [
+        Edit::Create(fields(json!({ "name": "Desk", "numbers": ["101", "102"], "flow": {} }))),
+        Edit::Replace(fields(json!({ "name": "Hall", "numbers": ["102", "103"], "rings": 2.5 }))),
+    ];
+    let ids = edits.map(|edit| Member::new(1).write(&store, "d", edit).id().to_string());
+    assert_eq!(ids, ["7aaee31946d658d8fbbf97033ec68e42", "9846c7b41d44f2be9feed944aa50266e"]);
+}
