@@ -1,7 +1,7 @@
 <!-- sip_profiles/fipple/external.xml: settings for carriers. `fipple switch install` includes this
      file at the end of sip_profiles/external.xml, so these settings win. -->
 <include>
-  <!-- Whoever is called through a carrier cannot make the switch call anybody. -->
+  <!-- A party called through a carrier cannot make the switch call anybody. -->
   <param name="disable-transfer" value="true"/>
   <!-- A carrier that sends nothing at all, not even a 100, is left after 5 seconds (in ms), and the
        next one gets the call. One that has sent a 100 has as long as it needs. -->

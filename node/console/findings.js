@@ -1,4 +1,4 @@
-// What needs a hand: the node's notices, and what the page sees for itself.
+// What needs attention: the node's notices, and what the page sees for itself.
 import { nameOf } from "./lists.js";
 import { capital, list, t, told } from "./words.js";
 
@@ -87,7 +87,7 @@ export function findingsOf({ notices, people, states, numbers, switches, greetin
       key: "numbers",
       tone: "warn",
       title: t`${idle.length} numbers lead nowhere`,
-      effect: t`Whoever calls ${list(idle.slice(0, NAMED_MAX))} hears that it does not exist.`,
+      effect: t`Callers to ${list(idle.slice(0, NAMED_MAX))} hear that it does not exist.`,
       button: { text: t`Choose what happens`, href: "/numbers" },
     });
   }

@@ -166,7 +166,7 @@ interface SipRequest {
   branch?: string;
 }
 
-/** Something that needs a hand, as Home shows it. */
+/** Something that needs attention, as Home shows it. */
 interface Finding {
   key: string;
   tone: "warn" | "bad";

@@ -29,7 +29,7 @@ pub(crate) fn is_emergency(number: &str, country: &str) -> bool {
 pub(crate) fn refusal(number: &str, country: &str) -> Option<String> {
     is_emergency(number, country).then(|| {
         format!(
-            "{number} is an emergency number, and no extension can have it: whoever dials it has \
+            "{number} is an emergency number, and no extension can have it: a caller has \
              to reach the emergency services. Choose another one, such as {}",
             instead_of(number)
         )

@@ -24,7 +24,7 @@ export async function runOffice({ step, page, open, node }) {
     await press(page, "Add a webhook");
     const Address = `http://pbx:crm-secret@127.0.0.1:${server.address().port}/calls`;
     await fill(page, { Name: "CRM", Address });
-    await choose(page, { When: "Something needs a hand" });
+    await choose(page, { When: "Something needs attention" });
     await press(page, "Save");
     await press(page, "Send an example");
     await sees(page, /private|public/);

@@ -1,4 +1,4 @@
-// Is everything well, and what needs a hand?
+// Is everything well, and what needs attention?
 import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
 import { useDocuments } from "../documents.js";
@@ -29,7 +29,7 @@ export function Home() {
       <header class="head tone-${worst}">
         <span class="mark"><${Icon} name=${found.length ? "warning" : "check"} size="22" /></span>
         <div>
-          <h1>${found.length ? t`${found.length} things need a hand` : t`All is well`}</h1>
+          <h1>${found.length ? t`${found.length} things need attention` : t`All is well`}</h1>
           <p>${members && switches && reserveOf(members, switches)}</p>
         </div>
       </header>

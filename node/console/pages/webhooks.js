@@ -21,7 +21,7 @@ const events = () => ({
   channel_answer: t`A call is answered`,
   channel_bridge: t`Two parties are connected`,
   object: t`A setting has changed`,
-  notice: t`Something needs a hand`,
+  notice: t`Something needs attention`,
   tax: t`Calls wait for their taxes`,
   all: t`Everything but taxes`,
 });

@@ -1,4 +1,4 @@
-// One thing that needs a hand, with what mends it.
+// One thing that needs attention, with what mends it.
 import { html } from "../ui.js";
 import { t } from "../words.js";
 import { WithCommands } from "./copy.js";

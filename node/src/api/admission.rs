@@ -15,7 +15,7 @@ use super::state::ApiState;
 use crate::planted::Planted;
 use crate::shares::Who;
 
-/// The paths that need no place. Their answers are short and come at once, and whoever watches a
+/// The paths that need no place. Their answers are short and come at once, and a monitor of a
 /// busy node must not take it for dead.
 const FREE: [&str; 2] = ["/health", "/ready"];
 

@@ -164,7 +164,7 @@ pub(crate) struct ApiParts {
     /// What machines have written.
     pub(crate) log: Log,
     pub(crate) sounds: Sounds,
-    /// What needs a hand. It also has the accounts.
+    /// What needs attention. It also has the accounts.
     pub(crate) notices: Notices,
     /// What happens to calls.
     pub(crate) events: Events,

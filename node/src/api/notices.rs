@@ -1,4 +1,4 @@
-//! What needs a hand: `/v2/notices`, those of an account, and `/v2/cluster/warnings`.
+//! What needs attention: `/v2/notices`, those of an account, and `/v2/cluster/warnings`.
 
 use std::sync::Arc;
 
@@ -23,14 +23,14 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .describe("`fipple status` shows the same.")
         .returns(List("Warning")),
-        route(Method::GET, "/v2/notices", list, "List what needs a hand, the most urgent first")
+        route(Method::GET, "/v2/notices", list, "List what needs attention, the most urgent first")
             .returns(ListWithGaps("Notice")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/notices",
             AccountAdmin,
             of_account,
-            "List what needs a hand in the account",
+            "List what needs attention in the account",
         )
         .returns(List("Notice")),
     ]

@@ -46,7 +46,7 @@ async fn file(
     let request = FileRequest { account: &account, key: &key, file: &name, agent, address };
     match state.phones.provisioning.file(&request).await {
         Ok(Some(file)) => ([(CONTENT_TYPE, file.content_type)], file.text).into_response(),
-        // Whoever guesses learns nothing.
+        // A wrong guess reveals nothing.
         Ok(None) => StatusCode::NOT_FOUND.into_response(),
         Err(error) => {
             tracing::warn!(%error, %account, "cannot configure a phone");

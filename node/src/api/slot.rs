@@ -52,7 +52,7 @@ impl Slot {
         drop(earlier);
     }
 
-    /// Lets the place count for whoever the client turned out to be. If that one has its share of
+    /// Lets the place count for the authenticated client. If that client has its share of
     /// the places, the request gives its place back and returns false.
     pub(super) fn pass_to(&self, who: Who) -> bool {
         let mut place = self.place();

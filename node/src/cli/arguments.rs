@@ -177,7 +177,7 @@ pub(super) enum Command {
         #[command(subcommand)]
         command: Option<Calls>,
     },
-    /// List what needs a hand, what people notice of it, and what to do
+    /// List what needs attention, what people notice of it, and what to do
     #[command(after_help = super::notices::HELP)]
     Notices,
     /// Read and write documents, the shared configuration of accounts, devices and call flows

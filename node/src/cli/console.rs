@@ -14,8 +14,8 @@ use super::output::{print, print_json};
 use crate::Error;
 
 pub(super) const HELP: &str = "\
-Whoever opens the link chooses a name and a password, and is an operator from then on. If an
-operator has forgotten his password, he opens a new link and enters his name again.
+The person who opens the link chooses a name and a password, and becomes an operator. An
+operator who has forgotten the password opens a new link and enters the same name again.
 
 Examples:
   fipple console

@@ -35,7 +35,7 @@ pub(super) async fn show(client: &Client, json: bool) -> Result<(), Error> {
         )
     });
     match paragraphs.collect::<Vec<_>>().join("\n\n").as_str() {
-        "" => print("Nothing needs a hand."),
+        "" => print("Nothing needs attention."),
         all => print(all),
     }
 }

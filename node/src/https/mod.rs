@@ -103,7 +103,7 @@ impl Https {
         self.listen_problem.borrow().clone()
     }
 
-    /// Why the certificate needs a hand: it cannot be ordered, or it ends soon.
+    /// Why the certificate needs attention: it cannot be ordered, or it ends soon.
     pub(crate) fn problem(&self) -> Option<String> {
         self.stored().problem(self.documents.now_ms()?)
     }

@@ -13,7 +13,7 @@ pub(crate) enum Kind {
     Story,
     /// Something could not be delivered.
     Attempt,
-    /// Something needs a hand, or no longer does.
+    /// Something needs attention, or is in order again.
     Notice,
     /// Somebody has used a click-to-call button.
     Click,

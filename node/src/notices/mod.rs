@@ -1,4 +1,4 @@
-//! Notices: one place for everything that needs a hand.
+//! Notices: one place for everything that needs attention.
 //!
 //! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
 //! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
@@ -130,7 +130,7 @@ impl Notices {
         Ok((latest.into_values().filter(stands).collect(), unanswered))
     }
 
-    /// Looks for what needs a hand, until it is canceled.
+    /// Looks for what needs attention, until it is canceled.
     pub(crate) async fn run(self) {
         let mut watch = Watch::default();
         for round in (0..THOROUGH_ROUNDS).cycle() {

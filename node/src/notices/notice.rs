@@ -1,4 +1,4 @@
-//! One thing that needs a hand.
+//! One thing that needs attention.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ pub(crate) enum Severity {
     Warning,
 }
 
-/// Something that needs a hand.
+/// Something that needs attention.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Notice {

@@ -97,7 +97,7 @@ impl Notices {
                     let notice = Notice::new(
                         format!("sound/phone/{account}/{device}"),
                         title(&format!("the phone {name}")),
-                        "Whoever talks to this phone hears gaps.",
+                        "People who talk to this phone hear gaps.",
                         "Check its cable or Wi-Fi, and whether uploads saturate the site's uplink.",
                     );
                     notice.of_account(account)

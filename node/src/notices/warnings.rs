@@ -54,7 +54,7 @@ const NOTICES: [(&str, &str, &str); 8] = [
         "All accounts can reach the nodes' machines",
         "Nothing, until one misuses it.",
     ),
-    ("emergency_calls", "Emergency calls may fail", "Whoever dials one may reach nobody."),
+    ("emergency_calls", "Emergency calls may fail", "Callers may reach nobody."),
     ("carriers", "Carriers are down", "Calls to and from the outside fail, or use another route."),
     (
         "resting_carriers",
@@ -64,7 +64,7 @@ const NOTICES: [(&str, &str, &str); 8] = [
     (
         "emergency_extensions",
         "Extensions are emergency numbers",
-        "Whoever dials one may reach the wrong party.",
+        "Callers may reach the wrong party.",
     ),
     (
         "emergency_caller_id",
@@ -286,7 +286,7 @@ fn about_accounts(review: &Review) -> Vec<Warning> {
             "emergency_extensions",
             emergency_extensions,
             format!(
-                "extensions are emergency numbers: {emergency_extensions}. Whoever dials one may \
+                "extensions are emergency numbers: {emergency_extensions}. Callers may \
                  reach a colleague instead of the emergency services, or the other way round: give \
                  their call flows other numbers"
             ),

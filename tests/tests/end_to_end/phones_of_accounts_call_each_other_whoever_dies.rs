@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use fipple_emulator::far_end::Act;
 use fipple_emulator::registrar::Phone;
-use fipple_emulator::{Config, InboundCall, Uuid};
-use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually, step_runs};
-use serde_json::json;
+use fipple_emulator::{Config, Uuid};
+use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 
 use crate::office::{MESSAGE, Office, channel, dial, steps, wait_for};
 

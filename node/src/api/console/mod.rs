@@ -47,7 +47,7 @@ pub(super) fn routes() -> Vec<Route> {
     all.into_iter().flatten().collect()
 }
 
-/// All documents of a collection in the request's account, by their IDs, whoever asks.
+/// All documents of a collection in the request's account, by their IDs, for any user.
 async fn all_of(
     request: &AccountRequest,
     collection: &str,

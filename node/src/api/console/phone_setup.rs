@@ -74,7 +74,7 @@ async fn file(
     Extension(peer): Extension<Peer>,
     Path((account, key)): Path<(String, String)>,
 ) -> Result<Response, Failure> {
-    // Whoever guesses learns nothing.
+    // A wrong guess reveals nothing.
     let message = "This link has ended, or it is not on HTTPS. Set the phone up again.";
     let unknown = || Failure::new(StatusCode::NOT_FOUND, "unknown_document", message);
     let device = linphone::device_in(&key).filter(|_| peer.is_encrypted).ok_or_else(unknown)?;
