@@ -14,6 +14,7 @@ use super::route::{Route, account_route};
 use super::sounds::download;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Place, Problems, Rejection};
+use crate::documents::voicemail::Folder;
 use crate::documents::{MAILBOX_INDEX, database_of};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -199,14 +200,6 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&shown(id, &fields, &mailbox.address))?.into_response())
 }
 
-#[derive(Clone, Copy, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum Folder {
-    New,
-    Saved,
-    Deleted,
-}
-
 /// `POST /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}`
 async fn file(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Deserialize)]
@@ -262,12 +255,7 @@ async fn file_message(
     mut fields: Fields,
     folder: Folder,
 ) -> Result<Fields, Failure> {
-    let folder = match folder {
-        Folder::New => "new",
-        Folder::Saved => "saved",
-        Folder::Deleted => "deleted",
-    };
-    let change = Map::from_iter([("folder".to_owned(), folder.into())]);
+    let change = folder.change();
     fields.extend(change.clone());
     let write = Write::new(database(request), id.to_owned(), Edit::Patch(change));
     let write = Write { requester: Some(request.requester()?.describe()), ..write };

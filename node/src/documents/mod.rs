@@ -31,6 +31,7 @@ mod scope;
 mod secrets;
 mod session_salt;
 mod trust;
+pub(crate) mod voicemail;
 pub(crate) mod writing;
 
 use std::collections::BTreeMap;

@@ -4,11 +4,12 @@ use fipple_callflow::local_time;
 use lettre::Message;
 use lettre::message::header::ContentType;
 use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::mailer::{Letter, Letters};
 use super::template::fill;
 use crate::documents::ACCOUNT_DATABASE;
+use crate::documents::voicemail::Folder;
 use crate::email_address::addresses;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
@@ -51,7 +52,7 @@ pub(super) async fn letters(
     };
     let letters = receivers.into_iter().map(letter).collect::<Result<_, _>>()?;
     let is_deleted = mailbox.get("delete_after_notify") == Some(&Value::Bool(true));
-    let afterwards = is_deleted.then(|| json!({ "folder": "deleted" }));
+    let afterwards = is_deleted.then(|| Folder::Deleted.change().into());
     let mailbox = Some(text(&message, "mailbox_id").to_owned());
     Ok(Some(Letters { letters, unreadable, mailbox, afterwards }))
 }
@@ -141,6 +142,8 @@ impl Words<'_> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     fn fields(value: Value) -> Fields {

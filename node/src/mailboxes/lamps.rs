@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::Error;
 use crate::directory::{Directory, Subscriber, device_of_registration};
+use crate::documents::voicemail::Folder;
 use crate::documents::{ACCOUNT_DATABASE, Documents, MAILBOX_INDEX, TYPE_INDEX, database_of};
 use crate::net::Locked;
 use crate::switch::service::{SwitchApi, SwitchService};
@@ -242,10 +243,10 @@ impl Lamps {
             let id = &mailbox.document;
             let messages = documents.find_all(&database, MAILBOX_INDEX, id);
             for message in messages.await? {
-                match message.fields().get("folder").and_then(Value::as_str) {
-                    Some("deleted") => {}
-                    Some("saved") => saved += 1,
-                    _ => new += 1,
+                match Folder::of(&message.fields()) {
+                    Folder::New => new += 1,
+                    Folder::Saved => saved += 1,
+                    Folder::Deleted => {}
                 }
             }
         }

@@ -12,6 +12,7 @@ use super::record::Record;
 use super::{Records, cdr};
 use crate::Error;
 use crate::documents::database_of;
+use crate::documents::voicemail::{Folder, NewMessage, Notification};
 use crate::sounds::Length;
 
 /// A caller who hangs up at the beep leaves no message, but is still recorded for a second or two.
@@ -101,18 +102,17 @@ fn call(record: &Record, step: u64, path: &str) -> Option<Write> {
 fn message_document(record: &Record, step: u64, path: &str) -> Option<Write> {
     let mut folders = path.rsplit('/').skip(1);
     let (mailbox, account) = (folders.next()?, folders.next()?);
-    let fields = json!({
-        "pvt_type": "message",
-        "mailbox_id": mailbox,
-        "folder": "new",
-        "timestamp": record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
-        "caller_name": record.caller_id_name,
-        "caller_number": record.caller_id_number,
-        "call": record.call,
-        "switch": record.switch,
-        "uncollected": record.switch,
-        "path": path,
-        "notify": "email",
+    let fields = json!(NewMessage {
+        mailbox_id: mailbox,
+        folder: Folder::New,
+        timestamp: record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
+        caller_name: &record.caller_id_name,
+        caller_number: &record.caller_id_number,
+        call: &record.call,
+        switch: &record.switch,
+        uncollected: &record.switch,
+        path,
+        notify: Notification::Email,
     });
     let id = format!("message-{}-{step}", record.uuid);
     let edit = Edit::Create(fields.as_object()?.clone());

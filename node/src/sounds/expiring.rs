@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use super::{SoundId, Sounds};
 use crate::Error;
 use crate::cluster::Cluster;
+use crate::documents::voicemail::Folder;
 use crate::documents::{ACCOUNT_DATABASE, SOUND_INDEX};
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
@@ -83,7 +84,7 @@ impl Sounds {
     ) -> Result<Option<u64>, Error> {
         let text = |name: &str| fields.get(name).and_then(Value::as_str).unwrap_or_default();
         if text("pvt_type") != "recording" {
-            return Ok(Some(DELETED_DAYS).filter(|_| text("folder") == "deleted"));
+            return Ok(Some(DELETED_DAYS).filter(|_| Folder::of(fields) == Folder::Deleted));
         }
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let account = self.inner.documents.get(database, account).await?;

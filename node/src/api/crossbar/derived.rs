@@ -11,6 +11,7 @@ use crate::accounts::types::Type;
 use crate::accounts::{Place, Reach};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
+use crate::documents::voicemail::Folder;
 use crate::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 
 type Fields = Map<String, Value>;
@@ -54,8 +55,8 @@ pub(in crate::api) async fn count_messages(
     let database = database_of(request.account());
     let id = mailbox["id"].as_str().unwrap_or_default();
     let messages = request.state.documents.find_all(&database, MAILBOX_INDEX, id).await?;
-    let [new, saved] = ["new", "saved"].map(|folder| {
-        messages.iter().filter(|message| text(&message.fields(), "folder") == folder).count()
+    let [new, saved] = [Folder::New, Folder::Saved].map(|folder| {
+        messages.iter().filter(|message| Folder::of(&message.fields()) == folder).count()
     });
     mailbox["messages"] = (new + saved).into();
     mailbox["folders"] = json!({ "new": new, "saved": saved });

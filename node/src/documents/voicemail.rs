@@ -1,0 +1,54 @@
+//! The document of a voicemail message.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+/// A message that a caller has just left.
+#[derive(Debug, Serialize)]
+#[serde(tag = "pvt_type", rename = "message")]
+pub(crate) struct NewMessage<'a> {
+    pub(crate) mailbox_id: &'a str,
+    pub(crate) folder: Folder,
+    /// In seconds since the year 0, as in Kazoo.
+    pub(crate) timestamp: u64,
+    pub(crate) caller_name: &'a str,
+    pub(crate) caller_number: &'a str,
+    pub(crate) call: &'a str,
+    pub(crate) switch: &'a str,
+    /// The switch that has the recording at `path`. `sounds` replaces both fields with `sound`.
+    pub(crate) uncollected: &'a str,
+    pub(crate) path: &'a str,
+    /// What still has to be sent. `outbox` removes it.
+    pub(crate) notify: Notification,
+}
+
+/// How the owner of a mailbox learns of a message, besides the lamp.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Notification {
+    Email,
+}
+
+/// Where a message is in its mailbox.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Folder {
+    #[default]
+    New,
+    Saved,
+    Deleted,
+}
+
+impl Folder {
+    const FIELD: &str = "folder";
+
+    /// A message without a known folder is new, so that somebody listens to it.
+    pub(crate) fn of(message: &Map<String, Value>) -> Self {
+        message.get(Self::FIELD).and_then(|name| Self::deserialize(name).ok()).unwrap_or_default()
+    }
+
+    /// The change that moves a message here.
+    pub(crate) fn change(self) -> Map<String, Value> {
+        Map::from_iter([(Self::FIELD.to_owned(), serde_json::json!(self))])
+    }
+}
