@@ -240,8 +240,8 @@ def voicemail(cluster, phones, victim):
         time.sleep(7)
         # Play the new messages.
         caller.command("sndcode", "1")
-        # The mailbox waits five seconds for a key after a message, which can be short.
-        time.sleep(6)
+        # Who called and when comes first, for nine seconds if the switch has the sounds for that.
+        time.sleep(13)
         # Delete the message.
         caller.command("sndcode", "7")
         wait_for("the message is deleted", lambda: cluster.messages() == before)
