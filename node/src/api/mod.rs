@@ -91,7 +91,7 @@ mod transfer;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
@@ -254,8 +254,8 @@ impl Api {
             events,
             sounds,
             places: Places::default(),
-            route_list: openapi::list_of(&routes),
-            openapi: openapi::document_of(&routes),
+            route_list: LazyLock::new(|| openapi::list_of(&routes::all())),
+            openapi: LazyLock::new(|| openapi::document_of(&routes::all())),
         });
         let router = router::router(state.clone(), routes);
         #[cfg(feature = "console")]

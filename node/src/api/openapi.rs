@@ -79,7 +79,7 @@ const ERRORS: [(u16, &str, &str); 9] = [
 
 /// `GET /v2`
 pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::ok(&state.route_list)
+    Success::ok(&*state.route_list)
 }
 
 /// `GET /openapi.json`. Has no envelope, because client generators expect the plain document.

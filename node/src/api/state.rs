@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use axum::body::Bytes;
 use fipple_protocol::NodeId;
@@ -63,9 +63,10 @@ pub(super) struct ApiState {
     pub(super) https_address: SocketAddr,
     pub(super) places: Places,
     /// What `GET /v2` returns.
-    pub(super) route_list: Value,
-    /// What `GET /openapi.json` returns.
-    pub(super) openapi: Bytes,
+    pub(super) route_list: LazyLock<Value>,
+    /// What `GET /openapi.json` returns. Building it takes megabytes, and most nodes are never
+    /// asked for it.
+    pub(super) openapi: LazyLock<Bytes>,
 }
 
 impl ApiState {

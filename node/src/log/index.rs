@@ -15,8 +15,8 @@ use super::head::{Head, Identity};
 use super::terms::Word;
 use crate::net::BoxStorage;
 
-/// Memory for cached pages of each open index.
-const CACHE_BYTES: usize = 1024 * 1024;
+/// Memory for cached pages of each open index. A router has several open, in 16 MB for everything.
+const CACHE_BYTES: usize = if cfg!(target_pointer_width = "64") { 1024 } else { 128 } * 1024;
 
 /// How many entries are added before the index waits for the disk. A crash costs the time to add so
 /// many again, about 0.2 s.

@@ -22,7 +22,7 @@ const FILE: &str = "sounds.redb";
 const DAMAGED_FILE: &str = "sounds.redb.damaged";
 
 /// Pages of the file that are kept in memory. Hardly any recording is read twice.
-const CACHE_BYTES: usize = 1024 * 1024;
+const CACHE_BYTES: usize = if cfg!(target_pointer_width = "64") { 1024 } else { 128 } * 1024;
 
 /// Pieces by recording and number, each behind its SHA-256. Tables of other types than those of
 /// documents would add half a megabyte to the program for routers.

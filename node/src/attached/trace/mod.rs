@@ -16,12 +16,12 @@ use crate::net::{Clock, Locked};
 use crate::switch::dump::CHANNEL_TEXT_MAX_BYTES;
 
 /// The trace's capacity in entries. A short call has about 30, so this holds some 1,000 recent
-/// calls besides the live ones. A power of two, because the deque grows to one.
-pub const TRACE_ENTRIES: usize = 32_768;
+/// calls besides the live ones, and 130 on a router. A power of two: the deque grows to one.
+pub const TRACE_ENTRIES: usize = if cfg!(target_pointer_width = "64") { 32_768 } else { 4_096 };
 
 /// The trace's capacity in bytes: 56 per entry, plus their texts and the names of their calls.
-/// Small enough for a router, and for three nodes with 5,000 live calls in 40 MB.
-pub const TRACE_MAX_BYTES: usize = 4 * 1024 * 1024;
+/// Small enough for three nodes with 5,000 live calls in 40 MB, and for a router with 16 MB.
+pub const TRACE_MAX_BYTES: usize = 128 * TRACE_ENTRIES;
 
 /// The overhead of one call besides its name and entries, in bytes: a map node and the allocator's
 /// share.
