@@ -76,7 +76,7 @@ impl Documents {
         Ok(found)
     }
 
-    /// A page of the documents that have a value in an index such as [`TYPE_INDEX`], in name order,
+    /// A page of the documents that have a value in an index such as `TYPE_INDEX`, in name order,
     /// starting after `after`. An empty page marks the end. It searches only what this node has:
     /// see `keeps_whole`.
     ///
