@@ -210,10 +210,10 @@ fn the_rule_in_the_manual_holds_and_can_fail() {
     let example = include_str!("../scenarios/own-rule.toml");
     assert!(include_str!("../../docs/simulator.md").contains(example));
     assert!(example.lines().count() <= 30);
-    // A stricter rule: the whole call takes a second at most.
-    let stricter = example.replace(r#"event.kind == "answer" or "#, "").replace("> 5", "> 1");
-    for (rule, status) in [(example, 0), (&stricter, 1)] {
-        let scenario = ScenarioFile::new("manual", rule);
+    // On a fast network, hardly any caller is still waiting when the rule looks, once a second.
+    let slow = "[network]\nlatency_min_ms = 100\nlatency_max_ms = 120\n";
+    for (limit, network, status) in [("> 5", "", 0), ("> 0.1", slow, 1)] {
+        let scenario = ScenarioFile::new("manual", &(example.replace("> 5", limit) + network));
         let output = fipple_sim(&["sweep", "--seeds", "0..2", "--scenario", scenario.path()]);
         assert_eq!(output.status.code(), Some(status), "{}", text(&output.stderr));
         let never = "a call goes to the fallback: in 0 of 2 seeds";

@@ -26,11 +26,9 @@ impl Checker for EmergencyCalls {
         "emergency calls get through"
     }
 
-    // Calls die with their switch, but the journal says so only later, if at all.
+    // The journal reports these calls as ended only when the switch runs again.
     fn faulted(&mut self, _: Time, fault: &Fault, begins: bool) {
         if let Fault::Crash { place: Place::Switch(crashed), .. }
-        | Fault::Kill { place: Place::Switch(crashed) }
-        | Fault::PowerOff { place: Place::Switch(crashed) }
         | Fault::PowerCut { place: Place::Switch(crashed), .. } = fault
             && begins
         {
