@@ -362,6 +362,13 @@ impl Events {
         }
     }
 
+    fn report_gap(&self) {
+        let now_ms = self.inner.clock.unix_ms();
+        if self.is_needed(now_ms) {
+            self.tell(now_ms, LiveEvent::missed(None));
+        }
+    }
+
     fn tell_here(&self, live_event: Arc<LiveEvent>) {
         if live_event.name == MISSED && self.inner.bugs.has(Planted::HidesGaps) {
             return;
@@ -472,15 +479,6 @@ fn others(cluster: &Cluster) -> Vec<NodeId> {
     alive.map(|member| member.id).filter(|id| *id != local).collect()
 }
 
-impl Events {
-    fn tell_of_gap(&self) {
-        let now_ms = self.inner.clock.unix_ms();
-        if self.is_needed(now_ms) {
-            self.tell(now_ms, LiveEvent::missed(None));
-        }
-    }
-}
-
 /// Publishes that this node is attached to a switch, and when it no longer is.
 struct Attached<'a> {
     events: &'a Events,
@@ -499,7 +497,7 @@ impl Drop for Attached<'_> {
         let content = json!({ "switch": self.switch });
         self.events.publish("switch_detached", "", self.switch, content);
         // The switch's last events may have been lost with it, and it may never come back.
-        self.events.tell_of_gap();
+        self.events.report_gap();
     }
 }
 
@@ -528,7 +526,7 @@ impl SwitchService for Events {
     async fn serve(&self, switch: &str, _api: SwitchApi) {
         // Another node may have had the switch until now, and nobody has heard of what happened
         // since.
-        self.tell_of_gap();
+        self.report_gap();
         let _attached = Attached::new(self, switch);
         std::future::pending().await
     }

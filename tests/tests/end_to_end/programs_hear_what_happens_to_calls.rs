@@ -135,3 +135,20 @@ fn programs_hear_what_happens_to_calls() {
     let refused = node.client.with_token(token.as_str().unwrap()).get(&foreign).unwrap();
     assert_eq!(refused.status, 403);
 }
+
+#[test]
+fn programs_hear_of_a_gap_if_the_switch_never_answers_again() {
+    let switch = TestSwitch::start(14);
+    let cluster = TestCluster::start(1, &[&switch]);
+    let node = &cluster.nodes[0];
+    let events = listen(node, &node.client.token, "format=lines&event=channel_create");
+    let mut names = events.map(|event| event["event"].clone());
+    switch.inbound_call("park");
+    // Attaching reports a gap too.
+    assert!(names.any(|name| name == "channel_create"));
+    let _frozen = switch.freeze();
+    // The node keeps an idle connection alive, so reading never times out.
+    let (sender, next) = std::sync::mpsc::channel();
+    std::thread::spawn(move || sender.send(names.next()));
+    assert_eq!(next.recv_timeout(Duration::from_secs(30)), Ok(Some(json!("missed"))));
+}
