@@ -386,7 +386,7 @@ fn event_of(fault: &Fault, begins: bool) -> Event {
     if begins {
         Event::new(Kind::Fault, machine, name, fault.to_string())
     } else {
-        Event::new(Kind::Repair, machine, name, format!("end of the fault “{fault}”"))
+        Event::new(Kind::Repair, machine, name, format!("fault cleared: {fault}"))
     }
 }
 

@@ -240,7 +240,7 @@ def voicemail(cluster, phones, victim):
         time.sleep(7)
         # Play the new messages.
         caller.command("sndcode", "1")
-        # Who called and when comes first, for nine seconds if the switch has the sounds for that.
+        # The envelope plays first. It takes nine seconds if the switch has the sound files.
         time.sleep(13)
         # Delete the message.
         caller.command("sndcode", "7")

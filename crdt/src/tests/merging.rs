@@ -339,7 +339,7 @@ fn try_altered_changes(round: u64) {
 
 /// Nodes of different releases compute these hashes, so a new automerge must not change them.
 #[test]
-fn changes_have_the_hashes_that_earlier_releases_gave_them() {
+fn changes_have_the_recorded_hashes() {
     let store = merging();
     let edits = [
         Edit::Create(fields(json!({ "name": "Desk", "numbers": ["101", "102"], "flow": {} }))),

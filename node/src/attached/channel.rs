@@ -202,7 +202,7 @@ impl Channel {
         }
     }
 
-    /// Notes that the application has ended which the channel is listed with.
+    /// Notes that the channel's current application has ended.
     pub(crate) fn end_application(&mut self) {
         self.info.application = self.info.parked.then(|| "park".to_owned());
         self.application_uuid = None;

@@ -328,7 +328,7 @@ mod tests {
         table.written("call", &appointment);
         let is_renewed =
             |table: &Table| table.channels["call"].claim.as_ref().unwrap().needs_new_epoch;
-        assert!(is_renewed(&table), "the new timer may know the epoch that was written");
+        assert!(is_renewed(&table), "the new timer may use the written epoch");
         let appointment =
             table.decide("call", &selection(&members, false), &BTreeSet::new()).unwrap();
         assert_eq!((appointment.epoch, appointment.written), (6, false));

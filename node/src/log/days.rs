@@ -300,7 +300,7 @@ impl Days {
             Err(_panic) => "its structure makes no sense".to_owned(),
         };
         let file = self.series.index(day);
-        tracing::warn!(file, problem, "an index of the log cannot be used, and is rebuilt");
+        tracing::warn!(file, problem, "rebuilding an unusable log index");
         if let Err(error) = self.discard_index(day) {
             // Lists take longer without indexes, but nothing is missing.
             tracing::error!(file, %error, "the log has no indexes until the node restarts");

@@ -13,7 +13,7 @@ pub(crate) enum Kind {
     Story,
     /// Something could not be delivered.
     Attempt,
-    /// Something needs attention, or is in order again.
+    /// Something needs attention, or has cleared.
     Notice,
     /// Somebody has used a click-to-call button.
     Click,

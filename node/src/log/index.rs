@@ -15,7 +15,7 @@ use super::head::{Head, Identity};
 use super::terms::Word;
 use crate::net::BoxStorage;
 
-/// Memory for cached pages of each open index. A router has several open, in 16 MB for everything.
+/// Memory for cached pages of each open index. A router has little to spare.
 const CACHE_BYTES: usize = if cfg!(target_pointer_width = "64") { 1024 } else { 128 } * 1024;
 
 /// How many entries are added before the index waits for the disk. A crash costs the time to add so

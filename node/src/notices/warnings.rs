@@ -54,7 +54,7 @@ const NOTICES: [(&str, &str, &str); 8] = [
         "All accounts can reach the nodes' machines",
         "Nothing, until one misuses it.",
     ),
-    ("emergency_calls", "Emergency calls may fail", "Callers may reach nobody."),
+    ("emergency_calls", "Emergency calls may fail", "Callers may not get through."),
     ("carriers", "Carriers are down", "Calls to and from the outside fail, or use another route."),
     (
         "resting_carriers",

@@ -27,7 +27,7 @@ const PROGRAMS_KEPT: usize = 1_024;
 const PROGRAM_MAX_BYTES: usize = 256 * 1024;
 
 /// Of how many accounts a node keeps the numbers and patterns in memory, so that a call does not
-/// parse all callflows. An office of a hundred people takes some 20 KB.
+/// parse all callflows. The same number as for programs.
 pub(super) const ROUTINGS_KEPT: usize = 1_024;
 
 /// The name of a program on the switch, and the text that is stored there.

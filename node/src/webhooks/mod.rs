@@ -60,7 +60,7 @@ pub(crate) const HOOKS: [(&str, &str, &str); 10] = [
     ("channel_bridge", "Channel Bridge", "Two legs are connected"),
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
-    (NOTICE, "Notice", "Something needs attention, or is in order again"),
+    (NOTICE, "Notice", "Something needs attention, or has cleared"),
     (INBOUND_SMS, "Inbound SMS", "A text message has arrived for a number or extension"),
     (SMS_STATE, "SMS State", "A text message was sent or delivered, or has failed"),
     (TAX, "Tax", "Rated calls are ready to be taxed"),

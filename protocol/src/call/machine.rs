@@ -551,7 +551,7 @@ impl CallMachine {
     }
 
     fn run(&mut self, now_ms: u64, step: u32, adopted: bool) {
-        debug_assert!(step > self.done, "step {step} runs again after {} are done", self.done);
+        debug_assert!(step > self.done, "cannot run step {step}: {} steps are done", self.done);
         let interval_ms = if adopted { STEP_ADOPTED_POLL_MS } else { STEP_POLL_FIRST_MS };
         let poll_at_ms = now_ms + interval_ms;
         self.phase = Phase::Running(Running { step, adopted, poll_at_ms, interval_ms, unseen: 0 });

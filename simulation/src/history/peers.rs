@@ -59,7 +59,7 @@ fn describe(message: Message<'_>) -> Option<(&'static str, String)> {
 fn asked(request: &Request) -> String {
     match request {
         Request::RunStep { call, epoch, step, application, argument, extras, .. } => {
-            let at = extras.as_ref().map(|it| format!(", at {} in the callflow", it.cursor));
+            let at = extras.as_ref().map(|it| format!(", callflow position {}", it.cursor));
             let at = at.unwrap_or_default();
             format!("run step {step} of {call} in epoch {epoch}{at}: {application} {argument}")
         }
@@ -86,7 +86,7 @@ fn answered(response: &Response) -> String {
 fn position(snapshot: &CallSnapshot) -> String {
     let CallSnapshot { channel, running, place, .. } = snapshot;
     let running = running.map(|step| format!(", step {step} running")).unwrap_or_default();
-    let place = place.as_ref().map(|at| format!(", at {at} in the callflow")).unwrap_or_default();
+    let place = place.as_ref().map(|at| format!(", callflow position {at}")).unwrap_or_default();
     format!(
         "{}: epoch {}, {} steps done{running}{place}",
         channel.uuid, channel.epoch, channel.done

@@ -20,7 +20,7 @@ use crate::switch::dump::CHANNEL_TEXT_MAX_BYTES;
 pub const TRACE_ENTRIES: usize = if cfg!(target_pointer_width = "64") { 32_768 } else { 4_096 };
 
 /// The trace's capacity in bytes: 56 per entry, plus their texts and the names of their calls.
-/// Small enough for three nodes with 5,000 live calls in 40 MB, and for a router with 16 MB.
+/// Small enough for three nodes with 5,000 live calls in 40 MB.
 pub const TRACE_MAX_BYTES: usize = 128 * TRACE_ENTRIES;
 
 /// The overhead of one call besides its name and entries, in bytes: a map node and the allocator's
