@@ -3,11 +3,12 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use tokio::sync::broadcast::{self, error::RecvError};
+use tokio::sync::Notify;
 
+use super::Events;
+use super::listeners::{ListenerId, Next};
 use super::live_event::{Filter, LiveEvent};
 use super::recent::Page;
-use super::{Events, WAITING_MAX};
 use crate::net::Locked;
 
 /// How often a program may fall so far behind that it misses events. It is disconnected then,
@@ -17,32 +18,35 @@ const GAPS_MAX: u32 = 3;
 /// A program that listens.
 pub(crate) struct Listening {
     events: Events,
-    id: u64,
+    id: ListenerId,
     filter: Filter,
-    receiver: broadcast::Receiver<Arc<LiveEvent>>,
+    wake: Arc<Notify>,
     /// What happened while the program was away.
     earlier: VecDeque<LiveEvent>,
     /// The IDs of those, as long as they may come again, and how many events until then.
     repeated: BTreeSet<String>,
-    may_repeat: usize,
+    may_repeat: u64,
     gaps: u32,
 }
 
 impl Listening {
-    pub(super) fn new(
-        events: Events,
-        id: u64,
-        filter: Filter,
-        receiver: broadcast::Receiver<Arc<LiveEvent>>,
-    ) -> Self {
+    pub(super) fn new(events: Events, filter: Filter) -> Self {
+        let (inner, wake) = (&events.inner, Arc::new(Notify::new()));
+        let mut listeners = inner.listeners.locked();
+        let id = listeners.add(filter.clone(), wake.clone());
+        inner.metrics.listeners.set(listeners.count() as u64);
+        drop(listeners);
+        if let Some(group) = &filter.group {
+            inner.groups.locked().join(group, id.1);
+        }
         let (earlier, repeated) = Default::default();
-        Self { events, id, filter, receiver, earlier, repeated, may_repeat: 0, gaps: 0 }
+        Self { events, id, filter, wake, earlier, repeated, may_repeat: 0, gaps: 0 }
     }
 
     /// Begins with what each node remembers.
     pub(super) fn continue_with(&mut self, mut pages: Vec<Page>) {
         // While these were collected, the same events may have come in the usual way.
-        self.may_repeat = self.receiver.len();
+        self.may_repeat = self.events.inner.listeners.locked().unread(&self.id);
         if pages.iter().any(|page| page.has_gap) {
             self.earlier.push_back(LiveEvent::missed(None));
         }
@@ -58,7 +62,7 @@ impl Listening {
 
     /// Whether the program reads so slowly that it should get less.
     pub(crate) fn is_behind(&self) -> bool {
-        self.receiver.len() > WAITING_MAX / 2
+        self.events.inner.listeners.locked().is_behind(&self.id)
     }
 
     /// Waits for the next event that fits. None if the program reads too slowly.
@@ -70,18 +74,15 @@ impl Listening {
             self.gaps = 0;
         }
         loop {
-            match self.receiver.recv().await {
-                Ok(live_event) => {
-                    if !self.is_repeated(&live_event)
-                        && self.filter.fits(&live_event)
-                        && self.is_mine(&live_event)
-                    {
+            let next = self.events.inner.listeners.locked().next(&self.id);
+            match next {
+                Some(Next::Event(live_event)) => {
+                    if !self.is_repeated(&live_event) && self.is_mine(&live_event) {
                         return Some(live_event);
                     }
                 }
-                Err(RecvError::Lagged(count)) => {
-                    let passed = usize::try_from(count).unwrap_or(usize::MAX);
-                    self.may_repeat = self.may_repeat.saturating_sub(passed);
+                Some(Next::Missed(count)) => {
+                    self.may_repeat = self.may_repeat.saturating_sub(count);
                     let metrics = self.events.metrics();
                     metrics.missed.inc_by(count);
                     self.gaps += 1;
@@ -91,8 +92,7 @@ impl Listening {
                     }
                     return Some(LiveEvent::missed(Some(count)).into());
                 }
-                // The node stops.
-                Err(RecvError::Closed) => std::future::pending().await,
+                None => self.wake.notified().await,
             }
         }
     }
@@ -100,7 +100,7 @@ impl Listening {
     /// Whether no other program of the group gets the event.
     fn is_mine(&self, live_event: &LiveEvent) -> bool {
         let group = self.filter.group.as_ref();
-        group.is_none_or(|group| self.events.inner.is_for(group, self.id, live_event))
+        group.is_none_or(|group| self.events.inner.is_for(group, self.id.1, live_event))
     }
 
     fn is_repeated(&mut self, live_event: &LiveEvent) -> bool {
@@ -117,12 +117,11 @@ impl Drop for Listening {
     fn drop(&mut self) {
         let inner = &self.events.inner;
         let mut listeners = inner.listeners.locked();
-        listeners.accounts.remove(&self.id);
-        listeners.with_headers.remove(&self.id);
-        inner.metrics.listeners.set(listeners.accounts.len() as u64);
+        listeners.remove(&self.id);
+        inner.metrics.listeners.set(listeners.count() as u64);
         drop(listeners);
         if let Some(group) = &self.filter.group {
-            inner.groups.locked().leave(group, self.id);
+            inner.groups.locked().leave(group, self.id.1);
             inner.asks.notify_one();
         }
     }

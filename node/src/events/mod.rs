@@ -5,6 +5,7 @@
 //! of the last minute, so that a program can continue where it was, at any node.
 
 mod groups;
+mod listeners;
 mod listening;
 mod live_event;
 mod message;
@@ -20,7 +21,7 @@ use fipple_protocol::NodeId;
 use fipple_protocol::esl::Event;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
-use tokio::sync::{Notify, broadcast};
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::{Cluster, MemberState};
@@ -30,6 +31,7 @@ use crate::planted::{Bugs, Planted};
 use crate::questions::{self, Questions};
 use crate::switch::service::{SwitchApi, SwitchService};
 use groups::Groups;
+use listeners::Listeners;
 use message::{Details, Message};
 use metrics::Metrics;
 use recent::{Page, REMEMBERED_MS, Recent};
@@ -40,19 +42,12 @@ pub(crate) use live_event::{Filter, LiveEvent, MISSED, called_number};
 pub(crate) use message::examples;
 pub(crate) use recent::EventId;
 
-/// Events that wait for a slow listener, 400 bytes each: two seconds of a busy switch. Beyond that
-/// the listener misses events, and learns how many.
-const WAITING_MAX: usize = 4_096;
-
 /// How often a node says whose events it needs, and how long the others remember it.
 const ASK_INTERVAL: Duration = Duration::from_secs(5);
 const ASKED_FOR: Duration = Duration::from_secs(16);
 
 /// How long an event can be under way to another node, over a connection that is repaired.
 const UNDER_WAY: Duration = Duration::from_secs(4);
-
-/// Above this number of accounts, a node asks for the events of all.
-const ACCOUNTS_MAX: usize = 1_000;
 
 /// How many messages with earlier events a node takes from another one: all that it remembers.
 const PAGES_MAX: usize = 20;
@@ -65,8 +60,6 @@ pub(crate) struct Events {
 
 struct Inner {
     clock: Arc<dyn Clock>,
-    here: broadcast::Sender<Arc<LiveEvent>>,
-    /// The account of each listener here; none for those that hear all.
     listeners: Mutex<Listeners>,
     groups: Mutex<Groups>,
     /// What this node itself reports, and to whom.
@@ -79,14 +72,6 @@ struct Inner {
     documents: Documents,
     metrics: Metrics,
     bugs: Bugs,
-}
-
-#[derive(Default)]
-struct Listeners {
-    last: u64,
-    accounts: BTreeMap<u64, Option<String>>,
-    /// Those that want the headers of the switch.
-    with_headers: BTreeSet<u64>,
 }
 
 /// The events of this node's switches.
@@ -130,7 +115,6 @@ impl Events {
     pub(crate) fn new(host: &Host, documents: Documents) -> Self {
         let inner = Inner {
             clock: host.clock.clone(),
-            here: broadcast::Sender::new(WAITING_MAX),
             listeners: Mutex::default(),
             groups: Mutex::default(),
             reported: Mutex::default(),
@@ -151,22 +135,10 @@ impl Events {
 
     /// Begins to listen. Events from other nodes come within a moment.
     pub(crate) fn listen(&self, filter: Filter) -> Listening {
-        let receiver = self.inner.here.subscribe();
-        let mut listeners = self.inner.listeners.locked();
-        listeners.last += 1;
-        let id = listeners.last;
-        listeners.accounts.insert(id, filter.account.clone());
-        if filter.has_headers {
-            listeners.with_headers.insert(id);
-        }
-        self.inner.metrics.listeners.set(listeners.accounts.len() as u64);
-        drop(listeners);
-        if let Some(group) = &filter.group {
-            self.inner.groups.locked().join(group, id);
-        }
+        let listening = Listening::new(self.clone(), filter);
         self.inner.reported.locked().remember(self.inner.clock.unix_ms());
         self.inner.asks.notify_one();
-        Listening::new(self.clone(), id, filter, receiver)
+        listening
     }
 
     /// Continues after the event with this ID, at whichever node it was received.
@@ -247,13 +219,7 @@ impl Events {
     /// all, and none no events.
     fn wanted(&self) -> Option<(Vec<String>, bool)> {
         let listeners = self.inner.listeners.locked();
-        if listeners.accounts.is_empty() {
-            return None;
-        }
-        let accounts: Option<BTreeSet<_>> = listeners.accounts.values().cloned().collect();
-        let accounts = accounts.filter(|accounts| accounts.len() <= ACCOUNTS_MAX);
-        let accounts = accounts.unwrap_or_default().into_iter().collect();
-        Some((accounts, !listeners.with_headers.is_empty()))
+        Some((listeners.accounts()?, listeners.want_headers()))
     }
 
     /// Takes a message of another node without waiting.
@@ -373,8 +339,7 @@ impl Events {
         if live_event.name == MISSED && self.inner.bugs.has(Planted::HidesGaps) {
             return;
         }
-        // Nobody may listen any more.
-        let _ = self.inner.here.send(live_event);
+        self.inner.listeners.locked().tell(live_event);
     }
 
     /// Whether somebody listens, or has listened a moment ago.
@@ -384,7 +349,7 @@ impl Events {
             let now = Instant::now();
             reported.asked.retain(|_, asked| asked.until > now);
         }
-        if !reported.asked.is_empty() || self.inner.here.receiver_count() > 0 {
+        if !reported.asked.is_empty() || self.inner.listeners.locked().count() > 0 {
             reported.remember(now_ms);
         } else if reported.until_ms < now_ms {
             reported.recent.end();
@@ -395,8 +360,8 @@ impl Events {
 
     /// Whether some program wants the headers of the switch.
     fn needs_headers(&self) -> bool {
-        !self.inner.listeners.locked().with_headers.is_empty()
-            || self.inner.reported.locked().asked.values().any(|asked| asked.has_headers)
+        let is_wanted_here = self.inner.listeners.locked().want_headers();
+        is_wanted_here || self.inner.reported.locked().asked.values().any(|asked| asked.has_headers)
     }
 
     /// Sends an event to another node, which notices the gap if the connection is full.
