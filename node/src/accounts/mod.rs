@@ -44,6 +44,8 @@ pub(crate) mod visitors;
 pub(crate) mod webhook_login;
 
 #[cfg(test)]
+mod login_tests;
+#[cfg(test)]
 mod merging_tests;
 #[cfg(test)]
 mod tests;

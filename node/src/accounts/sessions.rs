@@ -34,6 +34,9 @@ pub const ENDED_SESSIONS_KEPT: usize = 1_000;
 /// log out the whole account.
 pub(super) const USER_ENDED_KEPT: usize = 200;
 
+/// The length of the API keys that fipple and Kazoo create: 256 random bits in hex.
+const UNGUESSABLE_KEY_BYTES: usize = 64;
+
 /// The document with the sessions that have ended early.
 pub(super) const SESSIONS: &str = "sessions";
 
@@ -242,19 +245,27 @@ impl Accounts {
     /// As for [`Accounts::log_in`].
     pub async fn log_in_by_key(&self, key: &str, from: &str) -> Result<Login, Error> {
         let who = format!("login key {}", source(from));
+        // A program with an outdated key must not shut out the others at its address.
+        if key.len() >= UNGUESSABLE_KEY_BYTES
+            && let Some(found) = self.find_key(key).await?
+        {
+            return self.begin(Some(found)).await;
+        }
         let attempt = self.attempt(&who).await?;
-        let begun = async {
-            let mut found = None;
-            for print in self.prints(CLUSTER_DATABASE, &[key]).await? {
-                let claimants = self.documents().claimants("api_key", "", &print).await?;
-                found = found.or(claimants.into_iter().next());
-            }
-            let found = found.and_then(|found| {
-                Some((found.database.strip_prefix(ACCOUNT_DATABASE)?.to_owned(), found.document))
-            });
-            self.begin(found).await
-        };
+        let begun = async { self.begin(self.find_key(key).await?).await };
         judge(attempt, begun.await)
+    }
+
+    /// The account and the document of an API key.
+    async fn find_key(&self, key: &str) -> Result<Option<(String, String)>, Error> {
+        let mut found = None;
+        for print in self.prints(CLUSTER_DATABASE, &[key]).await? {
+            let claimants = self.documents().claimants("api_key", "", &print).await?;
+            found = found.or(claimants.into_iter().next());
+        }
+        Ok(found.and_then(|found| {
+            Some((found.database.strip_prefix(ACCOUNT_DATABASE)?.to_owned(), found.document))
+        }))
     }
 
     pub(super) async fn begin(&self, found: Option<(String, String)>) -> Result<Login, Error> {
