@@ -4,8 +4,9 @@ use std::io;
 
 use crate::net::BoxStorage;
 
-/// How much of a file is read at once. Other work waits for the disk meanwhile, for about 3 ms.
-const PART_BYTES: u64 = 1024 * 1024;
+/// How much of a file is read at once. Edges read all their files this way, and a router has
+/// little memory to spare.
+pub(super) const PART_BYTES: u64 = 64 * 1024;
 
 /// The longest line that is read. Anything longer is left from a power failure.
 pub(super) const LINE_MAX_BYTES: usize = 64 * 1024;

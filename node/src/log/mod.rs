@@ -288,9 +288,9 @@ impl Log {
         let Some(others) = self.others() else { return Default::default() };
         let able = others.alive().into_iter().filter(|other| other.has_log || !needs_log);
         let questions = able.map(|other| (question(other.node), other));
-        let believed =
-            questions.filter(|(question, other)| other.is_full || !question.is_guarded());
-        let asked = believed.map(|(question, other)| {
+        let wanted =
+            questions.filter(|(question, other)| other.is_full || !question.is_for_full_members());
+        let asked = wanted.map(|(question, other)| {
             let others = others.clone();
             async move {
                 let is_silent = self.inner.questions.locked().is_silent(other.node);

@@ -149,9 +149,10 @@ pub(super) enum Question {
 }
 
 impl Question {
-    /// Whether only full members are believed who answer it.
-    pub(super) fn is_guarded(&self) -> bool {
-        matches!(self, Self::Find(Search { kind: Some(kind), .. }) if Kind::is_guarded(kind))
+    /// Whether edges are not asked: they are spared, or their answers could not be believed.
+    pub(super) fn is_for_full_members(&self) -> bool {
+        let Self::Find(search) = self else { return false };
+        search.spares_edges || search.kind.as_deref().is_some_and(Kind::is_guarded)
     }
 }
 

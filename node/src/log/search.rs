@@ -9,7 +9,7 @@ use std::str::FromStr;
 use minicbor::{Decode, Encode};
 
 use super::calendar::{day_of, start_of};
-use super::day_file::{Backwards, line_at};
+use super::day_file::{Backwards, PART_BYTES, line_at};
 use super::days::Days;
 use super::head::Head;
 use super::index::{EVERYBODY, Spot, scope_of};
@@ -22,10 +22,10 @@ pub(crate) const PAGE_MAX: u32 = 1_000;
 /// How many bytes of entries one answer can have. A message between nodes can have a megabyte.
 pub(super) const ANSWER_BYTES: usize = 768 * 1024;
 
-/// How many megabytes are read for one page without an index, apart from the last day. An account
-/// with few calls would otherwise keep the disk busy for seconds. The page is shorter then, and the
-/// next one goes on.
-const SCANNED_PARTS: u32 = 64;
+/// How many bytes are read for one page without an index, apart from the last day. An account with
+/// few calls would otherwise keep the disk busy for seconds. The page is shorter then, and the next
+/// one goes on.
+const SCANNED_BYTES: u64 = 64 * 1024 * 1024;
 
 /// How many lines are read at once by way of an index, which takes some 10 ms.
 const LINES_PER_STEP: usize = 1_000;
@@ -96,6 +96,10 @@ pub(crate) struct Search {
     /// The account whose turn it takes, if that one looks among the entries of all.
     #[n(7)]
     pub(crate) asker: Option<String>,
+    /// Asks only full members, which have copies of the edges' entries. For searches that repeat: an
+    /// edge has no index, and would read the whole day each time.
+    #[cbor(skip)]
+    pub(crate) spares_edges: bool,
 }
 
 impl Search {
@@ -110,6 +114,7 @@ impl Search {
             kind: None,
             terms: Vec::new(),
             asker: None,
+            spares_edges: false,
         }
     }
 
@@ -153,13 +158,14 @@ pub(super) fn mark_of(account: Option<&String>) -> String {
 /// A search that is under way.
 pub(super) struct Scan {
     search: Search,
-    mark: String,
+    /// Texts that a line has if it fits: looking for them is faster than parsing it.
+    marks: [String; 2],
     /// The day that is being searched.
     day: Option<u32>,
     /// Where its index goes on; none if the day is read without one.
     cursor: Option<Spot>,
     reader: Backwards,
-    parts: u32,
+    read_bytes: u64,
     found: BTreeMap<Key, String>,
     call_terms: CallTerms,
 }
@@ -167,14 +173,16 @@ pub(super) struct Scan {
 impl Scan {
     pub(super) fn new(search: Search, call_terms: CallTerms) -> Self {
         let search = Search { limit: search.limit.clamp(1, PAGE_MAX), ..search };
-        let mark = mark_of(search.account.as_ref());
+        let kind = search.kind.as_deref().filter(|kind| !kind.is_empty());
+        let kind = kind.map(|kind| format!("\"kind\":{}", serde_json::Value::from(kind)));
+        let marks = [mark_of(search.account.as_ref()), kind.unwrap_or_default()];
         Self {
             search,
-            mark,
+            marks,
             day: None,
             cursor: None,
             reader: Backwards::new(0),
-            parts: 0,
+            read_bytes: 0,
             found: BTreeMap::new(),
             call_terms,
         }
@@ -184,7 +192,7 @@ impl Scan {
     pub(super) fn step(&mut self, days: &mut Days) -> io::Result<Option<Found>> {
         if self.reader.is_done() && self.cursor.is_none() {
             let is_full = self.found.len() >= self.search.limit as usize;
-            if is_full || self.parts >= SCANNED_PARTS {
+            if is_full || self.read_bytes >= SCANNED_BYTES {
                 return Ok(Some(self.end(self.day.map(start_of))));
             }
             let last = match self.day {
@@ -212,12 +220,12 @@ impl Scan {
         } else if !self.reader.is_done() {
             let mut lines = Vec::new();
             days.read_part(day, &mut self.reader, |line| {
-                if line.contains(&self.mark) {
+                if self.marks.iter().all(|mark| line.contains(mark)) {
                     lines.push(line.to_owned());
                 }
             })?;
             lines.into_iter().for_each(|line| self.take(line));
-            self.parts += 1;
+            self.read_bytes += PART_BYTES;
         }
         Ok(None)
     }

@@ -20,6 +20,7 @@ pub(crate) struct Wires {
     logs: Mutex<BTreeMap<NodeId, Log>>,
     /// Those of an older release, which have only call records.
     old: Mutex<BTreeSet<NodeId>>,
+    edges: Mutex<BTreeSet<NodeId>>,
 }
 
 struct Place {
@@ -43,7 +44,7 @@ impl Others for Place {
         let others = nodes.into_iter().filter(|node| *node != self.node);
         let other = |node| Other {
             node,
-            is_full: true,
+            is_full: self.is_full(node),
             is_near: false,
             has_log: !old.contains(&node),
             is_sender: !old.contains(&node),
@@ -59,8 +60,8 @@ impl Others for Place {
         true
     }
 
-    fn is_full(&self, _: NodeId) -> bool {
-        true
+    fn is_full(&self, node: NodeId) -> bool {
+        !self.wires.edges.locked().contains(&node)
     }
 
     fn send(&self, to: NodeId, message: &[u8]) -> bool {
@@ -92,6 +93,10 @@ impl Wires {
 
     pub(crate) fn kill(&self, number: u8) {
         self.logs.locked().remove(&id(number));
+    }
+
+    pub(crate) fn make_edge(&self, number: u8) {
+        self.edges.locked().insert(id(number));
     }
 
     /// Lets a node behave like one of an older release.

@@ -158,3 +158,20 @@ async fn searching_many_days_writes_to_no_index() {
     // The first search closes those that were open for writing.
     assert!(search().await == search().await);
 }
+
+#[tokio::test]
+async fn a_search_that_spares_edges_finds_the_copies_of_their_entries() {
+    let directories = ["edge", "full"].map(TestDirectory::new);
+    let wires = Arc::new(Wires::default());
+    wires.make_edge(1);
+    let edge = wires.join(host_at(&directories[0], NOW_MS), 1, no_words);
+    edge.append(&[entry(Kind::Change, "alone")]).await.unwrap();
+    let full = wires.join(host_at(&directories[1], NOW_MS), 2, no_words);
+    let found = async |spares_edges| {
+        ids(full.page(Search { spares_edges, ..changes() }).await.unwrap().entries())
+    };
+    assert_eq!(found(false).await, ["alone"]);
+    assert_eq!(found(true).await, [""; 0], "the edge is not asked");
+    edge.look_after().await;
+    assert_eq!(found(true).await, ["alone"]);
+}

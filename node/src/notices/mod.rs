@@ -93,21 +93,18 @@ impl Notices {
         &self,
         account: Option<String>,
     ) -> Result<(Vec<Notice>, Vec<NodeId>), Error> {
-        let (stored, unanswered) = self.stored(account).await?;
+        let (stored, unanswered) = self.stored(Search::all(account)).await?;
         let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
         notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
         Ok((notices, unanswered))
     }
 
-    /// The same, each with when it was stored last.
-    async fn stored(
-        &self,
-        account: Option<String>,
-    ) -> Result<(Vec<(Notice, u64)>, Vec<NodeId>), Error> {
+    /// The open notices among these entries, each with when it was stored last.
+    async fn stored(&self, among: Search) -> Result<(Vec<(Notice, u64)>, Vec<NodeId>), Error> {
         let mut search = Search {
             kind: Some(Kind::Notice.name().to_owned()),
             since_ms: self.log.now_ms().saturating_sub(2 * RENEWAL_MS),
-            ..Search::all(account)
+            ..among
         };
         let mut latest = BTreeMap::new();
         let unanswered = loop {
@@ -145,7 +142,8 @@ impl Notices {
         let (own, is_lead) = (self.cluster.local().to_string(), self.is_lead());
         // Another node may have been the lead meanwhile, as on the other side of a partition.
         if watch.was_lead != Some(is_lead) || is_lead && is_thorough {
-            let (stored, _) = self.stored(None).await?;
+            let all = Search { spares_edges: true, ..Search::all(None) };
+            let (stored, _) = self.stored(all).await?;
             let is_own = |(notice, _): &(Notice, u64)| {
                 notice.node == own || is_lead && notice.node.is_empty()
             };

@@ -70,7 +70,7 @@ impl Notices {
     pub(super) async fn about_sound(&self) -> Result<Vec<Notice>, Error> {
         // The latest page of each is a large enough sample.
         let since_ms = self.log.now_ms().saturating_sub(WINDOW_MS);
-        let all = Search { since_ms, ..Search::all(None) };
+        let all = Search { since_ms, spares_edges: true, ..Search::all(None) };
         let bad = Search { terms: vec![words::bad_sound()], ..all.clone() };
         let bad = self.records.page(bad).await?.records;
         if bad.len() < BAD_CALLS {
