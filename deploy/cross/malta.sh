@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# What boot-malta and soak-malta share: an emulated router (24Kc processor, 64 MB, Linux) at
-# 10.74.0.2, in a network namespace of its own in which this machine is 10.74.0.1.
+# What boot-malta and soak-malta share: an emulated router (24Kc processor, 64 MB, Linux, a disk for
+# /data) at 10.74.0.2, in a network namespace of its own in which this machine is 10.74.0.1.
 work=$PWD/target/cross/malta
 program=$PWD/target/cross/mipsel-unknown-linux-musl/edge/fipple
 release=${CARGO_TARGET_DIR:-$PWD/target}/release
@@ -10,10 +10,10 @@ done
 
 # Start over in a new network namespace, which the router's network card is attached to.
 if [ -z "${BOOT_MALTA_NETWORK:-}" ]; then
-    deploy/cross/tools qemu-system-mips cpio iproute2 jq squashfs-tools
+    deploy/cross/tools qemu-system-mips cpio e2fsprogs iproute2 jq squashfs-tools
     mkdir -p "$work"
     cc -O2 -Wall -shared -fPIC -o "$work/instructions.so" deploy/cross/instructions.c -lpthread
-    [ -e "$work/modules/squashfs.ko" ] || deploy/cross/fetch-malta "$work"
+    [ -e "$work/modules/order" ] || deploy/cross/fetch-malta "$work"
     exec env BOOT_MALTA_NETWORK=own unshare --net "deploy/cross/${0##*/}" "$@"
 fi
 ip link set lo up
@@ -33,14 +33,15 @@ boot() {
     cp "$work/busybox" "$root/bin/busybox"
     cp "$work"/modules/*.ko "$root/modules/"
     cp "$data/token" "$root/token"
+    mkfs.ext4 -q "$data/disk" 64M >/dev/null
     cat >"$root/init" <<INIT
 #!/bin/busybox sh
 /bin/busybox --install -s /bin
 export PATH=/bin
 mount -t proc proc /proc
 mount -t devtmpfs dev /dev
-mount -t tmpfs tmpfs /data
-for module in mii pcnet32 loop squashfs; do insmod /modules/\$module.ko; done
+for module in $(cat "$work/modules/order"); do insmod /modules/\$module.ko; done
+mount -t ext4 /dev/vda /data
 ifconfig lo 127.0.0.1 up
 ifconfig eth0 10.74.0.2 netmask 255.255.255.0 up
 date -s @$(date +%s)
@@ -51,6 +52,7 @@ INIT
     (cd "$root" && find . | cpio --quiet --create --format=newc | gzip -1) >"$data/initrd.gz"
     timeout "$1" qemu-system-mipsel -M malta -cpu 24Kc -m 64 -nographic -vga none -no-reboot \
         -nic tap,ifname=router,script=no,downscript=no,model=pcnet -global pcnet.romfile= \
+        -drive "file=$data/disk,format=raw,if=virtio" \
         -kernel "$work/kernel" -initrd "$data/initrd.gz" "${@:2}" \
         -append "console=ttyS0 panic=-1 rdinit=/init quiet" </dev/null
 }
