@@ -87,9 +87,7 @@ pub use crate::documents::{PROBED_BYTES, PUSHED_CHANGES, REPLICATION_QUEUE_MESSA
 pub use crate::notices::CERTIFICATE_WARNING_BEFORE_END;
 pub use crate::support::RECENT_LOG_BYTES;
 pub use crate::switch::answers::COMMAND_IDS_KEPT;
-pub use crate::switch::attachment::{
-    COMMAND_HOP_MS, REPLY_QUOTED_CHARACTERS, SWITCH_JOB_TIMEOUT_MS,
-};
+pub use crate::switch::attachment::{COMMAND_HOP_MS, SWITCH_JOB_TIMEOUT_MS};
 pub use crate::switch::check::{
     SWITCH_CHECK_EVENT_MS, SWITCH_SESSIONS_MAX_SHIPPED, SWITCH_SESSIONS_PER_SECOND_SHIPPED,
 };
@@ -107,6 +105,7 @@ pub use crate::switch::login::{SWITCH_CONNECT_TIMEOUT_MS, SWITCH_LOGIN_TIMEOUT_M
 pub use crate::switch::originate::ORIGINATE_TIMEOUT_SECONDS;
 pub use crate::switch::pace::{SWITCH_REPLY_LONGEST_MS, SWITCH_REPLY_TIMEOUT_MS, SWITCH_SLOW_MS};
 pub use crate::switch::run::{RUN_ARGUMENTS_MAX_BYTES, RUN_STEPS_MAX};
+pub use crate::switch::shown::REPLY_QUOTED_CHARACTERS;
 pub use crate::switch::takeover::SCRIPT_CALLS_MAX;
 pub use crate::switch::takeover::SNAPSHOT_CONCURRENCY;
 pub use crate::terminal::client::{

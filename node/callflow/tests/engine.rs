@@ -1,4 +1,4 @@
-//! Callflows that would never end, or never begin.
+//! How the engine moves through a callflow, whatever its modules are.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
@@ -6,6 +6,7 @@ mod world;
 
 use fipple_callflow::engine::{
     Application, Cursor, Facts, HOPS_MAX, Outcome, PROGRAM_MAX_NODES, Program, Route, Then,
+    planned_after,
 };
 use serde_json::{Value, json};
 use world::{Event, World};
@@ -92,4 +93,35 @@ fn an_endless_callflow_is_cut() {
     let flow = json!({ "module": "menu", "children": Value::Object(wide.into_iter().collect()) });
     assert_eq!(world().compile(&flow, &json!([])).nodes.len(), PROGRAM_MAX_NODES);
     assert_eq!(run(&Program::default()), ["GaveUp"]);
+}
+
+#[test]
+fn steps_are_planned_up_to_the_next_decision() {
+    let mut world = world();
+    world.documents.insert("main".to_owned(), Default::default());
+    let planned = |modules: &[(&str, Value)]| {
+        let flow = modules.iter().rev().fold(
+            json!({ "module": "hangup" }),
+            |next, (name, data)| json!({ "module": name, "data": data, "children": { "_": next } }),
+        );
+        let (program, start) =
+            (world.compile(&flow, &json!([])), Cursor::start("0a1b", Route::default()));
+        let (decision, facts) =
+            world.decide_with_facts(&program, &start, &Outcome::default(), &Facts::default());
+        let Then::Run(application, cursor) = decision.then else { panic!("{decision:?}") };
+        let steps = planned_after(&program, &(application, cursor), &facts);
+        steps.into_iter().map(|(application, _)| application.name).collect::<Vec<_>>()
+    };
+    let tone = ("play", json!({ "id": "tone_stream://%(500,0,440)" }));
+    let pause = ("sleep", json!({ "duration": 1 }));
+    assert_eq!(planned(&[tone.clone(), pause.clone()]), ["playback", "sleep", "hangup"]);
+    // The time of day, the caller's keys and a document that was not looked up.
+    for (name, data) in [
+        ("temporal_route", json!({})),
+        ("menu", json!({ "id": "main" })),
+        ("play", json!({ "id": "greeting" })),
+    ] {
+        assert_eq!(planned(&[tone.clone(), (name, data), pause.clone()]), ["playback"], "{name}");
+    }
+    assert_eq!(planned(&vec![pause; 20]).len(), 7);
 }

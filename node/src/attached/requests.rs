@@ -57,7 +57,7 @@ pub(crate) async fn run_step(
         Delivery::Run(secret) => attachment.begin_run(call, &steps, secret, facts).await,
         Delivery::Alone => attachment.run_step(call, steps.first(), facts).await,
     };
-    let is_sent = result.is_ok() && matches!(delivery, Delivery::Run(_));
+    let is_sent = result.is_ok() && delivery != Delivery::Alone;
     for step in steps.step..=if is_sent { steps.last() } else { steps.step } {
         switch.note(call, What::of_step(steps.epoch, step, &result));
     }

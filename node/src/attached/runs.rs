@@ -68,7 +68,9 @@ impl Table {
                 _ => None,
             };
             if let Some(delivery) = delivery {
-                run.last = run.last.max(steps.step);
+                if delivery != Delivery::Done {
+                    run.last = steps.last();
+                }
                 runs.left_to_script = Some(Box::new(steps.clone()));
                 return delivery;
             }

@@ -26,6 +26,14 @@ pub trait Callflows: Send + Sync {
     /// If documents or the switch cannot be read at the moment: the owner asks again.
     async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal>;
 
+    /// The next step, and those that follow it whatever its result is.
+    ///
+    /// # Errors
+    /// As for [`Callflows::decide`].
+    async fn plan(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Refusal> {
+        Ok(self.decide(call).await?.into_iter().collect())
+    }
+
     /// The nodes that can decide the steps of a call; none if all can.
     fn deciders(&self, _: &Origin) -> Option<BTreeSet<NodeId>> {
         None

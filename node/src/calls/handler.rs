@@ -59,9 +59,12 @@ impl Calls {
                 argument,
                 extras,
                 following,
+                planned,
             } => {
-                let following = following.unwrap_or_default();
-                let steps = Steps { epoch, step, application, argument, extras, following };
+                let (following, planned) =
+                    (following.unwrap_or_default(), planned.unwrap_or_default());
+                let steps =
+                    Steps { epoch, step, application, argument, extras, following, planned };
                 run_step(running.switch(&switch)?, from, &call, steps)
                     .await
                     .map(|()| Response::Done)

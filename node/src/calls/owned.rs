@@ -342,7 +342,7 @@ impl OwnedCalls {
         let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
         match effect {
             CallEffect::Decide { step, place } => match self.decide(&call, place).await {
-                Ok(next) => self.input(&call, CallInput::Decided { step, next: next.as_ref() }),
+                Ok(steps) => self.input(&call, CallInput::Planned { step, steps: &steps }),
                 // The machine asks again.
                 Err(refusal) => {
                     tracing::warn!(call, step, "cannot decide the call's next step yet: {refusal}");
@@ -358,6 +358,7 @@ impl OwnedCalls {
                     argument,
                     extras,
                     following: self.following(&call, step),
+                    planned: self.planned(&call, step),
                 };
                 let answer = accepted(self.peers.request(attached, request, deadline).await);
                 if let Err(refusal) = &answer {
@@ -419,12 +420,14 @@ impl OwnedCalls {
         Some(steps).filter(|steps| !steps.is_empty())
     }
 
-    /// Lets the account's callflow decide the next step of a call.
-    async fn decide(
-        &self,
-        call: &str,
-        place: Option<Place>,
-    ) -> Result<Option<DecidedStep>, Refusal> {
+    /// The same for a callflow.
+    fn planned(&self, call: &str, step: u32) -> Option<Vec<DecidedStep>> {
+        let steps = self.calls().get(call)?.machine.planned(step).to_vec();
+        Some(steps).filter(|steps| !steps.is_empty())
+    }
+
+    /// Lets the account's callflow decide the next steps of a call.
+    async fn decide(&self, call: &str, place: Option<Place>) -> Result<Vec<DecidedStep>, Refusal> {
         let place = self.bugs.place(call, place);
         let known = {
             let calls = self.calls();
@@ -437,11 +440,11 @@ impl OwnedCalls {
             })
         };
         let (Some((channel, Some(origin))), Some(callflows)) = (known, &self.callflows) else {
-            return Ok(None);
+            return Ok(Vec::new());
         };
         let switch = SwitchStore { owned: self, call };
         let account_call = AccountCall { channel, origin: *origin, place, switch };
-        callflows.decide(&account_call).await
+        callflows.plan(&account_call).await
     }
 
     /// Checks whether a node is attached to each switch with owned calls. If none is, the calls are

@@ -18,7 +18,7 @@ use crate::log::{Entry, Kind};
 pub(crate) const NOTE_VARIABLE: &str = "fipple_note";
 
 /// What the name of the variable begins with in which `fipple_step.lua` keeps the notes of steps
-/// that were not its arguments. The end of the channel's UUID follows.
+/// after the first of a run. The end of the channel's UUID follows.
 const NOTES_VARIABLE: &str = "fipple_notes_";
 
 /// What the names of the variables about owners begin with. The epoch follows.
@@ -164,7 +164,7 @@ fn listed(cdr: &Value) -> Vec<(u64, Sent<'_>)> {
     ran
 }
 
-/// The steps for which the script has waited, with their times.
+/// The further steps of callflows, with their times.
 fn noted<'a>(cdr: &'a Value, uuid: &str) -> impl Iterator<Item = (u64, Sent<'a>)> + use<'a> {
     let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
     let notes = cdr["variables"][format!("{NOTES_VARIABLE}{end}")].as_str().unwrap_or_default();

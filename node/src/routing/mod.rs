@@ -21,8 +21,8 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use fipple_callflow::engine::{
-    Account, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then, Write, next,
-    uses_variables,
+    Account, Application, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then, Write,
+    next, planned_after, uses_variables,
 };
 use fipple_callflow::{PREFIX, Routing, user_of};
 use fipple_protocol::NodeId;
@@ -181,7 +181,7 @@ impl Router {
         Ok((program, Cursor::start(&name, route)))
     }
 
-    async fn step(&self, call: &AccountCall<'_>) -> Result<DecidedStep, Error> {
+    async fn steps(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Error> {
         let outcome = call.place.as_ref().map(|place| Outcome::read(&place.outcome));
         let mut outcome = outcome.unwrap_or_default();
         let (mut program, mut cursor) = match &call.place {
@@ -216,23 +216,20 @@ impl Router {
             }
             match then {
                 Then::Run(application, cursor) => {
-                    let mut variables = application.variables;
-                    // Call records and the legs of the call need it.
-                    if call.origin.account.is_empty() {
-                        let account = program.account.id.clone();
-                        variables.push(("fipple_account".to_owned(), account));
-                    }
+                    let first = (application, cursor);
+                    let planned = plan(&program, &first, &facts);
+                    let mut steps = vec![for_switch(call, &program, first, result)];
                     // A call can begin in the middle of a callflow: see `Place::step`.
                     if call.channel.done == 0
                         && let Some(folder) = self.voice(call, &program.account).await?
                     {
-                        variables.push(("sound_prefix".to_owned(), folder));
+                        steps[0].extras.variables.push(("sound_prefix".to_owned(), folder));
                     }
-                    let note = note_at(&program, &cursor, result).to_string();
-                    variables.push((NOTE_VARIABLE.to_owned(), note));
-                    let extras = StepExtras { cursor: cursor.to_string(), variables };
-                    let (application, argument) = (application.name, application.argument);
-                    return Ok(DecidedStep { application, argument, extras });
+                    let planned = planned.into_iter();
+                    steps.extend(
+                        planned.map(|step| for_switch(call, &program, step, Note::default())),
+                    );
+                    return Ok(steps);
                 }
                 Then::Route(route) => {
                     (program, cursor) = self.begin(call, &program.account, route).await?;
@@ -382,6 +379,9 @@ impl Router {
 /// A callflow, and where a call is in it.
 type Position = (Arc<Program>, Cursor);
 
+/// An application, and where the call is while it runs.
+type EngineStep = (Application, Cursor);
+
 #[async_trait]
 impl Callflows for Router {
     fn deciders(&self, origin: &Origin) -> Option<BTreeSet<NodeId>> {
@@ -391,8 +391,11 @@ impl Callflows for Router {
     }
 
     async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
-        let step = self.step(call).await;
-        step.map(Some).map_err(|error| match error {
+        Ok(self.plan(call).await?.into_iter().next())
+    }
+
+    async fn plan(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Refusal> {
+        self.steps(call).await.map_err(|error| match error {
             Error::Refused(refusal) => refusal,
             other => Refusal::Overloaded { detail: other.to_string() },
         })
@@ -410,6 +413,27 @@ fn decide(
     decision.inspect_err(|_| tracing::error!(call = facts.call, "the callflow panicked")).ok()
 }
 
+/// The steps that follow one without a decision. If the engine panics, it does so again in its turn.
+fn plan(program: &Program, step: &EngineStep, facts: &Facts) -> Vec<EngineStep> {
+    catch_unwind(AssertUnwindSafe(|| planned_after(program, step, facts))).unwrap_or_default()
+}
+
+/// A step with the variables for call records and stories. `result` is that of the step before.
+fn for_switch(
+    call: &AccountCall<'_>,
+    program: &Program,
+    (Application { name, argument, mut variables }, cursor): EngineStep,
+    result: Note,
+) -> DecidedStep {
+    // Call records and the legs of the call need it.
+    if call.origin.account.is_empty() {
+        variables.push(("fipple_account".to_owned(), program.account.id.clone()));
+    }
+    variables.push((NOTE_VARIABLE.to_owned(), note_at(program, &cursor, result).to_string()));
+    let extras = StepExtras { cursor: cursor.to_string(), variables };
+    DecidedStep { application: name, argument, extras }
+}
+
 /// What the story of a call says about the result of its last step.
 fn result_of(program: &Program, cursor: &Cursor, outcome: &Outcome) -> Note {
     let is_menu = program.nodes.get(cursor.node as usize).is_some_and(|at| at.module == "menu");
@@ -425,12 +449,12 @@ fn note_at(program: &Program, cursor: &Cursor, result: Note) -> Note {
     Note { module: at.module.clone(), document, ..result }
 }
 
-fn hang_up(cursor: &Cursor, cause: &str) -> DecidedStep {
+fn hang_up(cursor: &Cursor, cause: &str) -> Vec<DecidedStep> {
     last_step(cursor, "hangup", cause)
 }
 
 /// A step after which the callflow has nothing more to decide.
-fn last_step(cursor: &Cursor, application: &str, argument: &str) -> DecidedStep {
+fn last_step(cursor: &Cursor, application: &str, argument: &str) -> Vec<DecidedStep> {
     let extras = StepExtras { cursor: cursor.to_string(), variables: Vec::new() };
-    DecidedStep { application: application.to_owned(), argument: argument.to_owned(), extras }
+    vec![DecidedStep { application: application.to_owned(), argument: argument.to_owned(), extras }]
 }

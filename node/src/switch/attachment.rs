@@ -8,9 +8,6 @@ use std::time::Duration;
 use fipple_protocol::call::{Place, step_uuid};
 use fipple_protocol::esl::{Command, EventFormat, Execute};
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand, Refusal};
-use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
-use serde_json::Value;
 
 use super::SwitchConfig;
 use super::answers::Answers;
@@ -27,6 +24,7 @@ use super::fence::{
 use super::held_gate::HeldGate;
 use super::originate::{ORIGINATE_TIMEOUT_SECONDS, originate_line, originated};
 use super::pace::SWITCH_REPLY_TIMEOUT_MS;
+use super::shown::{application_names, listed_uuids};
 use super::stored::StoredTexts;
 use super::takeover::UNDEFINED;
 use super::variables::{
@@ -38,10 +36,6 @@ use crate::net::Locked;
 /// How long a `bgapi` job may run, in milliseconds. The longest sensible jobs are an `originate`
 /// that rings for minutes, or an operator's file conversion; a REST client has given up by then.
 pub const SWITCH_JOB_TIMEOUT_MS: u64 = 600_000;
-
-/// How much of an unexpected reply is quoted in the refusal, in characters: a line or two, enough
-/// to tell an error from a truncated list.
-pub const REPLY_QUOTED_CHARACTERS: usize = 200;
 
 /// How long an owner waits for the attached node, in milliseconds: less than the requesting node
 /// waits for the owner.
@@ -61,6 +55,8 @@ pub(crate) struct Attachment {
     stored: StoredTexts,
     /// One run of the switch's script can take several steps.
     has_runs: AtomicBool,
+    /// Several steps of a callflow can travel together.
+    has_plans: AtomicBool,
 }
 
 /// The progress of a call, as read from its channel.
@@ -91,10 +87,18 @@ impl Attachment {
             .await?;
         let core_uuid = connection.api("global_getvar core_uuid").await?.trim().to_owned();
         let fence = find_fence(&connection, config).await?;
-        let (applications, stored) = (Mutex::default(), StoredTexts::default());
-        let has_runs = AtomicBool::new(false);
-        let attachment =
-            Self { connection, gate, fence, core_uuid, applications, answers, stored, has_runs };
+        let (applications, stored, has_runs, has_plans) = Default::default();
+        let attachment = Self {
+            connection,
+            gate,
+            fence,
+            core_uuid,
+            applications,
+            answers,
+            stored,
+            has_runs,
+            has_plans,
+        };
         attachment.learn_features().await?;
         if let Err(refusal) = attachment.learn_applications().await {
             // It is asked again when the first call needs an application.
@@ -123,19 +127,26 @@ impl Attachment {
     /// Asks what the scripts can do. They may be replaced while the node is attached.
     pub(crate) async fn learn_features(&self) -> Result<(), Refusal> {
         if self.fence == Fence::Strict {
-            self.has_runs.store(self.has_feature("run").await?, Ordering::Relaxed);
+            let features = self.features().await?;
+            self.has_runs.store(features.contains("run"), Ordering::Relaxed);
+            self.has_plans.store(features.contains("plan"), Ordering::Relaxed);
         }
         Ok(())
     }
 
-    async fn has_feature(&self, wanted: &str) -> Result<bool, Refusal> {
+    async fn features(&self) -> Result<BTreeSet<String>, Refusal> {
         let features = self.connection.api("lua fipple_step.lua features").await?;
-        Ok(features.split_whitespace().any(|feature| feature == wanted))
+        Ok(features.split_whitespace().map(str::to_owned).collect())
     }
 
     /// Whether one run of the switch's script can take several steps.
     pub(crate) fn has_runs(&self) -> bool {
         self.has_runs.load(Ordering::Relaxed)
+    }
+
+    /// Whether several steps of a callflow can travel together.
+    pub(crate) fn has_plans(&self) -> bool {
+        self.has_plans.load(Ordering::Relaxed)
     }
 
     /// Which fence the switch has.
@@ -222,7 +233,7 @@ impl Attachment {
             self.look_up_application(application).await?;
         }
         let collects = matches!(command, ChannelCommand::CollectDigits(_));
-        if collects && self.fence == Fence::Strict && !self.has_feature("digits").await? {
+        if collects && self.fence == Fence::Strict && !self.features().await?.contains("digits") {
             let detail =
                 "the scripts on the switch are too old for this: run `fipple switch install`";
             return Err(invalid("collect_digits", detail));
@@ -525,219 +536,6 @@ pub(crate) fn job_timeout(timeout_ms: u64) -> Duration {
     Duration::from_millis(timeout_ms)
 }
 
-/// The reply to `show ... as json`. Only the needed fields are parsed: all fields of 5,000 channels
-/// take 25 MB, which the allocator never returns.
-#[derive(Deserialize)]
-struct Shown<Row> {
-    /// Always present. It distinguishes an empty list, which has no `rows`, from other replies.
-    #[serde(rename = "row_count")]
-    _row_count: IgnoredAny,
-    #[serde(default = "Vec::new")]
-    rows: Vec<Row>,
-}
-
-/// A row of `show channels`. The field is a JSON value rather than a string, so that one odd row
-/// does not fail the whole list.
-#[derive(Deserialize)]
-struct ShownChannel {
-    #[serde(default)]
-    uuid: Value,
-}
-
-/// A row of `show interfaces`.
-#[derive(Deserialize)]
-struct ShownInterface {
-    #[serde(default, rename = "type")]
-    kind: Value,
-    #[serde(default)]
-    name: Value,
-}
-
-/// The rows of what `show ... as json` answers.
-fn rows<Row: DeserializeOwned>(text: &str) -> serde_json::Result<Vec<Row>> {
-    serde_json::from_str(text).map(|shown: Shown<Row>| shown.rows)
-}
-
-/// The uuids in a list of channels. Any other reply is refused: read as an empty list, it would
-/// mean that all calls have ended.
-fn listed_uuids(list: &str) -> Result<BTreeSet<String>, Refusal> {
-    let rows: Vec<ShownChannel> = rows(list).map_err(|error| {
-        let beginning: String = list.trim().chars().take(REPLY_QUOTED_CHARACTERS).collect();
-        Refusal::SwitchRefused { reply: format!("show channels: {error}: {beginning}") }
-    })?;
-    Ok(rows.into_iter().filter_map(|row| Some(row.uuid.as_str()?.to_owned())).collect())
-}
-
-fn application_names(interfaces: &str) -> impl Iterator<Item = String> + use<> {
-    let rows: Vec<ShownInterface> = rows(interfaces).unwrap_or_default();
-    rows.into_iter()
-        .filter(|row| row.kind == "application")
-        .filter_map(|row| Some(row.name.as_str()?.to_owned()))
-}
-
 #[cfg(test)]
-mod tests {
-    use fipple_protocol::NodeId;
-    use fipple_protocol::gate::{GateKey, Tenure};
-
-    use super::super::connection::tests::{Script, connected};
-    use super::*;
-
-    #[test]
-    fn of_rows_only_what_is_asked_for_is_read() {
-        let list = r#"{"row_count":5,"rows":[{"uuid":"a","b_uuid":"x","n":[1,{}]},
-            {"uuid":null},{"uuid":7},{},{"uuid":"b"}]}"#;
-        assert_eq!(listed_uuids(list).unwrap(), BTreeSet::from(["a".to_owned(), "b".to_owned()]));
-        let interfaces = r#"{"row_count":3,"rows":[{"type":"api","name":"x"},
-            {"type":"application","name":"play"},{"type":"application"}]}"#;
-        assert_eq!(application_names(interfaces).collect::<Vec<_>>(), ["play"]);
-    }
-
-    #[test]
-    fn only_an_empty_list_says_that_there_are_no_channels() {
-        assert!(listed_uuids(r#"{"row_count":0}"#).unwrap().is_empty());
-        let cut = r#"{"row_count":2,"rows":[{"uuid":"a"},{"uu"#;
-        for no_list in ["", "-ERR row_count", "{}", "[]", r#"{"row_count":1,"rows":7}"#, cut] {
-            assert!(
-                matches!(listed_uuids(no_list), Err(Refusal::SwitchRefused { .. })),
-                "{no_list}"
-            );
-        }
-        let Err(Refusal::SwitchRefused { reply }) = listed_uuids(&"x".repeat(1 << 20)) else {
-            panic!("a list")
-        };
-        assert!(reply.len() < 1_024, "what is refused is quoted in short");
-    }
-
-    const TENURE: Tenure = Tenure { node: NodeId::from_bytes([1; 16]), number: 7 };
-
-    struct Facts;
-
-    impl SwitchFacts for Facts {
-        fn has_channel(&self, _: &str) -> bool {
-            true
-        }
-        fn is_parked(&self, _: &str) -> bool {
-            true
-        }
-        fn is_bridged(&self, _: &str) -> bool {
-            true
-        }
-        fn has_application(&self, _: &str) -> bool {
-            true
-        }
-
-        fn fence(&self) -> Fence {
-            Fence::None
-        }
-
-        fn in_epochs(&self, _: &[&str]) -> Vec<InEpoch> {
-            Vec::new()
-        }
-
-        fn epoch_in(&self, _: &str) -> Option<InEpoch> {
-            None
-        }
-
-        fn enqueue(&self, _: &str, _: &str) -> Result<(), Refusal> {
-            Ok(())
-        }
-
-        fn dequeue(&self, _: &str, _: &str) {}
-    }
-
-    /// Answers the question for the applications.
-    async fn list_application(script: &mut Script, name: &str) {
-        assert_eq!(script.heard().await, "bgapi show interfaces as json");
-        let job_uuid = script.heard().await;
-        script.reply("+OK").await;
-        let rows = serde_json::json!([{ "type": "application", "name": name }]);
-        let list = serde_json::json!({ "row_count": 1, "rows": rows }).to_string();
-        let length = list.len();
-        let body =
-            format!("Event-Name: BACKGROUND_JOB\n{job_uuid}\nContent-Length: {length}\n\n{list}");
-        let length = body.len();
-        let head = format!("Content-Length: {length}\nContent-Type: text/event-plain\n\n");
-        script.say(&(head + &body)).await;
-    }
-
-    /// An attachment, over a connection of its own.
-    async fn attached(answers: &Arc<Mutex<Answers>>) -> (Attachment, Script) {
-        let (connection, mut script) = connected();
-        let switch = async {
-            while !script.heard().await.starts_with("event") {}
-            script.reply("+OK").await;
-            assert_eq!(script.heard().await, "api global_getvar core_uuid");
-            script.say("Content-Type: api/response\nContent-Length: 3\n\n1-1").await;
-            list_application(&mut script, "playback").await;
-        };
-        let config: SwitchConfig = toml::from_str(
-            "name = \"pbx\"\naddress = \"a:1\"\npassword = \"\"\nfence = \"none\"\n",
-        )
-        .unwrap();
-        let gate =
-            Arc::new(HeldGate::new("pbx", GateKey::new("1-1").unwrap(), TENURE, Arc::default()));
-        let attaching = Attachment::begin(Arc::new(connection), gate, answers.clone(), &config);
-        let (attachment, ()) = tokio::join!(attaching, switch);
-        (attachment.unwrap(), script)
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_command_of_which_nobody_knows_whether_it_ran_is_not_run_over_the_next_connection() {
-        let answers = Arc::default();
-        let play = ChannelCommand::Play { file: "a.wav".to_owned() };
-        let (first, mut script) = attached(&answers).await;
-        let (lost, ()) = tokio::join!(first.command(7, "a", &play, &Facts), async {
-            assert_eq!(script.heard().await, "sendmsg a");
-            drop(script);
-        });
-        assert!(matches!(lost, Err(Refusal::TimedOut { .. })), "{lost:?}");
-        let (second, mut script) = attached(&answers).await;
-        assert_eq!(second.command(7, "a", &play, &Facts).await, lost);
-        let (other, ()) =
-            tokio::join!(second.command(8, "a", &ChannelCommand::Answer, &Facts), async {
-                assert_eq!(script.heard().await, "api uuid_answer a", "nothing came before it");
-                script.say("Content-Type: api/response\nContent-Length: 3\n\n+OK").await;
-            });
-        assert_eq!(other, Ok("+OK".to_owned()));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn the_switch_is_asked_again_for_an_application_that_it_did_not_list() {
-        let intercept = ChannelCommand::Intercept { of: "b".to_owned() };
-        let bridge = ChannelCommand::Bridge { to: "user/1001".to_owned() };
-        for (id, command, application) in [(7, intercept, "intercept"), (8, bridge, "bridge")] {
-            let (attachment, mut script) = attached(&Arc::default()).await;
-            let (taken, ()) = tokio::join!(attachment.command(id, "a", &command, &Facts), async {
-                list_application(&mut script, application).await;
-                // A bridge to a known channel is a job of its own.
-                let heard = script.heard().await;
-                assert!(
-                    heard == "sendmsg a" || heard.starts_with("bgapi uuid_bridge a"),
-                    "{heard}"
-                );
-                script.reply("-ERR no").await;
-            });
-            assert!(taken.is_err());
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_channel_that_nobody_controls_is_commanded_only_by_who_holds_the_gate() {
-        let (mut attachment, mut script) = attached(&Arc::default()).await;
-        attachment.fence = Fence::Strict;
-        let (refused, ()) =
-            tokio::join!(attachment.command(7, "a", &ChannelCommand::Answer, &Facts), async {
-                assert_eq!(script.heard().await, format!("api {}", attachment.gate().read()));
-                let another = Tenure { node: NodeId::from_bytes([9; 16]), ..TENURE }.to_string();
-                script
-                    .say(&format!(
-                        "Content-Type: api/response\nContent-Length: {}\n\n{another}",
-                        another.len()
-                    ))
-                    .await;
-            });
-        assert!(matches!(refused, Err(Refusal::SwitchUnavailable { .. })), "{refused:?}");
-        assert!(attachment.gate().is_refused());
-    }
-}
+#[path = "attachment_tests.rs"]
+mod tests;

@@ -28,8 +28,8 @@ pub(super) fn fenced(fence: Fence, step: &FencedStep<'_>) -> Result<(String, Str
                 "callflows need fipple's scripts: `fipple switch install`",
             ));
         }
-        let script = callflow_script(epoch, step, application, argument, extras);
-        return Ok(("lua".to_owned(), script));
+        let words = callflow_words(application, argument, extras);
+        return Ok(("lua".to_owned(), format!("fipple_step.lua {epoch} {step} {words}")));
     }
     match fence {
         Fence::None => Ok((application.to_owned(), argument.to_owned())),
@@ -92,22 +92,15 @@ pub(super) fn step_script(epoch: u64, step: &str, application: &str, argument: &
     format!("fipple_step.lua {epoch} {step} {application}{}", hex_argument(argument))
 }
 
-/// The argument of `lua` that runs a step of a callflow.
-fn callflow_script(
-    epoch: u64,
-    step: u32,
-    application: &str,
-    argument: &str,
-    extras: &StepExtras,
-) -> String {
+/// A step of a callflow as `fipple_step.lua` reads it, after its epoch and number.
+pub(super) fn callflow_words(application: &str, argument: &str, extras: &StepExtras) -> String {
     let argument = if argument.is_empty() { " -".to_owned() } else { hex_argument(argument) };
     let variables = extras.variables.iter();
     let variables: Vec<_> =
         variables.map(|(name, value)| hex_argument(&format!("{name}={value}"))).collect();
     // Each begins with the space that separates arguments.
     let variables = variables.concat().trim_start().replace(' ', ".");
-    let script = format!("fipple_step.lua {epoch} {step} {application}{argument}");
-    format!("{script} {} {variables}", extras.cursor).trim_end().to_owned()
+    format!("{application}{argument} {} {variables}", extras.cursor).trim_end().to_owned()
 }
 
 /// The argument of `lua` that runs a commanded application: once per key, and only if the channel

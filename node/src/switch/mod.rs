@@ -29,6 +29,7 @@ pub(crate) mod pace;
 mod phone_check;
 pub(crate) mod run;
 pub(crate) mod service;
+pub(crate) mod shown;
 pub(crate) mod stored;
 pub(crate) mod takeover;
 pub(crate) mod variables;

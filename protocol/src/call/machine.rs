@@ -7,6 +7,7 @@
 
 use std::sync::Arc;
 
+use super::plan::Plan;
 use super::{DecidedStep, Flow, Place, Step, StepExtras, parse_step_uuid};
 use crate::peer::{CallEvent, CallEventKind, CallSnapshot, StepResult};
 
@@ -69,9 +70,9 @@ enum Steps {
     Decided {
         /// The last step that is done, as the channel reported it.
         place: Option<Place>,
-        /// The next step. It stays the same until the channel has answered, because one number
-        /// must never mean two steps.
-        next: Option<(u32, DecidedStep)>,
+        /// The latest decision. It stays the same until the channel has answered, because one
+        /// number must never mean two steps.
+        plan: Plan,
     },
 }
 
@@ -97,6 +98,13 @@ pub enum CallInput<'a> {
         step: u32,
         /// The step.
         next: Option<&'a DecidedStep>,
+    },
+    /// The same answer with several steps: each follows whatever the result of the one before is.
+    Planned {
+        /// The number of the first.
+        step: u32,
+        /// The steps; none if the call has no callflow.
+        steps: &'a [DecidedStep],
     },
     /// The answer to [`CallEffect::AskSnapshot`]; none if the switch has no such channel.
     Snapshot(Option<&'a CallSnapshot>),
@@ -195,7 +203,7 @@ impl CallMachine {
     /// [`CallMachine::new`] for a call that runs a callflow: it asks for each step with
     /// [`CallEffect::Decide`].
     pub fn deciding(now_ms: u64, snapshot: &CallSnapshot) -> (Self, Option<CallEffect>) {
-        Self::with_steps(now_ms, snapshot, Steps::Decided { place: None, next: None })
+        Self::with_steps(now_ms, snapshot, Steps::Decided { place: None, plan: Plan::default() })
     }
 
     fn with_steps(
@@ -243,6 +251,14 @@ impl CallMachine {
         }
     }
 
+    /// The same for a callflow: the steps after this one that were decided with it.
+    pub fn planned(&self, step: u32) -> &[DecidedStep] {
+        match &self.steps {
+            Steps::Listed(_) => &[],
+            Steps::Decided { plan, .. } => plan.after(step),
+        }
+    }
+
     /// Whether the call waits for commands, and no flow decides its steps.
     pub fn is_parked(&self) -> bool {
         matches!(&self.steps, Steps::Listed(flow) if flow.name == Flow::PARK)
@@ -281,7 +297,10 @@ impl CallMachine {
                 self.answer(now_ms, step, StepOutcome::NotSent)
             }
             CallInput::Step { step, outcome, .. } => self.answer(now_ms, step, outcome),
-            CallInput::Decided { step, next } => self.decided(now_ms, step, next),
+            CallInput::Decided { step, next } => {
+                self.decided(now_ms, step, next.map(std::slice::from_ref).unwrap_or_default())
+            }
+            CallInput::Planned { step, steps } => self.decided(now_ms, step, steps),
             CallInput::Snapshot(None) => self.end(),
             CallInput::Snapshot(Some(snapshot)) if snapshot.channel.epoch < self.epoch => None,
             CallInput::Snapshot(Some(snapshot)) => self.resume(now_ms, snapshot),
@@ -488,18 +507,19 @@ impl CallMachine {
                     return None;
                 }
             },
-            Steps::Decided { next: Some((number, next)), .. } if *number == step => {
-                let next = next.clone();
-                (next.application, next.argument, Some(next.extras))
-            }
-            Steps::Decided { place, .. } => {
+            Steps::Decided { place, plan } => {
                 let place = place.clone().filter(|place| place.step == self.done);
-                if self.done > 0 && place.is_none() {
+                match plan.step(step, place.as_ref()).cloned() {
+                    Some(next) => (next.application, next.argument, Some(next.extras)),
                     // Only the channel knows where the call is in its callflow.
-                    return self.ask_whether_sent(now_ms, step);
+                    None if self.done > 0 && place.is_none() => {
+                        return self.ask_whether_sent(now_ms, step);
+                    }
+                    None => {
+                        self.phase = Phase::Deciding { step, until_ms };
+                        return Some(CallEffect::Decide { step, place });
+                    }
                 }
-                self.phase = Phase::Deciding { step, until_ms };
-                return Some(CallEffect::Decide { step, place });
             }
         };
         self.phase = Phase::Asked { step, until_ms };
@@ -515,21 +535,16 @@ impl CallMachine {
         }
     }
 
-    fn decided(
-        &mut self,
-        now_ms: u64,
-        step: u32,
-        decided: Option<&DecidedStep>,
-    ) -> Option<CallEffect> {
+    fn decided(&mut self, now_ms: u64, step: u32, decided: &[DecidedStep]) -> Option<CallEffect> {
         if !matches!(self.phase, Phase::Deciding { step: asked, .. } if asked == step) {
             return None;
         }
-        let Some(decided) = decided else {
+        if decided.is_empty() {
             self.stop();
             return None;
-        };
-        if let Steps::Decided { next, .. } = &mut self.steps {
-            *next = Some((step, decided.clone()));
+        }
+        if let Steps::Decided { plan, .. } = &mut self.steps {
+            *plan = Plan::new(step, decided.to_vec());
         }
         self.next(now_ms)
     }
@@ -543,8 +558,8 @@ impl CallMachine {
                 *flow = Arc::new(Flow { name: flow.name.clone(), steps: Vec::new() });
                 None
             }
-            Steps::Decided { next, .. } => {
-                *next = next.take().map(|(_, refused)| (step, refused.hung_up()));
+            Steps::Decided { plan, .. } => {
+                plan.hang_up_at(step);
                 self.next(now_ms)
             }
         }

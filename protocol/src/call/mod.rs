@@ -6,6 +6,7 @@
 
 pub(crate) mod machine;
 mod place;
+mod plan;
 mod step;
 
 pub use fipple_callflow::{

@@ -9,13 +9,16 @@ use minicbor::{Decode, Encode};
 pub const CALLFLOW_FORMAT: u32 = 3;
 
 /// A step that the call's owner has decided.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct DecidedStep {
     /// The dialplan application.
+    #[n(0)]
     pub application: String,
     /// Its argument.
+    #[n(1)]
     pub argument: String,
     /// What the channel needs besides.
+    #[n(2)]
     pub extras: StepExtras,
 }
 

@@ -4,7 +4,7 @@ use minicbor::{Decode, Encode};
 
 use super::{CallSnapshot, ChannelCommand, ChannelInfo, OriginateCommand, TraceEntry};
 use crate::NodeId;
-use crate::call::StepExtras;
+use crate::call::{DecidedStep, StepExtras};
 use crate::peer::frame::PEER_FRAME_MAX_BYTES;
 
 /// The longest frame on every stream but that for bulk, in bytes: a message of the replication of
@@ -219,6 +219,9 @@ pub enum Request {
         /// attached node may send them along. The owner still asks for each in its turn.
         #[n(7)]
         following: Option<Vec<(String, String)>>,
+        /// The same for the steps of a callflow.
+        #[n(8)]
+        planned: Option<Vec<DecidedStep>>,
     },
     /// To the attached node: run any API command of the switch and return its whole result.
     #[n(4)]

@@ -149,6 +149,7 @@ fn requests() -> Vec<Request> {
             argument: text(),
             extras: None,
             following: None,
+            planned: None,
         },
         Request::SwitchApi { switch: text(), command: text() },
         Request::Originate { switch: text(), originate, uuid: Some(text()) },

@@ -10,13 +10,14 @@ mod compile;
 mod cursor;
 mod facts;
 mod outcome;
+mod plan;
 mod program;
 mod turn;
 mod values;
 
 use serde_json::Value;
 
-use crate::modules::module;
+use crate::modules::{Module, module};
 
 pub use check::{Problem, check, references};
 pub use compile::Compiler;
@@ -25,6 +26,7 @@ use cursor::HOPS_OF_FORWARDING;
 pub use cursor::{CURSOR_MAX_BYTES, Cursor, InvalidCursor, Route};
 pub use facts::{Facts, Wanted};
 pub use outcome::Outcome;
+pub use plan::planned_after;
 pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program};
 pub(crate) use program::{flag, number, object, text, texts};
 pub(crate) use turn::Turn;
@@ -182,6 +184,17 @@ pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
 /// Decides the next step of a call. `cursor` and `outcome` are those of its last step; a new call
 /// has [`Cursor::start`] and no outcome.
 pub fn next(program: &Program, cursor: &Cursor, outcome: &Outcome, facts: &Facts) -> Decision {
+    next_among(program, cursor, outcome, facts, |_| true)
+}
+
+/// The same, but gives up at a module that may not decide.
+fn next_among(
+    program: &Program,
+    cursor: &Cursor,
+    outcome: &Outcome,
+    facts: &Facts,
+    may_decide: fn(&dyn Module) -> bool,
+) -> Decision {
     let nothing = Outcome::default();
     let (mut node, mut memory) = (cursor.node, cursor.memory.as_str());
     // A callflow that begins has no part in the result of an earlier one.
@@ -205,6 +218,7 @@ pub fn next(program: &Program, cursor: &Cursor, outcome: &Outcome, facts: &Facts
         let turn = Turn::new(program, at, &cursor.route, memory, outcome, facts, &failure);
         let is_skipped = turn.is_first() && flag(&at.data, "skip_module") == Some(true);
         let mut decided = match module(&at.module) {
+            Some(module) if !is_skipped && !may_decide(module) => break,
             Some(module) if !is_skipped => module.next(&turn),
             // `fipple flow check` reports modules that do not exist.
             _ => Move::next(),

@@ -14,6 +14,10 @@ impl Module for Answer {
         answer(turn, "answered").unwrap_or_else(Move::next)
     }
 
+    fn is_predictable(&self) -> bool {
+        true
+    }
+
     fn nature(&self, _: &Node) -> Nature {
         Nature::Prepares
     }

@@ -14,6 +14,10 @@ impl Module for Hangup {
         Move::HangUp("NORMAL_CLEARING".to_owned())
     }
 
+    fn is_predictable(&self) -> bool {
+        true
+    }
+
     fn nature(&self, _: &Node) -> Nature {
         Nature::Ends
     }

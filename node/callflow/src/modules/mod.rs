@@ -67,6 +67,12 @@ pub(crate) trait Module: Sync {
     /// Decides what a call does at this step.
     fn next(&self, turn: &Turn<'_>) -> Move;
 
+    /// Whether its decisions depend neither on the time nor on the result of an application, so
+    /// that they can be made in advance.
+    fn is_predictable(&self) -> bool {
+        false
+    }
+
     /// The documents that the settings of a step name.
     fn refers(&self, _node: &Node) -> Refers {
         Refers::default()

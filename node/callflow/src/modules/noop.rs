@@ -14,6 +14,10 @@ impl Module for Noop {
         Move::next()
     }
 
+    fn is_predictable(&self) -> bool {
+        true
+    }
+
     fn nature(&self, _: &Node) -> Nature {
         Nature::Decides
     }

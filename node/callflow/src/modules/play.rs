@@ -34,6 +34,10 @@ impl Module for Play {
         play(data, file)
     }
 
+    fn is_predictable(&self) -> bool {
+        true
+    }
+
     fn refers(&self, node: &Node) -> Refers {
         Refers::live(Some(text(&node.data, "id")).filter(|id| is_stored(id)))
     }

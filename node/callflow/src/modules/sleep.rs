@@ -26,6 +26,10 @@ impl Module for Sleep {
         }
     }
 
+    fn is_predictable(&self) -> bool {
+        true
+    }
+
     fn problem(&self, node: &Node) -> Option<String> {
         let is_valid = duration_ms(&node.data).is_some();
         (!is_valid).then(|| "set `unit` to ms, s, m or h".to_owned())

@@ -2,12 +2,12 @@
 
 #![allow(dead_code, reason = "not every test uses all of it")]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use fipple_callflow::Routing;
 use fipple_callflow::engine::{
     Account, Application, Compiler, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then,
-    Wanted, Write, next,
+    Wanted, Write, next, planned_after,
 };
 use serde_json::{Value, json};
 
@@ -149,10 +149,21 @@ impl World {
         outcome: &Outcome,
         facts: &Facts,
     ) -> Decision {
+        self.decide_with_facts(program, cursor, outcome, facts).0
+    }
+
+    /// Also returns the facts with what was looked up.
+    pub(crate) fn decide_with_facts(
+        &self,
+        program: &Program,
+        cursor: &Cursor,
+        outcome: &Outcome,
+        facts: &Facts,
+    ) -> (Decision, Facts) {
         let mut facts = facts.clone();
         for _ in 0..20 {
             let decision = next(program, cursor, outcome, &facts);
-            let Then::Look(wanted) = &decision.then else { return decision };
+            let Then::Look(wanted) = &decision.then else { return (decision, facts) };
             facts.live.extend(wanted.iter().map(|one| (one.clone(), self.look(one))));
         }
         panic!("the engine keeps asking");
@@ -182,7 +193,8 @@ impl World {
     /// Runs a call to its end. `outcome` tells how each step ends.
     ///
     /// Before each step, the node dies: another one reads the program and the position from the
-    /// switch, sees what the first one has written, and has to decide the same.
+    /// switch, sees what the first one has written, and has to decide the same. So does a step that
+    /// was planned with an earlier one.
     pub(crate) fn run(
         &mut self,
         program: &Program,
@@ -192,7 +204,7 @@ impl World {
     ) -> Vec<Event> {
         let (mut facts, mut events) = (facts.clone(), Vec::new());
         let (mut cursor, mut last) = (Cursor::start("0a1b", route), Outcome::default());
-        let mut program = program.clone();
+        let (mut program, mut planned) = (program.clone(), VecDeque::new());
         for step in 1.. {
             assert!(step < 100, "the call does not end: {events:?}");
             facts.step = step;
@@ -202,7 +214,13 @@ impl World {
                 program = self.compile(&first.into(), &json!(program.patterns));
                 cursor = Cursor::start("2c3d", route);
             }
-            let decision = self.decide(&program, &cursor, &last, &facts);
+            let (decision, looked_up) = self.decide_with_facts(&program, &cursor, &last, &facts);
+            if let Some((application, position)) = planned.pop_front() {
+                let then = Then::Run(application, position);
+                assert_eq!(decision, Decision { writes: Vec::new(), then }, "as planned");
+            } else if let Then::Run(application, position) = decision.then.clone() {
+                planned = planned_after(&program, &(application, position), &looked_up).into();
+            }
             decision.writes.iter().for_each(|write| self.write(write));
 
             let program: Program =

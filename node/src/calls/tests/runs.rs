@@ -29,18 +29,18 @@ fn longest_silence_ms(record: &CallRecord) -> u64 {
         .unwrap()
 }
 
-/// A call with a listed flow, and one with a callflow.
-async fn both_kinds(world: &World) -> [String; 2] {
-    [world.call("twenty").await, world.call_of_account(0).await]
+/// A call with a listed flow, and two with callflows.
+async fn all_kinds(world: &World) -> [String; 3] {
+    [world.call("twenty").await, world.call_of_account(0).await, world.planned_call().await]
 }
 
 #[tokio::test(start_paused = true)]
 async fn steps_share_a_run_if_the_scripts_can_do_that() {
     let worlds = [World::new(3).await, World::step_by_step(Fence::Strict, 3)];
     // Sixteen steps travel together.
-    for (world, expected) in worlds.iter().zip([[2, 1], [20, 20]]) {
+    for (world, expected) in worlds.iter().zip([[2, 1, 1], [20, 20, 20]]) {
         world.attached().await;
-        for (uuid, expected) in both_kinds(world).await.iter().zip(expected) {
+        for (uuid, expected) in all_kinds(world).await.iter().zip(expected) {
             let record = world.record_at_end(uuid).await;
             assert_eq!((applications(&record), runs(&record)), (all_steps(), expected));
         }
@@ -82,7 +82,11 @@ async fn a_command_waits_for_one_step_and_not_for_the_whole_run() {
     let world = World::new(3).await;
     world.attached().await;
     for after_ms in (500..800).step_by(20) {
-        let calls = [world.call("twenty").await, world.call_of_account(100).await];
+        let calls = [
+            world.call("twenty").await,
+            world.call_of_account(100).await,
+            world.planned_call().await,
+        ];
         sleep(Duration::from_millis(after_ms)).await;
         for uuid in &calls {
             let before = applications(&world.record(uuid).await).len();
@@ -122,7 +126,7 @@ async fn each_step_of_a_run_happens_once_whenever_the_attached_node_dies() {
     for after_ms in (300..1_000).step_by(35) {
         let world = World::new(3).await;
         let attached = world.attached().await;
-        let calls = both_kinds(&world).await;
+        let calls = all_kinds(&world).await;
         sleep(Duration::from_millis(after_ms)).await;
         world.kill(attached);
         for uuid in &calls {
@@ -163,5 +167,27 @@ async fn a_step_from_a_node_that_was_cut_off_does_not_run_again() {
             assert_eq!(applications(&world.record_at_end(uuid).await), all_steps());
             assert_eq!(world.violations(uuid).await, [""; 0]);
         }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn planned_steps_travel_together_only_to_scripts_that_take_them() {
+    // The node dies during step 8, the second of a plan that came as an event.
+    for (features, done_without_node) in [("stream plan", 12), ("stream", 8)] {
+        let mut config = Config::default();
+        let script = config.lua_scripts.get_mut("fipple_step.lua").unwrap();
+        *script = script.replace("stream plan", features);
+        let world = World::with_switch(config, Fence::Strict, 1);
+        let attached = world.attached().await;
+        let uuid = world.planned_call().await;
+        while applications(&world.record(&uuid).await).len() < 8 {
+            sleep(Duration::from_millis(10)).await;
+        }
+        world.kill(attached);
+        sleep(Duration::from_secs(10)).await;
+        assert_eq!(applications(&world.record(&uuid).await), all_steps()[..done_without_node]);
+        world.start(1);
+        assert_eq!(applications(&world.record_at_end(&uuid).await), all_steps());
+        assert_eq!(world.violations(&uuid).await, [""; 0]);
     }
 }

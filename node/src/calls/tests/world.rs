@@ -340,9 +340,18 @@ impl World {
 
     /// A call comes in whose callflow has [`twenty`] steps, and takes so long to decide each.
     pub(super) async fn call_of_account(&self, thinking_ms: u64) -> String {
+        self.call_of_device(thinking_ms.to_string()).await
+    }
+
+    /// A call comes in whose callflow has [`twenty`] steps, and decides six at a time.
+    pub(super) async fn planned_call(&self) -> String {
+        self.call_of_device(PLANNING_DEVICE.to_owned()).await
+    }
+
+    async fn call_of_device(&self, device: String) -> String {
         let mut call = InboundCall::new("1000", "2000");
         call.variables.push(("fipple_flow".to_owned(), "account".to_owned()));
-        call.variables.push(("fipple_device".to_owned(), thinking_ms.to_string()));
+        call.variables.push(("fipple_device".to_owned(), device));
         self.switch.inbound_call(call).await.unwrap().to_string()
     }
 
@@ -419,6 +428,8 @@ impl World {
 /// If the device is a number, it has [`twenty`] steps, and takes so many milliseconds for each.
 struct TestCallflows;
 
+const PLANNING_DEVICE: &str = "planning";
+
 #[async_trait]
 impl Callflows for TestCallflows {
     async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
@@ -435,6 +446,18 @@ impl Callflows for TestCallflows {
         let extras = StepExtras { cursor: "two.0.0u1.x".to_owned(), variables: Vec::new() };
         let (application, argument) = (application.to_owned(), argument.to_owned());
         Ok(Some(DecidedStep { application, argument, extras }))
+    }
+
+    async fn plan(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Refusal> {
+        if call.origin.device != PLANNING_DEVICE {
+            return Ok(self.decide(call).await?.into_iter().collect());
+        }
+        let step = |done| DecidedStep {
+            application: twenty(done).0.to_owned(),
+            argument: twenty(done).1.to_owned(),
+            extras: StepExtras { cursor: format!("twenty.{done}.0u1.x"), variables: Vec::new() },
+        };
+        Ok((call.place.as_ref().map_or(0, |place| place.step)..20).take(6).map(step).collect())
     }
 }
 

@@ -34,6 +34,7 @@ function event_of:addBody(body)
   return true
 end
 function event_of:getHeader(name)
+  if name == "Event-Date-Timestamp" then return ask("api", "strmicroepoch", ""):match("%d+") end
   for position = 1, self.count, 2 do
     if self[position] == name then return self[position + 1] end
   end

@@ -1,0 +1,48 @@
+//! Finds the steps that follow a step whatever its result is. They go to the switch with it, which
+//! saves the switch a command for each, and the caller a pause.
+
+use super::{
+    Application, Cursor, Decision, END, Facts, Outcome, Program, Then, Wanted, next_among,
+    uses_variables,
+};
+use crate::modules::Module;
+
+/// How many steps may follow. Announcements seldom have more parts.
+const PLANNED_MAX: usize = 7;
+
+/// The steps that follow `step`, which [`next`](super::next) has just decided with these facts.
+/// They end before one that has to look something up or changes a document.
+pub fn planned_after(
+    program: &Program,
+    step: &(Application, Cursor),
+    facts: &Facts,
+) -> Vec<(Application, Cursor)> {
+    let mut planned: Vec<(Application, Cursor)> = Vec::new();
+    // A step may set variables that the next one reads.
+    if uses_variables(program, &step.1) {
+        return planned;
+    }
+    let mut facts = facts.clone();
+    // Other facts, such as the answer of a web server, belong to one step.
+    facts.live.retain(|wanted, _| matches!(wanted, Wanted::Document(_) | Wanted::Sound(_)));
+    while planned.len() < PLANNED_MAX {
+        let (application, cursor) = planned.last().unwrap_or(step);
+        if cursor.memory == END {
+            break;
+        }
+        let answers = application.name == "answer";
+        // Answering has no result and takes no time, so the facts are still true afterwards.
+        let is_at_once = answers && planned.is_empty();
+        let may_decide: fn(&dyn Module) -> bool =
+            if is_at_once { |_| true } else { |module| module.is_predictable() };
+        facts.is_answered |= answers;
+        facts.step = facts.step.saturating_add(1);
+        match next_among(program, cursor, &Outcome::default(), &facts, may_decide) {
+            Decision { writes, then: Then::Run(application, cursor) } if writes.is_empty() => {
+                planned.push((application, cursor));
+            }
+            _ => break,
+        }
+    }
+    planned
+}
