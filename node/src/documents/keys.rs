@@ -106,6 +106,12 @@ impl Documents {
         let mut key = [0; 32];
         self.inner.host.random.fill(&mut key).map_err(Error::io("generate a key"))?;
         self.found_key(&key).await?;
+        // At once: if this node dies before the next round, no other one can open the secrets.
+        if let Some(cluster) = self.cluster()
+            && let Err(error) = self.share_keys(&cluster).await
+        {
+            tracing::debug!(%error, "the new key for secrets is shared in the next round");
+        }
         self.keys_of(database).await
     }
 

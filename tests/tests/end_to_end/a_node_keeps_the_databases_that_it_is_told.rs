@@ -257,3 +257,19 @@ fn a_node_with_the_last_copy_of_a_key_or_a_database_cannot_leave() {
     });
     leave(&cluster, "keeps the database account.1");
 }
+
+#[test]
+fn the_first_secret_is_not_written_before_other_members_get_its_key() {
+    let cluster = TestCluster::start(2, &[]);
+    let (node, other) = (&cluster.nodes[0], cluster.ids()[1].to_string());
+    let read = |name: &str| node.data(&format!("/v2/databases/cluster/documents/{name}"));
+    eventually("the other node has published its own key", || {
+        let said = read(&format!("member.{other}"))?.to_string();
+        said.contains("box_key").then_some(()).ok_or(said)
+    });
+    let key = || names(node, "cluster").unwrap().into_iter().find(|id| id.starts_with("secret."));
+    assert_eq!(key(), None);
+    docs(node, &["put", "account.1", "phone", r#"{"password":"opensesame"}"#]);
+    let holders = read(&key().unwrap()).unwrap().to_string();
+    assert!(holders.contains(&other), "{holders}");
+}

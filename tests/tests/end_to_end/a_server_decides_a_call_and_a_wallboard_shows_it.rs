@@ -52,6 +52,10 @@ fn a_server_decides_a_call_although_its_owner_dies() {
     let path =
         format!("/v2/accounts/{}/callflows/{}", office.account, callflow["id"].as_str().unwrap());
     eventually("both nodes have the callflow", || cluster.nodes[1].data(&path));
+    eventually("the node that has just joined has the key for passwords", || {
+        let keys = cluster.nodes[1].data("/v2/backup/keys")?;
+        (!keys[0].is_null()).then_some(()).ok_or(keys.to_string())
+    });
     register(&switch, &office);
 
     let call = dial(&switch, &office.phones[0], "600");
