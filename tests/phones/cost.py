@@ -7,14 +7,16 @@ else the machine does slows both kinds alike.
 import os
 import time
 
-from eight_steps import CALLFLOW, FLOW, PLAIN, Callers, callflow, numbers
+from eight_steps import CALLFLOW, DECIDING, FLOW, PLAIN, Callers, callflow, numbers
 
 TURNS = 4
 
 # How long the calls of a turn come in, in seconds.
 SECONDS = 10
 
-# What the flow may cost, compared with the plain dialplan.
+KINDS = {"flow": FLOW, "callflow": CALLFLOW, "callflow with decisions": DECIDING}
+
+# What a call may cost, compared with the plain dialplan.
 RATIO_MAX = 1.3
 
 
@@ -22,14 +24,16 @@ def cost(cluster, account, folder, rate):
     """Compares the CPU time of the switches."""
     cluster.settle()
     first, second = cluster.switches
-    to_callflow = callflow(cluster, account)
-    with numbers(first, to_callflow), numbers(second, to_callflow):
+    to_callflows = callflow(cluster, account)
+    with numbers(first, to_callflows), numbers(second, to_callflows):
         idle = idle_shares(cluster.switches)
-        flow = compare(cluster.switches, idle, FLOW, folder, rate)
-        decided = compare(cluster.switches, idle, CALLFLOW, folder, rate)
-    result = f"flow: {describe(*flow)}; callflow: {describe(*decided)}"
+        costs = {
+            kind: compare(cluster.switches, idle, number, folder, rate)
+            for kind, number in KINDS.items()
+        }
+    result = "; ".join(f"{kind}: {describe(*both)}" for kind, both in costs.items())
     result += f" ({rate} calls/s on each switch, load average {os.getloadavg()[0]:.1f})"
-    assert flow[0] <= RATIO_MAX * flow[1], result
+    assert all(ours <= RATIO_MAX * plain for ours, plain in costs.values()), result
     return result
 
 

@@ -10,6 +10,9 @@ from phone import free_port
 
 PLAIN, FLOW, CALLFLOW = "fipple_eight_plain", "fipple_eight_flow", "fipple_eight_callflow"
 
+# A callflow with a decision before each step, as in a series of menus.
+DECIDING = "fipple_eight_deciding"
+
 TONE = "tone_stream://%({},0,440)"
 
 STEPS = [
@@ -40,26 +43,34 @@ def extension(number, actions):
 
 
 def callflow(cluster, account):
-    """Creates the callflow, and returns the actions that send a call there, as if from a phone."""
-    flow = {"module": "hangup"}
+    """Creates both callflows, and returns the actions that send calls there, as if from a phone."""
+    flow = deciding = {"module": "hangup"}
     for name, argument in reversed(STEPS[1:-1]):
         play = {"module": "play", "data": {"id": argument}}
         wait = {"module": "sleep", "data": {"duration": 500, "unit": "ms"}}
-        flow = {**(play if name == "playback" else wait), "children": {"_": flow}}
+        step = play if name == "playback" else wait
+        flow = {**step, "children": {"_": flow}}
+        decision = {"module": "temporal_route", "data": {}, "children": {"_": deciding}}
+        deciding = {**step, "children": {"_": decision}}
     cluster.put("eight", pvt_type="callflow", numbers=["808"], flow=flow)
+    cluster.put("eight-deciding", pvt_type="callflow", numbers=["809"], flow=deciding)
     cluster.put("eight-caller", pvt_type="device", name="Caller")
     caller = f"fipple_account={account} fipple_device=eight-caller"
-    return [("multiset", caller), ("transfer", "808 XML fipple_phones")]
+    return {
+        name: [("multiset", caller), ("transfer", f"{number} XML fipple_phones")]
+        for name, number in [(CALLFLOW, 808), (DECIDING, 809)]
+    }
 
 
 @contextlib.contextmanager
-def numbers(switch, to_callflow=()):
-    """Gives a switch the three numbers. The flow has the extension that fipple installs."""
+def numbers(switch, to_callflows=None):
+    """Gives a switch the numbers. The flow has the extension that fipple installs."""
     dialplans = Path(switch.ask("global_getvar conf_dir"), "dialplan")
     deployed = (dialplans / "default/00_fipple.xml").read_text()
     fipple = re.search(r'<extension name="fipple">.*?</extension>', deployed, re.DOTALL)[0]
     fipple = fipple.replace("^5050$", f"^{FLOW}$").replace("flow=welcome", "flow=eight")
-    others = extension(PLAIN, STEPS) + extension(CALLFLOW, to_callflow)
+    others = {PLAIN: STEPS, **(to_callflows or {})}
+    others = "".join(extension(number, actions) for number, actions in others.items())
     dialplan = dialplans / "public/00_fipple_eight.xml"
     dialplan.write_text(f"<include>\n{others}{fipple}\n</include>\n")
     try:
