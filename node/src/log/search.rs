@@ -96,8 +96,8 @@ pub(crate) struct Search {
     /// The account whose turn it takes, if that one looks among the entries of all.
     #[n(7)]
     pub(crate) asker: Option<String>,
-    /// Asks only full members, which have copies of the edges' entries. For searches that repeat: an
-    /// edge has no index, and would read the whole day each time.
+    /// Asks only full members, which have copies of the edges' entries. For searches that repeat:
+    /// an edge has no index, and would read the whole day each time.
     #[cbor(skip)]
     pub(crate) spares_edges: bool,
 }

@@ -413,7 +413,7 @@ fn decide(
     decision.inspect_err(|_| tracing::error!(call = facts.call, "the callflow panicked")).ok()
 }
 
-/// The steps that follow one without a decision. If the engine panics, it does so again in its turn.
+/// The steps that follow one without a decision. A panic is left to the turn of its step.
 fn plan(program: &Program, step: &EngineStep, facts: &Facts) -> Vec<EngineStep> {
     catch_unwind(AssertUnwindSafe(|| planned_after(program, step, facts))).unwrap_or_default()
 }

@@ -1,5 +1,5 @@
 //! Several steps in one run of `fipple_step.lua`, because starting the script costs the switch more
-//! than most steps do. Steps travel together as far as nothing has to be decided between them. For a
+//! than most steps do. Steps travel together if nothing has to be decided between them. For a
 //! callflow, the script then waits for the next steps, which come as an event.
 
 use fipple_protocol::call::{DecidedStep, StepExtras, step_uuid};

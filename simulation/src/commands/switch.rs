@@ -212,7 +212,7 @@ fn read_phone(text: &str) -> Result<Phone, String> {
 /// Keeps a phone registered, and says when that changes.
 #[expect(clippy::print_stdout, reason = "it is what the option is for")]
 async fn register(switch: SwitchHandle, mut phone: Phone, is_silent: bool) {
-    // With another Call-ID, a renewal would be a second registration, and the phone would ring twice.
+    // With another Call-ID, a renewal would be a second registration: the phone would ring twice.
     phone.call_id = format!("{}@{}", phone.user, phone.domain);
     let mut told = None;
     while let Ok(status) = switch.log_in(phone.clone()).await {
