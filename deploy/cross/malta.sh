@@ -50,9 +50,11 @@ poweroff -f
 INIT
     chmod +x "$root/init"
     (cd "$root" && find . | cpio --quiet --create --format=newc | gzip -1) >"$data/initrd.gz"
+    # The disk's slot has its own interrupt. With a shared one, the network card hangs.
     timeout "$1" qemu-system-mipsel -M malta -cpu 24Kc -m 64 -nographic -vga none -no-reboot \
         -nic tap,ifname=router,script=no,downscript=no,model=pcnet -global pcnet.romfile= \
-        -drive "file=$data/disk,format=raw,if=virtio" \
+        -drive "file=$data/disk,format=raw,if=none,id=data" \
+        -device virtio-blk-pci,drive=data,addr=0x14 \
         -kernel "$work/kernel" -initrd "$data/initrd.gz" "${@:2}" \
         -append "console=ttyS0 panic=-1 rdinit=/init quiet" </dev/null
 }
