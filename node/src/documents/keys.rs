@@ -110,7 +110,7 @@ impl Documents {
         if let Some(cluster) = self.cluster()
             && let Err(error) = self.share_keys(&cluster).await
         {
-            tracing::debug!(%error, "the new key for secrets is shared in the next round");
+            tracing::debug!(%error, "cannot share the new key for secrets, retrying");
         }
         self.keys_of(database).await
     }

@@ -1,7 +1,7 @@
 //! The programs that listen at this node, and the events that wait for them.
 //!
-//! An event wakes only the listeners that asked for it, so a busy account costs those of other
-//! accounts nothing. All listeners share one limit on memory.
+//! An event wakes only the listeners that asked for it. All listeners share one limit on memory, so
+//! a busy account can still push out events that another account's listener has left unread.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

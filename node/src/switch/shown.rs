@@ -88,6 +88,6 @@ mod tests {
         let Err(Refusal::SwitchRefused { reply }) = listed_uuids(&"x".repeat(1 << 20)) else {
             panic!("a list")
         };
-        assert!(reply.len() < 1_024, "what is refused is quoted in short");
+        assert!(reply.len() < 1_024, "the refusal quotes only the start of the reply");
     }
 }

@@ -259,7 +259,7 @@ fn a_node_with_the_last_copy_of_a_key_or_a_database_cannot_leave() {
 }
 
 #[test]
-fn the_first_secret_is_not_written_before_other_members_get_its_key() {
+fn the_first_key_is_sealed_for_other_members_at_once() {
     let cluster = TestCluster::start(2, &[]);
     let (node, other) = (&cluster.nodes[0], cluster.ids()[1].to_string());
     let read = |name: &str| node.data(&format!("/v2/databases/cluster/documents/{name}"));
