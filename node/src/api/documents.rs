@@ -1,4 +1,4 @@
-//! `/v2/databases` and `/v2/cluster/conflicts`: direct access to the cluster's documents.
+//! `/v2/databases`: direct access to the cluster's documents.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use axum::extract::{FromRequestParts, Query, State};
 use axum::http::header::IF_MATCH;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
-use fipple_crdt::{Claimant, Conflict, Contested, Edit, Entry, PastChange, Revision, Write};
+use fipple_crdt::{Contested, Edit, Entry, PastChange, Revision, Write};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -124,23 +124,6 @@ pub(super) fn routes() -> Vec<Route> {
         .describe("The copy is read-only, is not kept up to date, and replaces any earlier copy.")
         .returns(Content::Data("Copy"))
         .errors(&[404, 409, 429, 503]),
-        route(
-            Method::GET,
-            "/v2/cluster/conflicts",
-            conflicts,
-            "List values that must be unique but are in several documents",
-        )
-        .returns(List("Conflict"))
-        .errors(&[429, 503]),
-        route(
-            Method::POST,
-            "/v2/cluster/conflicts",
-            resolve,
-            "Choose the document that keeps such a value, and remove it from the others",
-        )
-        .takes("Resolution")
-        .returns(Content::Data("ResolvedConflict"))
-        .errors(&[409, 429, 503]),
         route(
             Method::GET,
             "/v2/cluster/contested-fields",
@@ -579,66 +562,4 @@ async fn changes(
         deleted: entry.deleted,
     });
     Success::ok(&entries.collect::<Vec<_>>())
-}
-
-/// A value that must be unique but is in several documents.
-#[derive(Serialize)]
-struct ConflictEntry {
-    index: String,
-    value: String,
-    /// The documents with this value. Only the first one uses it.
-    documents: Vec<ClaimantEntry>,
-}
-
-#[derive(Serialize)]
-struct ClaimantEntry {
-    database: String,
-    document: String,
-    /// `None` if the node that wrote the value did not know the time.
-    since_ms: Option<u64>,
-}
-
-/// `GET /v2/cluster/conflicts`
-async fn conflicts(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    let claimant = |Claimant { database, document, since_ms }: Claimant| {
-        let since_ms = Some(since_ms).filter(|since_ms| *since_ms < u64::MAX);
-        ClaimantEntry { database, document, since_ms }
-    };
-    let entries = state.documents.conflicts().await?.into_iter().map(
-        |Conflict { index, value, claimants }| ConflictEntry {
-            index,
-            value,
-            documents: claimants.into_iter().map(claimant).collect(),
-        },
-    );
-    Success::ok(&entries.collect::<Vec<_>>())
-}
-
-/// Says which document keeps a value that several documents have.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Resolution {
-    index: String,
-    value: String,
-    database: String,
-    document: String,
-}
-
-impl RequestData for Resolution {
-    const EXAMPLE: &'static str = concat!(
-        r#"{"data":{"index":"number","value":"100","#,
-        r#""database":"account.1","document":"reception"}}"#
-    );
-}
-
-/// `POST /v2/cluster/conflicts`
-async fn resolve(
-    State(state): State<Arc<ApiState>>,
-    _: NoKey,
-    Data(Resolution { index, value, database, document }): Data<Resolution>,
-) -> Result<Success, Failure> {
-    let changed = state.documents.resolve(&index, &value, &database, &document).await?;
-    let changed =
-        changed.into_iter().map(|(database, document)| serde_json::json!([database, document]));
-    Success::ok(&serde_json::json!({ "taken_from": changed.collect::<Vec<_>>() }))
 }

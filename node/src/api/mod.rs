@@ -25,6 +25,7 @@ mod channels;
 mod charges;
 mod cluster;
 mod conferences;
+mod conflicts;
 #[cfg(feature = "console")]
 mod console;
 mod cookie;

@@ -23,6 +23,7 @@ pub(super) fn all() -> Vec<Route> {
         super::channels::routes(),
         super::calls::routes(),
         super::documents::routes(),
+        super::conflicts::routes(),
         super::backup::routes(),
         super::accounts::routes(),
         super::feed::routes(),

@@ -4,7 +4,7 @@ use fipple_protocol::peer::{ChannelCommand, DigitsWanted, IdempotencyKey, Origin
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::arguments::{Action, Originate, PlainAction};
+use super::call_arguments::{Action, Originate, PlainAction};
 use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};

@@ -10,6 +10,7 @@ mod arguments;
 pub(crate) mod backup;
 mod belonging;
 mod call;
+mod call_arguments;
 mod carriers;
 mod check;
 #[cfg(feature = "console")]
