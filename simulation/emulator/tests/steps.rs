@@ -99,6 +99,24 @@ fn arguments_may_hold_anything() {
 }
 
 #[test]
+fn the_variables_of_a_callflows_step_may_hold_anything() {
+    let many: Vec<_> = (0..70).map(|number| hex(&format!("v{number}={number}"))).collect();
+    let values = ["plain", "", "a;b=c", "'a' b", r"a\sb", "a ", " a", "a\nb", "$x", "žluť"];
+    let one = values.iter().map(|value| (String::new(), *value));
+    for (others, value) in one.chain([(many.join("."), "after many")]) {
+        let mut bench = Bench::subscribed();
+        call(&mut bench, "u");
+        bench.ask("api uuid_setvar_multi u x=before;fipple_digits=1");
+        let script =
+            format!("fipple_step.lua 1 1 answer - c {others}.{}", hex(&format!("x={value}")));
+        bench.execute("u", "lua", &script, "");
+        bench.wait_ms(100);
+        assert_eq!(variable(&mut bench, "x"), if value.is_empty() { "_undef_" } else { value });
+        assert_eq!(variable(&mut bench, "fipple_place"), "1:c:", "{value:?}");
+    }
+}
+
+#[test]
 fn a_call_that_is_hung_up_interrupts_its_step() {
     let mut bench = Bench::subscribed();
     call(&mut bench, "u");
