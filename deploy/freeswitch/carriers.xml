@@ -4,6 +4,7 @@
 <include>
   <extension name="fipple_carriers">
     <condition field="${sip_gateway}:${acl(${sip_network_ip} ${fipple_carriers})}" expression="^.+:|:true$"/>
+    <X-PRE-PROCESS cmd="include" data="../fipple/carrier_call.xml"/>
     <!-- What follows a semicolon is about the number, and no part of it. -->
     <condition field="destination_number" expression="^(\+?[\w.*#-]{1,64})(?:;.*)?$">
       <action application="transfer" data="$1 XML fipple_carriers"/>

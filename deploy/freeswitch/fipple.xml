@@ -25,15 +25,16 @@
       <action application="set" data="fipple_timer=${sched_api(+10 fipple-${uuid} lua fipple_fallback.lua ${uuid} ${fipple_epoch} fipple_fallback XML default)}" inline="true"/>
     </condition>
     <!-- From here on this is a call of its own, even if it was a leg of another call before. The legs
-         that it dials belong to it. One application sets everything, because FreeSWITCH builds two
-         large events for each.
+         that it dials belong to it. FreeSWITCH builds two large events for each application, so a
+         new call gets its variables from a command in the argument of park. Keep the epoch last.
+         echo removes the line break from the reply, which `show channels` would print.
 
          A new call gets the epoch 0 and a timer. A node that takes the call cancels the timer. It
          needs mod_lua and the scripts. Without them, use sched_transfer instead. fipple does not
          cancel such a timer: your flow or application has to run sched_del with the ID in
          last_sched_id. -->
-    <condition field="${fipple_epoch}" expression="^$" break="never">
-      <action application="multiset" data="^^;fipple_left=${fipple_flow};fipple_epoch=0;fipple_timer=${sched_api(+10 fipple-${uuid} lua fipple_fallback.lua ${uuid} 0 fipple_fallback XML default)};fipple_done=0;fipple_context=${context};fipple_call=;nolocal:fipple_call=${uuid};export_vars=nolocal:fipple_call,${export_vars};continue_on_fail=true" inline="true"/>
+    <condition field="${fipple_epoch}" expression="^$" break="on-true">
+      <action application="park" data="${echo(${uuid_setvar_multi(${uuid} fipple_left=${fipple_flow};fipple_timer=${sched_api(+10 fipple-${uuid} lua fipple_fallback.lua ${uuid} 0 fipple_fallback XML default)};fipple_done=0;fipple_context=${context};fipple_call=;nolocal:fipple_call=${uuid};export_vars=nolocal:fipple_call,${export_vars};continue_on_fail=true;fipple_epoch=0)})}"/>
       <anti-action application="multiset" data="^^;fipple_left=${fipple_flow};fipple_done=0;fipple_context=${context};fipple_call=;nolocal:fipple_call=${uuid};export_vars=nolocal:fipple_call,${export_vars};continue_on_fail=true" inline="true"/>
     </condition>
     <condition>

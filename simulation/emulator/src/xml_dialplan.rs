@@ -71,12 +71,11 @@ impl XmlDialplan {
 
     /// The same, and the contexts of the phones and carriers of accounts.
     pub fn deployed_with_phones() -> Self {
+        let phones = with_carrier_call(include_str!("../../../deploy/freeswitch/phones.xml"));
+        let carriers = with_carrier_call(include_str!("../../../deploy/freeswitch/carriers.xml"));
         Self::deployed()
-            .with_deployed(&[
-                include_str!("../../../deploy/freeswitch/site.xml"),
-                include_str!("../../../deploy/freeswitch/phones.xml"),
-            ])
-            .with_deployed_in("public", &[include_str!("../../../deploy/freeswitch/carriers.xml")])
+            .with_deployed(&[include_str!("../../../deploy/freeswitch/site.xml"), &phones])
+            .with_deployed_in("public", &[&carriers])
     }
 
     fn with_deployed(self, texts: &[&str]) -> Self {
@@ -94,9 +93,11 @@ impl XmlDialplan {
     /// Adds what a file says. Extensions outside of a context are those of `context`, as in the
     /// files that a context's own file includes.
     pub fn add(&mut self, text: &str, context: &str) -> Result<(), Error> {
+        for node in parse(text)?.descendants().filter(|node| node.has_tag_name("X-PRE-PROCESS")) {
+            self.preprocess(node)?;
+        }
         let text = &self.preprocessed(text);
-        let document = Document::parse(text).map_err(|error| unreadable(error.to_string()))?;
-        self.add_children(document.root(), context, false)?;
+        self.add_children(parse(text)?.root(), context, false)?;
         if !text.contains("<context") {
             self.write_into(context, text);
         }
@@ -140,7 +141,7 @@ impl XmlDialplan {
                 "include" | "document" | "section" => {
                     self.add_children(child, context, complete)?
                 }
-                "X-PRE-PROCESS" => self.preprocess(child)?,
+                "X-PRE-PROCESS" => {}
                 "context" => {
                     let name = attribute(child, "name");
                     let text = written_context(child.document().input_text(), name);
@@ -165,6 +166,20 @@ impl XmlDialplan {
         let end = text.rfind("</context>").unwrap_or(text.len());
         text.insert_str(end, included);
     }
+}
+
+fn parse(text: &str) -> Result<Document<'_>, Error> {
+    Document::parse(text).map_err(|error| unreadable(error.to_string()))
+}
+
+/// Puts `carrier_call.xml` where a file includes it. It is part of an extension, so it cannot be
+/// added by itself.
+fn with_carrier_call(text: &str) -> String {
+    let included = include_str!("../../../deploy/freeswitch/carrier_call.xml");
+    let included = included.replace("<include>", "").replace("</include>", "");
+    text.split_inclusive('\n')
+        .map(|line| if line.contains("/carrier_call.xml\"") { &included } else { line })
+        .collect()
 }
 
 /// The text of the context with this name in a file.

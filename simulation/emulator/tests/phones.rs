@@ -239,6 +239,43 @@ fn a_phones_call_carries_what_the_directory_says_and_rings_the_other_phone() {
 }
 
 #[test]
+fn a_carriers_call_is_transferred_only_if_its_number_has_to_be_cut() {
+    let ways = [("public", "telco"), ("fipple_carriers", "telco"), ("public", "")];
+    for (context, gateway) in ways {
+        for (dialled, is_transferred) in [("911", false), ("911;npdi=yes", true)] {
+            let mut bench = bench(1);
+            bench.ask("api global_setvar fipple_carriers=127.0.0.1/32");
+            let variables = [("sip_gateway", gateway), ("sip_req_host", REALM)];
+            let call = InboundCall {
+                context: context.into(),
+                variables: variables.map(|(name, value)| (name.into(), value.into())).into(),
+                ..InboundCall::new("+491701111111", dialled)
+            };
+            let call = bench.switch.inbound_call(bench.now, &call).unwrap().to_string();
+            bench.wait_ms(100);
+            for (name, value) in [
+                ("current_application", "park"),
+                ("destination_number", "911"),
+                ("fipple_carrier", if gateway.is_empty() { "127.0.0.1" } else { gateway }),
+                ("fipple_realm", REALM),
+                ("fipple_flow", "account"),
+                ("fipple_epoch", "0"),
+                ("fipple_done", "0"),
+                ("fipple_context", "fipple_phones"),
+                ("force_transfer_context", "fipple_phones"),
+            ] {
+                assert_eq!(variable(&mut bench, &call, name), value, "{context} {dialled} {name}");
+            }
+            assert_eq!(variable(&mut bench, &call, "rdnis") != "_undef_", is_transferred);
+            // No node takes the call.
+            bench.wait_ms(11_000);
+            let place = variable(&mut bench, &call, "destination_number");
+            assert_eq!(place, "fipple_fallback", "{context} {dialled}");
+        }
+    }
+}
+
+#[test]
 fn who_is_not_registered_or_not_known_is_absent() {
     let mut bench = bench(1);
     registered(&mut bench, "101");

@@ -65,8 +65,9 @@ pub(super) const NODES: &str = "autoload_configs/xml_curl.conf.xml";
 pub(super) const PROXIES: &str = "sip_profiles/fipple/proxies.xml";
 
 /// What phones need. The files are relative to the configuration directory.
-pub(super) const PHONES: [(&str, Present, Packed); 10] = [
+pub(super) const PHONES: [(&str, Present, Packed); 11] = [
     (SITE, Present::Keep, packed!("site.xml")),
+    ("dialplan/fipple/carrier_call.xml", Present::Replace, packed!("carrier_call.xml")),
     ("dialplan/fipple_phones.xml", Present::Replace, packed!("phones.xml")),
     ("dialplan/public/00_fipple_carriers.xml", Present::Replace, packed!("carriers.xml")),
     ("chatplan/fipple.xml", Present::Replace, packed!("chatplan.xml")),
