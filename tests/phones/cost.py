@@ -7,7 +7,7 @@ else the machine does slows both kinds alike.
 import os
 import time
 
-from eight_steps import CALLFLOW, DECIDING, FLOW, PLAIN, Callers, callflow, numbers
+from eight_steps import CALLFLOW, DECIDING, FLOW, PLAIN, Callers, add_callflows, numbers
 
 TURNS = 4
 
@@ -20,12 +20,12 @@ KINDS = {"flow": FLOW, "callflow": CALLFLOW, "callflow with decisions": DECIDING
 RATIO_MAX = 1.3
 
 
-def cost(cluster, account, folder, rate):
+def cost(cluster, folder, rate):
     """Compares the CPU time of the switches."""
     cluster.settle()
     first, second = cluster.switches
-    to_callflows = callflow(cluster, account)
-    with numbers(first, to_callflows), numbers(second, to_callflows):
+    add_callflows(cluster)
+    with numbers(first), numbers(second):
         idle = idle_shares(cluster.switches)
         costs = {
             kind: compare(cluster.switches, idle, number, folder, rate)

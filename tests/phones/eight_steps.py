@@ -8,10 +8,13 @@ from pathlib import Path
 
 from phone import free_port
 
-PLAIN, FLOW, CALLFLOW = "fipple_eight_plain", "fipple_eight_flow", "fipple_eight_callflow"
+PLAIN, FLOW = "fipple_eight_plain", "fipple_eight_flow"
 
-# A callflow with a decision before each step, as in a series of menus.
-DECIDING = "fipple_eight_deciding"
+# Telephone numbers of the account. The second has a decision before each step, as menus have.
+CALLFLOW, DECIDING = "+13125559808", "+13125559809"
+
+# The address of the carrier that calls them.
+CARRIER = "127.0.0.2"
 
 TONE = "tone_stream://%({},0,440)"
 
@@ -42,8 +45,8 @@ def extension(number, actions):
     return f'<extension name="{number}">{condition}</extension>\n'
 
 
-def callflow(cluster, account):
-    """Creates both callflows, and returns the actions that send calls there, as if from a phone."""
+def add_callflows(cluster):
+    """Gives the account both numbers, and their callflows."""
     flow = deciding = {"module": "hangup"}
     for name, argument in reversed(STEPS[1:-1]):
         play = {"module": "play", "data": {"id": argument}}
@@ -52,27 +55,21 @@ def callflow(cluster, account):
         flow = {**step, "children": {"_": flow}}
         decision = {"module": "temporal_route", "data": {}, "children": {"_": deciding}}
         deciding = {**step, "children": {"_": decision}}
-    cluster.put("eight", pvt_type="callflow", numbers=["808"], flow=flow)
-    cluster.put("eight-deciding", pvt_type="callflow", numbers=["809"], flow=deciding)
-    cluster.put("eight-caller", pvt_type="device", name="Caller")
-    caller = f"fipple_account={account} fipple_device=eight-caller"
-    return {
-        name: [("multiset", caller), ("transfer", f"{number} XML fipple_phones")]
-        for name, number in [(CALLFLOW, 808), (DECIDING, 809)]
-    }
+    for number, steps in [(CALLFLOW, flow), (DECIDING, deciding)]:
+        cluster.put(f"eight-{number[-3:]}", pvt_type="callflow", numbers=[number], flow=steps)
+        cluster.put(number, pvt_type="number", pvt_number=number)
 
 
 @contextlib.contextmanager
-def numbers(switch, to_callflows=None):
-    """Gives a switch the numbers. The flow has the extension that fipple installs."""
+def numbers(switch):
+    """Gives a switch the numbers and the carrier. The flow has the extension fipple installs."""
     dialplans = Path(switch.ask("global_getvar conf_dir"), "dialplan")
     deployed = (dialplans / "default/00_fipple.xml").read_text()
     fipple = re.search(r'<extension name="fipple">.*?</extension>', deployed, re.DOTALL)[0]
     fipple = fipple.replace("^5050$", f"^{FLOW}$").replace("flow=welcome", "flow=eight")
-    others = {PLAIN: STEPS, **(to_callflows or {})}
-    others = "".join(extension(number, actions) for number, actions in others.items())
     dialplan = dialplans / "public/00_fipple_eight.xml"
-    dialplan.write_text(f"<include>\n{others}{fipple}\n</include>\n")
+    carrier = f'<X-PRE-PROCESS cmd="set" data="fipple_carriers={CARRIER}/32"/>'
+    dialplan.write_text(f"<include>\n{carrier}\n{extension(PLAIN, STEPS)}{fipple}\n</include>\n")
     try:
         switch.ask("reloadxml")
         yield
@@ -89,7 +86,8 @@ class Callers:
     def __init__(self, switch, number, folder, rate, calls=1_000_000):
         self.report = folder / f"{switch.name}-{number}.log"
         command = ["sipp", switch.external, "-sf", Path(__file__).with_name("listen.xml")]
-        command += ["-s", number, "-i", "127.0.0.1", "-p", str(free_port()), "-nostdin"]
+        address = CARRIER if number.startswith("+") else "127.0.0.1"
+        command += ["-s", number, "-i", address, "-p", str(free_port()), "-nostdin"]
         command += ["-m", str(calls), "-r", str(rate), "-l", "5000", "-trace_err"]
         with self.report.open("wb") as output:
             self.sipp = subprocess.Popen(command, stdout=output, stderr=output, cwd=folder)

@@ -6,14 +6,14 @@ import signal
 import time
 
 from cluster import NODES
-from eight_steps import CALLFLOW, FLOW, STEPS, Callers, callflow, numbers
+from eight_steps import CALLFLOW, FLOW, STEPS, Callers, add_callflows, numbers
 from steps import Steps
 
 # The longest time that a caller may wait for a step during a rolling restart, in seconds.
 SILENCE_MAX = 5
 
 
-def kills(cluster, account, folder, count):
+def kills(cluster, folder, count):
     """Random kills and freezes, with two calls a second to the flow and two to the callflow."""
 
     def disturb():
@@ -30,8 +30,8 @@ def kills(cluster, account, folder, count):
                 cluster.nodes[name].send_signal(signal.SIGCONT)
             time.sleep(random.uniform(0, 1))
 
-    rates = {FLOW: 2, CALLFLOW: 2}
-    return describe(during(disturb, cluster, folder, rates, callflow(cluster, account)))
+    add_callflows(cluster)
+    return describe(during(disturb, cluster, folder, {FLOW: 2, CALLFLOW: 2}))
 
 
 def rolling_restart(cluster, folder, rate):
@@ -48,10 +48,10 @@ def rolling_restart(cluster, folder, rate):
     return describe(silences)
 
 
-def during(disturb, cluster, folder, rates, to_callflow=()):
+def during(disturb, cluster, folder, rates):
     """Calls numbers at these rates while nodes are disturbed. Returns the callers' silences."""
     cluster.settle()
-    with numbers(cluster.switch, to_callflow), Steps(cluster.switch) as steps:
+    with numbers(cluster.switch), Steps(cluster.switch) as steps:
         callers = [Callers(cluster.switch, number, folder, rate) for number, rate in rates.items()]
         try:
             time.sleep(5)
