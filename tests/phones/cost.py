@@ -50,10 +50,11 @@ def idle_shares(switches):
 
 
 def compare(switches, idle, number, folder, rate):
-    """The milliseconds of CPU time for a call to this number, and for a plain one."""
-    used = {number: 0, PLAIN: 0}
+    """The milliseconds of CPU time for a call to this number, and for its plain twin."""
+    plain = PLAIN[number]
+    used = {number: 0, plain: 0}
     for turn in range(TURNS):
-        dialled = [number, PLAIN] if turn % 2 else [PLAIN, number]
+        dialled = [number, plain] if turn % 2 else [plain, number]
         began, before = time.monotonic(), [switch.cpu_seconds() for switch in switches]
         pairs = list(zip(switches, dialled, strict=True))
         for callers in [Callers(*pair, folder, rate, rate * SECONDS) for pair in pairs]:

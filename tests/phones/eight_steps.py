@@ -8,7 +8,7 @@ from pathlib import Path
 
 from phone import free_port
 
-PLAIN, FLOW = "fipple_eight_plain", "fipple_eight_flow"
+FLOW, PLAIN_FLOW, PLAIN_CALLFLOW = "fipple_eight_flow", "fipple_eight_plain", "fipple_eight_waits"
 
 # Telephone numbers of the account. The second has a decision before each step, as menus have.
 CALLFLOW, DECIDING = "+13125559808", "+13125559809"
@@ -29,6 +29,12 @@ STEPS = [
     ("hangup", "NORMAL_CLEARING"),
 ]
 
+# A callflow records only with a mailbox and its prompts, so it waits instead.
+CALLFLOW_STEPS = [("sleep", "500") if step[0] == "record" else step for step in STEPS]
+
+# For each number, the number that runs the same steps in a plain dialplan.
+PLAIN = {FLOW: PLAIN_FLOW, CALLFLOW: PLAIN_CALLFLOW, DECIDING: PLAIN_CALLFLOW}
+
 # The flow, for fipple.toml.
 SETTINGS = '[[flow]]\nname = "eight"\nsteps = [\n{}]\n'.format(
     "".join(
@@ -48,7 +54,7 @@ def extension(number, actions):
 def add_callflows(cluster):
     """Gives the account both numbers, and their callflows."""
     flow = deciding = {"module": "hangup"}
-    for name, argument in reversed(STEPS[1:-1]):
+    for name, argument in reversed(CALLFLOW_STEPS[1:-1]):
         play = {"module": "play", "data": {"id": argument}}
         wait = {"module": "sleep", "data": {"duration": 500, "unit": "ms"}}
         step = play if name == "playback" else wait
@@ -69,7 +75,8 @@ def numbers(switch):
     fipple = fipple.replace("^5050$", f"^{FLOW}$").replace("flow=welcome", "flow=eight")
     dialplan = dialplans / "public/00_fipple_eight.xml"
     carrier = f'<X-PRE-PROCESS cmd="set" data="fipple_carriers={CARRIER}/32"/>'
-    dialplan.write_text(f"<include>\n{carrier}\n{extension(PLAIN, STEPS)}{fipple}\n</include>\n")
+    plain = extension(PLAIN_FLOW, STEPS) + extension(PLAIN_CALLFLOW, CALLFLOW_STEPS)
+    dialplan.write_text(f"<include>\n{carrier}\n{plain}{fipple}\n</include>\n")
     try:
         switch.ask("reloadxml")
         yield
