@@ -18,6 +18,8 @@ NUMBERS = {
     "long": 6,
     "parking": 7,
     "fax": 8,
+    "long desk": 9,
+    "long mobile": 10,
     "site": 99,
 }
 
@@ -131,6 +133,8 @@ class Account:
         group(["202"], ["102", "103"], fail_on_single_reject=True)
         self.add_flow(["mobile"], "resources", {"to_did": MOBILE, "timeout": RINGS_S})
         self.add_flow(["long"], "device", {**phones["103"], "timeout": LONG_S})
+        self.add_flow(["long desk"], "device", {**phones["101"], "timeout": LONG_S})
+        self.add_flow(["long mobile"], "resources", {"to_did": MOBILE, "timeout": LONG_S})
         greeting = {"greeting": "silence_stream://100"}
         menu = self.add("menus", timeout=30_000, media=greeting, hunt=True)
         self.add_flow(["menu"], "menu", menu, {"1": {"module": "device", "data": phones["104"]}})

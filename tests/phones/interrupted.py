@@ -15,7 +15,11 @@ PICKS_UP = Answer(0, 200)
 
 
 def rings(company, name="desk"):
-    """A customer calls, and the node that is to be killed owns his call."""
+    """A customer calls, and the node that is to be killed owns his call.
+
+    Other companies may redial for longer than RINGS_S. A call that must still ring when the nodes
+    die needs one of the long numbers.
+    """
     number = company.account.number(name)
     for _ in range(30):
         customer = company.customer_calls(name)
@@ -49,7 +53,7 @@ def transfer_to_mobile(company, disturb):
 
 def forward_to_mobile(company, disturb):
     """101 forwards a customer to a mobile."""
-    customer = rings(company)
+    customer = rings(company, "long desk")
     desk = company.phone("101").gets_call()
     company.carrier.script = [RINGS, Answer(2, 200)]
     disturb()
@@ -87,7 +91,7 @@ def two_phones_with_one_login(company, disturb):
 def early_sound(company, disturb):
     """A carrier plays a ringing tone, and then refuses the call: the next one gets it."""
     company.carrier.script = [Answer(0.1, 183, sound="announcement")]
-    customer = rings(company, "mobile")
+    customer = rings(company, "long mobile")
     call = company.carrier.gets_call()
     hears(customer, "announcement")
     disturb()
