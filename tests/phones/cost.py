@@ -50,7 +50,7 @@ def idle_shares(switches):
 
 
 def compare(switches, idle, number, folder, rate):
-    """The milliseconds of CPU time for a call to this number, and for its plain twin."""
+    """The milliseconds of CPU time for a call to this number, and for a plain one like it."""
     plain = PLAIN[number]
     used = {number: 0, plain: 0}
     for turn in range(TURNS):

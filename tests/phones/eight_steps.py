@@ -29,7 +29,7 @@ STEPS = [
     ("hangup", "NORMAL_CLEARING"),
 ]
 
-# A callflow records only with a mailbox and its prompts, so it waits instead.
+# A callflow records only with a mailbox and its prompts, so it pauses instead.
 CALLFLOW_STEPS = [("sleep", "500") if step[0] == "record" else step for step in STEPS]
 
 # For each number, the number that runs the same steps in a plain dialplan.
