@@ -206,6 +206,32 @@ lua = 'function on(event) if event.kind == "repair" then fail(event.name) end en
 }
 
 #[test]
+fn rules_see_calls_end_when_their_switch_dies() {
+    let rule = r#"
+[[rules]]
+name = "legs end with their switch"
+lua = '''
+local legs, crashed = {}, 0
+function on(event)
+  if event.kind == "call" then legs[event.subject] = true end
+  if event.kind == "hangup" then legs[event.subject] = nil end
+  if event.name == "CRASH" then crashed = crashed + 1 end
+  if event.kind == "repair" then
+    for leg in pairs(legs) do fail(leg .. " has not ended") end
+    fail(crashed > 0 and "all legs have ended" or "the switch had no calls")
+  end
+end
+'''
+"#;
+    for kind in ["'kill'", "'power_off'", "'crash'\nrecover = false"] {
+        let death = SHORT.replace(r#""kill""#, kind).replace("node1", "fs1");
+        let scenario = ScenarioFile::new("death", &(death + rule));
+        let story = text(&fipple_sim(&["run", "--scenario", scenario.path()]).stderr);
+        assert!(story.contains("all legs have ended"), "{kind}: {story}");
+    }
+}
+
+#[test]
 fn the_rule_in_the_manual_holds_and_can_fail() {
     let example = include_str!("../scenarios/own-rule.toml");
     assert!(include_str!("../../docs/simulator.md").contains(example));

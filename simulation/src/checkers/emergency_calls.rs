@@ -10,7 +10,6 @@ use fipple_emulator::ledger::{CallRecord, HungUpBy};
 use super::{Checker, Finding, Verdict};
 use crate::engine::{Place, Seen, World};
 use crate::office::EMERGENCY;
-use crate::scenario::Fault;
 
 /// How long the gateway may take to answer, in microseconds: emulated ones take 0.2 s.
 const ANSWERED_WITHIN_US: u64 = 1_000_000;
@@ -24,16 +23,6 @@ pub(super) struct EmergencyCalls {
 impl Checker for EmergencyCalls {
     fn invariant(&self) -> &'static str {
         "emergency calls get through"
-    }
-
-    // The journal reports these calls as ended only when the switch runs again.
-    fn faulted(&mut self, _: Time, fault: &Fault, begins: bool) {
-        if let Fault::Crash { place: Place::Switch(crashed), .. }
-        | Fault::PowerCut { place: Place::Switch(crashed), .. } = fault
-            && begins
-        {
-            self.waiting.retain(|(switch, _), _| switch != crashed);
-        }
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
@@ -66,10 +55,8 @@ impl Checker for EmergencyCalls {
 
     fn looked(&mut self, world: &World) -> Verdict {
         let now = world.now();
-        let mut late = self.waiting.iter().filter(|((switch, _), since)| {
-            world.switch(*switch).is_some() && now.micros_since(**since) > ANSWERED_WITHIN_US
-        });
-        match late.next() {
+        match self.waiting.iter().find(|(_, since)| now.micros_since(**since) > ANSWERED_WITHIN_US)
+        {
             Some(((switch, uuid), _)) => Err(Finding::new(format!(
                 "the emergency service has not received call {uuid} on {}",
                 Place::Switch(*switch)

@@ -24,8 +24,6 @@ pub(super) struct NoStepTwice {
     begun: BTreeMap<Key, (Time, Option<usize>)>,
     /// When steps ended.
     done: BTreeMap<(usize, String, u32), Time>,
-    /// When each switch last crashed.
-    crashes: BTreeMap<usize, Time>,
     /// When a call died with its switch. `sofia recover` may bring it back.
     crashed: BTreeMap<(usize, String), Time>,
     /// The calls that it has brought back.
@@ -126,12 +124,6 @@ impl Checker for NoStepTwice {
 
     fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
         match fault {
-            Fault::Crash { place: Place::Switch(switch), .. }
-            | Fault::PowerCut { place: Place::Switch(switch), .. }
-                if begins =>
-            {
-                self.crashes.insert(*switch, at);
-            }
             Fault::Crash { .. } | Fault::PowerCut { .. } | Fault::Recover { .. } => {}
             _ => self.disturbances.faulted(at, fault, begins),
         }
@@ -168,9 +160,7 @@ impl Checker for NoStepTwice {
                 Ok(())
             }
             Entry::HungUp { uuid, cause: "CRASH", .. } => {
-                // The journal reports this only after the switch has restarted.
-                let crashed_at = self.crashes.get(&seen.switch).copied().unwrap_or(seen.at);
-                self.crashed.insert((seen.switch, uuid.to_string()), crashed_at);
+                self.crashed.insert((seen.switch, uuid.to_string()), seen.at);
                 Ok(())
             }
             Entry::Created { uuid, .. } => {

@@ -101,6 +101,8 @@ struct SwitchSite {
     host: Option<SwitchHost>,
     /// The switch after a crash, kept for the data that it had written to disk.
     crashed: Option<SwitchHost>,
+    /// The switch after a kill or a loss of power, until observers have seen its calls end.
+    killed: Option<SwitchHost>,
 }
 
 impl World {
@@ -157,6 +159,7 @@ impl World {
             lives: 0,
             host: None,
             crashed: None,
+            killed: None,
         });
         self.start_switch(number);
         Ok(number)
@@ -346,8 +349,10 @@ impl World {
 
     /// Kills a switch: the system closes its connections, its calls are gone.
     pub fn kill_switch(&mut self, switch: usize) {
-        if let Some(host) = self.switches.get_mut(switch).and_then(|site| site.host.take()) {
-            host.kill();
+        let Some(site) = self.switches.get_mut(switch) else { return };
+        if let Some(mut host) = site.host.take() {
+            host.close();
+            site.killed = Some(host.without_calls(self.now));
         }
     }
 
@@ -394,8 +399,9 @@ impl World {
     /// Cuts the power of a switch's machine: peers are not notified.
     pub fn power_off_switch(&mut self, switch: usize) {
         let Some(site) = self.switches.get_mut(switch) else { return };
-        if site.host.take().is_some() {
+        if let Some(host) = site.host.take() {
             self.fabric.switch_off(site.id);
+            site.killed = Some(host.without_calls(self.now));
         }
     }
 
@@ -550,9 +556,8 @@ impl World {
     }
 
     fn run_switch(&mut self, switch: usize, until: Time, observer: &mut dyn Observer) {
-        let Some(host) = &mut self.switches[switch].host else { return };
         let (fabric, addresses) = (&self.fabric, &self.node_addresses);
-        host.run(until, &mut |at, host| {
+        let mut observe = |at: Time, host: &mut SwitchHost| {
             while let Some(entry) = host.take_journal() {
                 fabric.record(format_args!("fs{} {entry:?}", switch + 1));
                 let written_at = match &entry {
@@ -562,7 +567,15 @@ impl World {
                 let state = host.switch();
                 observer.happened(&Seen { at, switch, written_at, state, host, addresses }, &entry);
             }
-        });
+        };
+        let site = &mut self.switches[switch];
+        // Calls end when their switch dies, whether or not it starts again.
+        for dead in site.killed.take().iter_mut().chain(&mut site.crashed) {
+            observe(self.now, dead);
+        }
+        if let Some(host) = &mut site.host {
+            host.run(until, &mut observe);
+        }
     }
 
     /// Lets everything run until `moment`.

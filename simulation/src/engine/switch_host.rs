@@ -332,9 +332,10 @@ impl SwitchHost {
         }
     }
 
-    /// The program is killed: its connections end, and its calls are gone.
-    pub(super) fn kill(mut self) {
-        self.close();
+    /// Ends the calls of a switch that never runs again. Only its journal learns of that.
+    pub(super) fn without_calls(mut self, now: Time) -> Self {
+        self.switch.restart(self.own_time(now), 0, false);
+        self
     }
 
     /// Closes all connections and stops listening.
