@@ -214,11 +214,26 @@ pub(crate) struct Frame {
     pub(crate) event_lock: bool,
     /// What started it, with the loops still to do.
     pub(crate) command: Option<(PrivateCommand, i64)>,
-    /// A state rather than an application: no CHANNEL_EXECUTE event was or will be fired.
+    /// A state or a script's method, not an application: no CHANNEL_EXECUTE event is fired for it.
     pub(crate) silent: bool,
 }
 
 impl Frame {
+    /// One that is no application, and lasts until something ends it.
+    pub(crate) fn silent(since: Time, doing: Doing) -> Self {
+        Self {
+            since,
+            action: Action::new("", ""),
+            application_uuid: String::new(),
+            doing,
+            until: None,
+            interrupted: false,
+            event_lock: false,
+            command: None,
+            silent: true,
+        }
+    }
+
     /// Whether it waits for this attempt.
     pub(crate) fn dials(&self, id: AttemptId) -> bool {
         matches!(self.doing, Doing::Dialling { attempt, .. } if attempt == id)

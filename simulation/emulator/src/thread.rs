@@ -273,19 +273,7 @@ impl Switch {
     /// Puts a state that lasts on the stack: it waits like an application, but is none.
     pub(crate) fn push_state(&mut self, uuid: &Uuid, doing: Doing) {
         let since = self.now;
-        self.modify(uuid, |channel| {
-            channel.stack.push(Frame {
-                since,
-                action: Action::new("", ""),
-                application_uuid: String::new(),
-                doing,
-                until: None,
-                interrupted: false,
-                event_lock: false,
-                command: None,
-                silent: true,
-            });
-        });
+        self.modify(uuid, |channel| channel.stack.push(Frame::silent(since, doing)));
     }
 
     /// Finds the actions for a channel's destination. No dialplan name means that it has them

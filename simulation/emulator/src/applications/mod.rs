@@ -5,6 +5,7 @@ pub(crate) mod digits;
 pub(crate) mod extension;
 pub(crate) mod media;
 mod meet;
+mod methods;
 pub(crate) mod queues;
 mod simple;
 pub(crate) mod socket;
@@ -20,7 +21,7 @@ use crate::channel::{Channel, CommandAction, Doing, Frame, PrivateCommand, Uuid}
 use crate::dialplan::Action;
 use crate::ledger::{Execution, HungUpBy};
 use crate::scope;
-use crate::switch::Switch;
+use crate::switch::{ConnectionId, Switch};
 use crate::time::Time;
 
 /// Applications nested in one channel, by executes without event-lock or by `execute_extension`.
@@ -126,19 +127,7 @@ impl Switch {
             self.open_sound(uuid);
         }
         self.announce(uuid, &action, &application_uuid);
-        self.counts.executions += 1;
-        self.note_step_run(uuid, &action.application, &application_uuid);
-        self.ledger.started(
-            uuid,
-            Execution {
-                application: action.application.clone(),
-                argument: action.argument.clone(),
-                application_uuid: application_uuid.clone(),
-                started: self.now,
-                ended: None,
-                connection,
-            },
-        );
+        self.note_start(uuid, &action, &application_uuid, connection);
         let event_lock = command.as_ref().is_some_and(|(command, _)| command.event_lock);
         let by = commanded.map_or(HungUpBy::Switch, HungUpBy::Controller);
         let since = self.now;
@@ -164,6 +153,29 @@ impl Switch {
                 });
             }),
         }
+    }
+
+    /// Writes the start of an application into the ledger.
+    fn note_start(
+        &mut self,
+        uuid: &Uuid,
+        action: &Action,
+        application_uuid: &str,
+        connection: Option<ConnectionId>,
+    ) {
+        self.counts.executions += 1;
+        self.note_step_run(uuid, &action.application, application_uuid);
+        self.ledger.started(
+            uuid,
+            Execution {
+                application: action.application.clone(),
+                argument: action.argument.clone(),
+                application_uuid: application_uuid.to_owned(),
+                started: self.now,
+                ended: None,
+                connection,
+            },
+        );
     }
 
     /// Whether an application is begun on this channel, dead or alive.
@@ -396,7 +408,9 @@ impl Switch {
             Doing::Sleep | Doing::Echo | Doing::Script(_) => None,
         };
         self.resume_playback(uuid, frame.since);
-        if !frame.silent {
+        if frame.silent {
+            self.end_method(uuid, &frame.application_uuid);
+        } else {
             let repeats = !frame.interrupted
                 && self.now.micros_since(frame.since) >= SHORTEST_LOOP.as_micros() as u64;
             let command =

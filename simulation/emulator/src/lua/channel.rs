@@ -5,10 +5,8 @@ use std::time::Duration;
 
 use super::{Answer, Caller, Progress, Question, Script};
 use crate::applications::Started;
-use crate::cause::Cause;
 use crate::channel::{Doing, Uuid};
 use crate::dialplan::Action;
-use crate::ledger::HungUpBy;
 use crate::switch::Switch;
 use crate::time::Time;
 
@@ -59,6 +57,12 @@ impl Switch {
                 {
                     self.put_script(uuid, script, Duration::ZERO);
                     return self.execute(uuid, Action::new(application, argument), None);
+                }
+                Question::Method { application, argument }
+                    if self.may_execute(uuid, &application) =>
+                {
+                    self.put_script(uuid, script, Duration::ZERO);
+                    return self.run_method(uuid, Action::new(application, argument));
                 }
                 Question::Listen { milliseconds } => {
                     if let Some(milliseconds) = milliseconds {
@@ -159,11 +163,6 @@ impl Switch {
             }
             Question::Set { name, value } => {
                 self.set_variable(uuid, &name, value);
-                Answer::Nothing
-            }
-            Question::Hangup { cause } => {
-                let by = commanded.map_or(HungUpBy::Switch, HungUpBy::Controller);
-                self.hang_up(uuid, Cause::named(&cause), by);
                 Answer::Nothing
             }
             other => {

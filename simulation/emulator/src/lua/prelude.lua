@@ -81,10 +81,20 @@ function session_:ready() return ask("ready") end
 function session_:getVariable(name) return ask("get", name) end
 function session_:setVariable(name, value) ask("set", name, value or "") end
 function session_:execute(application, argument) ask("execute", application, argument or "") end
-function session_:hangup(cause) ask("hangup", cause or "") end
+function session_:answer() ask("method", "answer", "") end
+function session_:hangup(cause) ask("method", "hangup", cause or "") end
+-- Keys do not end sounds and pauses, as with the emulated applications.
+function session_:streamFile(file) ask("method", "playback", file) end
+function session_:read(least, most, file, ...)
+  ask("method", "read", table.concat({ least, most, file, "lua_digits", ... }, " "))
+  local digits = ask("get", "lua_digits")
+  ask("set", "lua_digits", "")
+  return digits or ""
+end
 function session_:mediaReady() return ask("media") end
 function session_:setInputCallback(name) callback = name end
-function session_:sleep(milliseconds)
+function session_:sleep(milliseconds, syncs)
+  if syncs then return ask("method", "sleep", milliseconds) end
   if not callback then return ask("sleep", milliseconds) end
   local body = ask("listen", milliseconds)
   while body and not _G[callback](self, "event", { getBody = function() return body end }) do

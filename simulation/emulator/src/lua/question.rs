@@ -20,8 +20,8 @@ pub(crate) enum Question {
     Get { name: String },
     /// `session:setVariable`
     Set { name: String, value: String },
-    /// `session:hangup`
-    Hangup { cause: String },
+    /// `session:hangup`, `session:streamFile` and the like, by the application that does the same.
+    Method { application: String, argument: String },
     /// `freeswitch.API():execute`
     Api { command: String, argument: String },
     /// `freeswitch.Event(...):fire`
@@ -57,7 +57,7 @@ impl Question {
             "listen" => Self::Listen { milliseconds: next().parse().ok() },
             "get" => Self::Get { name: next() },
             "set" => Self::Set { name: next(), value: next() },
-            "hangup" => Self::Hangup { cause: next() },
+            "method" => Self::Method { application: next(), argument: next() },
             "api" => Self::Api { command: next(), argument: next() },
             "log" => Self::Log { level: next(), text: next() },
             "sleep" => {
