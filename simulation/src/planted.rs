@@ -88,7 +88,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
 }
 
 /// The place where the step script executes the requested step or command.
-const EXECUTES: &str = "local ran, problem = pcall(function()";
+const EXECUTES: &str = "local ran, problem = pcall(method or execute)";
 
 /// Plants a bug in the scripts of a switch, if that is where it belongs, or if they would keep it
 /// from doing harm.
@@ -100,8 +100,7 @@ pub(crate) fn plant_in_scripts(
     bug: PlantedBug,
 ) -> Result<(), Error> {
     let twice = |which: &str| {
-        let again = "session:execute(application, argument) session:setVariable(\"app_uuid\", uuid \
-                     .. \"-\" .. step)";
+        let again = r#"pcall(method or execute) set({ "app_uuid=" .. uuid .. "-" .. step })"#;
         format!("if {which} then {again} end\n{EXECUTES}")
     };
     let (script, deployed, planted) = match bug {
@@ -112,11 +111,11 @@ pub(crate) fn plant_in_scripts(
             ("fipple_fence.lua", raises, raises.replace('+', "-"))
         }
         PlantedBug::UncheckedEpoch => {
-            ("fipple_step.lua", "if current ~= number_of(epoch) then", "if false then".to_owned())
+            ("fipple_step.lua", "if current ~= NUMBERS[epoch] then", "if false then".to_owned())
         }
         PlantedBug::UnfencedQueue => {
-            let checks = r#"if epoch ~= "-" and current_epoch(call) ~= number_of(epoch) then"#;
-            ("fipple_step.lua", checks, "if false then".to_owned())
+            let checks = r#"or epoch ~= "-" and current_epoch(call) ~= NUMBERS[epoch]"#;
+            ("fipple_step.lua", checks, String::new())
         }
         // If the script did not know the command, the node would set the position without it.
         PlantedBug::ForgottenPosition => {
@@ -148,14 +147,14 @@ pub(crate) fn plant_in_scripts(
         // Takers find a step running that will be refused. It has to last longer than a death goes
         // unnoticed.
         PlantedBug::FinalAdoption => {
-            let marks = r#"session:setVariable("fipple_run", step .. ":" .. epoch)"#;
+            let marks = "set(marks, are_notes_plain)";
             let waits = r#"if step == "2" then freeswitch.msleep(3000) end"#;
             ("fipple_step.lua", marks, format!("{marks} {waits}"))
         }
         // What the call says is written before the step runs. The longer it waits, the more often
         // another node decides it meanwhile.
         PlantedBug::ToggledTwice => {
-            let begins = "refusal = begin_step()";
+            let begins = "refusal = begin_step(is_first, method)";
             let waits = "if cursor and step == \"2\" then freeswitch.msleep(2000) end";
             ("fipple_step.lua", begins, format!("{waits} {begins}"))
         }
@@ -225,7 +224,7 @@ pub(crate) fn make_older(scripts: &mut BTreeMap<String, String>) -> Result<(), E
     for (script, present, older) in [
         ("fipple_fence.lua", r#"verb == "takeover""#, r#"verb == "none""#),
         ("fipple_fence.lua", r#"verb == "progress""#, r#"verb == "none""#),
-        ("fipple_step.lua", r#"legs run stream plan""#, r#"legs""#),
+        ("fipple_step.lua", r#"legs run stream plan quiet""#, r#"legs""#),
     ] {
         let text = scripts.get_mut(script).filter(|text| text.contains(present));
         let missing = || Error::Scenario { problem: format!("{script} has no {present}") };

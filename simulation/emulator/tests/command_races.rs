@@ -8,15 +8,15 @@ use fipple_emulator::{Config, ConnectionId};
 
 const SEEDS: u64 = 100;
 
-const STEP: &str = include_str!("../../../deploy/freeswitch/scripts/fipple_step.lua");
+const COMMAND: &str = include_str!("../../../deploy/freeswitch/scripts/fipple_command.lua");
 const FENCE: &str = include_str!("../../../deploy/freeswitch/scripts/fipple_fence.lua");
 
 /// A switch whose scripts are held up between any two things that they do, longer with some seeds
 /// than with others.
-fn config(seed: u64, step: &str, fence: &str) -> Config {
+fn config(seed: u64, script: &str, fence: &str) -> Config {
     let longest_pause_ms = [0, 1, 3, 20][seed as usize % 4];
     let mut config = Config { lua_pause_ms: 0..=longest_pause_ms, ..Config::default() };
-    config.lua_scripts.insert("fipple_step.lua".into(), step.to_owned());
+    config.lua_scripts.insert("fipple_command.lua".into(), script.to_owned());
     config.lua_scripts.insert("fipple_fence.lua".into(), fence.to_owned());
     config
 }
@@ -38,8 +38,8 @@ fn command(race: &mut Race, controller: u64, epoch: &str, key: u64) {
 
 /// Two controllers that send the same commands, and then once more, while a third takes the call.
 /// Gives what went wrong, and how many commands ran.
-fn send_twice(seed: u64, step: &str, fence: &str) -> (Vec<String>, usize) {
-    let mut race = Race::new(seed, config(seed, step, fence));
+fn send_twice(seed: u64, script: &str, fence: &str) -> (Vec<String>, usize) {
+    let mut race = Race::new(seed, config(seed, script, fence));
     for key in 1..=6 {
         for controller in [1, 2] {
             let epoch = if controller == 1 { "1" } else { "-" };
@@ -64,24 +64,24 @@ fn send_twice(seed: u64, step: &str, fence: &str) -> (Vec<String>, usize) {
 #[test]
 fn a_command_that_two_controllers_send_runs_once() {
     for seed in 0..SEEDS {
-        assert_eq!(send_twice(seed, STEP, FENCE), (vec![], 6), "seed {seed}");
+        assert_eq!(send_twice(seed, COMMAND, FENCE), (vec![], 6), "seed {seed}");
     }
 }
 
 #[test]
 fn without_the_lock_commands_run_again() {
-    let wrong = |step: &str, fence: &str| {
-        (0..SEEDS / 2).filter(|seed| !send_twice(*seed, step, fence).0.is_empty()).count()
+    let wrong = |script: &str, fence: &str| {
+        (0..SEEDS / 2).filter(|seed| !send_twice(*seed, script, fence).0.is_empty()).count()
     };
-    let (step, fence) = (unlocked(STEP), unlocked(FENCE));
-    let counts = [wrong(&step, &fence), wrong(&step, FENCE), wrong(STEP, &fence)];
+    let (script, fence) = (unlocked(COMMAND), unlocked(FENCE));
+    let counts = [wrong(&script, &fence), wrong(&script, FENCE), wrong(COMMAND, &fence)];
     assert!(counts.iter().all(|count| *count > 0), "{counts:?}");
 }
 
 /// Controllers that bridge the same two calls in both orders of their names, while others raise
 /// their epochs. Gives how many bridges came to be, and how many found a lock held for too long.
 fn bridge_both_ways(seed: u64, fence: &str) -> (usize, usize) {
-    let mut race = Race::new(seed, config(seed, STEP, fence));
+    let mut race = Race::new(seed, config(seed, COMMAND, fence));
     race.ask("originate {origination_uuid=v,fipple_epoch=1}null/x &park()");
     race.ask("uuid_setvar_multi u fipple_owner=n1;park_after_bridge=true");
     race.ask("uuid_setvar_multi v fipple_owner=n1;park_after_bridge=true");
@@ -136,7 +136,7 @@ fn commands_for_two_legs_do_not_wait_for_each_other_in_a_circle() {
 /// Two controllers raise the epoch, a third takes the call, and a fourth sends steps in the epoch
 /// that the third asked for. Returns the violations, and how many epochs were granted.
 fn raise_and_take(seed: u64, fence: &str) -> (Vec<String>, usize) {
-    let mut race = Race::new(seed, config(seed, STEP, fence));
+    let mut race = Race::new(seed, config(seed, COMMAND, fence));
     race.ask("uuid_setvar u fipple_owner n1");
     race.heard.clear();
     for round in 1..=8_u64 {
@@ -200,7 +200,7 @@ fn an_epoch_that_is_raised_or_taken_has_one_holder() {
 /// The watchdog of a node that seems to be dead finds no calls and goes, while the node comes back
 /// and several renew its lease. Gives how many tasks and markers there are then.
 fn retire_and_renew(seed: u64, watchdog: &str) -> (usize, usize) {
-    let mut config = config(seed, STEP, FENCE);
+    let mut config = config(seed, COMMAND, FENCE);
     config.lua_scripts.insert("fipple_watchdog.lua".into(), watchdog.to_owned());
     let mut race = Race::new(seed, config);
     race.ask("lua fipple_watchdog.lua renew 2 rescue XML default n1");
@@ -238,7 +238,7 @@ fn a_node_that_comes_back_while_its_watchdog_goes_has_one() {
 /// the owner of each call once the other has named one, and that at the end; and how many calls the
 /// first has been given.
 fn lose_the_gate(seed: u64, fence: &str) -> ([String; 2], usize) {
-    let mut race = Race::new(seed, config(seed, STEP, fence));
+    let mut race = Race::new(seed, config(seed, COMMAND, fence));
     race.ask("originate {origination_uuid=v,fipple_epoch=1}null/x &park()");
     let gate = format!("fipple/gate.{}", race.switch.core_uuid());
     race.ask(&format!("hash insert/{gate}/n1.1"));

@@ -146,9 +146,7 @@ fn without_a_fence_steps_are_repeated() {
 #[test]
 fn a_step_that_looks_at_the_epoch_before_it_marks_runs_unseen() {
     let text = include_str!("../../../deploy/freeswitch/scripts/fipple_step.lua");
-    let mark = "session:setVariable(\"fipple_run\", step .. \":\" .. epoch)\n";
-    let late = "set(assignments)\n  event";
-    let marks_late = text.replace(mark, "").replace(late, &format!("{mark}{late}"));
+    let marks_late = text.replace("  refusal = out_of_turn(running)\n", "");
     assert_ne!(text, marks_late);
     let unseen = |seed| {
         let mut config = Config { lua_pause_ms: 0..=40, ..Config::default() };

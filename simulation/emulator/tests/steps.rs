@@ -116,6 +116,74 @@ fn the_variables_of_a_callflows_step_may_hold_anything() {
     }
 }
 
+/// Starts a run of a callflow. Each step is an application, its argument and its variables.
+fn run_callflow(bench: &mut Bench, steps: &[(&str, &str, &[&str])]) {
+    let words = |(application, argument, variables): &(&str, &str, &[&str])| {
+        let variables: Vec<_> = variables.iter().map(|variable| hex(variable)).collect();
+        let argument = if argument.is_empty() { "-".to_owned() } else { hex(argument) };
+        format!("{application} {argument} c {}", variables.join("."))
+    };
+    let steps: Vec<_> = steps.iter().map(words).collect();
+    bench.execute("u", "lua", &format!("fipple_step.lua 1 1 {} @5ec", steps.join(" + ")), "");
+}
+
+#[test]
+fn common_steps_of_a_callflow_need_an_application_only_to_expand_variables() {
+    let mut bench = Bench::subscribed();
+    call(&mut bench, "u");
+    bench.events();
+    let steps = [
+        ("answer", "", &["ms=100"][..]),
+        ("playback", TONE, &[]),
+        ("playback", "silence_stream://${ms}", &[]),
+        ("sleep", "100", &[]),
+        ("read", "1 1 silence_stream://100 fipple_digits 1000 # 1000", &[]),
+        ("hangup", "USER_BUSY", &[]),
+    ];
+    run_callflow(&mut bench, &steps);
+    bench.wait_ms(5_000);
+    let events = bench.events();
+    let started = events.iter().filter(|event| event.name() == "CHANNEL_EXECUTE");
+    let arguments: Vec<_> = started.skip(1).map(|event| event.get("Application-Data")).collect();
+    assert_eq!(arguments, ["silence_stream://100"]);
+    let ledger = bench.switch.ledger();
+    let ran: Vec<_> = ledger.fence("u").unwrap().runs.iter().map(|run| &run.application).collect();
+    assert_eq!(ran, steps.map(|(application, ..)| application));
+    assert_eq!(ledger.call("u").unwrap().cause, "USER_BUSY");
+}
+
+#[test]
+fn a_step_gets_its_variables_although_the_step_before_had_the_same() {
+    let mut bench = Bench::subscribed();
+    call(&mut bench, "u");
+    let same = &["x=1", "fipple_places=2"][..];
+    run_callflow(&mut bench, &[("set", "x=other", same), ("set", "y=${x}${fipple_places}", same)]);
+    bench.wait_ms(100);
+    assert_eq!(variable(&mut bench, "y"), "12");
+}
+
+#[test]
+fn a_step_that_loses_its_epoch_at_any_moment_runs_completely_or_leaves_nothing() {
+    let mut refused = 0;
+    for after_ms in (0..300).step_by(5) {
+        let mut bench = Bench::connected(Config { lua_pause_ms: 10..=10, ..Config::default() });
+        bench.ask("auth ClueCon");
+        call(&mut bench, "u");
+        run_callflow(&mut bench, &[("set", "y=1", &["x=1"])]);
+        bench.wait_ms(after_ms);
+        bench.ask("api uuid_setvar u fipple_epoch 2");
+        bench.wait_ms(3_000);
+        let has_run = variable(&mut bench, "fipple_done") == "1";
+        refused += usize::from(!has_run);
+        let expected = if has_run { "1" } else { "_undef_" };
+        assert_eq!(["x", "y"].map(|name| variable(&mut bench, name)), [expected; 2]);
+        for mark in ["fipple_run", "app_uuid", "app_uuid_name"] {
+            assert_eq!(variable(&mut bench, mark), "_undef_", "{mark} after {after_ms} ms");
+        }
+    }
+    assert!((1..60).contains(&refused), "{refused} of 60 were refused");
+}
+
 #[test]
 fn a_call_that_is_hung_up_interrupts_its_step() {
     let mut bench = Bench::subscribed();

@@ -15,12 +15,13 @@ pub(super) enum Present {
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(super) const SCRIPTS: [(&str, Packed); 26] = [
+pub(super) const SCRIPTS: [(&str, Packed); 27] = [
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
     ("fipple_legs.lua", packed!("fipple_legs.lua")),
+    ("fipple_command.lua", packed!("fipple_command.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_watchdog.lua", packed!("fipple_watchdog.lua")),
