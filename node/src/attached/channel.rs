@@ -1,9 +1,9 @@
 //! One channel of an attached switch.
 
 use fipple_protocol::NodeId;
-use fipple_protocol::call::{CALLFLOW_FORMAT, Flow, Origin, Place};
+use fipple_protocol::call::{CALLFLOW_FORMAT, Flow, Origin, Place, parse_step_application};
 use fipple_protocol::esl::{Event, names};
-use fipple_protocol::peer::{ChannelInfo, Refusal};
+use fipple_protocol::peer::{CallEventKind, ChannelInfo, Refusal};
 use tokio::time::Instant;
 
 use super::runs::Runs;
@@ -199,6 +199,33 @@ impl Channel {
         if self.info.application.as_deref() != Some("park") {
             self.info.application = Some("park".to_owned());
             self.application_uuid = None;
+        }
+    }
+
+    /// Notes that the channel has stopped waiting for commands.
+    pub(crate) fn unpark(&mut self) {
+        self.in_park = false;
+        self.info.parked = false;
+        self.info.application.take_if(|application| application == "park");
+    }
+
+    /// Notes that an application has started, and returns the news for the call's owner.
+    pub(crate) fn begin_application(
+        &mut self,
+        application: String,
+        application_uuid: Option<String>,
+    ) -> CallEventKind {
+        self.recorded |= application == "record";
+        self.info.application = Some(application.clone());
+        self.application_uuid.clone_from(&application_uuid);
+        CallEventKind::Executing { application, application_uuid }
+    }
+
+    /// Ends the current application if it is that of this step.
+    pub(crate) fn end_step(&mut self, step: u32) {
+        let current = self.application_uuid.as_ref();
+        if current.and_then(|uuid| parse_step_application(&self.info.uuid, uuid)) == Some(step) {
+            self.end_application();
         }
     }
 

@@ -39,10 +39,8 @@ impl Table {
         let result = event.get("Result").and_then(|word| StepResult::from_word(&word.text()));
         let Some(channel) = self.channels.get_mut(uuid) else { return Change::default() };
         let step = number("Step").and_then(|step| u32::try_from(step).ok());
-        let shown = channel.application_uuid.as_ref();
-        let shown = shown.and_then(|application| parse_step_application(uuid, application));
-        if shown.is_some() && shown == step && result.is_some_and(StepResult::ends_application) {
-            channel.end_application();
+        if let Some(step) = step.filter(|_| result.is_some_and(StepResult::ends_application)) {
+            channel.end_step(step);
         }
         let Some(claim) = &mut channel.claim else { return Change::default() };
         let is_outdated = number("Current-Epoch").is_some_and(|epoch| epoch > channel.info.epoch);

@@ -158,6 +158,7 @@ impl Outcomes {
                 // The new extension did nothing with the call.
                 Kind::Transfer if is_over => Err(refused(&text(event.get(names::HANGUP_CAUSE)))),
                 Kind::Transfer if name.is("CHANNEL_EXECUTE") && !is_preparation(event) => Ok(()),
+                Kind::Transfer if name.is("CHANNEL_PARK") => Ok(()),
                 _ => continue,
             };
             observed.stage.send_replace(Stage::Ended(ended));

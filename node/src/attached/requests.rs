@@ -53,7 +53,11 @@ pub(crate) async fn run_step(
     let facts = &(switch, attachment.as_ref());
     let result = match delivery {
         Delivery::Done => return Ok(()),
-        Delivery::Event(secret) => attachment.continue_run(call, secret, &steps).await,
+        Delivery::Event(secret) => {
+            let change = switch.table().assume_begun(call, &steps);
+            switch.follow(change);
+            attachment.continue_run(call, secret, &steps).await
+        }
         Delivery::Run(secret) => attachment.begin_run(call, &steps, secret, facts).await,
         Delivery::Alone => attachment.run_step(call, steps.first(), facts).await,
     };

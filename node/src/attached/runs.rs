@@ -9,7 +9,7 @@ use fipple_protocol::NodeId;
 use fipple_protocol::call::Flow;
 
 use super::channel::Claim;
-use super::table::Table;
+use super::table::{Change, Table};
 use crate::switch::run::Steps;
 
 /// The attached node's record of the steps that it has forwarded for one call.
@@ -84,6 +84,14 @@ impl Table {
         Delivery::Run(secret)
     }
 
+    /// Notes the start of a step that goes to a waiting script. That saves the switch a report.
+    pub(super) fn assume_begun(&mut self, call: &str, steps: &Steps) -> Change {
+        let Some(channel) = self.channels.get_mut(call) else { return Change::default() };
+        let application_uuid = format!("{call}-{}", steps.step);
+        let kind = channel.begin_application(steps.application.clone(), Some(application_uuid));
+        self.notify_owner(call, kind)
+    }
+
     /// Notes the end of the run that began with this step, or that it was never sent. True if a
     /// step has to be sent again.
     pub(super) fn end_run(&mut self, call: &str, step: u32, epoch: u64) -> bool {
@@ -93,15 +101,14 @@ impl Table {
 
     /// Stops relying on the call's script. True if a step has to be sent again.
     pub(super) fn forget_run(&mut self, call: &str) -> bool {
-        let done = self.channels.get(call).map_or(0, |channel| channel.info.done);
-        let Some(runs) = self.runs(call) else { return false };
+        let Some(channel) = self.channels.get_mut(call) else { return false };
+        let Some(Claim { runs, .. }) = &mut channel.claim else { return false };
         runs.present = None;
-        runs.left_to_script.take_if(|steps| steps.step <= done);
-        let is_lost = runs.left_to_script.is_some();
-        if is_lost {
-            self.undelivered.insert(call.to_owned());
-        }
-        is_lost
+        runs.left_to_script.take_if(|steps| steps.step <= channel.info.done);
+        let Some(lost) = runs.left_to_script.as_ref().map(|steps| steps.step) else { return false };
+        channel.end_step(lost);
+        self.undelivered.insert(call.to_owned());
+        true
     }
 
     /// Whether the step after those that are done was left to a running script.

@@ -72,9 +72,13 @@ const EVENTS: &[&str] = &[
 /// Events that fipple's own scripts in the switch fire, and that nodes send each other over it.
 const SUBCLASSES: &[&str] = &[BEGUN_EVENT, STEP_EVENT, GateMessage::SUBCLASS, Inventory::SUBCLASS];
 
-/// The header and value that mark the long events of a step, for which `fipple_step.lua` sends
-/// short ones. With older scripts, no event has them.
-const REPLACED_EVENTS: (&str, &str) = ("Application-UUID-Name", "fipple_step");
+/// Headers and values that mark long events which a switch with the scripts need not send.
+const REDUNDANT_EVENTS: &[(&str, &str)] = &[
+    // `fipple_step.lua` sends short events for a step. With older scripts, no event has this.
+    ("Application-UUID-Name", "fipple_step"),
+    // `CHANNEL_PARK` and `CHANNEL_UNPARK` say the same.
+    ("Application", "park"),
+];
 
 /// All that a node needs to serve a switch.
 #[derive(Clone)]
@@ -157,8 +161,10 @@ async fn attach(parts: &Parts) -> Result<(Arc<Attachment>, Connection, Leases), 
         wanted.chain(services.clone().flat_map(|service| service.events())).copied().collect();
     let subclasses = services.flat_map(|service| service.subclasses());
     let subclasses: Vec<_> = SUBCLASSES.iter().chain(subclasses).copied().collect();
-    if let Some(core_uuid) = &parts.known.core_uuid {
-        events.exclude(core_uuid, REPLACED_EVENTS)?;
+    if let Some(core_uuid) = &parts.known.core_uuid
+        && attachment.fence() == Fence::Strict
+    {
+        events.exclude(core_uuid, REDUNDANT_EVENTS)?;
     }
     events.subscribe(&wanted, &subclasses).await?;
     if switch.host.bugs().has(Planted::AnswersHastily) {

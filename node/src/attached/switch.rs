@@ -281,7 +281,7 @@ impl Switch {
         self.follow(change);
     }
 
-    fn follow(&self, change: Change) {
+    pub(super) fn follow(&self, change: Change) {
         if change.lost {
             self.metrics.traffic.gaps.inc();
             tracing::debug!(

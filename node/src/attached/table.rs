@@ -261,8 +261,7 @@ impl Table {
                 CallEventKind::Parked
             }
             b"CHANNEL_UNPARK" => {
-                channel.in_park = false;
-                channel.info.parked = false;
+                channel.unpark();
                 return Change::default();
             }
             // Setting a variable is not work that anything waits for, unless it is a step of the
@@ -525,10 +524,7 @@ impl Ended {
 pub(super) fn begin_application(channel: &mut Channel, event: Event<'_>) -> CallEventKind {
     let application = text(event.get(names::APPLICATION));
     let application_uuid = event.get(names::APPLICATION_UUID).map(|uuid| bounded(uuid.text()));
-    channel.recorded |= application == "record";
-    channel.info.application = Some(application.clone());
-    channel.application_uuid.clone_from(&application_uuid);
-    CallEventKind::Executing { application, application_uuid }
+    channel.begin_application(application, application_uuid)
 }
 
 fn end_application(channel: &mut Channel, event: Event<'_>, fence: Fence) -> CallEventKind {

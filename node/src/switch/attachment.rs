@@ -1,7 +1,6 @@
 //! Sends commands to the channels of a switch that this node is attached to.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -53,10 +52,8 @@ pub(crate) struct Attachment {
     /// The replies to commands, if the switch does not remember their ids itself.
     answers: Arc<Mutex<Answers>>,
     stored: StoredTexts,
-    /// One run of the switch's script can take several steps.
-    has_runs: AtomicBool,
-    /// Several steps of a callflow can travel together.
-    has_plans: AtomicBool,
+    /// What the switch's scripts could do when they were last asked.
+    known_features: Mutex<BTreeSet<String>>,
 }
 
 /// The progress of a call, as read from its channel.
@@ -87,7 +84,7 @@ impl Attachment {
             .await?;
         let core_uuid = connection.api("global_getvar core_uuid").await?.trim().to_owned();
         let fence = find_fence(&connection, config).await?;
-        let (applications, stored, has_runs, has_plans) = Default::default();
+        let (applications, stored, known_features) = Default::default();
         let attachment = Self {
             connection,
             gate,
@@ -96,8 +93,7 @@ impl Attachment {
             applications,
             answers,
             stored,
-            has_runs,
-            has_plans,
+            known_features,
         };
         attachment.learn_features().await?;
         if let Err(refusal) = attachment.learn_applications().await {
@@ -128,8 +124,7 @@ impl Attachment {
     pub(crate) async fn learn_features(&self) -> Result<(), Refusal> {
         if self.fence == Fence::Strict {
             let features = self.features().await?;
-            self.has_runs.store(features.contains("run"), Ordering::Relaxed);
-            self.has_plans.store(features.contains("plan"), Ordering::Relaxed);
+            *self.known_features.locked() = features;
         }
         Ok(())
     }
@@ -141,12 +136,17 @@ impl Attachment {
 
     /// Whether one run of the switch's script can take several steps.
     pub(crate) fn has_runs(&self) -> bool {
-        self.has_runs.load(Ordering::Relaxed)
+        self.known_features.locked().contains("run")
     }
 
     /// Whether several steps of a callflow can travel together.
     pub(crate) fn has_plans(&self) -> bool {
-        self.has_plans.load(Ordering::Relaxed)
+        self.known_features.locked().contains("plan")
+    }
+
+    /// Whether a waiting script can begin a step without reporting that.
+    pub(crate) fn has_quiet_steps(&self) -> bool {
+        self.known_features.locked().contains("quiet")
     }
 
     /// Which fence the switch has.

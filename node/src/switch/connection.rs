@@ -256,17 +256,15 @@ impl Connection {
         ))
     }
 
-    /// Asks the switch to leave out the events that have this value in this header. It does not
+    /// Asks the switch to leave out the events that have one of these header values. It does not
     /// wait for the replies: if the switch refuses filters, the events still come.
-    pub(crate) fn exclude(
-        &self,
-        core_uuid: &str,
-        (header, value): (&str, &str),
-    ) -> Result<(), Loss> {
+    pub(crate) fn exclude(&self, core_uuid: &str, headers: &[(&str, &str)]) -> Result<(), Loss> {
         // Once there is a filter, only events pass that some filter includes. A regular expression
         // for all of them would be compiled for each event.
         self.send_for_gate(Command::Filter { header: "Core-UUID", value: core_uuid })?;
-        self.send_for_gate(Command::Filter { header, value: &format!("-{value}") })?;
+        for (header, value) in headers {
+            self.send_for_gate(Command::Filter { header, value: &format!("-{value}") })?;
+        }
         Ok(())
     }
 

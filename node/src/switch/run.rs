@@ -107,7 +107,8 @@ impl Attachment {
     ) -> Result<(), Refusal> {
         let script = steps.script()?;
         let (_, words) = script.split_once(' ').unwrap_or_default();
-        self.tell_script(call, secret, words).await
+        let quiet = if self.has_quiet_steps() { "! " } else { "" };
+        self.tell_script(call, secret, &format!("{quiet}{words}")).await
     }
 
     /// Makes the script leave after the step that is running, or at once if it waits.

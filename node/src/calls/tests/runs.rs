@@ -191,3 +191,21 @@ async fn planned_steps_travel_together_only_to_scripts_that_take_them() {
         assert_eq!(world.violations(&uuid).await, [""; 0]);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_call_shows_its_application_whether_or_not_the_script_reports_the_start() {
+    for features in ["plan quiet", "plan"] {
+        let mut config = Config::default();
+        let script = config.lua_scripts.get_mut("fipple_step.lua").unwrap();
+        *script = script.replace("plan quiet", features);
+        let world = World::with_switch(config, Fence::Strict, 2);
+        world.attached().await;
+        let uuid = world.call_of_account(300).await;
+        for (done, application) in [(3, "park"), (3, "sleep"), (4, "park")] {
+            let expected = (done, Some(application));
+            world
+                .channel_when(&uuid, |info| (info.done, info.application.as_deref()) == expected)
+                .await;
+        }
+    }
+}
