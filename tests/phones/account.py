@@ -5,6 +5,7 @@ import secrets
 import urllib.error
 import urllib.request
 
+from media import SOUNDS
 from waiting import wait_for
 
 # Where the account's telephone numbers lead, with their last digits. `site` is what the emergency
@@ -20,6 +21,7 @@ NUMBERS = {
     "fax": 8,
     "long desk": 9,
     "long mobile": 10,
+    "prompts": 11,
     "site": 99,
 }
 
@@ -70,6 +72,7 @@ class Account:
             "data": self.add("vmboxes", mailbox="400", skip_greeting=True, skip_instructions=True),
         }
         self.add_flows()
+        self.add_prompts()
 
     def number(self, name):
         """A telephone number of the account."""
@@ -143,6 +146,24 @@ class Account:
         self.add_flow(["701"], "acdc_queue", {**queue, "action": "login"}, {})
         self.add_flow(["800"], "park", {"slot": "8", "default_ringback_timeout": 1000 * PARKED_S})
         self.add_flow(["801", "parking"], "park", {"slot": "9"})
+
+    def add_prompts(self):
+        """Adds sounds that different keys end, a pause, and a question that 42 answers."""
+
+        def play(sound, seconds, **data):
+            return "play", {"id": f"tone_stream://%({seconds}000,0,{SOUNDS[sound][0]})", **data}
+
+        module, data = play("beep", 20)
+        children = {"42": {"module": module, "data": data}}
+        for module, data in [
+            ("branch_variable", {"variable": "code"}),
+            ("collect_dtmf", {"collection_name": "code", "max_digits": 4, "timeout": 20_000}),
+            play("warning", 4, terminators=[]),
+            ("sleep", {"duration": 20}),
+            play("music", 20),
+        ]:
+            children = {"_": {"module": module, "data": data, "children": children}}
+        self.add_flow(["prompts"], *play("announcement", 20, terminators=["#"]), children)
 
     def add_carrier(self, name, server, *settings):
         """Adds a carrier."""

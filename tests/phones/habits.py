@@ -10,6 +10,7 @@ from emergencies import EMERGENCIES, Emergencies
 from forwards import FORWARDS
 from interrupted import SITUATIONS, interrupted
 from outside import OUTSIDE
+from prompts import PROMPTS
 from queues import QUEUES
 from recording import Recording
 from ringing import RINGING
@@ -18,6 +19,7 @@ from transfers import TRANSFERS
 from trunks import TRUNKS
 
 CASES = EMERGENCIES | TRUNKS | FORWARDS | TRANSFERS | RINGING | OUTSIDE | QUEUES | STORIES
+CASES |= PROMPTS
 
 # The name of the situations in which nodes die.
 KILLS = "kills"
