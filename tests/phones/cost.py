@@ -7,14 +7,14 @@ else the machine does slows both kinds alike.
 import os
 import time
 
-from eight_steps import CALLFLOW, DECIDING, FLOW, PLAIN, Callers, add_callflows, numbers
+from eight_steps import CALLFLOW, DECIDING, FLOW, MENUS, PLAIN, Callers, add_callflows, numbers
 
 TURNS = 4
 
 # How long the calls of a turn come in, in seconds.
 SECONDS = 10
 
-KINDS = {"flow": FLOW, "callflow": CALLFLOW, "callflow with decisions": DECIDING}
+KINDS = {"flow": FLOW, "callflow": CALLFLOW, "callflow with decisions": DECIDING, "menus": MENUS}
 
 # What a call may cost, compared with the plain dialplan.
 RATIO_MAX = 1.3

@@ -9,9 +9,10 @@ from pathlib import Path
 from phone import free_port
 
 FLOW, PLAIN_FLOW, PLAIN_CALLFLOW = "fipple_eight_flow", "fipple_eight_plain", "fipple_eight_waits"
+PLAIN_MENUS = "fipple_eight_menus"
 
-# Telephone numbers of the account. The second has a decision before each step, as menus have.
-CALLFLOW, DECIDING = "+13125559808", "+13125559809"
+# Telephone numbers of the account. The second has a decision before each step.
+CALLFLOW, DECIDING, MENUS = "+13125559808", "+13125559809", "+13125559810"
 
 # The address of the carrier that calls them.
 CARRIER = "127.0.0.2"
@@ -32,8 +33,12 @@ STEPS = [
 # A callflow records only with a mailbox and its prompts, so it pauses instead.
 CALLFLOW_STEPS = [("sleep", "500") if step[0] == "record" else step for step in STEPS]
 
+# Six menus, in which the caller presses no key.
+MENU = f"1 1 file_string://{TONE.format(300)}!silence_stream://100 digits 1000 # 2000"
+MENU_STEPS = [STEPS[0], *6 * [("read", MENU)], STEPS[-1]]
+
 # For each number, the number that runs the same steps in a plain dialplan.
-PLAIN = {FLOW: PLAIN_FLOW, CALLFLOW: PLAIN_CALLFLOW, DECIDING: PLAIN_CALLFLOW}
+PLAIN = {FLOW: PLAIN_FLOW, CALLFLOW: PLAIN_CALLFLOW, DECIDING: PLAIN_CALLFLOW, MENUS: PLAIN_MENUS}
 
 # The flow, for fipple.toml.
 SETTINGS = '[[flow]]\nname = "eight"\nsteps = [\n{}]\n'.format(
@@ -51,18 +56,20 @@ def extension(number, actions):
     return f'<extension name="{number}">{condition}</extension>\n'
 
 
-def add_callflows(cluster):
-    """Gives the account both numbers, and their callflows."""
-    flow = deciding = {"module": "hangup"}
-    for name, argument in reversed(CALLFLOW_STEPS[1:-1]):
+def add_callflows(cluster, steps=CALLFLOW_STEPS):
+    """Gives the account its numbers, and their callflows."""
+    cluster.put("eight", pvt_type="menu", timeout=1000, media={"greeting": TONE.format(300)})
+    flow = deciding = menus = {"module": "hangup"}
+    for name, argument in reversed(steps[1:-1]):
         play = {"module": "play", "data": {"id": argument}}
         wait = {"module": "sleep", "data": {"duration": 500, "unit": "ms"}}
         step = play if name == "playback" else wait
         flow = {**step, "children": {"_": flow}}
         decision = {"module": "temporal_route", "data": {}, "children": {"_": deciding}}
         deciding = {**step, "children": {"_": decision}}
-    for number, steps in [(CALLFLOW, flow), (DECIDING, deciding)]:
-        cluster.put(f"eight-{number[-3:]}", pvt_type="callflow", numbers=[number], flow=steps)
+        menus = {"module": "menu", "data": {"id": "eight"}, "children": {"timeout": menus}}
+    for number, first in [(CALLFLOW, flow), (DECIDING, deciding), (MENUS, menus)]:
+        cluster.put(f"eight-{number[-3:]}", pvt_type="callflow", numbers=[number], flow=first)
         cluster.put(number, pvt_type="number", pvt_number=number)
 
 
@@ -76,6 +83,7 @@ def numbers(switch):
     dialplan = dialplans / "public/00_fipple_eight.xml"
     carrier = f'<X-PRE-PROCESS cmd="set" data="fipple_carriers={CARRIER}/32"/>'
     plain = extension(PLAIN_FLOW, STEPS) + extension(PLAIN_CALLFLOW, CALLFLOW_STEPS)
+    plain += extension(PLAIN_MENUS, MENU_STEPS)
     dialplan.write_text(f"<include>\n{carrier}\n{plain}{fipple}\n</include>\n")
     try:
         switch.ask("reloadxml")

@@ -6,7 +6,16 @@ import signal
 import time
 
 from cluster import NODES
-from eight_steps import CALLFLOW, FLOW, STEPS, Callers, add_callflows, numbers
+from eight_steps import (
+    CALLFLOW,
+    CALLFLOW_STEPS,
+    DECIDING,
+    FLOW,
+    STEPS,
+    Callers,
+    add_callflows,
+    numbers,
+)
 from steps import Steps
 
 # The longest time that a caller may wait for a step during a rolling restart, in seconds.
@@ -14,7 +23,7 @@ SILENCE_MAX = 5
 
 
 def kills(cluster, folder, count):
-    """Random kills and freezes, with two calls a second to the flow and two to the callflow."""
+    """Random kills and freezes, with two calls a second to the flow and two to each callflow."""
 
     def disturb():
         for _ in range(count):
@@ -30,8 +39,10 @@ def kills(cluster, folder, count):
                 cluster.nodes[name].send_signal(signal.SIGCONT)
             time.sleep(random.uniform(0, 1))
 
-    add_callflows(cluster)
-    return describe(during(disturb, cluster, folder, {FLOW: 2, CALLFLOW: 2}))
+    # The switch has no event for a pause, but it has one for playing silence.
+    silence = ("playback", "silence_stream://500")
+    add_callflows(cluster, [silence if step[0] == "sleep" else step for step in CALLFLOW_STEPS])
+    return describe(during(disturb, cluster, folder, {FLOW: 2, CALLFLOW: 2, DECIDING: 2}))
 
 
 def rolling_restart(cluster, folder, rate):
