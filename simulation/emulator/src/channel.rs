@@ -219,7 +219,7 @@ pub(crate) struct Frame {
 }
 
 impl Frame {
-    /// One that is no application, and lasts until something ends it.
+    /// A frame without an application or a time limit.
     pub(crate) fn silent(since: Time, doing: Doing) -> Self {
         Self {
             since,
