@@ -6,6 +6,7 @@
 use std::net::SocketAddr;
 
 use crate::Frame;
+use crate::outage::Outage;
 use crate::rtp::{PCMU, Packet, Sender, SoundPacket};
 use crate::sdp::Description;
 use crate::sip::Message;
@@ -75,6 +76,7 @@ pub struct Leg {
     dialog: String,
     requests: u32,
     sender: Sender,
+    outage: Outage,
     last_key: Option<u32>,
     has_sound: bool,
     has_ack: bool,
@@ -108,6 +110,7 @@ impl Leg {
             tag,
             requests: 0,
             sender: Sender::new(random),
+            outage: Outage::default(),
             last_key: None,
             has_sound: false,
             has_ack: false,
@@ -151,6 +154,7 @@ impl Leg {
             (Some(481), _) => (None, Some(Hangup::Over)),
             (Some(_), _) => {
                 self.heard_ms = now_ms;
+                self.outage.on_answer(now_ms);
                 (None, None)
             }
             (None, "ACK") => {
@@ -176,6 +180,7 @@ impl Leg {
         now_ms: u64,
     ) -> Option<Heard<'a>> {
         (self.sound_address, self.heard_ms, self.has_sound) = (from, now_ms, true);
+        self.outage.on_packet(now_ms);
         if packet.kind == PCMU {
             return Some(Heard::Sound(packet.payload));
         }
@@ -189,6 +194,17 @@ impl Leg {
     /// The packet for [`Leg::sound_address`] with the next frame.
     pub fn packet(&mut self, frame: &Frame) -> SoundPacket {
         self.sender.packet(frame)
+    }
+
+    /// The request for [`Leg::switch`] that tests the network, if one is due. Call it before each
+    /// frame of speech.
+    pub fn ping(&mut self, now_ms: u64) -> Option<String> {
+        self.outage.pings(now_ms).then(|| self.request("OPTIONS", ""))
+    }
+
+    /// Whether speech that is sent now would reach the caller.
+    pub fn reaches_caller(&self, now_ms: u64) -> bool {
+        self.is_confirmed() && !self.outage.is_on(now_ms)
     }
 
     /// Repeats requests, and notices a switch that is gone. Call it several times a second.

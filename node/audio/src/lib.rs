@@ -6,6 +6,7 @@
 
 pub mod g711;
 pub mod leg;
+mod outage;
 pub mod playout;
 pub mod replay;
 pub mod rtp;

@@ -303,7 +303,13 @@ impl Line {
             (Some(Hangup::Over), _) => Some((Cause::Closed, String::new())),
             _ => None,
         };
-        let frame = if self.leg.is_confirmed() { state.playout.next_frame() } else { SILENCE };
+        if !state.playout.is_silent()
+            && let Some(ping) = self.leg.ping(now_ms)
+        {
+            port.send(ping.as_bytes(), self.leg.switch);
+        }
+        let frame =
+            if self.leg.reaches_caller(now_ms) { state.playout.next_frame() } else { SILENCE };
         port.send(&self.leg.packet(&frame), self.leg.sound_address);
         if state.playout.has_reached_mark() {
             stream.has_news.notify_one();

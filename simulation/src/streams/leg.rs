@@ -135,6 +135,9 @@ impl Leg {
                 Act::Answers
             }
             (Some(status @ 300..), "INVITE") if self.heard.is_none() => Act::Rejects(status, None),
+            (None, "OPTIONS") => {
+                return self.send(message.response("200 OK", "1", "", "").as_bytes());
+            }
             (None, "BYE") => {
                 self.is_over = true;
                 self.send(message.response("200 OK", "1", "", "").as_bytes());
