@@ -1,6 +1,7 @@
 """Three nodes, one switch, and what a test does with them."""
 
 import contextlib
+import ctypes
 import functools
 import io
 import json
@@ -52,8 +53,10 @@ class Switch:
 
     def cpu_seconds(self):
         """The CPU time that it has used."""
-        fields = Path(f"/proc/{self.process}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        # /proc counts in steps of 10 ms, which is all that an idle switch uses in a second.
+        clock = ctypes.c_int()
+        assert ctypes.CDLL(None).clock_getcpuclockid(int(self.process), ctypes.byref(clock)) == 0
+        return time.clock_gettime(clock.value)
 
     def crash(self):
         """Kills it without a warning, and starts it again."""

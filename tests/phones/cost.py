@@ -4,6 +4,7 @@ Two switches work side by side, one with each kind of call, and then they change
 else the machine does slows both kinds alike.
 """
 
+import contextlib
 import os
 import time
 
@@ -13,6 +14,9 @@ TURNS = 4
 
 # How long the calls of a turn come in, in seconds.
 SECONDS = 10
+
+# How long the idle switches are measured, in seconds: several rounds of their periodic work.
+IDLE_SECONDS = 30
 
 KINDS = {"flow": FLOW, "callflow": CALLFLOW, "callflow with decisions": DECIDING, "menus": MENUS}
 
@@ -25,7 +29,7 @@ def cost(cluster, folder, rate):
     cluster.settle()
     first, second = cluster.switches
     add_callflows(cluster)
-    with numbers(first), numbers(second):
+    with numbers(first), numbers(second), without_probes(cluster):
         idle = idle_shares(cluster.switches)
         costs = {
             kind: compare(cluster.switches, idle, number, folder, rate)
@@ -37,16 +41,28 @@ def cost(cluster, folder, rate):
     return result
 
 
+@contextlib.contextmanager
+def without_probes(cluster):
+    """A test call between the switches would count for whatever is being measured at the time."""
+    cluster.run("probes", "remove", "probe-switches")
+    try:
+        yield
+    finally:
+        cluster.run("probes", "add", "*")
+
+
 def describe(ours, plain):
     return f"{ours:.1f} ms against {plain:.1f} ms, {ours / plain:.2f} times"
 
 
 def idle_shares(switches):
     """The share of a core that each switch uses without calls."""
-    time.sleep(5)
+    # A test call may still be running.
+    time.sleep(10)
     before = [switch.cpu_seconds() for switch in switches]
-    time.sleep(5)
-    return [(one.cpu_seconds() - used) / 5 for one, used in zip(switches, before, strict=True)]
+    time.sleep(IDLE_SECONDS)
+    pairs = zip(switches, before, strict=True)
+    return [(one.cpu_seconds() - used) / IDLE_SECONDS for one, used in pairs]
 
 
 def compare(switches, idle, number, folder, rate):
