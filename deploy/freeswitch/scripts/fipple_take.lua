@@ -16,12 +16,14 @@ end
 
 -- Has to be called with the call locked. Returns whether it has taken the call.
 local function take()
-  local core = api:execute("global_getvar", "core_uuid")
+  -- A new event has the switch's ID and time, and costs less than one command.
+  local event = freeswitch.Event("CUSTOM")
+  local core = event:getHeader("Core-UUID")
   if api:execute("hash", "select/fipple/gate." .. core) ~= gate or variable("fipple_epoch") ~= "0"
     or variable("fipple_core") ~= "_undef_" then
     return false
   end
-  local now = api:execute("strepoch"):match("%d+")
+  local now = event:getHeader("Event-Date-Timestamp"):sub(1, -7)
   api:execute("sched_del", "fipple-" .. uuid)
   api:execute("hash", "insert/fipplelease/" .. owner .. "/" .. now)
   -- The dialplan gives the calls of accounts a higher format.

@@ -35,6 +35,7 @@ function event_of:addBody(body)
 end
 function event_of:getHeader(name)
   if name == "Event-Date-Timestamp" then return ask("api", "strmicroepoch", ""):match("%d+") end
+  if name == "Core-UUID" then return ask("api", "global_getvar", "core_uuid") end
   for position = 1, self.count, 2 do
     if self[position] == name then return self[position + 1] end
   end
