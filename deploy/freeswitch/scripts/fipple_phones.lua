@@ -8,6 +8,8 @@
 --          With the length 0, there is no copy any more.
 --   API: lua fipple_phones.lua registered <account>
 --          Answers like `show registrations as json`, but only with the account's rows.
+--   API: lua fipple_phones.lua addresses
+--          The same for all accounts, but only with reg_user, network_ip and network_port.
 --   API: lua fipple_phones.lua version
 --
 -- add and end answer +OK, or -ERR if the length is another one: two nodes may be writing at once.
@@ -16,7 +18,7 @@
 local VERSION = "fipple_phones 1"
 
 local USAGE = "-USAGE: fipple_phones.lua add <account> <offset> <hex> | end <account> <length>"
-  .. " | registered <account>\n"
+  .. " | registered <account> | addresses\n"
 
 -- The IDs of a device and an account, with the names of the fields around them.
 local USER_MAX_BYTES = 300
@@ -102,10 +104,21 @@ local function registered(account)
   end
 end
 
+-- At 130 bytes a row, 120,000 phones fit into a message between nodes.
+local function addresses()
+  local all, rows = freeswitch.API():execute("show", "registrations as json"), {}
+  for user, address in all:gmatch('({"reg_user":.-),"realm":.-(,"network_ip":.-),"network_proto":') do
+    rows[#rows + 1] = user .. address .. "}"
+  end
+  return '{"rows":[' .. table.concat(rows, ",") .. "]}\n"
+end
+
 local command, account, number, hex = argv[1], argv[2], tonumber(argv[3]), argv[4]
 local reply = USAGE
 if command == "version" then
   reply = "+OK " .. VERSION .. "\n"
+elseif command == "addresses" then
+  reply = addresses()
 elseif command == "registered" and account then
   reply = registered(account)
 elseif account and account:match("^[%w+_.-]+$") and number then

@@ -161,7 +161,7 @@ pub(super) async fn list(
     {
         return Err(Rejection::Unknown(format!("account {id:?}")).into());
     }
-    let registrations = Registrations::ask(&state, None).await;
+    let registrations = Registrations::ask(&state, account.as_deref()).await;
     let phones = page.entries.into_iter().map(|account| phones_of(&state, &registrations, account));
     let phones: Vec<_> = stream::iter(phones).buffered(ACCOUNTS_AT_ONCE).try_concat().await?;
     let mut refused = unknown_logins(&state, None).await;

@@ -49,14 +49,13 @@ pub(super) async fn registered(request: &AccountRequest) -> Result<Vec<(String, 
     Ok(answers.iter().flat_map(|answer| rows(request.account(), answer)).collect())
 }
 
-/// Asks all switches for the registrations of an account, or of all. A switch with older scripts
-/// answers with all.
+/// Asks all switches for the registrations of an account, or for the addresses of all phones. A
+/// switch with older scripts answers with all registrations.
 pub(super) async fn ask_about(state: &ApiState, account: Option<&str>) -> Answers {
-    if let Some(account) = account {
-        let answers = ask_all(state, &format!("lua fipple_phones.lua registered {account}")).await;
-        if answers.values().flatten().flatten().all(|answer| answer.starts_with('{')) {
-            return answers;
-        }
+    let words = account.map_or("addresses".to_owned(), |account| format!("registered {account}"));
+    let answers = ask_all(state, &format!("lua fipple_phones.lua {words}")).await;
+    if answers.values().flatten().flatten().all(|answer| answer.starts_with('{')) {
+        return answers;
     }
     ask_all(state, "show registrations as json").await
 }

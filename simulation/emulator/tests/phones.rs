@@ -180,6 +180,12 @@ fn the_script_lists_the_registrations_of_one_account() {
     assert_eq!(rows(&format!("api lua fipple_phones.lua registered {account}")), all);
     let other = format!("api lua fipple_phones.lua registered {}", &account[1..]);
     assert_eq!(rows(&other), serde_json::json!([]));
+    let mut short = all.clone();
+    for row in short.as_array_mut().unwrap() {
+        let kept = ["reg_user", "network_ip", "network_port"];
+        row.as_object_mut().unwrap().retain(|name, _| kept.contains(&name.as_str()));
+    }
+    assert_eq!(rows("api lua fipple_phones.lua addresses"), short);
 }
 
 /// The last call that a phone has made, and a variable of it.
