@@ -8,8 +8,11 @@ mod brands;
 mod clock;
 #[cfg(feature = "console")]
 pub(crate) mod linphone;
+mod office;
 mod phone;
 mod waiting;
+
+use std::sync::Arc;
 
 use fipple_callflow::user_of;
 use fipple_crdt::{Edit, Write};
@@ -17,11 +20,12 @@ use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value, json};
 
 use crate::Error;
-use crate::documents::{Documents, TYPE_INDEX, database_of};
+use crate::documents::{Documents, PerAccount, database_of};
 use crate::hex::to_hex;
 use crate::net::Host;
 use brands::{BOOK, Brand};
 use clock::Clock;
+use office::Office;
 pub(crate) use phone::mac_address;
 use phone::{Phone, keys, mac_in};
 
@@ -32,14 +36,8 @@ const ENROLMENT_MS: u64 = 10 * 60_000;
 /// The length of a phone's key, in bytes: nobody guesses it.
 const KEY_BYTES: usize = 16;
 
-/// How many devices to read at once while looking for a MAC address.
-const PAGE: usize = 100;
-
-/// The most names in a telephone book. The smallest phones hold so many.
-const BOOK_MAX: usize = 500;
-
-/// The most digits of an extension.
-const EXTENSION_MAX: usize = 6;
+/// How many accounts' [`Office`] is cached. The phones of one site start together.
+const OFFICES_CACHED: usize = 32;
 
 type Fields = Map<String, Value>;
 
@@ -48,6 +46,7 @@ type Fields = Map<String, Value>;
 pub(crate) struct Provisioning {
     documents: Documents,
     host: Host,
+    offices: Arc<PerAccount<Arc<Office>>>,
 }
 
 /// A file for a phone.
@@ -76,7 +75,7 @@ enum Holder {
 
 impl Provisioning {
     pub(crate) fn new(host: Host, documents: Documents) -> Self {
-        Self { documents, host }
+        Self { documents, host, offices: Arc::new(PerAccount::new(OFFICES_CACHED)) }
     }
 
     /// The file that a phone asks for by its MAC address. None if there is no such file, or the key
@@ -113,7 +112,9 @@ impl Provisioning {
         mac: &str,
         request: &FileRequest<'_>,
     ) -> Result<(Fields, Option<String>), Error> {
-        let Some((device, fields)) = self.find(database, mac).await? else {
+        let device =
+            self.office(request.account).await?.devices.get(mac).cloned().unwrap_or_default();
+        let Some(fields) = self.read(database, &device).await? else {
             self.note(database, mac, request).await?;
             return Ok((Fields::new(), None));
         };
@@ -219,8 +220,7 @@ impl Provisioning {
         });
         let own = || fields.get("name").and_then(Value::as_str).map(str::to_owned);
         let base = text(account_fields, ["provision", "url"]).unwrap_or_default();
-        let callflows = self.documents.find_all(database, TYPE_INDEX, "callflow").await?;
-        let callflows: Vec<_> = callflows.iter().map(|entry| entry.fields()).collect();
+        let office = self.office(account).await?;
         Ok(Some(Phone {
             name: names.filter(|name| !name.is_empty()).or_else(own).unwrap_or_default(),
             username,
@@ -232,24 +232,15 @@ impl Provisioning {
             language: language.to_ascii_lowercase(),
             clock: Clock::of(inherited("timezone"), self.host.clock.unix_ms()),
             keys: keys(account, fields),
-            pickup: pickup(&callflows),
-            book: book(&callflows),
+            pickup: office.pickup.clone(),
+            book: office.book.clone(),
         }))
     }
 
-    async fn find(&self, database: &str, mac: &str) -> Result<Option<(String, Fields)>, Error> {
-        let mut after = None;
-        loop {
-            let page =
-                self.documents.find_entries(database, TYPE_INDEX, "device", after, PAGE).await?;
-            let Some(last) = page.last() else { return Ok(None) };
-            after = Some(last.document.clone());
-            let mut devices = page.iter().map(|entry| (entry.document.clone(), entry.fields()));
-            let found = devices.find(|(_, fields)| mac_address(fields).as_deref() == Some(mac));
-            if found.is_some() {
-                return Ok(found);
-            }
-        }
+    async fn office(&self, account: &str) -> Result<Arc<Office>, Error> {
+        let read =
+            async { Office::read(&self.documents, &database_of(account)).await.map(Arc::new) };
+        self.offices.get(&self.documents, account, read).await
     }
 
     async fn read(&self, database: &str, document: &str) -> Result<Option<Fields>, Error> {
@@ -267,28 +258,4 @@ impl Provisioning {
         let opened = opened.ok_or(Error::SecretsLocked)?;
         Ok(opened.as_str().unwrap_or_default().to_owned())
     }
-}
-
-/// SmartPBX has `*87` for pickup, and sends `**` to the mailbox.
-fn pickup(callflows: &[Fields]) -> String {
-    let mut codes = callflows.iter().filter_map(|callflow| callflow.get("featurecode"));
-    let code = codes.find(|code| code["name"] == "directed_ext_pickup");
-    format!("*{}", code.and_then(|code| code["number"].as_str()).unwrap_or("*"))
-}
-
-/// The callflows with a name and an extension: people, groups and rooms.
-fn book(callflows: &[Fields]) -> Vec<(String, String)> {
-    let is_extension = |number: &&str| {
-        number.len() <= EXTENSION_MAX && number.bytes().all(|byte| byte.is_ascii_digit())
-    };
-    let entry = |callflow: &Fields| {
-        let numbers = callflow.get("numbers")?.as_array()?.iter().filter_map(Value::as_str);
-        let extension = numbers.filter(is_extension).min_by_key(|one| (one.len(), *one))?;
-        let name = callflow.get("name")?.as_str().filter(|name| !name.is_empty())?;
-        Some((name.to_owned(), extension.to_owned()))
-    };
-    let mut book: Vec<_> = callflows.iter().filter_map(entry).collect();
-    book.sort_unstable();
-    book.truncate(BOOK_MAX);
-    book
 }
