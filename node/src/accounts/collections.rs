@@ -279,7 +279,7 @@ impl Accounts {
         if kind.name == NUMBER {
             self.check_may_add_numbers(&requester.caller).await?;
         }
-        self.check_room(&requester.caller)?;
+        self.count_new(&requester.caller, &data)?;
         self.check_quantity(account, kind).await?;
         let id = match (kind.naming, id) {
             (Naming::Single(id), _) => id.to_owned(),
@@ -403,6 +403,7 @@ impl Accounts {
             if names.is_empty() {
                 return self.read(reach, place).await;
             }
+            self.count_change(&requester.caller, entry.json.len(), &after)?;
             self.count_history(&requester.caller, place, &entry).await?;
             after.insert("pvt_modified".into(), (self.now_ms()? / 1_000 + GREGORIAN_S).into());
             let replace =

@@ -131,7 +131,7 @@ impl Accounts {
         after: &mut Map<String, Value>,
     ) -> Result<(), Error> {
         let is_enabled = |fields: &Map<String, Value>| fields.get("enabled") != Some(&false.into());
-        if [USER, API_KEY].contains(&kind)
+        if [ACCOUNT, USER, API_KEY].contains(&kind)
             && before.is_some_and(|before| !is_enabled(before))
             && is_enabled(after)
         {

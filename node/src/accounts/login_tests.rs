@@ -194,3 +194,68 @@ async fn wrong_api_keys_shut_out_only_keys_that_could_be_guessed() {
     let login = log_in(made["api_key"].as_str().unwrap()).await.unwrap();
     assert_eq!(login.session.account, id);
 }
+
+#[tokio::test]
+async fn enabling_an_account_again_revives_no_session_in_it_or_below() {
+    let lab = lab("enabled-again");
+    let top = lab.account(None, "Reseller").await;
+    let below = lab.account(Some(&top), "Office").await;
+    let tokens = [lab.user(&top, "ada", "admin").await.1, lab.user(&below, "bob", "user").await.1];
+    // Sessions know only whole seconds.
+    tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
+    for enabled in [false, true] {
+        let (place, data) = (Place::of_account(&top), fields(json!({ "enabled": enabled })));
+        lab.change(&by(Caller::Operator), &Reach::All, place, Edit::Patch, data, None)
+            .await
+            .unwrap();
+        for token in &tokens {
+            assert_eq!(rejection(lab.authenticate(token).await), Rejection::NotAuthenticated);
+        }
+    }
+    let again = lab.log_in(&login("Office", "bob", "secret"), "192.0.2.1").await.unwrap();
+    lab.authenticate(&again.token).await.unwrap();
+}
+
+#[tokio::test]
+async fn only_the_user_who_keeps_logging_out_has_to_wait() {
+    let lab = lab("logouts");
+    let account = lab.account(None, "Office").await;
+    lab.user(&account, "ada", "user").await;
+    lab.documents().upgrade_format().await.unwrap();
+    let log_in = async || lab.log_in(&login("Office", "ada", "secret"), "192.0.2.1").await;
+    for number in 0..3 {
+        let long =
+            fipple_crdt::Edit::Patch(fields(json!({ "x": number.to_string().repeat(99_000) })));
+        let write = fipple_crdt::Write::new(format!("account.{account}"), "sessions", long);
+        lab.documents().write(write).await.unwrap();
+    }
+    for _ in 0..10 {
+        lab.log_out(&log_in().await.unwrap().session).await.unwrap();
+    }
+    assert_eq!(rejection(log_in().await), Rejection::TooManyRequests);
+    lab.user(&account, "bob", "user").await;
+}
+
+#[tokio::test]
+async fn an_account_that_has_filled_its_share_can_only_shrink_and_others_go_on() {
+    let lab = lab("growth");
+    let mut results = Vec::new();
+    for (name, used_bytes) in [("Greedy", 110_000_000), ("Quiet", 0)] {
+        let account = lab.account(None, name).await;
+        let admin =
+            by(lab.authenticate(&lab.user(&account, "ada", "admin").await.1).await.unwrap());
+        let desk = lab.make(&account, "devices", json!({ "name": "Desk" })).await.unwrap();
+        lab.count_growth(&admin.caller, used_bytes).unwrap();
+        let named = |name: &str| fields(json!({ "name": name }));
+        let place =
+            Place { account: &account, kind: kind("devices"), id: desk["id"].as_str().unwrap() };
+        results.push([
+            lab.create(&admin, &Reach::All, &account, place.kind, None, named("New")).await.is_ok(),
+            lab.change(&admin, &Reach::All, place, Edit::Patch, named("Longer"), None)
+                .await
+                .is_ok(),
+            lab.change(&admin, &Reach::All, place, Edit::Patch, named("D"), None).await.is_ok(),
+        ]);
+    }
+    assert_eq!(results, [[false, false, true], [true, true, true]]);
+}

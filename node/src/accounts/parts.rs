@@ -98,7 +98,8 @@ impl Accounts {
         file: &Attachment,
     ) -> Result<(), Rejection> {
         let fields = Map::from_iter([("data".to_owned(), file.data.as_str().into())]);
-        self.count_large(&requester.caller, &fields)
+        self.count_large(&requester.caller, &fields)?;
+        self.count_new(&requester.caller, &fields)
     }
 
     /// Replaces the file with this name, or deletes it.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
+use super::rates::size_bytes;
 use super::types::{ACCOUNT, Type, type_of_collection};
 use super::{Accounts, Caller, Place, Problems, Reach, Rejection, Requester, checked};
 use crate::Error;
@@ -23,6 +24,13 @@ pub const ACCOUNT_PAID_CALLS: u64 = 10;
 /// Tenants create nothing on a disk with less free space, or less than a twentieth of a small one.
 /// The rest is for call records and for the operator.
 const DISK_RESERVE_BYTES: u64 = 256 << 20;
+
+/// What a document takes on the disk besides its fields: signature, indexes and audit entry.
+const OVERHEAD_BYTES: usize = 500;
+
+/// A document can grow by this much on a nearly full disk, so that people can still forward their
+/// calls or disable a stolen phone.
+const SMALL_CHANGE_BYTES: usize = 1_000;
 
 /// How many names of documents to read at a time.
 const BATCH: usize = 1_000;
@@ -88,11 +96,35 @@ impl Accounts {
         Ok(all.filter_map(|(kind, most)| Some((kind.clone(), most.as_u64()?))).collect())
     }
 
-    /// Refuses a tenant's new document if the disk is nearly full.
-    pub(super) fn check_room(&self, caller: &Caller) -> Result<(), Rejection> {
+    /// Refuses a tenant's new document or file if the disk is nearly full.
+    pub(crate) fn check_room(&self, caller: &Caller) -> Result<(), Rejection> {
         let is_full = matches!(caller, Caller::Member(_))
             && self.inner.host.disk.room().is_some_and(is_reserve);
         if is_full { Err(Rejection::DiskNearlyFull) } else { Ok(()) }
+    }
+
+    /// Refuses a tenant's new document if the disk, or the tenant's share of it, has no room.
+    pub(super) fn count_new(
+        &self,
+        caller: &Caller,
+        fields: &Map<String, Value>,
+    ) -> Result<(), Rejection> {
+        self.check_room(caller)?;
+        self.count_growth(caller, OVERHEAD_BYTES + size_bytes(fields))
+    }
+
+    /// The same for a document of this size that is to get these fields.
+    pub(super) fn count_change(
+        &self,
+        caller: &Caller,
+        before_bytes: usize,
+        after: &Map<String, Value>,
+    ) -> Result<(), Rejection> {
+        match size_bytes(after).saturating_sub(before_bytes) {
+            0 => Ok(()),
+            more @ 1..=SMALL_CHANGE_BYTES => self.count_growth(caller, more),
+            more => self.check_room(caller).and_then(|()| self.count_growth(caller, more)),
+        }
     }
 
     /// Writes the limits of a new account.
@@ -109,7 +141,7 @@ impl Accounts {
 
     /// Refuses another document if the account has all that it may have. Two nodes can still each
     /// create the last one at the same time.
-    pub(super) async fn check_quantity(&self, account: &str, kind: &Type) -> Result<(), Error> {
+    pub(crate) async fn check_quantity(&self, account: &str, kind: &Type) -> Result<(), Error> {
         let Some(most) = self.most(account).await?.remove(kind.collection) else { return Ok(()) };
         let wanted = usize::try_from(most).unwrap_or(usize::MAX);
         if self.count(account, kind, wanted).await? < wanted {

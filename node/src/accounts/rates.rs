@@ -36,6 +36,11 @@ pub const ACCOUNT_LARGE_BYTES_BURST: f64 = 500_000.0;
 /// and stores all of them, and calls wait a few milliseconds meanwhile.
 pub const ACCOUNT_LARGE_BYTES_PER_SECOND: f64 = 10_000.0;
 
+/// How many bytes an account can add to its documents at once: twice what 50,000 phones take. In
+/// the long run it gets [`ACCOUNT_LARGE_BYTES_PER_SECOND`], so the operator hears of a filling disk
+/// days before it is full.
+const GROWTH_BYTES_BURST: f64 = 100_000_000.0;
+
 /// How many wrong passwords an address can try at once for an account.
 pub const LOGIN_FAILURES_BURST: f64 = 10.0;
 
@@ -79,6 +84,9 @@ const REQUESTS: Rate =
     Rate { burst: ACCOUNT_REQUESTS_BURST, per_second: ACCOUNT_REQUESTS_PER_SECOND };
 const LARGE_BYTES: Rate =
     Rate { burst: ACCOUNT_LARGE_BYTES_BURST, per_second: ACCOUNT_LARGE_BYTES_PER_SECOND };
+const GROWTH: Rate = Rate { burst: GROWTH_BYTES_BURST, per_second: ACCOUNT_LARGE_BYTES_PER_SECOND };
+/// A minute between logouts lets all members catch up, so that the history can be compacted.
+const LOGOUTS: Rate = Rate { burst: 10.0, per_second: 1.0 / 60.0 };
 const FAILURES: Rate = Rate { burst: LOGIN_FAILURES_BURST, per_second: LOGIN_FAILURES_PER_SECOND };
 
 impl Rates {
@@ -114,6 +122,11 @@ impl Rates {
             left.count += 1.0;
         }
     }
+}
+
+/// The length of a document's JSON.
+pub(super) fn size_bytes(fields: &Map<String, Value>) -> usize {
+    serde_json::to_string(fields).map_or(0, |json| json.len())
 }
 
 /// The part of an address that identifies a site: an IPv6 site has a whole /64 network.
@@ -166,10 +179,35 @@ impl Accounts {
         fields: &Map<String, Value>,
     ) -> Result<(), Rejection> {
         let Caller::Member(session) = caller else { return Ok(()) };
-        match serde_json::to_string(fields).map_or(0, |json| json.len()) {
+        match size_bytes(fields) {
             0..=LARGE_DOCUMENT_BYTES => Ok(()),
             size_bytes => self.take_bytes(&session.account, size_bytes),
         }
+    }
+
+    /// Counts bytes that a client wants to add to the disks.
+    ///
+    /// # Errors
+    /// [`Rejection::TooManyRequests`].
+    pub(super) fn count_growth(&self, caller: &Caller, size_bytes: usize) -> Result<(), Rejection> {
+        let Caller::Member(session) = caller else { return Ok(()) };
+        self.take(&format!("{} growth", session.account), size_bytes as f64, GROWTH)
+    }
+
+    /// Counts a logout, if the account's list of them has a long history.
+    pub(super) fn count_logout(&self, account: &str, subject: &str, history_bytes: usize) {
+        if history_bytes > LONG_HISTORY_BYTES {
+            // A logout always works. The next login has to wait instead.
+            let _ = self.take(&format!("{account} {subject} logouts"), 1.0, LOGOUTS);
+        }
+    }
+
+    /// Refuses the login of a user or program that keeps logging out.
+    ///
+    /// # Errors
+    /// [`Rejection::TooManyRequests`].
+    pub(super) fn check_logouts(&self, account: &str, subject: &str) -> Result<(), Rejection> {
+        self.take(&format!("{account} {subject} logouts"), 0.0, LOGOUTS)
     }
 
     /// Counts the history of a document that a client wants to change, if it is long.

@@ -50,6 +50,9 @@ pub(super) struct Standing {
     pub(super) pvt_tree: Vec<String>,
     #[serde(default = "yes")]
     pub(super) enabled: bool,
+    /// When it was last enabled again, in Unix seconds. Earlier sessions have ended.
+    #[serde(default)]
+    pub(super) pvt_enabled_at: u64,
     #[serde(default)]
     pub(super) name: String,
 }
@@ -64,6 +67,7 @@ impl Standing {
         serde_json::from_str(&account.json).unwrap_or(Self {
             pvt_tree: Vec::new(),
             enabled: false,
+            pvt_enabled_at: 0,
             name: String::new(),
         })
     }

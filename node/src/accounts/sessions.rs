@@ -270,6 +270,7 @@ impl Accounts {
 
     pub(super) async fn begin(&self, found: Option<(String, String)>) -> Result<Login, Error> {
         let (account, subject) = found.ok_or(Rejection::WrongCredentials)?;
+        self.check_logouts(&account, &subject)?;
         let mut number = [0; 8];
         self.inner.host.random.fill(&mut number).map_err(Error::io("create a session ID"))?;
         self.sign(account, subject, to_hex(&number)).await
@@ -344,9 +345,10 @@ impl Accounts {
         let parts: Vec<_> = head.split(SEPARATOR).collect();
         let [account, subject, expires_s, id] = parts[..] else { return Ok(None) };
         let Ok(expires_s) = expires_s.parse::<u64>() else { return Ok(None) };
-        if !self.is_running(expires_s)? || self.standing(account).await?.is_none() {
+        if !self.is_running(expires_s)? {
             return Ok(None);
         }
+        let Some(standing) = self.standing(account).await? else { return Ok(None) };
         let Some(present) = self.subject(account, subject).await? else { return Ok(None) };
         let signed = present.signed(&head, &self.documents().session_salt());
         let keys = self.keys(&database_of(account)).await?;
@@ -358,7 +360,7 @@ impl Accounts {
         let all_until_s = ended.all_of.get(subject).copied().unwrap_or(0).max(ended.all_until_s);
         let began_s = expires_s.saturating_sub(SESSION_SECONDS);
         if expires_s <= all_until_s
-            || began_s < present.pvt_enabled_at
+            || began_s < present.pvt_enabled_at.max(standing.pvt_enabled_at)
             || ended.ended.contains_key(id)
         {
             return Ok(None);
@@ -409,8 +411,10 @@ impl Accounts {
             let all = json!({ "ended": null, "subjects": null, "all_until_s": until_s });
             fields = all.as_object().cloned().unwrap_or_default();
         }
-        let write =
-            Write::new(database_of(&session.account), SESSIONS, fipple_crdt::Edit::Patch(fields));
+        let database = database_of(&session.account);
+        let history_bytes = self.documents().history_bytes(&database, SESSIONS).await?;
+        self.count_logout(&session.account, &session.subject, history_bytes);
+        let write = Write::new(database, SESSIONS, fipple_crdt::Edit::Patch(fields));
         self.documents().write(write).await.map(drop)
     }
 
@@ -422,14 +426,15 @@ impl Accounts {
     /// The rights of an account, if it exists, and it and the accounts above it are enabled.
     async fn standing(&self, account: &str) -> Result<Option<Standing>, Error> {
         let Some(entry) = self.account(account).await? else { return Ok(None) };
-        let standing = Standing::of(&entry);
-        let mut is_enabled = standing.enabled;
+        let mut standing = Standing::of(&entry);
         for above in &standing.pvt_tree {
             // An edge may not keep the accounts above.
-            let above = self.account(above).await.ok().flatten();
-            is_enabled &= above.is_none_or(|entry| Standing::of(&entry).enabled);
+            let Ok(Some(above)) = self.account(above).await else { continue };
+            let above = Standing::of(&above);
+            standing.enabled &= above.enabled;
+            standing.pvt_enabled_at = standing.pvt_enabled_at.max(above.pvt_enabled_at);
         }
-        Ok(Some(standing).filter(|_| is_enabled))
+        Ok(Some(standing).filter(|standing| standing.enabled))
     }
 
     /// A user or API key, if it may log in.

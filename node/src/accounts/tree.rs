@@ -146,7 +146,7 @@ impl Accounts {
                 tree = Standing::of(&entry).pvt_tree;
             }
             tree.push(parent.to_owned());
-            self.check_room(&requester.caller)?;
+            self.count_new(&requester.caller, &data)?;
             for above in &tree {
                 self.check_quantity(above, account_kind()).await?;
             }

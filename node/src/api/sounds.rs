@@ -103,7 +103,9 @@ async fn download_of(request: &AccountRequest, collection: &str) -> Result<Respo
 async fn upload_media(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, sounds) = (&request.state.accounts, &request.state.sounds);
     let (place, reach) = (request.place(kind("media")?), request.reach()?);
+    let requester = request.requester()?;
     accounts.read(reach, place).await?;
+    accounts.check_room(&requester.caller)?;
     let file = request.upload(UPLOAD_MAX_BYTES).await?;
     let sound = sounds.upload(place.account, file).await.map_err(|refused| match refused {
         Refused::Unreadable(problem) => {
@@ -120,7 +122,6 @@ async fn upload_media(request: AccountRequest) -> Result<Response, Failure> {
         Refused::Failed(error) => error.into(),
     })?;
     let change = Map::from_iter([("sound".to_owned(), sound)]);
-    let requester = request.requester()?;
     let shown = accounts.change(&requester, reach, place, Edit::Patch, change, None).await?;
     request.document(shown)
 }

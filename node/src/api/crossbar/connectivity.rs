@@ -72,10 +72,10 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
         let fields = request.fields()?;
         let shown = all.create(&requester, &reach, &account, kind, None, fields).await?;
         let id = shown.data["id"].as_str().unwrap_or_default().to_owned();
-        if let Err(failure) = trunks.write(&id).await {
+        if let Err(failure) = trunks.write(&id, Limits::Checked).await {
             let place = Place { account: &account, kind, id: &id };
             all.delete(&requester, &reach, place, None).await?;
-            trunks.write(&id).await?;
+            trunks.write(&id, Limits::Ignored).await?;
             return Err(failure);
         }
         let place = Place { account: &account, kind, id: &id };
@@ -89,19 +89,27 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let before = all.stored(&reach, place).await?;
     if method == Method::DELETE {
         let deleted = all.delete(&requester, &reach, place, request.expected()?).await?;
-        trunks.write(&id).await?;
+        trunks.write(&id, Limits::Ignored).await?;
         return request.document(deleted);
     }
     let edit = if method == Method::PATCH { Edit::Patch } else { Edit::Replace };
     let (fields, expected) = (request.fields()?, request.expected()?);
     let mut changed = all.change(&requester, &reach, place, edit, fields, expected).await?;
-    if let Err(failure) = trunks.write(&id).await {
+    if let Err(failure) = trunks.write(&id, Limits::Checked).await {
         all.change(&requester, &reach, place, Edit::Replace, before, None).await?;
-        trunks.write(&id).await?;
+        trunks.write(&id, Limits::Ignored).await?;
         return Err(failure);
     }
     reveal(&request, place, &mut changed.data).await?;
     request.document(changed)
+}
+
+/// Whether the account's limits on devices and callflows apply.
+#[derive(Clone, Copy)]
+enum Limits {
+    Checked,
+    /// A change that has failed must be undone even if the account is over its limit.
+    Ignored,
 }
 
 struct Trunks<'a> {
@@ -115,7 +123,7 @@ type Documents = BTreeMap<String, (&'static Type, Map<String, Value>)>;
 impl Trunks<'_> {
     /// Writes the devices and call flows of all servers, and deletes those of servers that are
     /// gone.
-    async fn write(&self, id: &str) -> Result<(), Failure> {
+    async fn write(&self, id: &str, limits: Limits) -> Result<(), Failure> {
         let (all, requester) = (&self.request.state.accounts, self.request.requester()?);
         let wanted = self.documents(id).await?;
         for collection in ["callflows", "devices"] {
@@ -141,6 +149,9 @@ impl Trunks<'_> {
                 let edit = Edit::Replace;
                 all.change(&requester, &Reach::All, place, edit, fields, None).await?;
             } else {
+                if matches!(limits, Limits::Checked) {
+                    all.check_quantity(self.account, kind).await?;
+                }
                 all.create_at(&requester, place, fields, json!({ OWNER: id })).await?;
             }
         }
