@@ -398,7 +398,7 @@ impl Peers {
                 let wanted = wanted.clone().unwrap_or_else(|| DEFAULT_ZONE.into());
                 // It would receive the accounts and passwords of a site that it was not assigned
                 // to.
-                if !is_in && wanted != DEFAULT_ZONE && self.inbox.handler.is_zone_in_use(&wanted) {
+                if !is_in && self.inbox.handler.is_zone_in_use(&wanted) {
                     return Ok(Err(Invalid::ZoneInUse(wanted)));
                 }
                 Some(wanted)

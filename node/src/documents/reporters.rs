@@ -5,7 +5,7 @@ use fipple_protocol::NodeId;
 
 use super::Documents;
 use super::database_of;
-use crate::cluster::{Member, Members, Role};
+use crate::cluster::{DEFAULT_ZONE, Member, Members, Role};
 
 impl Documents {
     /// Whether a member may report an event, a record or a change of an account: it is a full
@@ -19,11 +19,13 @@ impl Documents {
             || self.scope(&cluster).keeps(member, &database_of(account))
     }
 
-    /// Whether a zone has members or databases, which an edge that joins it would get at.
+    /// Whether a zone has members or databases, which an edge that joins it would get at. Members
+    /// do not count in the default zone, so that edges can join a cluster that has no zones.
     pub(crate) fn is_zone_in_use(&self, zone: &str) -> bool {
         let has_member = |members: &Members| members.all.values().any(|one| one.zone == zone);
         self.inner.said().needs_any_in(zone)
-            || self.cluster().is_some_and(|cluster| has_member(&cluster.members().borrow()))
+            || zone != DEFAULT_ZONE
+                && self.cluster().is_some_and(|cluster| has_member(&cluster.members().borrow()))
     }
 }
 

@@ -92,8 +92,14 @@ fn each_wrong_token_is_refused_in_words() {
     let _edge = NodeProcess::start(&cluster.directory().join("edge"), &joining(&used, &[&seed]));
 
     let edge = cluster.token(&["--role", "edge", "--zone", "west"]);
+    let anywhere = cluster.token(&["--role", "edge", "--uses", "2"]);
+    let assign =
+        ["docs", "put", "cluster", "database.account.1", r#"{"zones":["default","east"]}"#];
+    NodeProcess::run(cluster.nodes[0].data_directory(), &assign);
     for (token, more, words) in [
         (&withdrawn, &[][..], "withdrawn"),
+        (&anywhere, &[], "--role edge --zone default"),
+        (&anywhere, &["--zone", "east"], "--role edge --zone east"),
         (&used, &[], "used up"),
         (&other.token(&[]), &[], "another cluster"),
         (&edge, &["--role", "full"], "role edge, not full"),
