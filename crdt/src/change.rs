@@ -101,6 +101,9 @@ pub struct ChangeId(
 );
 
 impl ChangeId {
+    /// Marks the change that absorbs it as an erasure. To older releases it is an unknown change.
+    pub(crate) const ERASURE: Self = Self([0; 16]);
+
     /// The bytes of the id.
     pub const fn as_bytes(&self) -> &[u8; 16] {
         &self.0

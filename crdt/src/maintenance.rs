@@ -284,7 +284,7 @@ impl Transaction<'_> {
         self.publish(loaded, &[])
     }
 
-    fn remove_history(&mut self, loaded: &Loaded) -> Result<(), Error> {
+    pub(crate) fn remove_history(&mut self, loaded: &Loaded) -> Result<(), Error> {
         let (key, end) = (loaded.key(), loaded.state.history);
         (end.saturating_sub(HISTORY_CHANGES)..end).try_for_each(|place| {
             self.tables.history.remove(&key_below(&key, &place.to_be_bytes()))

@@ -13,6 +13,7 @@ use crate::cache::Cache;
 use crate::disk::{Backend, Overlay};
 use crate::latest::Latest;
 use crate::limits::{CACHE_BYTES, COUNTED_A_SECOND, MAX_COUNTER};
+use crate::longest::Longest;
 use crate::merging::Memory;
 use crate::part::Parts;
 use crate::records::{ReadTable, Tables, key};
@@ -37,6 +38,7 @@ pub struct Store {
     cache: Mutex<Cache>,
     merges: AtomicBool,
     memory: Arc<Memory>,
+    longest: Longest,
     parts: Parts,
     announcer: OnceLock<Box<dyn Announcer>>,
 }
@@ -101,6 +103,7 @@ impl Store {
             cache: Mutex::default(),
             merges: AtomicBool::new(false),
             memory: Arc::default(),
+            longest: Longest::default(),
             parts: Parts::default(),
             announcer: OnceLock::new(),
         })
@@ -282,6 +285,10 @@ impl Store {
 
     pub(crate) fn memory(&self) -> &Arc<Memory> {
         &self.memory
+    }
+
+    pub(crate) fn longest(&self) -> &Longest {
+        &self.longest
     }
 
     pub(crate) fn announcer(&self) -> &OnceLock<Box<dyn Announcer>> {

@@ -11,7 +11,8 @@ use crate::cache::Published;
 use crate::change::{Change, ChangeId, SignedChange, is_name};
 use crate::document::{Content, Document};
 use crate::limits::{HISTORY_CHANGES, MAX_COUNTER_STEP};
-use crate::merging::Memory;
+use crate::longest::Longest;
+use crate::merging::{Memory, erased};
 use crate::outgoing::Announced;
 use crate::records::{
     DatabaseState, DocumentState, Forgotten, Tables, WriteTable, bucket, bucket_key, digest, key,
@@ -52,6 +53,11 @@ impl Loaded {
         key(&[&self.database, &self.name])
     }
 
+    pub(crate) fn invalid(&self, reason: &'static str) -> Error {
+        let (database, document) = (self.database.clone(), self.name.clone());
+        Error::InvalidDocument { database, document, reason }
+    }
+
     pub(crate) fn bucket_key(&self) -> Vec<u8> {
         bucket_key(&self.database, &self.name)
     }
@@ -65,6 +71,7 @@ pub(crate) struct Transaction<'a> {
     pub(crate) merges: bool,
     /// What was merged lately.
     memory: Arc<Memory>,
+    longest: &'a Longest,
     databases: BTreeMap<String, DatabaseState>,
     /// The digests of buckets, by their keys: many documents of one change in a commit.
     buckets: BTreeMap<Vec<u8>, u64>,
@@ -103,6 +110,7 @@ impl<'a> Transaction<'a> {
             schema: store.schema(),
             merges: store.merges(),
             memory: store.memory().clone(),
+            longest: store.longest(),
             databases: BTreeMap::new(),
             buckets: BTreeMap::new(),
             published: Vec::new(),
@@ -208,6 +216,7 @@ impl<'a> Transaction<'a> {
             .put_value(&key_below(&database_key, &sequence.to_be_bytes()), (&loaded.name, !live))?;
         loaded.state = DocumentState { sequence, live, ..loaded.state };
         loaded.fields = fields;
+        self.longest.note(loaded);
         self.tables.states.put_value(&loaded.bucket_key(), loaded.state)?;
         self.published.push((loaded.database.clone(), loaded.name.clone(), entry.map(Arc::new)));
         Ok(())
@@ -234,9 +243,12 @@ impl<'a> Transaction<'a> {
         Ok(())
     }
 
-    /// Keeps the latest changes that others have overwritten.
+    /// Keeps the latest changes that others have overwritten, unless they are erased.
     fn keep_history(&mut self, loaded: &mut Loaded, overwritten: &[Change]) -> Result<(), Error> {
-        let key = loaded.key();
+        let (key, erased) = (loaded.key(), erased(loaded.document.changes()));
+        if overwritten.iter().any(|change| erased.contains(&change.id())) {
+            return self.remove_history(loaded);
+        }
         for change in overwritten {
             let place = loaded.state.history;
             self.tables

@@ -167,7 +167,35 @@ impl Store {
     }
 }
 
+/// Makes a change of a document.
+pub(crate) fn sign(
+    loaded: &Loaded,
+    counter: u64,
+    operations: Operations,
+    origin: Origin<'_>,
+) -> Result<Change, Error> {
+    if operations.len() > MAX_OPERATIONS {
+        return Err(loaded.invalid("it has too many fields"));
+    }
+    if counter > MAX_COUNTER {
+        return Err(loaded.invalid("its counter is at its end: delete it, and make another"));
+    }
+    let Loaded { database, name: document, .. } = loaded;
+    let body = Body { database, document, counter, time_ms: origin.time_ms, operations };
+    let signed = Change::sign(origin.signer, &body);
+    if signed.size_bytes() > MAX_CHANGE_BYTES {
+        return Err(loaded.invalid("the change is larger than one may be"));
+    }
+    signed.read()
+}
+
 impl Transaction<'_> {
+    /// The counter that puts a change after all that this store knows.
+    pub(crate) fn next_counter(&self, loaded: &Loaded) -> Result<u64, Error> {
+        let last = loaded.document.changes().last().map_or(0, |change| change.counter);
+        Ok(self.tables.database(&loaded.database)?.counter.max(last) + 1)
+    }
+
     fn write(&mut self, write: &Write, origin: Origin<'_>) -> Result<Written, Error> {
         let Write { database, document, edit, expected, .. } = write;
         for name in [database, document] {
@@ -193,31 +221,15 @@ impl Transaction<'_> {
             let (database, document) = names();
             return Err(Error::Changed { database, document, revision });
         }
-        let invalid = |reason| {
-            let (database, document) = names();
-            Error::InvalidDocument { database, document, reason }
-        };
-        let all = self.operations(&loaded, edit, origin.time_ms, &invalid)?;
-        let last = loaded.document.changes().last().map_or(0, |change| change.counter);
-        let mut counter = self.tables.database(database)?.counter.max(last) + 1;
+        let all = self.operations(&loaded, edit, origin.time_ms)?;
+        let mut counter = self.next_counter(&loaded)?;
         if matches!(edit, Edit::Delete) {
             // It says itself what it comes after.
             counter = counter.min(MAX_COUNTER);
         }
         let mut changes = Vec::new();
         for operations in all.into_iter().filter(|operations| operations.len() > 0) {
-            if operations.len() > MAX_OPERATIONS {
-                return Err(invalid("it has too many fields"));
-            }
-            if counter > MAX_COUNTER {
-                return Err(invalid("its counter is at its end: delete it, and make another"));
-            }
-            let body = Body { database, document, counter, time_ms: origin.time_ms, operations };
-            let signed = Change::sign(origin.signer, &body);
-            if signed.size_bytes() > MAX_CHANGE_BYTES {
-                return Err(invalid("the change is larger than one may be"));
-            }
-            changes.push(signed.read()?);
+            changes.push(sign(&loaded, counter, operations, origin)?);
             counter = (counter + 1).min(MAX_COUNTER);
         }
         let Some(signed) = changes.first().map(|first| first.signed.clone()) else {
@@ -242,9 +254,8 @@ impl Transaction<'_> {
         loaded: &Loaded,
         edit: &Edit,
         time_ms: Option<u64>,
-        invalid: &dyn Fn(&'static str) -> Error,
     ) -> Result<Vec<Operations>, Error> {
-        let document = &loaded.document;
+        let (document, invalid) = (&loaded.document, |reason| loaded.invalid(reason));
         let present = loaded.fields.clone().unwrap_or_default();
         let Some(target) = edit.target(&present) else { return Ok(deletes(document)) };
         check(&target).map_err(invalid)?;

@@ -75,11 +75,12 @@ pub(super) fn begin(
         // Some node may still have what is gone from here.
         known.extend(document.deleted());
         known.extend(absorbed(changes));
-        known.extend(wish.overwritten);
+        known.remove(&ChangeId::ERASURE);
     } else if known.len() > NAMED_CHANGES {
         // Every member has the changes that absorbed them.
         known = &known - &absorbed(changes);
     }
+    known.extend(wish.overwritten);
     if known.len() > MAX_OPERATIONS {
         return Err(NOT_FORGOTTEN);
     }

@@ -369,6 +369,13 @@ pub(crate) fn absorbed(changes: &[Change]) -> BTreeSet<ChangeId> {
         .collect()
 }
 
+/// The changes that an erasure has absorbed.
+pub(crate) fn erased(changes: &[Change]) -> BTreeSet<ChangeId> {
+    let merges = changes.iter().filter_map(|change| change.merges.as_ref());
+    let erasures = merges.filter(|merges| merges.absorbed.contains(&ChangeId::ERASURE));
+    erasures.flat_map(|erasure| &erasure.absorbed).copied().collect()
+}
+
 /// The places of the changes that wrote something, and that nobody has deleted or absorbed.
 fn live(changes: &[Change]) -> BTreeSet<usize> {
     let absorbed = absorbed(changes);

@@ -3,6 +3,7 @@
 mod convergence;
 mod documents;
 mod durability;
+mod erasing;
 mod first_release;
 mod forgetting;
 mod indexing;

@@ -430,6 +430,12 @@ async fn read_at(request: &AccountRequest, place: Place<'_>) -> Result<Response,
             shown.data["last_problem"] = problem.into();
         }
     }
+    let database = crate::documents::database_of(place.account);
+    let lost = request.state.documents.lost_values(&database, place.id).await?;
+    if !lost.is_empty() {
+        let lost = lost.into_iter().map(|(kind, value)| json!({ "kind": kind, "value": value }));
+        shown.data["_read_only"]["conflicts"] = lost.collect();
+    }
     derived::add(request, place.kind, &mut shown.data).await?;
     request.document(shown)
 }

@@ -34,6 +34,8 @@ mod crossbar;
 mod dispatcher;
 pub(crate) mod documents;
 mod envelope;
+#[cfg(feature = "server")]
+mod erasing;
 mod events;
 #[cfg(feature = "fax")]
 mod faxes;

@@ -54,6 +54,8 @@ pub(super) fn all() -> Vec<Route> {
         super::allowed_addresses::routes(),
         #[cfg(feature = "fax")]
         super::faxes::routes(),
+        #[cfg(feature = "server")]
+        super::erasing::routes(),
         super::crossbar::routes(),
     ];
     let mut all: Vec<_> = declared.into_iter().flatten().collect();

@@ -92,6 +92,14 @@ pub(super) enum Docs {
         /// The document
         document: String,
     },
+    /// Erase the earlier versions of a document on all nodes, with their passwords
+    #[cfg(feature = "server")]
+    EraseHistory {
+        /// The database
+        database: String,
+        /// The document
+        document: String,
+    },
     /// Restore an earlier version of a document
     Restore {
         /// The database
@@ -160,6 +168,8 @@ impl Docs {
             | Self::Watch { database, .. }
             | Self::Pull { database }
             | Self::Resolve { database, .. } => Some(database),
+            #[cfg(feature = "server")]
+            Self::EraseHistory { database, .. } => Some(database),
             Self::Conflicts | Self::Upgrade => None,
         }
     }
@@ -258,6 +268,11 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             super::edit::edit(client, &path_of(&database, &document), json).await
         }
         Docs::History { database, document } => history(client, &database, &document, json).await,
+        #[cfg(feature = "server")]
+        Docs::EraseHistory { database, document } => {
+            super::erasing::erase_history(client, (&path_of(&database, &document), &document), json)
+                .await
+        }
         Docs::Restore { database, document, change } => {
             let path = path_of_change(client, &database, &document, &change).await?;
             let restored = client.send_for_data(Method::POST, &path).await?;

@@ -21,6 +21,8 @@ mod daemon;
 pub(crate) mod documents;
 mod drain;
 mod edit;
+#[cfg(feature = "server")]
+mod erasing;
 mod events;
 #[cfg(feature = "console")]
 mod example;

@@ -2,6 +2,8 @@
 //!
 //! A device's document has the switch where the phone registered last. It is only written when the
 //! phone comes from another switch, so that refreshed registrations cause no traffic between nodes.
+//! A table in memory would not do: a node that starts while a site is cut off, or while no node is
+//! attached there, still has to know where the site's phones are.
 //!
 //! `fs_path` cannot reach such a phone: FreeSWITCH is not a proxy, so the INVITE becomes a new call
 //! on the other switch (`sofia.c:2494`). BLF, pickup and attended transfers work only within one

@@ -8,6 +8,31 @@ use super::schema::SCHEMA;
 use crate::Error;
 
 impl Documents {
+    /// The unique values of a document that do not work, because another one had them first. Each
+    /// comes after the name of its index. A new conflict shows within a round of maintenance.
+    pub(crate) async fn lost_values(
+        &self,
+        database: &str,
+        document: &str,
+    ) -> Result<Vec<(&'static str, String)>, Error> {
+        let mut lost = Vec::new();
+        if self.inner.metrics.conflicts.get() == 0 {
+            return Ok(lost);
+        }
+        let Some(entry) = self.get(database, document).await? else { return Ok(lost) };
+        let values: Vec<_> = SCHEMA.unique_values(&entry.fields()).collect();
+        for (index, value) in values {
+            let claimants = self.claimants(index, database, &value).await?;
+            if claimants
+                .first()
+                .is_some_and(|it| it.database != database || it.document != document)
+            {
+                lost.push((index, value));
+            }
+        }
+        Ok(lost)
+    }
+
     /// Lets one document keep a value that several have, and takes it from the others, which are
     /// returned with their databases.
     ///

@@ -107,10 +107,13 @@ impl Documents {
         self.inner.host.random.fill(&mut key).map_err(Error::io("generate a key"))?;
         self.found_key(&key).await?;
         // At once: if this node dies before the next round, no other one can open the secrets.
-        if let Some(cluster) = self.cluster()
-            && let Err(error) = self.share_keys(&cluster).await
-        {
-            tracing::debug!(%error, "cannot share the new key for secrets, retrying");
+        if let Some(cluster) = self.cluster() {
+            match self.share_keys(&cluster).await {
+                Ok(()) => self.wait_for_second_holder(&cluster).await?,
+                Err(error) => {
+                    tracing::debug!(%error, "cannot share the new key for secrets, retrying");
+                }
+            }
         }
         self.keys_of(database).await
     }

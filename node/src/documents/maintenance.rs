@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use fipple_crdt::LongHistory;
 use fipple_protocol::NodeId;
 
 use super::scope::Extent;
@@ -36,6 +37,16 @@ impl Documents {
             tracing::warn!(%error, "cannot change which databases this node keeps, retrying");
         }
         self.inner.metrics.writes_refused.set(u64::from(self.inner.store.refusal().is_some()));
+    }
+
+    /// The longest histories, each with the member that delays its compaction.
+    pub fn delayed_histories(&self, cluster: &Cluster) -> Vec<(LongHistory, NodeId)> {
+        let scope = self.scope(cluster);
+        let delayed = self.inner.store.long_histories().into_iter().filter_map(|history| {
+            let (heard, member) = self.inner.slowest_keeper(&scope, &history.database)?;
+            (heard < history.sequence).then_some((history, member))
+        });
+        delayed.collect()
     }
 
     async fn maintain_store(
@@ -119,7 +130,7 @@ impl Documents {
 impl Inner {
     /// The latest change of a database that every other keeper has acknowledged. One that has not
     /// reported yet holds it back; without other keepers there is nothing to wait for.
-    fn heard_by_all(&self, scope: &Scope, database: &str) -> u64 {
+    pub(super) fn heard_by_all(&self, scope: &Scope, database: &str) -> u64 {
         if self.host.bugs().has(Planted::ForgetsEarly) {
             return u64::MAX;
         }
@@ -127,15 +138,16 @@ impl Inner {
             // It does not talk to all of them. The members that keep the whole database inform it.
             return 0;
         }
+        self.slowest_keeper(scope, database).map_or(u64::MAX, |(heard, _)| heard)
+    }
+
+    /// The other keeper of a database that has acknowledged least, after that change's number.
+    fn slowest_keeper(&self, scope: &Scope, database: &str) -> Option<(u64, NodeId)> {
         let shares =
             |member: NodeId| scope.keeps(member, database) || scope.has_kept(member, database);
         let others = scope.registry().members().map(|(member, _)| member);
         let others = others.filter(|member| *member != self.signer.id() && shares(*member));
-        let acknowledged = self.acknowledged();
-        let heard = acknowledged.get(database);
-        let heard = others
-            .map(|member| heard.and_then(|heard| heard.get(&member)).copied().unwrap_or_default());
-        heard.min().unwrap_or(u64::MAX)
+        others.map(|member| (self.heard_by(member, database), member)).min()
     }
 
     /// Whether the disk accepts a small write. Testing that by opening the store would scan all of

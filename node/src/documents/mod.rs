@@ -6,10 +6,12 @@
 //! (`scope`); `replication` finds what the pushes missed. A damaged record or file is set aside,
 //! and restored from the other members.
 
+mod acknowledgements;
 mod backup;
 mod bulk;
 mod conflicts;
 mod edge_keys;
+mod erasing;
 pub(crate) mod fetching;
 mod format;
 mod former_zones;
@@ -122,6 +124,8 @@ struct Inner {
     acknowledged: Mutex<Acknowledged>,
     /// Counts writes and merges.
     changed: watch::Sender<u64>,
+    /// Tells replication that a member may need keys for secrets.
+    keys_wanted: Notify,
     /// Wakes the reader of [`Documents::outgoing`].
     outgoing_added: Arc<Notify>,
 }
@@ -184,6 +188,7 @@ impl Documents {
             said: Mutex::default(),
             acknowledged: Mutex::default(),
             changed: watch::Sender::default(),
+            keys_wanted: Notify::new(),
             outgoing_added,
         };
         inner.begin();
@@ -489,6 +494,7 @@ impl Inner {
                         }
                     }
                     self.follow(said);
+                    self.keys_wanted.notify_one();
                 }
                 Err(error) => {
                     tracing::warn!(

@@ -25,6 +25,10 @@ use std::time::Duration;
 /// message of about 30 bytes per round.
 pub const REPLICATION_INTERVAL: Duration = Duration::from_secs(5);
 
+/// How soon the next round begins when a member may need keys: until then, it cannot tell a switch
+/// about phones. Changes within this time share the round.
+const KEYS_DELAY: Duration = Duration::from_millis(200);
+
 /// The longest message about values, in bytes: some hundred numbers that are written at once.
 pub const RESERVATION_MESSAGE_BYTES: usize = 64 * 1024;
 
@@ -98,7 +102,7 @@ pub(super) async fn run(
     let mut alive = BTreeSet::new();
     let mut last = cluster.local();
     let mut fetching = Fetching::default();
-    let mut maintained = None;
+    let (mut maintained, mut is_round_early) = (None, false);
     loop {
         let ask = tokio::select! {
             biased;
@@ -112,7 +116,13 @@ pub(super) async fn run(
                 }
             },
             // Checked before the messages, which might never run out.
+            () = documents.inner.keys_wanted.notified(), if !is_round_early => {
+                rounds.reset_after(KEYS_DELAY);
+                is_round_early = true;
+                Vec::new()
+            }
             _ = rounds.tick() => {
+                is_round_early = false;
                 documents.maintain(&cluster, &mut maintained).await;
                 let after_last = (Bound::Excluded(last), Bound::Unbounded);
                 let next = alive.range(after_last).next().or(alive.first());
@@ -310,7 +320,7 @@ fn receivers(all: &[NodeId], author: NodeId, local: NodeId) -> Vec<NodeId> {
         .collect()
 }
 
-fn send_sync(cluster: &Cluster, to: NodeId, message: &SyncMessage) {
+pub(super) fn send_sync(cluster: &Cluster, to: NodeId, message: &SyncMessage) {
     send(cluster, to, &Message::Sync(message.to_bytes().into()));
 }
 
@@ -323,7 +333,7 @@ pub(super) fn send(cluster: &Cluster, to: NodeId, message: &Message) {
     }
 }
 
-fn others_alive(members: &Members, local: NodeId) -> BTreeSet<NodeId> {
+pub(super) fn others_alive(members: &Members, local: NodeId) -> BTreeSet<NodeId> {
     // A drained member still answers and serves documents.
     let answers = |member: &&Member| member.state != MemberState::Down && member.id != local;
     members.all.values().filter(answers).map(|member| member.id).collect()

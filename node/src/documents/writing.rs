@@ -1,6 +1,6 @@
 //! Group commit: writes that arrive while the disk is busy with one commit join the next.
 
-use fipple_crdt::{Store, Write, Written};
+use fipple_crdt::{SignedChange, Store, Write, Written};
 use tokio::sync::oneshot;
 
 use super::{Documents, Inner};
@@ -43,13 +43,20 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
     }
     let outcomes = outcome.await.map_err(|_| Error::StoreBusy)??;
     for change in outcomes.iter().flatten().filter_map(|written| written.change.clone()) {
-        documents.tell_change();
-        if let Some(running) = documents.running().as_ref() {
+        documents.push_written(change);
+    }
+    Ok(outcomes)
+}
+
+impl Documents {
+    /// Tells readers and the other members about a change that is on the disk.
+    pub(super) fn push_written(&self, change: SignedChange) {
+        self.tell_change();
+        if let Some(running) = self.running().as_ref() {
             // If the queue is full, the next comparison finds the change.
             let _later = running.written.try_send(change);
         }
     }
-    Ok(outcomes)
 }
 
 impl Inner {

@@ -19,7 +19,18 @@ pub(super) fn findings(members: &Members) -> Vec<Notice> {
     }
     found.extend(switches.into_iter().filter_map(|(name, facts)| switch(name, &facts)));
     found.extend(misspelled_zone(members));
+    let is_old = |it: &&Member| members.is_alive(it.id) && !members.runs_callflows(it.id);
+    found.extend(members.all.values().filter(is_old).map(without_callflows));
     found
+}
+
+fn without_callflows(Member { id, name, .. }: &Member) -> Notice {
+    Notice::new(
+        format!("node_outdated/{id}"),
+        format!("Node {name} runs a release without callflows"),
+        "While it is attached to a switch, the calls of phones there go to the fallback.",
+        "Upgrade it before phones make calls.",
+    )
 }
 
 /// `West` and `west` are two zones, which is rarely intended.
@@ -93,12 +104,28 @@ mod tests {
             restarted_at_ms: None,
         };
         let example = Member::example(NodeId::from_bytes([number; 16]));
-        Member { name: format!("n{number}"), state, switches: vec![fact], ..example }
+        Member {
+            name: format!("n{number}"),
+            state,
+            call_format: 3,
+            switches: vec![fact],
+            ..example
+        }
     }
 
     fn titles(all: [Member; 2]) -> Vec<String> {
         let members = Members { all: all.into_iter().map(|one| (one.id, one)).collect() };
         findings(&members).into_iter().map(|notice| notice.title).collect()
+    }
+
+    #[test]
+    fn a_member_without_callflows_is_noticed() {
+        let one = |number, link| member(number, MemberState::Alive, link, Fence::Strict);
+        let old = Member { call_format: 1, ..one(2, SwitchLink::Standby) };
+        assert_eq!(
+            titles([one(1, SwitchLink::Attached), old]),
+            ["Node n2 runs a release without callflows"]
+        );
     }
 
     #[test]

@@ -7,6 +7,8 @@
 
 mod board;
 mod deliveries;
+#[cfg(feature = "server")]
+mod documents;
 #[cfg(feature = "stewards")]
 mod fraud;
 #[cfg(feature = "console")]

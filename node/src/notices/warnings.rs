@@ -28,9 +28,9 @@ const SWITCH_MAX: Duration = Duration::from_secs(2);
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Warning {
     /// A word for programs.
-    subject: &'static str,
+    pub(super) subject: &'static str,
     /// The cause, what follows from it, and what to do.
-    message: String,
+    pub(super) message: String,
 }
 
 /// The gateways of a switch, as far as they matter.
@@ -110,6 +110,8 @@ impl Notices {
             ),
         }));
         warnings.extend(about_accounts(&review));
+        #[cfg(feature = "server")]
+        warnings.extend(self.about_documents().await?);
         #[cfg(feature = "webhooks")]
         if crate::webhooks::is_loopback_open(&self.documents).await? {
             let message = "the webhooks of every account can reach each port of the nodes' own \

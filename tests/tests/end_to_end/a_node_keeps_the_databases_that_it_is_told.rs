@@ -270,6 +270,8 @@ fn the_first_key_is_sealed_for_other_members_at_once() {
     let key = || names(node, "cluster").unwrap().into_iter().find(|id| id.starts_with("secret."));
     assert_eq!(key(), None);
     docs(node, &["put", "account.1", "phone", r#"{"password":"opensesame"}"#]);
-    let holders = read(&key().unwrap()).unwrap().to_string();
+    let path = format!("/v2/databases/cluster/documents/{}", key().unwrap());
+    node.killer().kill();
+    let holders = cluster.nodes[1].data(&path).unwrap().to_string();
     assert!(holders.contains(&other), "{holders}");
 }

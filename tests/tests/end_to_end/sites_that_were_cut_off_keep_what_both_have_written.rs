@@ -74,3 +74,67 @@ fn sites_that_were_cut_off_keep_what_both_have_written() {
     run(node, &["docs", "restore", "account.1", "main", first]);
     assert_eq!(get(node, "main").unwrap(), before);
 }
+
+#[test]
+fn an_erased_history_is_gone_from_every_node() {
+    let cluster = TestCluster::start_each(2, 0, |_| Vec::new());
+    let node = &cluster.nodes[0];
+    for (name, password) in [("Ann", "first-secret"), ("Bob", "second-secret")] {
+        put(node, "desk", &json!({ "name": name, "password": password }));
+    }
+    let printed = run(node, &["docs", "erase-history", "account.1", "desk"]);
+    assert!(printed.ends_with("desk: history erased\n"), "{printed}");
+    for node in &cluster.nodes {
+        eventually("one change is left", || {
+            let history = node.data("/v2/databases/account.1/documents/desk/history")?;
+            history.get(1).map_or(Ok(()), |_| Err(history.to_string()))
+        });
+        assert_eq!(get(node, "desk").unwrap(), json!({ "name": "Bob", "password": "(secret)" }));
+    }
+}
+
+#[test]
+fn status_names_a_long_history_and_the_member_that_delays_it() {
+    let mut cluster = TestCluster::start_each(2, 0, |_| Vec::new());
+    let status: Value = run(&cluster.nodes[1], &["status", "--json"]).parse().unwrap();
+    cluster.nodes[1].stop();
+    for digit in ["1", "2", "3", "4"] {
+        put(&cluster.nodes[0], "busy", &json!({ "text": digit.repeat(99_000) }));
+    }
+    let warnings = |node: &NodeProcess| node.data("/v2/cluster/warnings").unwrap().to_string();
+    let (said, name) = (warnings(&cluster.nodes[0]), status["node"]["name"].as_str().unwrap());
+    assert!(
+        said.contains("busy in account.1") && said.contains(&format!("until {name} ")),
+        "{said}"
+    );
+    cluster.restart_node(1);
+    eventually("the warning ends", || {
+        let said = warnings(&cluster.nodes[0]);
+        (said == "[]").then_some(()).ok_or(said)
+    });
+}
+
+#[test]
+fn an_account_sees_which_document_has_lost_an_extension() {
+    let mut cluster = TestCluster::start_each(2, 0, |_| Vec::new());
+    put(&cluster.nodes[0], "1", &json!({ "pvt_type": "account", "name": "Office" }));
+    eventually("the other node has the account", || get(&cluster.nodes[1], "1"));
+    let callflow = json!({ "pvt_type": "callflow", "numbers": ["100"] });
+    cluster.nodes[1].stop();
+    put(&cluster.nodes[0], "first", &callflow);
+    cluster.nodes[0].stop();
+    cluster.restart_node(1);
+    put(&cluster.nodes[1], "second", &callflow);
+    cluster.restart_node(0);
+    let conflicts = |id: &str| {
+        let shown = cluster.nodes[0].data(&format!("/v2/accounts/1/callflows/{id}"));
+        shown.map(|shown| shown["_read_only"]["conflicts"].clone())
+    };
+    eventually("the later one says so", || {
+        let lost = conflicts("second")?;
+        (lost == json!([{ "kind": "number", "value": "100" }]))
+            .then_some(())
+            .ok_or(lost.to_string())
+    });
+    assert_eq!(conflicts("first"), Ok(Value::Null));
+}

@@ -1,0 +1,47 @@
+//! Finds out sooner than the next round whether other members have what this node has written.
+
+use std::time::Duration;
+
+use fipple_crdt::SyncMessage;
+use fipple_protocol::NodeId;
+use tokio::time::sleep;
+
+use super::replication::{others_alive, send_sync};
+use super::{CLUSTER_DATABASE, Documents, Inner};
+use crate::Error;
+use crate::cluster::Cluster;
+
+/// How often, and with which pause, a node asks whether its new key has arrived. A member that
+/// needs over two seconds is cut off, and no write may depend on it.
+const KEY_ASKS_MAX: u32 = 20;
+const KEY_PAUSE: Duration = Duration::from_millis(100);
+
+/// Makes a member say what it has. It would not answer an overview that is equal to its own.
+pub(super) fn ask(cluster: &Cluster, member: NodeId) {
+    send_sync(cluster, member, &SyncMessage::Overview { digest: Default::default() });
+}
+
+impl Documents {
+    /// Waits briefly until another full member has the cluster's keys, if one is alive.
+    pub(super) async fn wait_for_second_holder(&self, cluster: &Cluster) -> Result<(), Error> {
+        let others = others_alive(&cluster.members().borrow(), cluster.local());
+        let Some(other) = others.into_iter().find(|it| cluster.is_full(*it)) else { return Ok(()) };
+        for _ in 0..KEY_ASKS_MAX {
+            ask(cluster, other);
+            sleep(KEY_PAUSE).await;
+            let heard = self.inner.heard_by(other, CLUSTER_DATABASE);
+            if self.changes(CLUSTER_DATABASE, heard, 1).await?.is_empty() {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Inner {
+    /// The latest change of a database that a member has acknowledged.
+    pub(super) fn heard_by(&self, member: NodeId, database: &str) -> u64 {
+        let acknowledged = self.acknowledged();
+        acknowledged.get(database).and_then(|heard| heard.get(&member)).copied().unwrap_or_default()
+    }
+}
