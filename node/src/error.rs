@@ -231,7 +231,8 @@ impl Error {
     }
 }
 
-/// The errors of a node's cluster are errors of the node.
+/// The errors of a node's cluster are errors of the node. The variants are repeated, not wrapped,
+/// because programs match on them.
 impl From<fipple_cluster::Error> for Error {
     fn from(error: fipple_cluster::Error) -> Self {
         use fipple_cluster::Error as Cluster;

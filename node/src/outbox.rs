@@ -141,7 +141,7 @@ impl Outbox {
                     let places = places.into_iter().filter(|(_, id)| is_request(id));
                     waiting.extend(places.map(|place| (place, Instant::now())));
                 }
-                Err(error) => tracing::warn!(%error, "cannot look for what is to be sent"),
+                Err(error) => tracing::warn!(%error, "cannot list waiting emails and webhooks"),
             }
             let now = Instant::now();
             let due = waiting.iter().filter(|(_, due)| **due <= now);

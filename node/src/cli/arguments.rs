@@ -264,7 +264,7 @@ pub(super) enum Command {
     Import(super::accounts::Import),
     /// Check the node and its cluster, and list warnings
     Status,
-    /// Collect what someone needs in order to help you, without passwords and keys
+    /// Create a support file, without passwords and keys
     #[command(after_help = "Example:\n  fipple support --out fipple-support.txt")]
     Support {
         /// Write to this file, which only you can read, instead of printing
@@ -327,7 +327,7 @@ pub(super) struct Init {
     /// The node's name [default: a part of its ID]
     #[arg(long)]
     pub(super) name: Option<String>,
-    /// The cluster's name, which only people use
+    /// A display name for the cluster
     #[arg(long, default_value = "fipple")]
     pub(super) cluster_name: String,
     /// Succeed without a change if there is a node already: for scripts that run repeatedly

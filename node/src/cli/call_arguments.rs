@@ -79,13 +79,13 @@ pub(super) enum PlainAction {
     },
     /// Stop what is playing
     Break,
-    /// Let the party on the channel hear music, and the other party nothing, until `unhold`
+    /// Put the party on hold, with music
     Hold,
     /// Let both parties talk again
     Unhold,
-    /// Let nobody hear the party on the channel
+    /// Mute the party
     Mute,
-    /// Let the party on the channel be heard again
+    /// Unmute the party
     Unmute,
     /// Send digits to the party on the channel, as if somebody pressed keys
     Dtmf {

@@ -72,7 +72,7 @@ pub(super) struct Add {
     /// without a username, the server's addresses]
     #[arg(long, value_name = "ADDRESS")]
     address: Vec<String>,
-    /// What the carrier wants before each number, such as 00
+    /// A prefix for each dialled number, such as 00
     #[arg(long)]
     prefix: Option<String>,
     /// The only switch that uses this carrier. Repeat it for more [default: all]

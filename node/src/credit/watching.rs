@@ -83,7 +83,7 @@ impl Credit {
             self.copy_pot(&account, switch).await
         };
         let pause = done.unwrap_or_else(|error| {
-            tracing::warn!(switch, account, %error, "cannot look after a pot, and tries again");
+            tracing::warn!(switch, account, %error, "cannot update a pot, retrying");
             RETRY_PAUSE
         });
         sleep(pause).await;
@@ -155,7 +155,7 @@ impl Credit {
     async fn reconcile_if_chosen(&self, account: &str) -> bool {
         let is_chosen = self.stewards.is_chosen_for(account);
         if is_chosen && let Err(error) = self.reconcile(account, None).await {
-            tracing::warn!(account, %error, "cannot reconcile the credit, and tries again");
+            tracing::warn!(account, %error, "cannot reconcile the credit, retrying");
         }
         is_chosen
     }

@@ -126,7 +126,7 @@ impl Deliveries {
                         accounts.into_iter().for_each(|account| self.line_up(account));
                         is_complete = true;
                     }
-                    Err(error) => tracing::warn!(%error, "cannot look for what is to be sent"),
+                    Err(error) => tracing::warn!(%error, "cannot list waiting emails and webhooks"),
                 }
             }
             for account in log.newly_waiting() {
@@ -268,7 +268,7 @@ impl Deliveries {
             let log = self.outbox.log.clone();
             self.noting.push(Box::pin(async move {
                 if let Err(error) = log.append(&[attempt]).await {
-                    tracing::warn!(%error, "cannot note why something could not be delivered");
+                    tracing::warn!(%error, "cannot save why a delivery failed");
                 }
             }));
         }

@@ -70,7 +70,7 @@ impl Faxes {
                 open.entry(place).or_insert_with(Instant::now);
             }
             if let Err(error) = self.look(&mut open).await {
-                tracing::warn!(%error, "cannot send faxes, and tries again");
+                tracing::warn!(%error, "cannot send faxes, retrying");
             }
             if !open.is_empty() || count.is_none() {
                 tokio::time::sleep(LOOK_INTERVAL).await;

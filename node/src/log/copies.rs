@@ -224,7 +224,7 @@ impl Log {
             rounds.tick().await;
             for series in Series::ALL {
                 if let Err(error) = self.keep_up_once(series).await {
-                    tracing::warn!(%error, "cannot look after the log, and tries again");
+                    tracing::warn!(%error, "cannot copy or delete log files, retrying");
                 }
             }
         }

@@ -135,7 +135,7 @@ impl Notices {
         for round in (0..THOROUGH_ROUNDS).cycle() {
             sleep(ROUND).await;
             if let Err(error) = self.look(&mut watch, round == 0).await {
-                tracing::warn!(%error, "cannot update the notices, and tries again");
+                tracing::warn!(%error, "cannot update the notices, retrying");
             }
         }
     }

@@ -72,7 +72,7 @@ impl Records {
                 _ = rounds.tick() => self.settle_lost(None).await,
             };
             if let Err(error) = done {
-                tracing::warn!(%error, "cannot write the records of lost calls, and tries again");
+                tracing::warn!(%error, "cannot write the records of lost calls, retrying");
             }
         }
     }

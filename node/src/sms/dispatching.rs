@@ -245,7 +245,7 @@ impl Dispatcher<'_> {
             until_whole = if until_whole == 0 { WHOLE_SEARCH_EVERY } else { until_whole };
             let back_ms = if is_whole { PHONE_WAITS_MS * 2 } else { SEARCHED_BACK_MS };
             if let Err(error) = self.search(back_ms).await {
-                tracing::warn!(%error, "cannot look for text messages, and tries again");
+                tracing::warn!(%error, "cannot look for text messages, retrying");
             }
         }
     }

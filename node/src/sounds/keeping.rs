@@ -217,7 +217,7 @@ impl Sounds {
         loop {
             rounds.tick().await;
             if let Err(error) = self.keep_up_once().await {
-                tracing::warn!(%error, "cannot look after the recordings, and tries again");
+                tracing::warn!(%error, "cannot copy or delete recordings, retrying");
             }
             #[cfg(feature = "s3")]
             if !self.hears_all() {
