@@ -38,9 +38,9 @@ mod hex;
 #[cfg(feature = "console")]
 mod https;
 mod log;
-mod mailboxes;
 mod node;
 mod notices;
+mod notifications;
 #[cfg(feature = "webhooks")]
 mod outbox;
 #[cfg(any(feature = "s3", feature = "webhooks"))]

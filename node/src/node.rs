@@ -35,11 +35,11 @@ use crate::faxes::Faxes;
 #[cfg(feature = "console")]
 use crate::https::Https;
 use crate::log::{Custody, Log};
-use crate::mailboxes::Lamps;
-#[cfg(feature = "email")]
-use crate::mailboxes::Mailer;
 use crate::net::Host;
 use crate::notices::Notices;
+use crate::notifications::Lamps;
+#[cfg(feature = "email")]
+use crate::notifications::Mailer;
 #[cfg(feature = "webhooks")]
 use crate::outbox::{Outbox, Preparation};
 use crate::planted::Inspector;

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_callflow::GREGORIAN_1970_S;
+pub(crate) use fipple_callflow::engine::text;
 use fipple_crdt::{Edit, Write};
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value, json};
@@ -17,6 +18,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::Error;
 use crate::cluster::{Cluster, MemberState, Role};
+use crate::documents::UNCOLLECTED_INDEX;
 use crate::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX};
 use crate::log::{Entry, Kind, Log};
 use crate::net::Host;
@@ -29,7 +31,7 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 const TURN_S: u64 = 600;
 
 /// A database and one of its documents.
-pub(crate) type Place = (String, String);
+pub(crate) type DocumentId = (String, String);
 
 pub(crate) type Fields = Map<String, Value>;
 
@@ -46,7 +48,7 @@ const REQUESTS: [(&str, &str, Kind); 4] = [
 #[async_trait]
 pub(crate) trait Preparation: Send + Sync {
     /// Whether nothing is left to do. Otherwise it begins the work, and changes the document later.
-    async fn is_ready(&self, place: &Place, fields: &Fields) -> Result<bool, Error>;
+    async fn is_ready(&self, place: &DocumentId, fields: &Fields) -> Result<bool, Error>;
 }
 
 /// The documents, the log, and who puts what into it.
@@ -103,7 +105,7 @@ impl Outbox {
 
     /// Whether it is this node's turn. Those that live and keep the account take turns, in an order
     /// on which all nodes agree.
-    fn is_mine(&self, (database, document): &Place, fields: &Fields) -> bool {
+    fn is_mine(&self, (database, document): &DocumentId, fields: &Fields) -> bool {
         let keepers = self.documents.keepers(database);
         let members = self.cluster.members().borrow().clone();
         let able = members.all.values().filter(|member| {
@@ -125,7 +127,7 @@ impl Outbox {
     pub(crate) async fn run(self, preparations: Vec<Arc<dyn Preparation>>) {
         let (mut changed, mut count) = (self.documents.changed(), None);
         // When to look at each document.
-        let mut waiting: BTreeMap<Place, Instant> = BTreeMap::new();
+        let mut waiting: BTreeMap<DocumentId, Instant> = BTreeMap::new();
         loop {
             changed.borrow_and_update();
             let (next, places) = self.documents.changed_since(count);
@@ -170,7 +172,7 @@ impl Outbox {
         }
     }
 
-    async fn find_all(&self) -> Result<Vec<Place>, Error> {
+    async fn find_all(&self) -> Result<Vec<DocumentId>, Error> {
         let mut all = Vec::new();
         for (kind, ..) in REQUESTS {
             all.extend(self.documents.find_everywhere(NOTIFY_INDEX, kind).await?);
@@ -182,7 +184,7 @@ impl Outbox {
     /// node's turn.
     async fn hand_over(
         &self,
-        place: &Place,
+        place: &DocumentId,
         preparations: &[Arc<dyn Preparation>],
     ) -> Result<bool, Error> {
         let (database, document) = place;
@@ -191,7 +193,7 @@ impl Outbox {
         let request =
             REQUESTS.iter().find(|(own, prefix, _)| *own == notify && document.starts_with(prefix));
         let Some((_, _, kind)) = request else { return Ok(true) };
-        if fields.contains_key("uncollected") || !self.is_mine(place, &fields) {
+        if fields.contains_key(UNCOLLECTED_INDEX) || !self.is_mine(place, &fields) {
             return Ok(false);
         }
         for preparation in preparations {
@@ -216,9 +218,4 @@ impl Outbox {
         }
         Ok(true)
     }
-}
-
-/// A field with a text; empty if there is none.
-pub(crate) fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
-    fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }

@@ -53,6 +53,7 @@ mod tests;
 use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, Mutex};
 
+use fipple_callflow::engine::text as text_in;
 use fipple_crdt::Entry;
 use fipple_protocol::NodeId;
 use serde_json::{Map, Value};
@@ -180,9 +181,4 @@ pub(crate) fn is_id(text: &str) -> bool {
     const LONGEST: usize = 64;
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"+-_.".contains(&byte);
     !text.is_empty() && text.len() <= LONGEST && text.bytes().all(fits)
-}
-
-/// The text in a field, or an empty one.
-fn text_in<'a>(fields: &'a Map<String, Value>, name: &str) -> &'a str {
-    fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }

@@ -37,17 +37,17 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Deserialize)]
-struct Wanted {
+struct ListParameters {
     format: Format,
 }
 
 async fn list(
     State(state): State<Arc<ApiState>>,
     headers: HeaderMap,
-    wanted: Result<Query<Wanted>, QueryRejection>,
+    wanted: Result<Query<ListParameters>, QueryRejection>,
 ) -> Result<String, Failure> {
     check_metrics_key(&state, &headers)?;
-    let Ok(Query(Wanted { format })) = wanted else {
+    let Ok(Query(ListParameters { format })) = wanted else {
         let message = "Add ?format=kamailio or ?format=opensips.";
         return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_query", message));
     };

@@ -129,7 +129,7 @@ fn is_enabled(device: &Map<String, Value>) -> bool {
 /// Selects phones.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Wanted {
+pub(super) struct PhoneFilter {
     account: Option<String>,
     /// `next` of the previous page.
     after: Option<String>,
@@ -150,7 +150,7 @@ struct Phone {
 /// `GET /v2/phones`
 pub(super) async fn list(
     State(state): State<Arc<ApiState>>,
-    Parameters(Wanted { account, after }): Parameters<Wanted>,
+    Parameters(PhoneFilter { account, after }): Parameters<PhoneFilter>,
 ) -> Result<Success, Failure> {
     let size = if account.is_some() { 1 } else { PAGE_ACCOUNTS };
     let mut query = Query::first(size);

@@ -61,16 +61,20 @@ pub(crate) struct Switch {
     pub(crate) deciders: Option<Box<Deciders>>,
 }
 
+/// What a [`Switch`] is made of.
+pub(crate) struct SwitchParts {
+    pub(crate) config: SwitchConfig,
+    pub(crate) host: Host,
+    pub(crate) metrics: SwitchMetrics,
+    pub(crate) peers: Arc<dyn Peers>,
+    pub(crate) trace: Arc<Trace>,
+    pub(crate) deaths: Arc<Deaths>,
+    pub(crate) services: Services,
+}
+
 impl Switch {
-    pub(crate) fn new(
-        config: SwitchConfig,
-        host: Host,
-        metrics: SwitchMetrics,
-        peers: Arc<dyn Peers>,
-        trace: Arc<Trace>,
-        deaths: Arc<Deaths>,
-        services: Services,
-    ) -> Self {
+    pub(crate) fn new(parts: SwitchParts) -> Self {
+        let SwitchParts { config, host, metrics, peers, trace, deaths, services } = parts;
         let table = Mutex::new(Table::new(&config.name));
         Self {
             config,

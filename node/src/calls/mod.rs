@@ -32,13 +32,13 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use self::locations::Locations;
-use self::owned::OwnedCalls;
+use self::owned::{OwnedCalls, OwnerParts};
 use crate::Error;
 use crate::attached::deaths::Deaths;
 use crate::attached::peers::Peers;
 use crate::attached::standing::has_successor;
 use crate::attached::supervisor::{Intent, Links, Supervisor};
-use crate::attached::switch::Switch;
+use crate::attached::switch::{Switch, SwitchParts};
 use crate::attached::trace::Trace;
 use crate::cluster::Cluster;
 use crate::net::{Host, Locked};
@@ -161,30 +161,30 @@ impl Calls {
         let trace = Arc::new(Trace::new(inner.host.clock.clone()));
         let deaths = Arc::new(Deaths::default());
         let services: Services = inner.services.locked().clone().into();
-        let owned = OwnedCalls::new(
-            inner.flows.clone(),
-            peers.clone(),
+        let owned = OwnedCalls::new(OwnerParts {
+            flows: inner.flows.clone(),
+            peers: peers.clone(),
             started,
-            inner.metrics.owned.clone(),
-            trace.clone(),
-            inner.callflows.locked().clone(),
-            services.clone(),
-        );
+            count: inner.metrics.owned.clone(),
+            trace: trace.clone(),
+            callflows: inner.callflows.locked().clone(),
+            services: services.clone(),
+        });
         let owned = Arc::new(owned.with_bugs(inner.host.bugs()));
         let links = Arc::new(Links::new(peers.clone()));
         let (mut tasks, watchdog) = (inner.tasks.locked(), peers.watchdog());
         let mut switches = BTreeMap::new();
         for config in &inner.config.switches {
             let metrics = inner.metrics.switch(&config.name);
-            let mut switch = Switch::new(
-                config.clone(),
-                inner.host.clone(),
+            let mut switch = Switch::new(SwitchParts {
+                config: config.clone(),
+                host: inner.host.clone(),
                 metrics,
-                peers.clone(),
-                trace.clone(),
-                deaths.clone(),
-                services.clone(),
-            );
+                peers: peers.clone(),
+                trace: trace.clone(),
+                deaths: deaths.clone(),
+                services: services.clone(),
+            });
             if let Some(callflows) = inner.callflows.locked().clone() {
                 switch.deciders = Some(Box::new(move |origin| callflows.deciders(origin)));
             }

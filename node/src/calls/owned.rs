@@ -84,16 +84,20 @@ struct OwnedCall {
     origin: Option<Box<Origin>>,
 }
 
+/// What [`OwnedCalls`] is made of.
+pub(crate) struct OwnerParts {
+    pub(crate) flows: BTreeMap<String, Arc<Flow>>,
+    pub(crate) peers: Arc<dyn Peers>,
+    pub(crate) started: Instant,
+    pub(crate) count: Gauge,
+    pub(crate) trace: Arc<Trace>,
+    pub(crate) callflows: Option<Arc<dyn Callflows>>,
+    pub(crate) services: Services,
+}
+
 impl OwnedCalls {
-    pub(crate) fn new(
-        flows: BTreeMap<String, Arc<Flow>>,
-        peers: Arc<dyn Peers>,
-        started: Instant,
-        count: Gauge,
-        trace: Arc<Trace>,
-        callflows: Option<Arc<dyn Callflows>>,
-        services: Services,
-    ) -> Self {
+    pub(crate) fn new(parts: OwnerParts) -> Self {
+        let OwnerParts { flows, peers, started, count, trace, callflows, services } = parts;
         Self {
             calls: Mutex::default(),
             flows,

@@ -57,7 +57,7 @@ impl SwitchService for Carriers {
 
 /// What a switch has to have.
 #[derive(Debug, Default)]
-struct Wanted {
+struct Configuration {
     /// The texts of the files, by their names.
     files: BTreeMap<String, String>,
     gateways: BTreeMap<String, Gateway>,
@@ -135,8 +135,8 @@ impl Carriers {
         &self,
         switch: &str,
         emergency: &[String],
-    ) -> Result<(Wanted, BTreeSet<Id>), Error> {
-        let (mut wanted, mut known) = (Wanted::default(), BTreeSet::new());
+    ) -> Result<(Configuration, BTreeSet<Id>), Error> {
+        let (mut wanted, mut known) = (Configuration::default(), BTreeSet::new());
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;
         for (id, fields) in book.carriers() {
@@ -149,7 +149,7 @@ impl Carriers {
 
     async fn want(
         &self,
-        wanted: &mut Wanted,
+        wanted: &mut Configuration,
         id: &Id,
         fields: &Map<String, Value>,
         emergency: &[String],
@@ -305,7 +305,7 @@ where
     /// nothing to do on a switch without the script.
     async fn take_files(
         &mut self,
-        wanted: &Wanted,
+        wanted: &Configuration,
     ) -> Result<Option<BTreeMap<String, Option<String>>>, Error> {
         if let Some(files) = self.files.take() {
             return Ok(Some(files));
@@ -350,7 +350,7 @@ where
     async fn may_remove(
         &self,
         id: Option<Id>,
-        wanted: &Wanted,
+        wanted: &Configuration,
         known: &BTreeSet<Id>,
     ) -> Result<bool, Error> {
         let Some(id) = id.filter(|id| !wanted.locked.contains(id)) else { return Ok(false) };
@@ -369,7 +369,7 @@ where
     /// Removes the gateways that have other settings now, or none. Calls through them go on.
     async fn remove_gateways(
         &mut self,
-        wanted: &Wanted,
+        wanted: &Configuration,
         known: &BTreeSet<Id>,
     ) -> Result<usize, Error> {
         let mut stale = Vec::new();
@@ -396,7 +396,7 @@ where
 
     /// Starts what does not run yet. A gateway that the switch refuses keeps no other from
     /// starting.
-    async fn start_gateways(&mut self, wanted: &Wanted) -> Result<usize, Error> {
+    async fn start_gateways(&mut self, wanted: &Configuration) -> Result<usize, Error> {
         let mut count = 0;
         for Gateway { name, mark, .. } in wanted.gateways.values() {
             if self.running.contains_key(name) || self.refused.get(name) == Some(mark) {

@@ -224,7 +224,7 @@ pub(super) enum Command {
     },
     /// Print live events of calls and phones
     #[command(after_help = super::events::EXAMPLES)]
-    Events(super::events::Wanted),
+    Events(super::events::Options),
     /// Run a relay beside a program that talks to callers, which hides the death of nodes from it
     #[cfg(feature = "streams")]
     #[command(after_help = super::agent::HELP)]
@@ -232,15 +232,15 @@ pub(super) enum Command {
     /// Hand events to a RabbitMQ server, and take commands from it
     #[cfg(feature = "rabbitmq")]
     #[command(after_help = super::rabbitmq::EXAMPLES)]
-    Rabbitmq(super::rabbitmq::Wanted),
+    Rabbitmq(super::rabbitmq::Options),
     /// Import price lists, and say who uses them
     #[cfg(feature = "rates")]
     #[command(after_help = super::rates::EXAMPLES)]
-    Rates(super::rates::Wanted),
+    Rates(super::rates::Options),
     /// Prepaid credit: balances, payments and the ledger
     #[cfg(feature = "stewards")]
     #[command(after_help = super::credit::EXAMPLES)]
-    Credit(super::credit::Wanted),
+    Credit(super::credit::Options),
     /// Show or clear an account's fraud alarm
     #[cfg(feature = "stewards")]
     #[command(subcommand)]
@@ -248,14 +248,14 @@ pub(super) enum Command {
     /// Test calls: the up-time, delay and loss of each path
     #[cfg(feature = "stewards")]
     #[command(after_help = super::probes::EXAMPLES)]
-    Probes(super::probes::Wanted),
+    Probes(super::probes::Options),
     /// Draw a PDF as a fax. A node runs this for each one
     #[cfg(feature = "fax")]
     #[command(name = crate::faxes::COMMAND, hide = true)]
     DrawFax,
     /// List the records of ended calls, or print new ones as calls end
     #[command(after_help = super::records::HELP)]
-    Records(Box<super::records::Wanted>),
+    Records(Box<super::records::Options>),
     /// Save an account to a file
     #[command(after_help = super::accounts::EXPORT_HELP)]
     Export(super::accounts::Export),
@@ -524,7 +524,7 @@ pub(super) enum Calls {
     List,
     /// Tell the story of an ended call: what rang, which keys, who hung up, how it sounded
     #[command(after_help = super::story::HELP)]
-    Story(super::story::Wanted),
+    Story(super::story::Options),
     /// Show what happened to a call: its owners, steps, commands and events
     #[command(after_help = TRACE_HELP)]
     Trace {

@@ -10,6 +10,7 @@ use tokio::time::sleep;
 use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};
+use super::phones::text;
 use super::phones::{find_account, quoted};
 use super::table::{Table, or_dash};
 use crate::Error;
@@ -337,10 +338,6 @@ async fn switches(client: &Client) -> Result<Switches, Error> {
         switches.insert(name.to_owned(), gateways);
     }
     Ok(switches)
-}
-
-fn text<'a>(value: &'a Value, field: &str) -> &'a str {
-    value[field].as_str().unwrap_or_default()
 }
 
 #[cfg(test)]

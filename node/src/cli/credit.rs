@@ -25,7 +25,7 @@ Examples:
 A prepaid account needs a price list: see `fipple rates`.";
 
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -104,7 +104,7 @@ fn path_of(account: &Value) -> String {
     format!("/v2/accounts/{}", text(&account["id"]))
 }
 
-pub(super) async fn run(client: &Client, wanted: Wanted, json: bool) -> Result<(), Error> {
+pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
     let (account, change) = match wanted.command {
         None => return list_all(client, json).await,
         Some(Command::WriteOff { switch, yes }) => {

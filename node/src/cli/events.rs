@@ -16,7 +16,7 @@ Examples:
 
 /// The arguments of `fipple events`.
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     /// Only the calls of this account, by its name or ID
     #[arg(long)]
     account: Option<String>,
@@ -39,7 +39,7 @@ pub(super) struct Wanted {
     after: Option<String>,
 }
 
-pub(super) async fn listen(client: &Client, wanted: Wanted) -> Result<(), Error> {
+pub(super) async fn listen(client: &Client, wanted: Options) -> Result<(), Error> {
     let mut path = "/v2/events?format=lines".to_owned();
     if let Some(account) = wanted.account {
         let account = find_account(client, &account).await?;

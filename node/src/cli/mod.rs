@@ -209,7 +209,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::DrawFax => crate::faxes::serve(),
         Command::Records(wanted) => match *wanted {
             #[cfg(feature = "sinks")]
-            records::Wanted { command: Some(command), .. } => {
+            records::Options { command: Some(command), .. } => {
                 sink::run(&client()?, &data_dir, command, json).await
             }
             wanted => records::show(&client()?, wanted, json).await,

@@ -21,7 +21,7 @@ Examples:
 The far end has to send the sound back: see docs/probes.md.";
 
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -69,7 +69,7 @@ struct Add {
     lost_percent: Option<u32>,
 }
 
-pub(super) async fn run(client: &Client, wanted: Wanted, json: bool) -> Result<(), Error> {
+pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
     match wanted.command {
         None => list_all(client, json).await,
         Some(Command::Add(wanted)) => add(client, wanted, json).await,

@@ -60,7 +60,7 @@ Examples:
 
 /// The arguments of `fipple rabbitmq`.
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     /// The server. Every user of this machine can see arguments, so prefer the variable
     #[arg(env = "FIPPLE_RABBITMQ", hide_env_values = true)]
     url: String,
@@ -76,7 +76,7 @@ pub(super) struct Wanted {
 }
 
 /// Hands over events and commands until it is stopped.
-pub(super) async fn run(client: &Client, data_dir: &Path, wanted: Wanted) -> Result<(), Error> {
+pub(super) async fn run(client: &Client, data_dir: &Path, wanted: Options) -> Result<(), Error> {
     let waiting = Waiting::new(data_dir.join(POSITION));
     tokio::select! {
         () = hear(client, &wanted, &waiting) => {}
@@ -214,7 +214,7 @@ impl Write for Lines<'_> {
 }
 
 /// Listens to the node, and continues after the last event when it has been away.
-async fn hear(client: &Client, wanted: &Wanted, waiting: &Waiting) {
+async fn hear(client: &Client, wanted: &Options, waiting: &Waiting) {
     loop {
         let last = waiting
             .until(|state| (state.events.len() < WAITING_MAX / 2).then(|| state.heard.clone()))
@@ -235,7 +235,7 @@ async fn hear(client: &Client, wanted: &Wanted, waiting: &Waiting) {
 }
 
 /// Connects to the server again and again.
-async fn serve(client: &Client, wanted: &Wanted, waiting: &Waiting) {
+async fn serve(client: &Client, wanted: &Options, waiting: &Waiting) {
     loop {
         if let Err(problem) = exchange(client, wanted, waiting).await {
             eprintln!("the RabbitMQ server is away: {problem}");
@@ -249,7 +249,7 @@ async fn serve(client: &Client, wanted: &Wanted, waiting: &Waiting) {
 type Problem = Box<dyn std::error::Error>;
 
 /// Sends events and takes commands over one connection.
-async fn exchange(client: &Client, wanted: &Wanted, waiting: &Waiting) -> Result<(), Problem> {
+async fn exchange(client: &Client, wanted: &Options, waiting: &Waiting) -> Result<(), Problem> {
     let connection = Connection::connect(&wanted.url, ConnectionProperties::default()).await?;
     let (events, mut commands) = prepare(&connection, wanted).await?;
     eprintln!("connected with the RabbitMQ server");
@@ -299,7 +299,10 @@ async fn exchange(client: &Client, wanted: &Wanted, waiting: &Waiting) -> Result
 }
 
 /// The channel for events, and the commands.
-async fn prepare(connection: &Connection, wanted: &Wanted) -> Result<(Channel, Consumer), Problem> {
+async fn prepare(
+    connection: &Connection,
+    wanted: &Options,
+) -> Result<(Channel, Consumer), Problem> {
     let declared = async |passive: bool| {
         let (channel, name) = (connection.create_channel().await?, wanted.exchange.as_str().into());
         let options = ExchangeDeclareOptions { durable: true, passive, ..Default::default() };

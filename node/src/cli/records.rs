@@ -46,7 +46,7 @@ Examples:
 
 #[derive(Args)]
 #[command(args_conflicts_with_subcommands = true)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     #[cfg(feature = "sinks")]
     #[command(subcommand)]
     pub(super) command: Option<super::sink::Command>,
@@ -93,7 +93,7 @@ pub(super) struct Wanted {
     timezone: String,
 }
 
-impl Wanted {
+impl Options {
     /// Replaces the names of the account and the user with their IDs.
     async fn resolve(&mut self, client: &Client) -> Result<(), Error> {
         let Some(account) = &mut self.account else { return Ok(()) };
@@ -180,7 +180,7 @@ fn from_local(read_ms: u64, timezone: &str) -> u64 {
 }
 
 /// Shows call records.
-pub(super) async fn show(client: &Client, mut wanted: Wanted, json: bool) -> Result<(), Error> {
+pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Result<(), Error> {
     wanted.resolve(client).await?;
     let now_ms = client.now_ms();
     let time = |option, text: &Option<String>| {
@@ -254,7 +254,7 @@ async fn pages(
 #[cfg(feature = "console")]
 async fn spreadsheet(
     client: &Client,
-    wanted: &Wanted,
+    wanted: &Options,
     since_ms: Option<u64>,
     until_ms: Option<u64>,
 ) -> Result<(), Error> {

@@ -33,11 +33,11 @@ Each record is written once. After a restart or an outage, the command continues
 pub(super) enum Command {
     /// Write all records to PostgreSQL, to files or to a web server, and then the new ones
     #[command(after_help = EXAMPLES)]
-    Follow(Wanted),
+    Follow(Options),
 }
 
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     /// A postgres:// URL, a folder, or an http(s):// URL. Every user of this machine can see
     /// arguments, so prefer the variable for one with a password
     #[arg(long, env = "FIPPLE_RECORDS_TO", hide_env_values = true, value_name = "SINK")]
@@ -80,7 +80,7 @@ pub(super) async fn run(
     Command::Follow(wanted): Command,
     json: bool,
 ) -> Result<(), Error> {
-    let Wanted { to, account, since, once, every, table, csv, secret } = wanted;
+    let Options { to, account, since, once, every, table, csv, secret } = wanted;
     let since_ms = since.map_or(Some(0), |since| read_time(&since, client.now_ms()));
     let since_ms = since_ms.ok_or(Error::Usage("--since: try 2026-12-20 or 12h".to_owned()))?;
     let account = match account {

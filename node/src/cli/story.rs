@@ -17,7 +17,7 @@ Example: a call at 10:14 was cut off
   fipple calls story 5c1d4f0a-... --timezone Europe/Berlin";
 
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     /// The UUID of any of the call's legs, as `fipple records` lists it
     uuid: String,
     /// The time zone, such as Europe/Berlin
@@ -26,7 +26,7 @@ pub(super) struct Wanted {
 }
 
 /// Tells the story of a call.
-pub(super) async fn tell(client: &Client, wanted: Wanted, json: bool) -> Result<(), Error> {
+pub(super) async fn tell(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
     let envelope =
         client.get_envelope(&format!("/v2/calls/{}/story", segment(&wanted.uuid))).await?;
     for node in list(&envelope["unanswered"]) {

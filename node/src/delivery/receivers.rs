@@ -13,7 +13,7 @@ use crate::Error;
 use crate::documents::{TYPE_INDEX, database_of};
 use crate::log::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 #[cfg(feature = "email")]
-use crate::mailboxes::Mailer;
+use crate::notifications::Mailer;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
 use crate::webhooks::WebClient;

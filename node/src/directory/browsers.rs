@@ -3,6 +3,7 @@
 //! No node stores them. A login says what it is for and when it ends, and its password follows from
 //! that and a key of the account. So no device's password leaves the node.
 
+use fipple_callflow::engine::text;
 use fipple_callflow::number::country_of;
 use ring::hmac;
 use serde::Serialize;
@@ -55,10 +56,6 @@ pub(super) fn logins_of(device: &str, now_s: u64) -> impl Iterator<Item = String
     let period = now_s / PERIOD_S;
     let periods = if device.starts_with(BROWSER_DEVICE) { 0..3 } else { 0..0 };
     periods.map(move |age| format!("web.{}.{device}", period.saturating_sub(age)))
-}
-
-fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
-    fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }
 
 impl Directory {

@@ -15,7 +15,7 @@ use super::{Faxes, ID_PREFIX, SEND, call_of, pages_of};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX};
 use crate::hex::to_hex;
-use crate::outbox::{Fields, Place, text};
+use crate::outbox::{DocumentId, Fields, text};
 use crate::routing::outside::reason_for;
 
 /// The name of the work for which one node is chosen.
@@ -53,7 +53,7 @@ impl Faxes {
         let documents = &self.outbox.documents;
         let (mut changed, mut count) = (documents.changed(), None);
         // With when each one's switch last answered.
-        let mut open: BTreeMap<Place, Instant> = BTreeMap::new();
+        let mut open: BTreeMap<DocumentId, Instant> = BTreeMap::new();
         loop {
             if !self.stewards.is_chosen_for(SENDING) {
                 (count, open) = Default::default();
@@ -81,7 +81,7 @@ impl Faxes {
     }
 
     /// Follows the faxes that are on their way, and begins those that have a free line.
-    async fn look(&self, open: &mut BTreeMap<Place, Instant>) -> Result<(), Error> {
+    async fn look(&self, open: &mut BTreeMap<DocumentId, Instant>) -> Result<(), Error> {
         let mut faxes = Vec::new();
         for place in open.keys().cloned().collect::<Vec<_>>() {
             match self.outbox.fields(&place.0, &place.1).await? {
@@ -110,7 +110,12 @@ impl Faxes {
     }
 
     /// Does what is next for a fax. Returns false if its switch does not answer.
-    async fn step(&self, place: &Place, fax: &Fields, silent: Duration) -> Result<bool, Error> {
+    async fn step(
+        &self,
+        place: &DocumentId,
+        fax: &Fields,
+        silent: Duration,
+    ) -> Result<bool, Error> {
         let ((database, id), attempt) = (place, number(fax, "attempts"));
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         if text(fax, "status") == "pending" {

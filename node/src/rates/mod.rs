@@ -12,6 +12,7 @@ mod stored;
 
 use std::sync::{Arc, Mutex};
 
+use fipple_callflow::engine::text;
 use fipple_rates::{Deck, Price, Tariff};
 use serde_json::{Map, Value};
 use tokio::sync::oneshot;
@@ -204,8 +205,4 @@ fn kept<T: Default>(found: Result<T, Error>) -> Result<T, Error> {
         Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(T::default()),
         found => found,
     }
-}
-
-fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
-    fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }

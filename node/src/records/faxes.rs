@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::record::Record;
 use crate::documents::database_of;
+use crate::documents::{NOTIFY_INDEX, UNCOLLECTED_INDEX};
 
 /// The document for the fax of a leg; none if not even one page has arrived.
 pub(super) fn read(cdr: &Value, record: &Record) -> Option<Write> {
@@ -27,9 +28,9 @@ pub(super) fn read(cdr: &Value, record: &Record) -> Option<Write> {
         "timestamp": record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
         "emails": words.collect::<Vec<_>>(),
         "call": record.call,
-        "uncollected": record.switch,
+        UNCOLLECTED_INDEX: record.switch,
         "path": path,
-        "notify": "fax",
+        NOTIFY_INDEX: "fax",
     });
     if owner != "-" {
         fields["owner_id"] = owner.into();

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::record::Record;
 use super::{Records, cdr};
 use crate::Error;
+use crate::documents::UNCOLLECTED_INDEX;
 use crate::documents::database_of;
 use crate::documents::voicemail::{Folder, NewMessage, Notification};
 use crate::sounds::Length;
@@ -90,7 +91,7 @@ fn call(record: &Record, step: u64, path: &str) -> Option<Write> {
         "dialled_number": record.destination_number,
         "call": record.call,
         "switch": record.switch,
-        "uncollected": record.switch,
+        UNCOLLECTED_INDEX: record.switch,
         "path": path,
     });
     let id = format!("recording-{}-{step}", record.uuid);

@@ -26,7 +26,7 @@ const KEPT_MAX: usize = 8_192;
 const KEPT_MAX_BYTES: usize = 4 * 1024 * 1024;
 
 /// The first step of a server's answer; none if the request has failed.
-type Answer = Arc<OnceCell<Option<Fields>>>;
+type FirstStep = Arc<OnceCell<Option<Fields>>>;
 
 /// The requests of the last seconds. The owner of a call decides again if a step takes long, and
 /// the server must not hear the same question twice.
@@ -40,14 +40,14 @@ pub(super) struct Pivots {
 #[derive(Default)]
 struct Recent {
     /// By the ID of the request, with the length of each.
-    answers: BTreeMap<String, (Answer, usize)>,
+    answers: BTreeMap<String, (FirstStep, usize)>,
     bytes: usize,
     /// The IDs, oldest first.
     order: VecDeque<(Instant, String)>,
 }
 
 impl Pivots {
-    fn answer(&self, id: &str) -> Answer {
+    fn answer(&self, id: &str) -> FirstStep {
         let mut recent = self.recent.locked();
         let Recent { answers, bytes, order } = &mut *recent;
         while let Some((since, old)) = order.front()

@@ -15,7 +15,7 @@ use crate::documents::database_of;
 use crate::net::Locked;
 use crate::outbox::Fields;
 use crate::outside::{Problem, encrypt};
-use crate::webhooks::{Reach, connect};
+use crate::webhooks::{Purpose, connect};
 
 /// How long connecting may take.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(15);
@@ -110,7 +110,7 @@ impl Sms {
         let host = if server.contains(':') { format!("[{server}]") } else { server.to_owned() };
         let connecting = async {
             let stream =
-                connect(&self.outbox, Reach::Server(account), &format!("{host}:{port}")).await?;
+                connect(&self.outbox, Purpose::Server(account), &format!("{host}:{port}")).await?;
             Ok::<_, Problem>(if is_encrypted { encrypt(stream, server).await? } else { stream })
         };
         let stream =

@@ -29,7 +29,7 @@ const THROTTLED_S: [u64; 3] = [1, 2, 4];
 const EARLY_RECEIPT: (u32, Duration) = (20, Duration::from_millis(100));
 
 /// What became of a part.
-enum Answer {
+enum PartResult {
     Accepted(String),
     Refused(CommandStatus),
     /// It was not sent, or the SMSC is busy.
@@ -37,25 +37,25 @@ enum Answer {
     Lost,
 }
 
-async fn submit_part(link: &mpsc::Sender<Submission>, pdu: Pdu) -> Answer {
+async fn submit_part(link: &mpsc::Sender<Submission>, pdu: Pdu) -> PartResult {
     for pause_s in THROTTLED_S {
         let (sender, answer) = oneshot::channel();
         if link.send((pdu.clone(), sender)).await.is_err() {
-            return Answer::Later;
+            return PartResult::Later;
         }
         match answer.await {
-            Err(_) => return Answer::Lost,
-            Ok((CommandStatus::EsmeRok, id)) => return Answer::Accepted(id),
+            Err(_) => return PartResult::Lost,
+            Ok((CommandStatus::EsmeRok, id)) => return PartResult::Accepted(id),
             Ok((
                 CommandStatus::EsmeRthrottled
                 | CommandStatus::EsmeRmsgqful
                 | CommandStatus::EsmeRsyserr,
                 _,
             )) => sleep(Duration::from_secs(pause_s)).await,
-            Ok((status, _)) => return Answer::Refused(status),
+            Ok((status, _)) => return PartResult::Refused(status),
         }
     }
-    Answer::Later
+    PartResult::Later
 }
 
 impl Message {
@@ -99,25 +99,25 @@ impl Dispatcher<'_> {
             let place = Place { reference, count: message.parts, number };
             let answer = match pdu::submit([&message.from, &message.to], coding, text, place) {
                 Some(pdu) => submit_part(&link, pdu).await,
-                None => Answer::Refused(CommandStatus::EsmeRinvdstadr),
+                None => PartResult::Refused(CommandStatus::EsmeRinvdstadr),
             };
-            let goes_on = matches!(answer, Answer::Accepted(_));
+            let goes_on = matches!(answer, PartResult::Accepted(_));
             let note = |message: &mut Message| match answer {
-                Answer::Accepted(id) => {
+                PartResult::Accepted(id) => {
                     message.carrier.clone_from(&carrier);
                     message.submitted.push(Submitted { id, is_delivered: false });
                     message.advance();
                 }
-                Answer::Refused(status) => {
+                PartResult::Refused(status) => {
                     message.give_up(&format!("the carrier refuses it ({})", named(status)));
                 }
-                Answer::Lost => {
+                PartResult::Lost => {
                     message.unanswered += 1;
                     if message.unanswered >= UNANSWERED_MAX {
                         message.give_up("the SMSC did not answer");
                     }
                 }
-                Answer::Later => {}
+                PartResult::Later => {}
             };
             self.update(&key, note).await?;
             if !goes_on || !self.open.locked().contains_key(&key) {

@@ -26,11 +26,11 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 const CLEAN_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
 
 /// A database and one of its documents.
-type Place = (String, String);
+type DocumentId = (String, String);
 
 /// Why a recording was not fetched.
 #[derive(Debug)]
-enum Problem {
+enum CollectError {
     /// The switch still writes it, or something is out of order at the moment.
     Later(String),
     /// No node takes a file of that length.
@@ -39,13 +39,13 @@ enum Problem {
     Never(&'static str),
 }
 
-impl From<Error> for Problem {
+impl From<Error> for CollectError {
     fn from(error: Error) -> Self {
         Self::Later(error.to_string())
     }
 }
 
-impl From<String> for Problem {
+impl From<String> for CollectError {
     fn from(problem: String) -> Self {
         Self::Later(problem)
     }
@@ -136,7 +136,12 @@ impl Sounds {
 
     /// Fetches the recording of a document, if it has a new one. It leaves the switch when as many
     /// nodes have it as are to keep it: false if some are missing.
-    async fn collect(&self, switch: &str, api: &SwitchApi, place: &Place) -> Result<bool, String> {
+    async fn collect(
+        &self,
+        switch: &str,
+        api: &SwitchApi,
+        place: &DocumentId,
+    ) -> Result<bool, String> {
         let (database, document) = place;
         let fields = match self.inner.documents.get(database, document).await {
             Ok(entry) => entry.map(|entry| entry.fields()),
@@ -164,8 +169,8 @@ impl Sounds {
                     json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": sound })
                 }
                 Ok((sound, false)) => json!({ "sound": sound }),
-                Err(Problem::Later(problem)) => return Err(problem),
-                Err(Problem::TooLong) => {
+                Err(CollectError::Later(problem)) => return Err(problem),
+                Err(CollectError::TooLong) => {
                     tracing::warn!(
                         switch,
                         path,
@@ -173,7 +178,7 @@ impl Sounds {
                     );
                     json!({ UNCOLLECTED_INDEX: null })
                 }
-                Err(Problem::Never(reason)) => {
+                Err(CollectError::Never(reason)) => {
                     tracing::warn!(switch, path, reason, "a recording is lost");
                     json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": null })
                 }
@@ -203,20 +208,20 @@ impl Sounds {
         api: &SwitchApi,
         database: &str,
         path: &str,
-    ) -> Result<(Value, bool), Problem> {
-        let name = script::name_of(path).ok_or(Problem::Never("its path is invalid"))?;
+    ) -> Result<(Value, bool), CollectError> {
+        let name = script::name_of(path).ok_or(CollectError::Never("its path is invalid"))?;
         let (mut file, mut is_slow) = (Vec::new(), false);
         loop {
             let answer = api.run(&script::read(&name, file.len(), is_slow)).await;
-            let answer = answer.map_err(|refusal| Problem::Later(refusal.to_string()))?;
+            let answer = answer.map_err(|refusal| CollectError::Later(refusal.to_string()))?;
             if !is_slow && script::is_usage(&answer) {
                 is_slow = true;
                 continue;
             }
             match script::piece(&answer)? {
-                Read::Gone => return Err(Problem::Never("the file is gone")),
+                Read::Gone => return Err(CollectError::Never("the file is gone")),
                 Read::Piece(_, length) if length > SOUND_MAX_BYTES => {
-                    return Err(Problem::TooLong);
+                    return Err(CollectError::TooLong);
                 }
                 Read::Piece(piece, length) => {
                     file.extend(piece);
@@ -228,7 +233,7 @@ impl Sounds {
         }
         // A fax is only reported when its call is over.
         if !path.ends_with(".tif") && !wav::is_finished(&file) {
-            return Err(Problem::Later("the switch still writes it".to_owned()));
+            return Err(CollectError::Later("the switch still writes it".to_owned()));
         }
         let (sound, copies) = self.keep_copies(database, &file).await?;
         let is_safe = copies >= self.copies_wanted();

@@ -17,7 +17,7 @@ use crate::net::BoxStream;
 use crate::outbox::Outbox;
 use crate::outside::{Problem, encrypt};
 use crate::webhooks::request::target;
-use crate::webhooks::{Reach, connect};
+use crate::webhooks::{Purpose, connect};
 
 /// The header that proves to a program who calls, as at Twilio.
 pub(super) const SIGNATURE: &str = "x-twilio-signature";
@@ -52,9 +52,9 @@ pub(super) async fn open_for(
         "" => None,
         id => Some(signature(&api_key(outbox, account, id).await?, url)),
     };
-    let reach = if account.is_empty() { Reach::Operator } else { Reach::Stream(account) };
+    let purpose = if account.is_empty() { Purpose::Operator } else { Purpose::Stream(account) };
     let signature = signature.and_then(|signature| signature.parse().ok());
-    open(url, signature, async |server| connect(outbox, reach, &server).await).await
+    open(url, signature, async |server| connect(outbox, purpose, &server).await).await
 }
 
 /// `connect` gets `HOST:PORT`.

@@ -20,7 +20,7 @@ use crate::Error;
 use crate::documents::ACCOUNT_DATABASE;
 use crate::hex::to_hex;
 use crate::net::Locked;
-use crate::outbox::{Fields, Outbox, Place, Preparation, text};
+use crate::outbox::{DocumentId, Fields, Outbox, Preparation, text};
 use crate::outside::Problem;
 use crate::shares::{Shares, Who};
 use crate::sounds::{SoundId, Sounds, telephone_sound};
@@ -47,12 +47,12 @@ pub(crate) struct Transcriber {
     outbox: Outbox,
     sounds: Sounds,
     shares: Shares,
-    begun: Arc<Mutex<BTreeSet<Place>>>,
+    begun: Arc<Mutex<BTreeSet<DocumentId>>>,
 }
 
 #[async_trait]
 impl Preparation for Transcriber {
-    async fn is_ready(&self, place: &Place, message: &Fields) -> Result<bool, Error> {
+    async fn is_ready(&self, place: &DocumentId, message: &Fields) -> Result<bool, Error> {
         let mailbox = text(message, "mailbox_id");
         if mailbox.is_empty() || message.contains_key(TRANSCRIPTION) {
             return Ok(true);
@@ -74,11 +74,11 @@ impl Transcriber {
         Self { outbox, sounds, shares, begun: Arc::default() }
     }
 
-    fn begun(&self) -> MutexGuard<'_, BTreeSet<Place>> {
+    fn begun(&self) -> MutexGuard<'_, BTreeSet<DocumentId>> {
         self.begun.locked()
     }
 
-    async fn transcribe(self, place: Place, message: Fields, url: String) {
+    async fn transcribe(self, place: DocumentId, message: Fields, url: String) {
         let (database, document) = &place;
         let asked = timeout(PATIENCE, Box::pin(self.ask(&place, &message, &url))).await;
         let result = match asked.unwrap_or(Err(Problem::TimedOut)) {
@@ -95,7 +95,12 @@ impl Transcriber {
         self.begun().remove(&place);
     }
 
-    async fn ask(&self, place: &Place, message: &Fields, url: &str) -> Result<String, Problem> {
+    async fn ask(
+        &self,
+        place: &DocumentId,
+        message: &Fields,
+        url: &str,
+    ) -> Result<String, Problem> {
         let (database, document) = place;
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let _share = self.shares.turn(Who::Account(account.to_owned())).await;

@@ -29,7 +29,7 @@ const ADDRESSES_MAX: usize = 3;
 
 /// For whom the node connects.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Reach<'a> {
+pub(crate) enum Purpose<'a> {
     /// A webhook or an SMSC of this account. Both lists count.
     Server(&'a str),
     /// A stream of this account. Only its own list counts.
@@ -94,17 +94,17 @@ fn has_loopback(network: &str) -> bool {
 /// Connects to `HOST:PORT`, at an address that was checked, whatever the name means a moment later.
 pub(crate) async fn connect(
     outbox: &Outbox,
-    reach: Reach<'_>,
+    purpose: Purpose<'_>,
     server: &str,
 ) -> Result<BoxStream, Problem> {
     let Outbox { host, documents, .. } = outbox;
     let mut addresses = host.network.resolve(server).await?;
-    let limits: Option<(_, Vec<Network>)> = match reach {
-        Reach::Server(account) => Some((account, list(documents, FOR_ALL).await?)),
+    let limits: Option<(_, Vec<Network>)> = match purpose {
+        Purpose::Server(account) => Some((account, list(documents, FOR_ALL).await?)),
         #[cfg(feature = "streams")]
-        Reach::Stream(account) => Some((account, Vec::new())),
+        Purpose::Stream(account) => Some((account, Vec::new())),
         #[cfg(feature = "streams")]
-        Reach::Operator => None,
+        Purpose::Operator => None,
     };
     if let Some((account, networks)) = limits {
         let own = allowed(documents, account).await?;

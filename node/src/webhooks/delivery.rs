@@ -13,7 +13,7 @@ use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use tokio::time::{Instant, timeout};
 
-use super::address::{Reach, connect};
+use super::address::{Purpose, connect};
 use super::request::{Secrets, Target, request, target};
 use super::{ANSWERS, TAX, tax_answer};
 use crate::accounts::webhook_login::URL_PASSWORD;
@@ -40,7 +40,7 @@ type Connection = SendRequest<Full<Bytes>>;
 type Server = (String, Target);
 
 /// What a server answers.
-struct Answer {
+struct ServerResponse {
     status: StatusCode,
     /// How long it wants to be left alone.
     pause: Option<Duration>,
@@ -86,7 +86,7 @@ impl WebClient {
         let answer =
             timeout(SEND_TIMEOUT, self.exchange((account.to_owned(), target), request, max_bytes))
                 .await;
-        let Answer { status, pause, body } = answer.map_err(|_| Problem::TimedOut)??;
+        let ServerResponse { status, pause, body } = answer.map_err(|_| Problem::TimedOut)??;
         // A redirect could lead anywhere.
         if status.is_success() {
             if is_tax {
@@ -115,7 +115,8 @@ impl WebClient {
         let (target, uri) = target(text(server, "uri"))?;
         let request = request(server, &Secrets::default(), &uri, id, fields)?;
         let server = (account.to_owned(), target);
-        let Answer { status, body, .. } = self.exchange(server, request, READ_MAX_BYTES).await?;
+        let ServerResponse { status, body, .. } =
+            self.exchange(server, request, READ_MAX_BYTES).await?;
         if !status.is_success() {
             return Err(Problem::Later(format!("{ANSWERS}{status}")));
         }
@@ -130,7 +131,7 @@ impl WebClient {
         server: Server,
         mut request: Request<Full<Bytes>>,
         max_bytes: usize,
-    ) -> Result<Answer, Problem> {
+    ) -> Result<ServerResponse, Problem> {
         if let Some(mut connection) = self.take(&server) {
             match connection.try_send_request(request).await {
                 Ok(answer) => return Ok(self.read(server, connection, answer, max_bytes).await),
@@ -153,7 +154,7 @@ impl WebClient {
         connection: Connection,
         answer: Response<Incoming>,
         max_bytes: usize,
-    ) -> Answer {
+    ) -> ServerResponse {
         let status = answer.status();
         let asks_to_wait =
             matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
@@ -164,11 +165,11 @@ impl WebClient {
             self.keep(server, connection);
         }
         let body = body.ok().map(|body| body.to_bytes());
-        Answer { status, pause: pause.map(Duration::from_secs), body }
+        ServerResponse { status, pause: pause.map(Duration::from_secs), body }
     }
 
     async fn connect(&self, (account, target): &Server) -> Result<Connection, Problem> {
-        let mut stream = connect(&self.outbox, Reach::Server(account), &target.address).await?;
+        let mut stream = connect(&self.outbox, Purpose::Server(account), &target.address).await?;
         if let Some(name) = &target.tls_name {
             stream = encrypt(stream, name).await?;
         }

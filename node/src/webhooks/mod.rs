@@ -26,7 +26,7 @@ use crate::log::{Entry, Kind, Log, Term};
 use crate::records::{Record, ended};
 
 #[cfg(any(feature = "stewards", feature = "streams"))]
-pub(crate) use address::{Reach, connect};
+pub(crate) use address::{Purpose, connect};
 #[cfg(feature = "webhooks")]
 pub(crate) use address::{allow, allowed, is_loopback_open};
 #[cfg(feature = "webhooks")]

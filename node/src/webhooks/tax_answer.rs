@@ -18,7 +18,7 @@ const TAXES_MAX: usize = 50;
 const NAME_MAX_BYTES: usize = 128;
 
 #[derive(Deserialize)]
-struct Answer {
+struct TaxAnswer {
     taxes: Vec<Line>,
 }
 
@@ -36,7 +36,7 @@ struct Line {
 /// # Errors
 /// What is wrong with the answer.
 pub(super) fn entries(seller: &str, batch: &Fields, answer: &[u8]) -> Result<Vec<Entry>, String> {
-    let answer: Answer = serde_json::from_slice(answer)
+    let answer: TaxAnswer = serde_json::from_slice(answer)
         .map_err(|error| format!("the answer must be JSON with a list of taxes: {error}"))?;
     let asked = batch.get("records").and_then(Value::as_array).into_iter().flatten();
     let asked = asked.filter_map(|one| Some((one["uuid"].as_str()?, one["ended_at_ms"].as_u64()?)));

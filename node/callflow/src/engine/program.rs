@@ -77,7 +77,7 @@ impl Node {
 }
 
 /// The text in a field; empty if there is none.
-pub(crate) fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
+pub fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
     fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }
 

@@ -7,6 +7,7 @@ use axum::body::Body;
 use axum::http::Method;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
+use fipple_callflow::engine::text;
 use futures_util::{StreamExt, stream};
 use serde_json::{Map, Value, json};
 
@@ -193,8 +194,4 @@ async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Cal
         calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
     }
     Ok(calls)
-}
-
-fn text<'a>(fields: &'a Map<String, Value>, name: &str) -> &'a str {
-    fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }

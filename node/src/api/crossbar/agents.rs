@@ -165,13 +165,13 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
 async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Default, Deserialize)]
     #[serde(default)]
-    struct Wanted {
+    struct AgentRequest {
         #[serde(alias = "action")]
         status: String,
         queue_id: Option<String>,
     }
     let (id, user) = agent(&request).await?;
-    let Wanted { status, queue_id } = request.data()?;
+    let AgentRequest { status, queue_id } = request.data()?;
     let is_there = match status.as_str() {
         "login" | "resume" => true,
         "logout" | "pause" => false,

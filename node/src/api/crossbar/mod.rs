@@ -31,6 +31,7 @@ pub(super) mod speech;
 mod tasks;
 mod webhooks;
 
+use fipple_callflow::engine::text;
 use serde_json::{Map, Value};
 
 use super::outcome::Failure;
@@ -92,9 +93,4 @@ fn below(rest: &str) -> String {
 pub(super) fn kind(collection: &str) -> Result<&'static Type, Failure> {
     let unknown = || Rejection::Unknown(collection.to_owned());
     Ok(type_of_collection(collection).ok_or_else(unknown)?)
-}
-
-/// The text in a field, or an empty one.
-fn text<'a>(fields: &'a Map<String, Value>, name: &str) -> &'a str {
-    fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }

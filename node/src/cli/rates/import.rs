@@ -17,7 +17,7 @@ use crate::log::time_text;
 use crate::rates::FILE_MAX_BYTES;
 
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     /// The file, as the carrier has sent it
     file: PathBuf,
     /// The name of the list. If there is one with this name, the file replaces its prices
@@ -51,7 +51,7 @@ pub(super) struct Wanted {
     price: Option<String>,
 }
 
-impl Wanted {
+impl Options {
     fn query(&self) -> String {
         let Self { from, currency, dates, steps, price, .. } = self;
         let all = [
@@ -74,7 +74,7 @@ impl Wanted {
 }
 
 impl Seller<'_> {
-    pub(super) async fn import(&self, wanted: Wanted) -> Result<(), Error> {
+    pub(super) async fn import(&self, wanted: Options) -> Result<(), Error> {
         let users = self.documents_of(&wanted.users).await?;
         let file = Bytes::from(read_bytes(&wanted.file)?);
         if file.len() > FILE_MAX_BYTES {

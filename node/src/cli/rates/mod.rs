@@ -27,7 +27,7 @@ A carrier's list says what calls cost you. An account's list says what it pays y
 accounts below it that have none. `fipple records --since 30d --by account` adds up.";
 
 #[derive(Args)]
-pub(super) struct Wanted {
+pub(super) struct Options {
     /// The account that has the carriers and the lists [default: the only one at the top]
     #[arg(long, global = true, value_name = "ACCOUNT")]
     account: Option<String>,
@@ -39,7 +39,7 @@ pub(super) struct Wanted {
 enum Command {
     /// Read a price list from a CSV or XLSX file, show what would change, and store it
     #[command(after_help = EXAMPLES)]
-    Import(Box<import::Wanted>),
+    Import(Box<import::Options>),
     /// Show what a list charges for calls to a number
     Show {
         /// The list's name
@@ -87,7 +87,7 @@ struct Seller<'a> {
     json: bool,
 }
 
-pub(super) async fn run(client: &Client, wanted: Wanted, json: bool) -> Result<(), Error> {
+pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
     let account = match &wanted.account {
         Some(account) => find_account(client, account).await?,
         None => only_account(client).await?,
