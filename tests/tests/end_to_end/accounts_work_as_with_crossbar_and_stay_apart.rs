@@ -4,24 +4,10 @@
 use fipple_tests::{Answer, Client, NodeProcess, TestCluster, eventually};
 use serde_json::{Value, json};
 
+use crate::http::{ask, done, id};
+
 /// md5 of `ada:lovelace`.
 const MD5: &str = "474bcd8de460b0e4663522fc94f3dc59";
-
-pub(crate) fn ask(client: &Client, method: &str, path: &str, data: &Value) -> Answer {
-    let body = if data.is_null() { String::new() } else { json!({ "data": data }).to_string() };
-    client.send(method, path, &body).expect("the node answers")
-}
-
-/// The data of an answer of success.
-pub(crate) fn done(client: &Client, method: &str, path: &str, data: &Value) -> Value {
-    let answer = ask(client, method, path, data);
-    assert!(answer.status < 300, "{method} {path} {data}: {answer:?}");
-    answer.body["data"].clone()
-}
-
-pub(crate) fn id(data: &Value) -> String {
-    data["id"].as_str().expect("a document has an id").to_owned()
-}
 
 /// Whether an answer has exactly these fields with these values. `TEXT` stands for any text,
 /// `NUMBER` for any number.

@@ -8,7 +8,7 @@ use std::path::Path;
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::Value;
 
-use crate::probes_measure_each_path::{add_probe, measuring_switch};
+use crate::probes::{add_probe, measuring_switch};
 
 /// Metrics by their names, each with its labels.
 type Metrics = BTreeMap<String, BTreeSet<String>>;

@@ -4,8 +4,8 @@ use fipple_emulator::far_end::Act;
 use fipple_tests::{NodeProcess, eventually};
 use serde_json::{Value, json};
 
-use crate::accounts_work_as_with_crossbar_and_stay_apart::{ask, done};
-use crate::calls_have_prices_and_costs::Market;
+use crate::http::{ask, done};
+use crate::market::Market;
 use crate::office::dial;
 
 const BERLIN: &str = "+4930123456";

@@ -10,27 +10,8 @@ use fipple_emulator::far_end::Act;
 use fipple_tests::{TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
+use crate::http::take;
 use crate::office::{Office, dial, wait_for};
-
-/// Takes one request, answers with this status, and returns what came.
-pub(crate) fn take(server: &TcpListener, status: &str) -> (String, Value) {
-    let (mut stream, _) = server.accept().unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
-    let mut received = Vec::new();
-    loop {
-        let mut piece = [0; 4096];
-        let count = stream.read(&mut piece).unwrap();
-        received.extend(&piece[..count]);
-        let text = String::from_utf8_lossy(&received).into_owned();
-        let body = text.split_once("\r\n\r\n").map(|(head, body)| (head.to_owned(), body));
-        if let Some((head, Ok(body))) = body.map(|(head, body)| (head, serde_json::from_str(body)))
-        {
-            write!(stream, "HTTP/1.1 {status}\r\ncontent-length: 0\r\n\r\n").unwrap();
-            return (head, body);
-        }
-        assert!(count > 0, "{text}");
-    }
-}
 
 #[test]
 fn programs_are_told_about_calls() {

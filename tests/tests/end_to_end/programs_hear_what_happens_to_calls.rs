@@ -11,23 +11,8 @@ use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 use tungstenite::{Message, WebSocket, client};
 
+use crate::http::listen;
 use crate::office::{Office, dial, wait_for};
-
-/// The lines that a node sends from now on.
-pub(crate) fn listen(
-    node: &NodeProcess,
-    token: &str,
-    parameters: &str,
-) -> impl Iterator<Item = Value> + use<> {
-    let client = node.client.with_token(token);
-    let mut stream = TcpStream::connect(client.address).unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
-    stream.write_all(&client.request("GET", &format!("/v2/events?{parameters}"), "")).unwrap();
-    let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
-    assert_eq!(lines.next().unwrap(), "HTTP/1.1 200 OK");
-    // Lengths of pieces are between the lines.
-    lines.filter_map(|line| serde_json::from_str(&line).ok().filter(Value::is_object))
-}
 
 /// Opens a WebSocket, as clients of Kazoo do.
 fn connect(node: &NodeProcess) -> WebSocket<TcpStream> {

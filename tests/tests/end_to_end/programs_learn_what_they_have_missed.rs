@@ -4,7 +4,7 @@
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch};
 use serde_json::Value;
 
-use crate::programs_hear_what_happens_to_calls::listen;
+use crate::http::listen;
 
 /// Keys that a caller presses at once.
 const KEYS: usize = 100;

@@ -10,7 +10,7 @@ use fipple_emulator::registrar::Phone;
 use fipple_tests::{AudioLeg, NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 
-use crate::accounts_work_as_with_crossbar_and_stay_apart::{ask, done, id};
+use crate::http::{ask, done, id};
 
 struct Office {
     switch: TestSwitch,

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use fipple_tests::{MailServer, NodeProcess, TestCluster, eventually};
 use serde_json::{Value, json};
 
-use crate::programs_are_told_about_calls::take;
+use crate::http::take;
 
 /// Notices take longer than `eventually` waits.
 fn wait_for_email(server: &MailServer, subject: &str) -> String {
