@@ -56,7 +56,6 @@ use std::sync::{Arc, Mutex};
 use fipple_callflow::engine::text as text_in;
 use fipple_crdt::Entry;
 use fipple_protocol::NodeId;
-use serde_json::{Map, Value};
 
 use crate::Error;
 use crate::documents::{Documents, database_of};

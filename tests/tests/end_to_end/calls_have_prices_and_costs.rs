@@ -1,16 +1,11 @@
 //! A seller imports price lists, and its customer's calls have prices and costs. The customer can
 //! neither see the costs nor choose its prices.
 
-use std::fs;
-
-use fipple_emulator::far_end::Act;
-use fipple_emulator::registrar::Phone;
-use fipple_tests::{Client, NodeProcess, TestCluster, TestSwitch, eventually};
+use fipple_tests::Client;
 use serde_json::{Value, json};
 
 use crate::http::{ask, done, id};
 use crate::market::Market;
-use crate::office::dial;
 
 #[test]
 fn a_call_has_the_price_of_its_seller_and_the_cost_of_its_carrier() {

@@ -1,7 +1,6 @@
 //! Nodes schedule probes, and keep their results. The emulated switch carries no sound, so a script
 //! answers in place of the one that measures: `tests/phones/run --only probes` has the real one.
 
-use fipple_emulator::Config;
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
 

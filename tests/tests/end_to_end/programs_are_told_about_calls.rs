@@ -1,7 +1,7 @@
 //! An account's webhook gets each ended leg, with a signature. Without the operator's consent, it
 //! reaches no private address.
 
-use std::io::{ErrorKind, Read, Write};
+use std::io::{ErrorKind, Read};
 use std::net::TcpListener;
 use std::time::Duration;
 

@@ -1,7 +1,6 @@
 //! Programs hear what happens to calls at any node, whichever is attached to the switch, and
 //! continue at another one. A tenant hears of its own calls only.
 
-use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 

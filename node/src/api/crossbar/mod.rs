@@ -32,7 +32,6 @@ mod tasks;
 mod webhooks;
 
 use fipple_callflow::engine::text;
-use serde_json::{Map, Value};
 
 use super::outcome::Failure;
 use super::route::Route;
