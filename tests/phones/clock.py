@@ -45,7 +45,9 @@ def adjustable_clock(switch, file):
         # libfaketime reads the file once a second.
         time.sleep(2.5)
         switch.ask("fsctl sync_clock")
-        wait_for("the jump", lambda: abs(int(switch.ask("strepoch")) - time.time() - offset) < 3)
+        # The jump would time out a login to the Event Socket.
+        time.sleep(0.5)
+        assert abs(int(switch.ask("strepoch")) - time.time() - offset) < 3, "the clock did not jump"
 
     file.write_text("+0")
     settings = {

@@ -107,7 +107,8 @@ end
 -- At 130 bytes a row, 120,000 phones fit into a message between nodes.
 local function addresses()
   local all, rows = freeswitch.API():execute("show", "registrations as json"), {}
-  for user, address in all:gmatch('({"reg_user":.-),"realm":.-(,"network_ip":.-),"network_proto":') do
+  local row = '({"reg_user":.-),"realm":.-(,"network_ip":.-),"network_proto":'
+  for user, address in all:gmatch(row) do
     rows[#rows + 1] = user .. address .. "}"
   end
   return '{"rows":[' .. table.concat(rows, ",") .. "]}\n"
