@@ -30,7 +30,7 @@ end
 
 local function rewind_leases(seconds)
   local watchdogs, count = api:execute("hash_dump", "db fipplewatchdog"), 0
-  for node, arguments in watchdogs:gmatch("D/fipplewatchdog/([^/]+)/%S+ ([^\n]+)") do
+  for node, arguments in watchdogs:gmatch("D/fipplewatchdog_([^/]+)/%S+ ([^\n]+)") do
     local renewed = tonumber(api:execute("hash", "select/fipplelease/" .. node)) or 0
     local age = now() - renewed
     -- Without this key, the renewal schedules the watchdog again.
