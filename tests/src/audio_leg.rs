@@ -51,12 +51,17 @@ impl AudioLeg {
         leg
     }
 
-    /// The next datagram, unless none comes for half a second.
+    /// The next datagram, unless none comes for half a second. Answers pings, as a switch does.
     pub fn receive(&self) -> Result<Vec<u8>, String> {
         let mut buffer = vec![0; 8_192];
         let length = self.socket.recv(&mut buffer).map_err(|error| error.to_string())?;
         buffer.truncate(length);
-        Ok(buffer)
+        let Some(ping) = Message::read(&buffer).filter(|it| it.method() == "OPTIONS") else {
+            return Ok(buffer);
+        };
+        let answer = ping.response("200 OK", "1", "", "");
+        self.socket.send(answer.as_bytes()).map_err(|error| error.to_string())?;
+        self.receive()
     }
 
     /// Waits for the node's BYE, and returns its `Reason`.
