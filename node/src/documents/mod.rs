@@ -36,6 +36,7 @@ mod trust;
 pub(crate) mod voicemail;
 pub(crate) mod writing;
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -132,6 +133,9 @@ struct Inner {
 
 /// Numbers of changes, by database and member.
 type Acknowledged = BTreeMap<String, BTreeMap<NodeId, u64>>;
+
+/// A job on the store, whatever it returns.
+type AnyJob = Box<dyn Fn(&Store) -> Result<Box<dyn Any + Send>, fipple_crdt::Error> + Send>;
 
 /// The replication that runs.
 struct Running {
@@ -392,6 +396,17 @@ impl Documents {
         run: fn(&dyn StoreThread, StoreJob) -> Result<(), StoreJob>,
         job: impl Fn(&Store) -> Result<T, fipple_crdt::Error> + Send + 'static,
     ) -> Result<T, Error> {
+        let result = self.run_job(run, Box::new(move |store| Ok(Box::new(job(store)?)))).await?;
+        // The job above has boxed a `T`, so this cannot fail.
+        result.downcast().map(|result| *result).map_err(|_| Error::StoreBusy)
+    }
+
+    /// Not generic, because a copy for each job would take room in the programs for routers.
+    async fn run_job(
+        &self,
+        run: fn(&dyn StoreThread, StoreJob) -> Result<(), StoreJob>,
+        job: AnyJob,
+    ) -> Result<Box<dyn Any + Send>, Error> {
         let (sender, receiver) = oneshot::channel();
         let inner = self.inner.clone();
         let job = Box::new(move || {
