@@ -18,8 +18,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::Error;
 use crate::cluster::{Cluster, MemberState, Role};
-use crate::documents::UNCOLLECTED_INDEX;
-use crate::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX};
+use crate::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX, UNCOLLECTED_INDEX};
 use crate::log::{Entry, Kind, Log};
 use crate::net::Host;
 

@@ -10,8 +10,7 @@ use tokio::time::sleep;
 use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};
-use super::phones::text;
-use super::phones::{find_account, quoted};
+use super::phones::{find_account, quoted, text};
 use super::table::{Table, or_dash};
 use crate::Error;
 use crate::carriers::state::{

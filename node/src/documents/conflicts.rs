@@ -20,7 +20,9 @@ impl Documents {
             return Ok(lost);
         }
         let Some(entry) = self.get(database, document).await? else { return Ok(lost) };
-        let values: Vec<_> = SCHEMA.unique_values(&entry.fields()).collect();
+        let mut values: Vec<_> = SCHEMA.unique_values(&entry.fields()).collect();
+        // No interface shows what is derived from a secret.
+        values.retain(|(index, _)| *index != "api_key");
         for (index, value) in values {
             let claimants = self.claimants(index, database, &value).await?;
             if claimants

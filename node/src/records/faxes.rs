@@ -5,8 +5,7 @@ use fipple_crdt::{Edit, Write};
 use serde_json::{Value, json};
 
 use super::record::Record;
-use crate::documents::database_of;
-use crate::documents::{NOTIFY_INDEX, UNCOLLECTED_INDEX};
+use crate::documents::{NOTIFY_INDEX, UNCOLLECTED_INDEX, database_of};
 
 /// The document for the fax of a leg; none if not even one page has arrived.
 pub(super) fn read(cdr: &Value, record: &Record) -> Option<Write> {

@@ -11,9 +11,8 @@ use serde_json::{Value, json};
 use super::record::Record;
 use super::{Records, cdr};
 use crate::Error;
-use crate::documents::UNCOLLECTED_INDEX;
-use crate::documents::database_of;
 use crate::documents::voicemail::{Folder, NewMessage, Notification};
+use crate::documents::{UNCOLLECTED_INDEX, database_of};
 use crate::sounds::Length;
 
 /// A caller who hangs up at the beep leaves no message, but is still recorded for a second or two.
