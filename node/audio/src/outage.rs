@@ -5,8 +5,9 @@
 
 use std::ops::Range;
 
-/// The gap in the switch's sound after which the node pings it. Some phones send every 40 ms.
-const GAP_MS: u64 = 50;
+/// The gap in the switch's sound during which the node pings it. Some phones send every 40 ms.
+/// Later, the switch may have moved the stream, and its 481 would look like the end of the call.
+const GAP_MS: Range<u64> = 50..250;
 
 /// When an unanswered ping means an outage: from the second frame after it. By the end, a switch
 /// that does not hear the node has called another one (`media_timeout` in `fipple_stream.lua`).
@@ -39,7 +40,7 @@ impl Outage {
     /// Whether to send a ping now. Each gap gets one.
     pub(crate) fn pings(&mut self, now_ms: u64) -> bool {
         let is_due = !self.is_slow
-            && self.packet_ms.is_some_and(|packet_ms| now_ms >= packet_ms + GAP_MS)
+            && self.packet_ms.is_some_and(|at_ms| GAP_MS.contains(&now_ms.saturating_sub(at_ms)))
             && self.ping_ms.is_none_or(|ping_ms| now_ms >= ping_ms + PING_PAUSE_MS);
         if is_due {
             (self.packet_ms, self.ping_ms, self.awaits_answer) = (None, Some(now_ms), true);
@@ -93,6 +94,13 @@ mod tests {
         assert_eq!(play(|ms| ms < 1_000, Some(20)), (vec![1_040], 0));
         let (pings, waited) = play(|ms| ms % 100 == 0, Some(20));
         assert_eq!((pings.len(), waited), (6, 0));
+    }
+
+    #[test]
+    fn a_switch_that_may_have_moved_the_stream_gets_no_ping() {
+        let mut outage = Outage::default();
+        outage.on_packet(0);
+        assert!(!outage.pings(300));
     }
 
     #[test]
