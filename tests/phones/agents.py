@@ -319,7 +319,8 @@ def story(scene):
             return len(texts) == 2 and (texts, told["summary"])
 
     texts, summary = wait_for("the story has both legs", is_told, 30)
-    assert "looks for another" in texts[0] and "ends" in texts[1] and "hangs up" in summary, texts
+    assert "tries another node" in texts[0] and "ends" in texts[1], texts
+    assert "hangs up" in summary, summary
 
 
 def switch_crashes(scene):
