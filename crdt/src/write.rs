@@ -178,13 +178,15 @@ pub(crate) fn sign(
         return Err(loaded.invalid("it has too many fields"));
     }
     if counter > MAX_COUNTER {
-        return Err(loaded.invalid("its counter is at its end: delete it, and make another"));
+        return Err(
+            loaded.invalid("its change counter is exhausted: delete it and create a new one")
+        );
     }
     let Loaded { database, name: document, .. } = loaded;
     let body = Body { database, document, counter, time_ms: origin.time_ms, operations };
     let signed = Change::sign(origin.signer, &body);
     if signed.size_bytes() > MAX_CHANGE_BYTES {
-        return Err(loaded.invalid("the change is larger than one may be"));
+        return Err(loaded.invalid("the change is too large"));
     }
     signed.read()
 }

@@ -25,7 +25,7 @@ pub const ACCOUNT_PAID_CALLS: u64 = 10;
 /// The rest is for call records and for the operator.
 const DISK_RESERVE_BYTES: u64 = 256 << 20;
 
-/// What a document takes on the disk besides its fields: signature, indexes and audit entry.
+/// An allowance for what a document takes besides its fields: signature, indexes and audit.
 const OVERHEAD_BYTES: usize = 500;
 
 /// A document can grow by this much on a nearly full disk, so that people can still forward their

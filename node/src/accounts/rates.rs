@@ -36,9 +36,8 @@ pub const ACCOUNT_LARGE_BYTES_BURST: f64 = 500_000.0;
 /// and stores all of them, and calls wait a few milliseconds meanwhile.
 pub const ACCOUNT_LARGE_BYTES_PER_SECOND: f64 = 10_000.0;
 
-/// How many bytes an account can add to its documents at once: twice what 50,000 phones take. In
-/// the long run it gets [`ACCOUNT_LARGE_BYTES_PER_SECOND`], so the operator hears of a filling disk
-/// days before it is full.
+/// How many bytes an account can add to its documents at once: 2 KB for each of 50,000 phones. In
+/// the long run it gets [`ACCOUNT_LARGE_BYTES_PER_SECOND`], which is less than 1 GB a day.
 const GROWTH_BYTES_BURST: f64 = 100_000_000.0;
 
 /// How many wrong passwords an address can try at once for an account.

@@ -39,7 +39,7 @@ async fn erase(
         ),
         Erasure::OldFormat => ("old_format", "run `fipple docs upgrade` first"),
         Erasure::TooLong => {
-            ("history_too_long", "it is too long for one step. Change the document, and try again")
+            ("history_too_long", "it is too long to erase at once. Edit the document and try again")
         }
     };
     let message = format!("Cannot erase the history of {document}: {reason}.");

@@ -141,7 +141,7 @@ impl Inner {
         self.slowest_keeper(scope, database).map_or(u64::MAX, |(heard, _)| heard)
     }
 
-    /// The other keeper of a database that has acknowledged least, after that change's number.
+    /// The lowest change of a database that another keeper has acknowledged, and that keeper.
     fn slowest_keeper(&self, scope: &Scope, database: &str) -> Option<(u64, NodeId)> {
         let shares =
             |member: NodeId| scope.keeps(member, database) || scope.has_kept(member, database);

@@ -28,7 +28,7 @@ fn without_callflows(Member { id, name, .. }: &Member) -> Notice {
     Notice::new(
         format!("node_outdated/{id}"),
         format!("Node {name} runs a release without callflows"),
-        "While it is attached to a switch, the calls of phones there go to the fallback.",
+        "While it is attached to a switch, calls from phones there go to the fallback.",
         "Upgrade it before phones make calls.",
     )
 }
