@@ -99,6 +99,11 @@ fn holes(
         .collect()
 }
 
+/// One-byte pieces, each behind so much padding in a packet of its own.
+fn padded(piece: fn(u64, &[u8]) -> Vec<u8>, padding: usize) -> Vec<Vec<u8>> {
+    holes(piece, 0, 100, 1).into_iter().map(|frames| [vec![0; padding], frames].concat()).collect()
+}
+
 #[test]
 fn a_stranger_costs_a_node_at_most_64_kilobytes() {
     let node = start_node();
@@ -109,7 +114,11 @@ fn a_stranger_costs_a_node_at_most_64_kilobytes() {
         Box::new(move |stranger| {
             // The first packet need not hold a hello.
             assert!(level == Level::Initial || stranger.reach(level), "it was not let so far");
-            packets.iter().for_each(|frames| stranger.send(level, frames.clone()));
+            for some in packets.chunks(10) {
+                some.iter().for_each(|frames| stranger.send(level, frames.clone()));
+                // Packets that overflow the node's socket would cost it nothing.
+                sleep(Duration::from_millis(4));
+            }
         })
     };
     let attacks: Vec<(&str, &Disguise, Attack)> = vec![
@@ -132,6 +141,9 @@ fn a_stranger_costs_a_node_at_most_64_kilobytes() {
             &member,
             send_all(Level::Handshake, holes(crypto, 0, 100, 1)),
         ),
+        ("a padded hello", &member, send_all(Level::Initial, padded(crypto, 1_100))),
+        ("a padded certificate", &member, send_all(Level::Handshake, padded(crypto, 500))),
+        ("a padded question", &door, send_all(Level::Data, padded(stream, 1_100))),
         ("a long chain of certificates", &long, send_all(Level::Data, Vec::new())),
         ("nothing at the door", &door, send_all(Level::Data, Vec::new())),
         (

@@ -8,19 +8,25 @@ pub(super) struct Pieces {
     pub(super) handshake: u32,
     /// Of streams, and datagrams.
     pub(super) other: u32,
+    /// The length of the packet without the padding at its end.
+    pub(super) bytes: usize,
 }
 
 impl Pieces {
     pub(super) fn of(packet: &[u8]) -> Self {
         let (mut rest, mut pieces) = (Rest(packet), Self::default());
+        let mut padding = 0;
         while let Some(kind) = rest.number() {
             pieces.handshake += u32::from(kind == 0x06);
             pieces.other += u32::from(matches!(kind, 0x08..=0x0f | 0x30 | 0x31));
             if rest.skip_frame(kind).is_none() {
+                padding = 0;
                 break;
+            } else if kind != 0x00 {
+                padding = rest.0.len();
             }
         }
-        pieces
+        Self { bytes: packet.len() - padding, ..pieces }
     }
 }
 
@@ -125,12 +131,13 @@ mod tests {
         ];
         for other in others {
             let is_piece = u32::from([0x0a, 0x0e, 0x31].contains(&other[0]));
-            let pieces = Pieces::of(&[other, piece, other, piece].concat());
-            assert_eq!(pieces, Pieces { handshake: 2, other: 2 * is_piece }, "{other:x?}");
+            let pieces = Pieces::of(&[other, piece, other, piece, &[0; 9]].concat());
+            let bytes = 2 * (other.len() + piece.len());
+            assert_eq!(pieces, Pieces { handshake: 2, other: 2 * is_piece, bytes }, "{other:x?}");
             (0..other.len()).for_each(|cut| assert_eq!(Pieces::of(&other[..cut]).handshake, 0));
         }
         // A stream that fills the packet holds whatever it holds.
-        let pieces = Pieces::of(&[&[0x08, 0x02], piece].concat());
-        assert_eq!(pieces, Pieces { handshake: 0, other: 1 });
+        let pieces = Pieces::of(&[&[0x01, 0x08, 0x02], piece, &[0]].concat());
+        assert_eq!(pieces, Pieces { handshake: 0, other: 1, bytes: 9 });
     }
 }

@@ -7,7 +7,7 @@
 
 use std::any::Any;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use bytes::BytesMut;
 use quinn::crypto::rustls::{HandshakeData, QuicClientConfig, QuicServerConfig};
@@ -26,12 +26,19 @@ use super::frames::Pieces;
 pub const QUIC_HANDSHAKE_MAX_BYTES: usize = 4 * 1024;
 
 /// The pieces in which it may come, those that are sent again among them: a handshake has three,
-/// and is given up after four rounds. Each may keep a packet in memory.
+/// and is given up after four rounds.
 pub const QUIC_HANDSHAKE_PIECES: u32 = 24;
 
 /// Stream fragments and datagrams that a peer may send before it proves its membership: twice the
 /// longest request.
 pub const QUIC_STRANGER_PIECES: u32 = 48;
+
+/// The total size of the packets with those handshake fragments, because each fragment can keep its
+/// whole packet in memory. Enough for a node's handshake to arrive eight times.
+const HANDSHAKE_PACKETS_BYTES: usize = 12 * 1024;
+
+/// The same for packets with fragments of any kind: a handshake and the longest request.
+const STRANGER_PACKETS_BYTES: usize = 28 * 1024;
 
 /// One side's TLS configuration, with a limit on handshake size.
 pub(super) struct Bounded<C>(pub(super) Arc<C>);
@@ -96,34 +103,48 @@ impl Negotiated {
     }
 }
 
-/// How many pieces of anything the other end may still send.
+/// What the other end may still send.
 struct Allowance {
-    handshake: AtomicU32,
-    other: AtomicU32,
+    handshake_pieces: AtomicUsize,
+    other_pieces: AtomicUsize,
+    handshake_bytes: AtomicUsize,
+    bytes: AtomicUsize,
     is_lifted: AtomicBool,
 }
 
 impl Default for Allowance {
     fn default() -> Self {
         Self {
-            handshake: QUIC_HANDSHAKE_PIECES.into(),
-            other: QUIC_STRANGER_PIECES.into(),
+            handshake_pieces: (QUIC_HANDSHAKE_PIECES as usize).into(),
+            other_pieces: (QUIC_STRANGER_PIECES as usize).into(),
+            handshake_bytes: HANDSHAKE_PACKETS_BYTES.into(),
+            bytes: STRANGER_PACKETS_BYTES.into(),
             is_lifted: AtomicBool::new(false),
         }
     }
 }
 
 impl Allowance {
-    fn take(&self, packet: &[u8]) -> Result<(), CryptoError> {
+    fn take(&self, packet: &mut BytesMut) -> Result<(), CryptoError> {
         if self.is_lifted.load(Ordering::Relaxed) {
             return Ok(());
         }
-        let pieces = Pieces::of(packet);
-        for (left, taken) in [(&self.handshake, pieces.handshake), (&self.other, pieces.other)] {
-            let take = |left: u32| left.checked_sub(taken);
+        let Pieces { handshake, other, bytes } = Pieces::of(packet);
+        if handshake + other == 0 {
+            return Ok(());
+        }
+        for (left, taken) in [
+            (&self.handshake_pieces, handshake as usize),
+            (&self.other_pieces, other as usize),
+            (&self.handshake_bytes, if handshake > 0 { bytes } else { 0 }),
+            (&self.bytes, bytes),
+        ] {
+            let take = |left: usize| left.checked_sub(taken);
             left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take)
                 .map_err(|_| CryptoError)?;
         }
+        // Without the copy, QUIC would also keep the padding and the rest of the datagram.
+        *packet = BytesMut::from(&packet[..bytes]);
         Ok(())
     }
 }
@@ -212,7 +233,7 @@ impl Session for BoundedSession {
     }
 }
 
-/// Decrypts packets, and rejects one with too many fragments as forged.
+/// Decrypts packets, and rejects those beyond the allowance as forged.
 struct CountingKey {
     key: Box<dyn PacketKey>,
     allowance: Arc<Allowance>,
