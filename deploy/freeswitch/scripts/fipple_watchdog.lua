@@ -131,9 +131,20 @@ local function retire(node, lease_seconds, arguments)
   end
 end
 
+-- If the task runs far too late, the clock has jumped ahead or the switch has stood still. The node
+-- could not renew its lease in that time, so it does not count.
+local function excuse_lost_time(node, look_seconds, second)
+  local since = second - (tonumber(hash("select", "fipplewatched", node)) or second)
+  if since > LOOKS_MISSED_MAX * look_seconds and hash("select", "fipplewatchdog", node) ~= "" then
+    local renewed = (tonumber(hash("select", "fipplelease", node)) or 0) + since - look_seconds
+    hash("insert", "fipplelease", node, string.format("%d", math.min(second, renewed)))
+  end
+end
+
 local function look(lease_seconds, words)
-  local node = words[1]
-  hash("insert", "fipplewatched", node, string.format("%d", now()))
+  local node, second = words[1], now()
+  excuse_lost_time(node, look_seconds_of(lease_seconds), second)
+  hash("insert", "fipplewatched", node, string.format("%d", second))
   if not is_expired(node, lease_seconds) then
     return "+OK fresh\n"
   end
@@ -143,6 +154,15 @@ local function look(lease_seconds, words)
     retire(node, lease_seconds, table.concat(words, " ", 2))
   end
   return "+OK expired, moved " .. moved .. ", left " .. left .. "\n"
+end
+
+-- If several scripts start a watcher at once, all but the last one end again.
+local function watch_clock(target)
+  if hash("select", "fippleclock", "watcher"):match("^%S+ (.*)$") ~= target then
+    local arguments = api:execute("create_uuid") .. " " .. target
+    hash("insert", "fippleclock", "watcher", arguments)
+    api:execute("luarun", "fipple_clock.lua watch " .. arguments)
+  end
 end
 
 local function renew(lease_text, target, nodes)
@@ -159,6 +179,7 @@ local function renew(lease_text, target, nodes)
       make_task(node, marker, look_seconds, arguments)
     end
   end
+  watch_clock(target)
   return "+OK " .. #nodes .. "\n"
 end
 

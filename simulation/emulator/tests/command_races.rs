@@ -199,14 +199,14 @@ fn an_epoch_that_is_raised_or_taken_has_one_holder() {
 
 /// The watchdog of a node that seems to be dead finds no calls and goes, while the node comes back
 /// and several renew its lease. Gives how many tasks and markers there are then.
-fn retire_and_renew(seed: u64, watchdog: &str) -> (usize, usize) {
+fn retire_and_renew((seed, renewals): (u64, u64), watchdog: &str) -> (usize, usize) {
     let mut config = config(seed, COMMAND, FENCE);
     config.lua_scripts.insert("fipple_watchdog.lua".into(), watchdog.to_owned());
     let mut race = Race::new(seed, config);
     race.ask("lua fipple_watchdog.lua renew 2 rescue XML default n1");
     race.ask("hash insert/fipplelease/n1/1");
     race.say(ConnectionId(1), "api lua fipple_watchdog.lua n1 2 rescue XML default");
-    for controller in 2..=4 {
+    for controller in 2..2 + renewals {
         race.wait_up_to(30);
         race.say(
             ConnectionId(controller),
@@ -222,15 +222,17 @@ fn retire_and_renew(seed: u64, watchdog: &str) -> (usize, usize) {
 #[test]
 fn a_node_that_comes_back_while_its_watchdog_goes_has_one() {
     let watchdog = include_str!("../../../deploy/freeswitch/scripts/fipple_watchdog.lua");
-    for seed in 0..SEEDS {
-        assert_eq!(retire_and_renew(seed, watchdog), (1, 1), "seed {seed}");
+    // Several renewals race each other, but the last one mostly repairs what went wrong.
+    let trials = || (0..SEEDS).flat_map(|seed| [(seed, 1), (seed, 3)]);
+    for trial in trials() {
+        assert_eq!(retire_and_renew(trial, watchdog), (1, 1), "{trial:?}");
     }
     let careless = watchdog.replace(
         "if not is_expired(node, lease_seconds) then\n    make_task",
         "if false then\n    make_task",
     );
     assert_ne!(watchdog, careless);
-    let without = (0..SEEDS).filter(|seed| retire_and_renew(*seed, &careless) != (1, 1)).count();
+    let without = trials().filter(|trial| retire_and_renew(*trial, &careless) != (1, 1)).count();
     assert!(without > 0, "to look again makes no difference");
 }
 

@@ -410,3 +410,69 @@ fn a_watchdog_is_made_again_after_the_clock_was_set_back() {
     let after = watchdogs(&mut bench);
     assert!(after.len() == 1 && after != before, "{after:?}");
 }
+
+/// A call of n1, whose lease of 30 seconds is ten seconds old, and a call of n2.
+fn with_a_dead_node() -> Bench {
+    let mut bench = with_rescue();
+    // The watcher of the clock has to outlive the emulator's limit for other scripts.
+    renew_n2(&mut bench, 70);
+    owned(&mut bench, "dead", "n1", 5);
+    owned(&mut bench, "alive", "n2", 5);
+    bench.ask("api lua fipple_watchdog.lua renew 30 rescue XML default n1");
+    renew_n2(&mut bench, 10);
+    bench
+}
+
+fn renew_n2(bench: &mut Bench, seconds: u64) {
+    for _ in 0..seconds {
+        bench.ask("api lua fipple_watchdog.lua renew 30 rescue XML default n2");
+        bench.wait_ms(1_000);
+    }
+}
+
+#[test]
+fn leases_last_as_long_when_the_clock_jumps() {
+    for offset_s in [-86_400, -600, -14, 40, 86_400] {
+        let mut bench = with_a_dead_node();
+        bench.switch.change_clock(bench.now, offset_s * 1_000);
+        bench.wait_ms(1_000);
+        renew_n2(&mut bench, 12);
+        assert_eq!(place(&mut bench, "dead"), ["n1", "5", "x"], "{offset_s}");
+        renew_n2(&mut bench, 14);
+        assert_eq!(place(&mut bench, "dead"), ["_undef_", "6", "rescue"], "{offset_s}");
+        assert_eq!(place(&mut bench, "alive"), ["n2", "5", "x"], "{offset_s}");
+    }
+}
+
+#[test]
+fn a_call_without_an_owner_reaches_the_fallback_on_time_when_the_clock_is_set_back() {
+    let mut bench = with_a_dead_node();
+    owned(&mut bench, "new", "", 0);
+    bench.ask("api sched_api +10 fipple-new lua fipple_fallback.lua new 0 rescue XML default");
+    bench.wait_ms(3_000);
+    bench.switch.change_clock(bench.now, -600_000);
+    bench.wait_ms(5_000);
+    assert_eq!(place(&mut bench, "new"), ["_undef_", "0", "x"]);
+    bench.wait_ms(4_000);
+    assert_eq!(place(&mut bench, "new"), ["_undef_", "1", "rescue"]);
+}
+
+#[test]
+fn a_timer_of_an_earlier_epoch_stays_harmless_when_the_clock_is_set_back() {
+    let mut bench = with_a_dead_node();
+    bench.ask("api sched_api +10 fipple-alive lua fipple_fallback.lua alive 4 rescue XML default");
+    bench.switch.change_clock(bench.now, -57_000);
+    renew_n2(&mut bench, 80);
+    assert_eq!(place(&mut bench, "alive"), ["n2", "5", "x"]);
+}
+
+#[test]
+fn a_call_that_is_back_from_the_fallback_keeps_its_timer_when_the_clock_is_set_back() {
+    let mut bench = with_a_dead_node();
+    owned(&mut bench, "back", "", 2);
+    bench.ask("api uuid_setvar back fipple_taken_2 -:1:back");
+    bench.ask("api sched_api +10 fipple-back lua fipple_fallback.lua back 2 rescue XML default");
+    bench.switch.change_clock(bench.now, -600_000);
+    bench.wait_ms(12_000);
+    assert_eq!(place(&mut bench, "back"), ["_undef_", "3", "rescue"]);
+}

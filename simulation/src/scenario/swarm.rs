@@ -224,12 +224,8 @@ const ODD_SWITCH_PPM: u32 = 300_000;
 /// taken over in 0.2 s.
 const SLOWNESS_MAX: u64 = 300;
 
-/// How far the clock of a switch jumps ahead at most, in milliseconds. Further, the leases of all
-/// nodes would expire.
-const SWITCH_CLOCK_AHEAD_MS: u64 = 15_000;
-
-/// How far it is set back at most, in milliseconds.
-const SWITCH_CLOCK_BACK_MS: u64 = 600_000;
+/// How far the clock of a switch jumps at most, ahead or back, in milliseconds.
+const SWITCH_CLOCK_JUMP_MS: u64 = 600_000;
 
 /// Makes a switch slow, or changes its clock. This comes from a stream of its own, so that it
 /// changes nothing in other seeds.
@@ -248,11 +244,11 @@ fn disturb_a_switch(
     let fault = match draw.in_range(0..=3) {
         0 => Fault::WrongClock {
             place,
-            offset_ms: draw.in_range(0..=SWITCH_CLOCK_AHEAD_MS).cast_signed(),
+            offset_ms: draw.in_range(0..=SWITCH_CLOCK_JUMP_MS).cast_signed(),
         },
         1 => Fault::WrongClock {
             place,
-            offset_ms: -draw.in_range(0..=SWITCH_CLOCK_BACK_MS).cast_signed(),
+            offset_ms: -draw.in_range(0..=SWITCH_CLOCK_JUMP_MS).cast_signed(),
         },
         _ => Fault::SlowSwitch { place, times: draw.in_range(10..=SLOWNESS_MAX) as u32 },
     };

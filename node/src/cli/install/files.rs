@@ -15,7 +15,7 @@ pub(super) enum Present {
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(super) const SCRIPTS: [(&str, Packed); 27] = [
+pub(super) const SCRIPTS: [(&str, Packed); 28] = [
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
@@ -24,6 +24,7 @@ pub(super) const SCRIPTS: [(&str, Packed); 27] = [
     ("fipple_command.lua", packed!("fipple_command.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
+    ("fipple_clock.lua", packed!("fipple_clock.lua")),
     ("fipple_watchdog.lua", packed!("fipple_watchdog.lua")),
     ("fipple_fallback.lua", packed!("fipple_fallback.lua")),
     ("fipple_take.lua", packed!("fipple_take.lua")),

@@ -29,8 +29,8 @@ use std::time::Duration;
 /// when they are taken over.
 pub const SCRIPT_STATES_IDLE_MAX: usize = 5_000;
 
-/// How long a script may sleep altogether. FreeSWITCH has no bound; ours wait half a second for a
-/// lock.
+/// How long a script may sleep altogether, or at a time if it has a thread of its own. FreeSWITCH
+/// has no limit. Our scripts wait half a second for a lock.
 pub const SCRIPT_SLEEP_MAX: Duration = Duration::from_secs(60);
 
 const PRELUDE: &str = include_str!("prelude.lua");
@@ -107,6 +107,8 @@ pub(crate) struct Script {
     /// How many scripts it runs inside of.
     depth: usize,
     slept_ms: u64,
+    /// `luarun` started it. Nothing waits for its end, so its limits count from its last sleep.
+    has_own_thread: bool,
     /// `argv`, its own name first.
     arguments: Vec<String>,
     state: State,
@@ -156,6 +158,7 @@ impl Script {
             listens_until: Time(0),
             depth,
             slept_ms: 0,
+            has_own_thread: surroundings.channel.is_none() && !surroundings.writes,
             arguments,
             state,
         }
@@ -189,6 +192,10 @@ impl Script {
     }
 
     fn go_to_sleep(&mut self, milliseconds: u64) -> Progress {
+        if self.has_own_thread && milliseconds > 0 {
+            self.slept_ms = 0;
+            self.state.reset_instructions();
+        }
         self.slept_ms = self.slept_ms.saturating_add(milliseconds);
         if u128::from(self.slept_ms) > SCRIPT_SLEEP_MAX.as_millis() {
             return Progress::Failed("the script slept for too long".into());

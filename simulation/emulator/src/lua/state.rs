@@ -85,8 +85,13 @@ impl State {
                 main
             }
         };
-        self.looks.store(0, Ordering::Relaxed);
+        self.reset_instructions();
         self.thread.reset(main)
+    }
+
+    /// Lets the script run for another [`SCRIPT_INSTRUCTIONS_MAX`].
+    pub(super) fn reset_instructions(&self) {
+        self.looks.store(0, Ordering::Relaxed);
     }
 
     /// Whether another script would find everything as the last one did.
