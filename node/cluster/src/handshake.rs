@@ -34,11 +34,9 @@ pub const QUIC_HANDSHAKE_PIECES: u32 = 24;
 pub const QUIC_STRANGER_PIECES: u32 = 48;
 
 /// The total size of the packets with those handshake fragments, because each fragment can keep its
-/// whole packet in memory. Enough for a node's handshake to arrive eight times.
-const HANDSHAKE_PACKETS_BYTES: usize = 12 * 1024;
-
-/// The same for packets with fragments of any kind: a handshake and the longest request.
-const STRANGER_PACKETS_BYTES: usize = 28 * 1024;
+/// whole packet in memory. Enough for a node's handshake to arrive seven times. Streams need no
+/// such limit: the door copies their fragments at once.
+const HANDSHAKE_PACKETS_BYTES: usize = 10 * 1024;
 
 /// One side's TLS configuration, with a limit on handshake size.
 pub(super) struct Bounded<C>(pub(super) Arc<C>);
@@ -108,7 +106,6 @@ struct Allowance {
     handshake_pieces: AtomicUsize,
     other_pieces: AtomicUsize,
     handshake_bytes: AtomicUsize,
-    bytes: AtomicUsize,
     is_lifted: AtomicBool,
 }
 
@@ -118,7 +115,6 @@ impl Default for Allowance {
             handshake_pieces: (QUIC_HANDSHAKE_PIECES as usize).into(),
             other_pieces: (QUIC_STRANGER_PIECES as usize).into(),
             handshake_bytes: HANDSHAKE_PACKETS_BYTES.into(),
-            bytes: STRANGER_PACKETS_BYTES.into(),
             is_lifted: AtomicBool::new(false),
         }
     }
@@ -137,7 +133,6 @@ impl Allowance {
             (&self.handshake_pieces, handshake as usize),
             (&self.other_pieces, other as usize),
             (&self.handshake_bytes, if handshake > 0 { bytes } else { 0 }),
-            (&self.bytes, bytes),
         ] {
             let take = |left: usize| left.checked_sub(taken);
             left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take)
