@@ -26,6 +26,12 @@ const EVENTS: [(&str, &str); 3] = [
 /// Events that wait to be stored: those of ten seconds at 300 calls/s. Further ones are lost.
 const WAITING_MAX: usize = 10_000;
 
+/// Extra room for accounts with few waiting events, so that a busy account loses only its own.
+const RESERVE: usize = 2_000;
+
+/// The most waiting events with which an account may use the reserve: those of 20 calls.
+const RESERVE_PER_ACCOUNT: usize = 100;
+
 /// How many are stored at once.
 const BATCH: usize = 200;
 
@@ -36,7 +42,30 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 #[derive(Default)]
 struct Waiting {
     events: VecDeque<Announcement>,
+    /// How many of them each account has.
+    counts: BTreeMap<String, usize>,
     lost: u64,
+}
+
+impl Waiting {
+    fn push(&mut self, event: Announcement) {
+        let count = self.counts.get(&event.account).copied().unwrap_or_default();
+        let reserve = if count < RESERVE_PER_ACCOUNT { RESERVE } else { 0 };
+        if self.events.len() < WAITING_MAX + reserve {
+            self.counts.insert(event.account.clone(), count + 1);
+            self.events.push_back(event);
+        } else {
+            self.lost += 1;
+        }
+    }
+
+    fn remove_first(&mut self, count: usize) {
+        for event in self.events.drain(..count) {
+            if let Some(count @ 2..) = self.counts.remove(&event.account) {
+                self.counts.insert(event.account, count - 1);
+            }
+        }
+    }
 }
 
 /// Listens to the switches. Cloning is cheap: clones share what they have heard.
@@ -112,14 +141,8 @@ fn read(now_ms: u64, switch: &str, event: Event<'_>) -> Option<Announcement> {
 impl SwitchService for LiveCalls {
     fn witness(&self, switch: &str, event: Event<'_>) {
         let Some(heard) = read(self.clock.unix_ms(), switch, event) else { return };
-        let mut waiting = self.waiting();
-        let waiting = waiting.entry(switch.to_owned()).or_default();
-        if waiting.events.len() < WAITING_MAX {
-            waiting.events.push_back(heard);
-            self.woken.notify_waiters();
-        } else {
-            waiting.lost += 1;
-        }
+        self.waiting().entry(switch.to_owned()).or_default().push(heard);
+        self.woken.notify_waiters();
     }
 
     async fn serve(&self, switch: &str, _api: SwitchApi) {
@@ -139,7 +162,7 @@ impl SwitchService for LiveCalls {
                 continue;
             }
             if let Some(waiting) = self.waiting().get_mut(switch) {
-                waiting.events.drain(..count);
+                waiting.remove_first(count);
             }
         }
     }
@@ -149,6 +172,21 @@ impl SwitchService for LiveCalls {
 mod tests {
     use super::super::HOOKS;
     use super::*;
+
+    #[test]
+    fn an_account_that_fills_the_queue_loses_only_its_own_events() {
+        let event = |account: &str| {
+            let (id, group, switch, event) = Default::default();
+            Announcement { id, group, switch, event, account: account.to_owned() }
+        };
+        let mut waiting = Waiting::default();
+        (0..WAITING_MAX + 5).for_each(|_| waiting.push(event("busy")));
+        waiting.push(event("quiet"));
+        assert_eq!(waiting.lost, 5);
+        waiting.remove_first(WAITING_MAX);
+        assert_eq!(waiting.events[0].account, "quiet");
+        assert_eq!(waiting.counts, BTreeMap::from([("quiet".to_owned(), 1)]));
+    }
 
     #[test]
     fn every_event_has_a_hook() {
