@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use crate::StorageBackend;
 use crate::limits::OVERLAY_BYTES;
+use crate::locked::locked;
 
 /// A file for redb, which takes a backend by its type.
 #[derive(Debug)]
@@ -61,7 +62,7 @@ impl Overlay {
     }
 
     fn written(&self) -> MutexGuard<'_, Written> {
-        self.written.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.written)
     }
 
     /// Reads a page of the file, which may end within.

@@ -1,10 +1,11 @@
 //! The tables as the last commit has left them, kept open between reads.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use redb::{Database, ReadableDatabase};
 
 use crate::Error;
+use crate::locked::locked;
 use crate::records::{ReadTable, Tables};
 
 /// Opening the tables takes longer than reading a document.
@@ -53,6 +54,6 @@ impl Latest {
     }
 
     fn kept(&self) -> MutexGuard<'_, Kept> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.kept)
     }
 }

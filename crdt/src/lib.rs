@@ -25,6 +25,7 @@ mod erasing;
 mod error;
 mod indexing;
 mod latest;
+mod locked;
 mod longest;
 mod maintenance;
 mod merging;

@@ -1,9 +1,10 @@
 //! The documents with the longest histories, because each write of one is slow.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use crate::Store;
 use crate::limits::GENERATION_BYTES;
+use crate::locked::locked;
 use crate::transaction::Loaded;
 
 /// With this much besides its largest change, a history is long overdue for compaction.
@@ -31,7 +32,7 @@ pub(crate) struct Longest(Mutex<Vec<LongHistory>>);
 
 impl Longest {
     fn all(&self) -> MutexGuard<'_, Vec<LongHistory>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.0)
     }
 
     /// Takes note of a document that has changed.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::Bound;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use redb::ReadableTable;
 use serde_json::{Map, Value};
@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 use crate::change::SignedChange;
 use crate::document::Document;
 use crate::limits::{BUCKETS, KNOWN_IN_PARTS};
+use crate::locked::locked;
 use crate::records::{DatabaseState, DocumentState, Tables, bucket, key, names_in};
 use crate::schema::values_at;
 use crate::{Entry, Error, Store};
@@ -121,13 +122,13 @@ impl PartContent {
 
 impl Parts {
     fn take(&self, database: &str, part: &Part) -> Option<Known> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = locked(&self.0);
         let place = all.iter().position(|one| one.database == database && one.part == *part)?;
         all.remove(place)
     }
 
     fn keep(&self, known: Known) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = locked(&self.0);
         all.push_back(known);
         let size = |all: &VecDeque<Known>| -> usize {
             all.iter().map(|known| known.content.documents.len()).sum()

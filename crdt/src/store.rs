@@ -13,6 +13,7 @@ use crate::cache::Cache;
 use crate::disk::{Backend, Overlay};
 use crate::latest::Latest;
 use crate::limits::{CACHE_BYTES, COUNTED_A_SECOND, MAX_COUNTER};
+use crate::locked::locked;
 use crate::longest::Longest;
 use crate::merging::Memory;
 use crate::part::Parts;
@@ -305,7 +306,7 @@ impl Store {
     }
 
     pub(crate) fn cache(&self) -> MutexGuard<'_, Cache> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.cache)
     }
 
     fn disk(&self) -> RwLockReadGuard<'_, Disk> {

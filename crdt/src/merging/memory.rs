@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use automerge::{Automerge, Change as Merge, ChangeHash};
 
 use super::Merges;
 use super::name::Encoded;
 use crate::change::Change;
+use crate::locked::locked;
 
 /// How many documents are remembered: with the longest histories they take 10 MB, and 1 MB on a
 /// router.
@@ -75,7 +76,7 @@ impl Memory {
     }
 
     fn keep(&self, id: u128, known: Known) {
-        let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut documents = locked(&self.documents);
         documents.retain(|(one, _)| *one != id);
         documents.push_back((id, known));
         if documents.len() > REMEMBERED {
@@ -84,7 +85,7 @@ impl Memory {
     }
 
     fn take(&self, id: u128) -> Option<Known> {
-        let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut documents = locked(&self.documents);
         let place = documents.iter().rposition(|(one, _)| *one == id)?;
         documents.remove(place).map(|(_, known)| known)
     }

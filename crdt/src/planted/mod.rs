@@ -5,7 +5,7 @@
 #[cfg_attr(not(feature = "planted"), path = "shipped.rs")]
 mod twin;
 
-pub(crate) use twin::{Bugs, without_bases};
+pub(crate) use twin::{Bugs, IS_SIMULATED, without_bases};
 
 /// A bug in a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,6 +3,8 @@
 use super::Planted;
 use crate::change::Change;
 
+pub(crate) const IS_SIMULATED: bool = false;
+
 #[derive(Default)]
 pub(crate) struct Bugs {}
 

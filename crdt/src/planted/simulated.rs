@@ -7,6 +7,9 @@ use super::Planted;
 use crate::Store;
 use crate::change::Change;
 
+/// Whether this is the simulator's build.
+pub(crate) const IS_SIMULATED: bool = true;
+
 /// The bug that is planted in a store, if any.
 #[derive(Default)]
 pub(crate) struct Bugs(OnceLock<Planted>);
