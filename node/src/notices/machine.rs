@@ -56,7 +56,8 @@ impl Notices {
                 "copied",
                 format!("Two machines run with the data directory of node {name}"),
                 "Both keep losing their connections, and their calls stall.",
-                "Stop one of them, delete its data directory, and let it join as a new node.",
+                "Stop one of them, delete its data directory, and let it join as a new node. \
+                 Then restart the other, which clears this notice.",
             );
             found.push(copied.critical());
         }
