@@ -8,7 +8,7 @@ use super::audit::AUDIT_DOCUMENT;
 use super::collections::{Place, Shown};
 use super::sessions::SESSIONS;
 use super::types::TYPES;
-use super::{Accounts, Reach, Rejection, text_in};
+use super::{Accounts, Rejection, Rights, text_in};
 use crate::Error;
 use crate::documents::{TYPE_INDEX, database_of};
 use crate::shares::{Share, Who};
@@ -132,7 +132,7 @@ impl Feed {
         let kind = TYPES.iter().find(|kind| kind.name == text_in(&fields, TYPE_INDEX));
         let shown = match kind.filter(|_| self.with_documents) {
             Some(kind) => {
-                accounts.read(&Reach::All, Place { account, kind, id: &gone.id }).await.ok()
+                accounts.read(&Rights::All, Place { account, kind, id: &gone.id }).await.ok()
             }
             None => None,
         };

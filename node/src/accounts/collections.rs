@@ -17,7 +17,7 @@ use super::types::{
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
-    Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Reach, Rejection, Requester, is_id, text_in,
+    Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Rejection, Requester, Rights, is_id, text_in,
     webhook_login,
 };
 use crate::Error;
@@ -173,7 +173,7 @@ impl Accounts {
     ///
     /// # Errors
     /// [`Rejection::Unknown`], also if the caller may not read the document.
-    pub async fn read(&self, reach: &Reach, place: Place<'_>) -> Result<Shown, Error> {
+    pub async fn read(&self, reach: &Rights, place: Place<'_>) -> Result<Shown, Error> {
         if let Some(entry) = self.documents().get(&database_of(place.account), place.id).await? {
             let fields = entry.fields();
             if text_in(&fields, TYPE_INDEX) == place.kind.name
@@ -183,7 +183,8 @@ impl Accounts {
                 return Ok(Shown { data, revision: entry.revision.to_string() });
             }
         }
-        if matches!(place.kind.naming, Naming::Single(id) if id == place.id) && *reach == Reach::All
+        if matches!(place.kind.naming, Naming::Single(id) if id == place.id)
+            && *reach == Rights::All
         {
             return Ok(Shown {
                 data: json!({ "id": place.id }),
@@ -199,7 +200,7 @@ impl Accounts {
     /// If the disk cannot be read.
     pub async fn list(
         &self,
-        reach: &Reach,
+        reach: &Rights,
         account: &str,
         kind: &'static Type,
         query: &Query,
@@ -243,7 +244,7 @@ impl Accounts {
     /// If the disk cannot be read.
     pub(crate) async fn all_of(
         &self,
-        reach: &Reach,
+        reach: &Rights,
         account: &str,
         kind: &'static Type,
     ) -> Result<BTreeMap<String, Map<String, Value>>, Error> {
@@ -267,13 +268,13 @@ impl Accounts {
     pub async fn create(
         &self,
         requester: &Requester,
-        reach: &Reach,
+        reach: &Rights,
         account: &str,
         kind: &'static Type,
         id: Option<&str>,
         data: Map<String, Value>,
     ) -> Result<Shown, Error> {
-        if *reach != Reach::All || kind.naming == Naming::ReadOnly || kind.name == ACCOUNT {
+        if *reach != Rights::All || kind.naming == Naming::ReadOnly || kind.name == ACCOUNT {
             return Err(Rejection::Forbidden.into());
         }
         if kind.name == NUMBER {
@@ -327,7 +328,7 @@ impl Accounts {
             Write::new(database_of(place.account), place.id, fipple_crdt::Edit::Create(fields));
         let written = self.write_audited(requester, place, ("create", names), write).await;
         written.map_err(|error| refusal(error, place))?;
-        let mut shown = self.read(&Reach::All, place).await?;
+        let mut shown = self.read(&Rights::All, place).await?;
         if let Some(key) = key {
             shown.data[API_KEY] = key;
         }
@@ -341,7 +342,7 @@ impl Accounts {
     pub async fn change(
         &self,
         requester: &Requester,
-        reach: &Reach,
+        reach: &Rights,
         place: Place<'_>,
         edit: Edit,
         data: Map<String, Value>,
@@ -427,14 +428,14 @@ impl Accounts {
     pub async fn delete(
         &self,
         requester: &Requester,
-        reach: &Reach,
+        reach: &Rights,
         place: Place<'_>,
         expected: Option<Revision>,
     ) -> Result<Shown, Error> {
         let shown = self.read(reach, place).await?;
         let is_fixed =
             place.kind.naming == Naming::ReadOnly && ![RECORDING, TASK].contains(&place.kind.name);
-        if *reach != Reach::All || is_fixed {
+        if *reach != Rights::All || is_fixed {
             return Err(Rejection::Forbidden.into());
         }
         if expected.is_some_and(|expected| expected.to_string() != shown.revision) {
@@ -460,11 +461,11 @@ impl Accounts {
     /// restrictions.
     async fn disable_phones(&self, requester: &Requester, user: Place<'_>) -> Result<(), Error> {
         let kind = type_of_collection("devices").ok_or(Rejection::Forbidden)?;
-        let own = Reach::Own(user.id.to_owned());
+        let own = Rights::Own(user.id.to_owned());
         for id in self.all_of(&own, user.account, kind).await?.keys() {
             let place = Place { kind, id, ..user };
             let disabled = Map::from_iter([("enabled".to_owned(), false.into())]);
-            self.change(requester, &Reach::All, place, Edit::Patch, disabled, None).await?;
+            self.change(requester, &Rights::All, place, Edit::Patch, disabled, None).await?;
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use super::numbers::is_number;
 use super::people::draft::Draft;
 use super::types::type_of_collection;
-use super::{Accounts, Place, Problems, Reach, Rejection, Requester, text_in};
+use super::{Accounts, Place, Problems, Rejection, Requester, Rights, text_in};
 use crate::Error;
 
 /// The star codes that switch night service on and off.
@@ -62,14 +62,14 @@ impl Accounts {
             }
         }
         let kind = |collection: &str| type_of_collection(collection).ok_or(Rejection::Forbidden);
-        let fields = self.stored(&Reach::All, Place::of_account(account)).await?;
+        let fields = self.stored(&Rights::All, Place::of_account(account)).await?;
         let country = crate::emergency::country(&fields);
         let mut regions = REGIONS.iter().map(|(code, _)| *code);
         let company = Company {
             extension: extension.unwrap_or_else(|| "100".to_owned()),
             number,
             region: regions.find(|code| code.split('-').next() == Some(&country)).unwrap_or(""),
-            users: self.all_of(&Reach::All, account, kind("users")?).await?.into_keys().collect(),
+            users: self.all_of(&Rights::All, account, kind("users")?).await?.into_keys().collect(),
             is_german: language
                 .as_deref()
                 .unwrap_or(text_in(&fields, "language"))
@@ -79,7 +79,7 @@ impl Accounts {
         let written = company.write(&mut draft).await;
         let id = draft.finish(written).await?;
         let place = Place { account, kind: kind("callflows")?, id: &id };
-        Ok(self.read(&Reach::All, place).await?.data)
+        Ok(self.read(&Rights::All, place).await?.data)
     }
 }
 

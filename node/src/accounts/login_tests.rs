@@ -39,7 +39,7 @@ async fn a_session_ends_with_its_password_or_its_user() {
     }
     let place = Place { account: &account, kind: kind("users"), id: &id };
     let operator = by(Caller::Operator);
-    let change = |data| lab.change(&operator, &Reach::All, place, Edit::Patch, fields(data), None);
+    let change = |data| lab.change(&operator, &Rights::All, place, Edit::Patch, fields(data), None);
     let renamed = change(json!({ "username": "eva" })).await;
     assert!(rejection(renamed).to_string().contains("password"), "the digest covers the username");
     change(json!({ "email": "ada@example.com" })).await.unwrap();
@@ -65,7 +65,7 @@ async fn nobody_can_use_an_account_below_a_disabled_one() {
     let (_, token) = lab.user(&child, "ada", "admin").await;
     let disable = fields(json!({ "enabled": false }));
     let place = Place::of_account(&parent);
-    lab.change(&by(Caller::Operator), &Reach::All, place, Edit::Patch, disable, None)
+    lab.change(&by(Caller::Operator), &Rights::All, place, Edit::Patch, disable, None)
         .await
         .unwrap();
     assert_eq!(rejection(lab.authenticate(&token).await), Rejection::NotAuthenticated);
@@ -108,8 +108,8 @@ async fn passwords_are_not_stored_and_keys_are_shown_once() {
     }
     let place =
         Place { account: &account, kind: kind("api_keys"), id: key["id"].as_str().unwrap() };
-    assert_eq!(lab.read(&Reach::All, place).await.unwrap().data["api_key"], "(secret)");
-    lab.delete(&by(Caller::Operator), &Reach::All, place, None).await.unwrap();
+    assert_eq!(lab.read(&Rights::All, place).await.unwrap().data["api_key"], "(secret)");
+    lab.delete(&by(Caller::Operator), &Rights::All, place, None).await.unwrap();
     assert_eq!(rejection(lab.log_in_by_key(text, "192.0.2.1").await), Rejection::WrongCredentials);
 }
 
@@ -205,7 +205,7 @@ async fn enabling_an_account_again_revives_no_session_in_it_or_below() {
     tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
     for enabled in [false, true] {
         let (place, data) = (Place::of_account(&top), fields(json!({ "enabled": enabled })));
-        lab.change(&by(Caller::Operator), &Reach::All, place, Edit::Patch, data, None)
+        lab.change(&by(Caller::Operator), &Rights::All, place, Edit::Patch, data, None)
             .await
             .unwrap();
         for token in &tokens {
@@ -250,11 +250,13 @@ async fn an_account_that_has_filled_its_share_can_only_shrink_and_others_go_on()
         let place =
             Place { account: &account, kind: kind("devices"), id: desk["id"].as_str().unwrap() };
         results.push([
-            lab.create(&admin, &Reach::All, &account, place.kind, None, named("New")).await.is_ok(),
-            lab.change(&admin, &Reach::All, place, Edit::Patch, named("Longer"), None)
+            lab.create(&admin, &Rights::All, &account, place.kind, None, named("New"))
                 .await
                 .is_ok(),
-            lab.change(&admin, &Reach::All, place, Edit::Patch, named("D"), None).await.is_ok(),
+            lab.change(&admin, &Rights::All, place, Edit::Patch, named("Longer"), None)
+                .await
+                .is_ok(),
+            lab.change(&admin, &Rights::All, place, Edit::Patch, named("D"), None).await.is_ok(),
         ]);
     }
     assert_eq!(results, [[false, false, true], [true, true, true]]);

@@ -48,6 +48,8 @@ mod login_tests;
 #[cfg(test)]
 mod merging_tests;
 #[cfg(test)]
+mod reserve_tests;
+#[cfg(test)]
 mod tests;
 
 use std::sync::atomic::AtomicU32;
@@ -69,7 +71,7 @@ pub use filters::Query;
 pub(crate) use parts::{Attachment, checked};
 pub(crate) use recovery::RecoveryRequest;
 pub use rejection::Rejection;
-pub use rights::{Caller, Reach};
+pub use rights::{Caller, Rights, Rights as Reach};
 pub use sessions::{Login, Session, UserLogin};
 pub(crate) use token::operator_in;
 pub use transfer::Imported;

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use super::collections::LIST_BATCH_ROWS;
 use super::types::CALLFLOW;
-use super::{Accounts, Caller, Place, Problems, Reach, Rejection, Requester, text_in};
+use super::{Accounts, Caller, Place, Problems, Rejection, Requester, Rights, text_in};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::emergency;
@@ -92,7 +92,7 @@ impl Accounts {
         let owners = self.documents().claimants("phone_number", "", to.id).await?;
         let owner = owners.first().and_then(|owner| owner.database.strip_prefix(ACCOUNT_DATABASE));
         let Some(account) = owner.filter(|owner| *owner != to.account) else { return Ok(()) };
-        if !matches!(self.reach(&requester.caller, account).await, Ok(Reach::All)) {
+        if !matches!(self.reach(&requester.caller, account).await, Ok(Rights::All)) {
             return Ok(());
         }
         if self.has_callflow(account, to.id).await? {
@@ -102,9 +102,9 @@ impl Accounts {
         self.check_quantity(to.account, to.kind).await?;
         let from = Place { account, ..to };
         let (fields, private) =
-            (self.stored(&Reach::All, from).await?, json!({ "pvt_number": to.id }));
+            (self.stored(&Rights::All, from).await?, json!({ "pvt_number": to.id }));
         // A number is in one account at a time.
-        self.delete(requester, &Reach::All, from, None).await?;
+        self.delete(requester, &Rights::All, from, None).await?;
         let moved = self.create_at(requester, to, fields.clone(), private.clone()).await;
         if moved.is_err() {
             self.create_at(requester, from, fields, private).await?;

@@ -8,7 +8,7 @@ use super::credentials::whitelabel_realm;
 use super::field::Field;
 use super::types::{RATEDECK, TASK, USER, WHITELABEL};
 use super::validation::{correct, validate};
-use super::{Accounts, PRIVATE, Place, Reach, Rejection, Requester};
+use super::{Accounts, PRIVATE, Place, Rejection, Requester, Rights};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::rates::delete_parts;
@@ -39,7 +39,7 @@ impl Accounts {
     /// A document with its private fields, if the caller may see it.
     pub(crate) async fn stored(
         &self,
-        reach: &Reach,
+        reach: &Rights,
         place: Place<'_>,
     ) -> Result<Map<String, Value>, Error> {
         let fields = self.entry(place).await?.map(|entry| entry.fields());

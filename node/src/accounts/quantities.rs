@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::rates::size_bytes;
 use super::types::{ACCOUNT, Type, type_of_collection};
-use super::{Accounts, Caller, Place, Problems, Reach, Rejection, Requester, checked};
+use super::{Accounts, Caller, Place, Problems, Rejection, Requester, Rights, checked};
 use crate::Error;
 use crate::documents::{TYPE_INDEX, database_of};
 use crate::net::Room;
@@ -91,7 +91,7 @@ impl Accounts {
     pub(crate) async fn most(&self, account: &str) -> Result<BTreeMap<String, u64>, Error> {
         let Some(kind) = type_of_collection(LIMITS) else { return Ok(BTreeMap::new()) };
         let place = Place { account, kind, id: LIMITS };
-        let limits = self.read(&Reach::All, place).await?.data;
+        let limits = self.read(&Rights::All, place).await?.data;
         let all = limits.get("quantities").and_then(Value::as_object).into_iter().flatten();
         Ok(all.filter_map(|(kind, most)| Some((kind.clone(), most.as_u64()?))).collect())
     }

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use super::quantities::LIMITS;
 use super::rights::Standing;
 use super::types::{RATEDECK, RESOURCE, type_of_collection};
-use super::{Accounts, Caller, Place, Problems, Reach, Rejection, text_in};
+use super::{Accounts, Caller, Place, Problems, Rejection, Rights, text_in};
 use crate::Error;
 use crate::documents::{TYPE_INDEX, database_of};
 use crate::rates::{RATEDECK_ID, SMS_RATEDECK_ID, Stored, takes_calls};
@@ -46,7 +46,7 @@ impl Accounts {
             let fields = found.map(|entry| entry.fields()).unwrap_or_default();
             if text_in(&fields, TYPE_INDEX) == RATEDECK
                 && Stored::of(&fields).is_some()
-                && self.reach(caller, &owner).await.is_ok_and(|reach| reach == Reach::All)
+                && self.reach(caller, &owner).await.is_ok_and(|reach| reach == Rights::All)
             {
                 return Ok(());
             }

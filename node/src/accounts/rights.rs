@@ -35,7 +35,7 @@ impl Caller {
 
 /// What a caller can reach in an account.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Reach {
+pub enum Rights {
     /// Everything.
     All,
     /// The documents of this user.
@@ -120,21 +120,21 @@ impl Accounts {
     /// # Errors
     /// [`Rejection::Forbidden`] if nothing, whether the account exists or not. Only the operator
     /// gets [`Rejection::Unknown`] for an account that does not exist.
-    pub async fn reach(&self, caller: &Caller, account: &str) -> Result<Reach, Error> {
+    pub async fn reach(&self, caller: &Caller, account: &str) -> Result<Rights, Error> {
         let session = match caller {
             Caller::Operator => {
                 let known = self.account(account).await?;
                 return known
-                    .map(|_| Reach::All)
+                    .map(|_| Rights::All)
                     .ok_or_else(|| Rejection::Unknown("such account".into()).into());
             }
             Caller::Member(session) => session,
         };
         if session.account == account {
             return Ok(if session.is_admin {
-                Reach::All
+                Rights::All
             } else {
-                Reach::Own(session.subject.clone())
+                Rights::Own(session.subject.clone())
             });
         }
         let standing = self
@@ -144,11 +144,11 @@ impl Accounts {
             .map(|entry| Standing::of(&entry));
         let is_below =
             standing.is_some_and(|standing| standing.pvt_tree.contains(&session.account));
-        is_below.then_some(Reach::All).ok_or_else(|| Rejection::Forbidden.into())
+        is_below.then_some(Rights::All).ok_or_else(|| Rejection::Forbidden.into())
     }
 }
 
-impl Reach {
+impl Rights {
     /// Whether the caller may read a document.
     pub(super) fn covers(&self, kind: &str, id: &str, fields: &Map<String, Value>) -> bool {
         match self {

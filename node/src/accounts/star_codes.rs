@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::types::type_of_collection;
-use super::{Accounts, Edit, Place, Reach, Rejection, Requester};
+use super::{Accounts, Edit, Place, Rejection, Requester, Rights};
 use crate::Error;
 
 /// A star code.
@@ -119,7 +119,7 @@ impl Accounts {
         account: &str,
     ) -> Result<Vec<Value>, Error> {
         let kind = type_of_collection("callflows").ok_or(Rejection::Forbidden)?;
-        let present = self.all_of(&Reach::All, account, kind).await?;
+        let present = self.all_of(&Rights::All, account, kind).await?;
         let mut shown = Vec::new();
         for feature in &FEATURES {
             let named =
@@ -130,14 +130,14 @@ impl Accounts {
             match (named, holder) {
                 (Some(named), _) => code = feature.code_in(named),
                 (None, None) => {
-                    self.create(requester, &Reach::All, account, kind, None, fields).await?;
+                    self.create(requester, &Rights::All, account, kind, None, fields).await?;
                     state = "added";
                 }
                 // An earlier release has given it another name.
                 (None, Some((id, own))) if first_step(own) == first_step(&fields) => {
                     fields.retain(|name, _| name == "featurecode");
                     let place = Place { account, kind, id };
-                    self.change(requester, &Reach::All, place, Edit::Patch, fields, None).await?;
+                    self.change(requester, &Rights::All, place, Edit::Patch, fields, None).await?;
                 }
                 (None, Some(_)) => {}
             }

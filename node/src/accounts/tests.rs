@@ -24,8 +24,13 @@ impl std::ops::Deref for Lab {
 }
 
 pub(super) fn lab(name: &str) -> Lab {
+    lab_on(name, |host| host)
+}
+
+/// The same on a changed machine.
+pub(super) fn lab_on(name: &str, change: impl FnOnce(Host) -> Host) -> Lab {
     let directory = TestDirectory::new(name);
-    let host = directory.host();
+    let host = change(directory.host());
     let identity = found(&host, "lab", "one").unwrap();
     let node = identity.id();
     let documents = Documents::open(&host, &identity).unwrap();
@@ -66,7 +71,7 @@ impl Lab {
     ) -> Result<Value, Error> {
         let operator = by(Caller::Operator);
         let made = self
-            .create(&operator, &Reach::All, account, kind(collection), None, fields(data))
+            .create(&operator, &Rights::All, account, kind(collection), None, fields(data))
             .await;
         made.map(|shown| shown.data)
     }
@@ -83,7 +88,7 @@ impl Lab {
         let id =
             self.make(account, "users", user).await.unwrap()["id"].as_str().unwrap().to_owned();
         let account_name =
-            self.read(&Reach::All, Place::of_account(account)).await.unwrap().data["name"].clone();
+            self.read(&Rights::All, Place::of_account(account)).await.unwrap().data["name"].clone();
         let login = self
             .log_in(&login(account_name.as_str().unwrap(), name, "secret"), "192.0.2.1")
             .await
@@ -106,9 +111,9 @@ async fn admins_control_their_account_and_those_below_and_users_what_they_own() 
     let (bob, user) = lab.user(&top, "bob", "user").await;
     let admin = lab.authenticate(&admin).await.unwrap();
     let user = lab.authenticate(&user).await.unwrap();
-    assert_eq!(lab.reach(&admin, &top).await.unwrap(), Reach::All);
-    assert_eq!(lab.reach(&admin, &below).await.unwrap(), Reach::All);
-    assert_eq!(lab.reach(&user, &top).await.unwrap(), Reach::Own(bob.clone()));
+    assert_eq!(lab.reach(&admin, &top).await.unwrap(), Rights::All);
+    assert_eq!(lab.reach(&admin, &below).await.unwrap(), Rights::All);
+    assert_eq!(lab.reach(&user, &top).await.unwrap(), Rights::Own(bob.clone()));
     // An account that exists looks like one that does not.
     for (caller, account) in
         [(&admin, &other), (&admin, &"no-such".to_owned()), (&user, &below), (&user, &other)]
@@ -118,7 +123,7 @@ async fn admins_control_their_account_and_those_below_and_users_what_they_own() 
 
     let own = lab.make(&top, "devices", json!({ "name": "Own", "owner_id": bob })).await.unwrap();
     let theirs = lab.make(&top, "devices", json!({ "name": "Theirs" })).await.unwrap();
-    let (reach, requester) = (Reach::Own(bob.clone()), by(user));
+    let (reach, requester) = (Rights::Own(bob.clone()), by(user));
     let listed = lab.list(&reach, &top, kind("devices"), &Query::default()).await.unwrap();
     assert_eq!(listed.entries.len(), 1);
     let place = |device: &'static str, id| Place { account: &top, kind: kind(device), id };
@@ -149,7 +154,7 @@ async fn a_client_cannot_forge_an_encrypted_value() {
     let (account, operator) = (lab.account(None, "Office").await, by(Caller::Operator));
     for data in [json!({ "name": { "$sealed": "x" } }), json!({ "mine": [{ "$sealed": "x" }] })] {
         let place = Place::of_account(&account);
-        let changed = lab.change(&operator, &Reach::All, place, Edit::Patch, fields(data), None);
+        let changed = lab.change(&operator, &Rights::All, place, Edit::Patch, fields(data), None);
         assert!(rejection(changed.await).to_string().contains("only a node can encrypt"));
     }
 }
@@ -163,9 +168,9 @@ async fn only_the_account_above_deletes_what_only_it_may_change() {
     let brand = lab.make(&account, "whitelabel", json!({ "domain": "a.example" })).await.unwrap();
     let place =
         Place { account: &account, kind: kind("whitelabel"), id: brand["id"].as_str().unwrap() };
-    let deleted = lab.delete(&admin, &Reach::All, place, None).await;
+    let deleted = lab.delete(&admin, &Rights::All, place, None).await;
     assert_eq!(rejection(deleted), Rejection::ForAccountAbove);
-    lab.delete(&by(Caller::Operator), &Reach::All, place, None).await.unwrap();
+    lab.delete(&by(Caller::Operator), &Rights::All, place, None).await.unwrap();
 }
 
 #[tokio::test]
@@ -204,7 +209,7 @@ async fn values_that_must_be_unique_are_refused_if_they_are_taken() {
     let number = |account| {
         lab.create(
             &operator,
-            &Reach::All,
+            &Rights::All,
             account,
             kind("phone_numbers"),
             Some("+14155550100"),
@@ -223,11 +228,11 @@ async fn a_change_of_an_outdated_revision_returns_both_versions() {
         lab.make(&account, "devices", json!({ "name": "Desk", "colour": "red" })).await.unwrap();
     let place =
         Place { account: &account, kind: kind("devices"), id: desk["id"].as_str().unwrap() };
-    let seen = lab.read(&Reach::All, place).await.unwrap();
+    let seen = lab.read(&Rights::All, place).await.unwrap();
     let expected = seen.revision.parse().ok();
     let operator = by(Caller::Operator);
     let change =
-        |edit, data| lab.change(&operator, &Reach::All, place, edit, fields(data), expected);
+        |edit, data| lab.change(&operator, &Rights::All, place, edit, fields(data), expected);
     change(Edit::Patch, json!({ "name": "Reception" })).await.unwrap();
     let late = rejection(
         change(Edit::Replace, json!({ "name": "Lobby", "sip": { "password": "secret" } })).await,
@@ -263,7 +268,7 @@ async fn the_pages_of_a_list_contain_every_document_once() {
             ];
             pairs.extend(start.take().map(|start| ("start_key".to_owned(), start)));
             let page = lab
-                .list(&Reach::All, &account, kind("devices"), &Query::read(&pairs).unwrap())
+                .list(&Rights::All, &account, kind("devices"), &Query::read(&pairs).unwrap())
                 .await
                 .unwrap();
             assert!(page.entries.len() == 30 || page.next_start_key.is_none());
@@ -348,13 +353,15 @@ async fn changes_appear_in_the_audit_log_and_in_the_feed() {
     let now = tokio::time::Instant::now();
     let before = feed.next("0", 99, now).await.unwrap();
     let device = fields(json!({ "name": "Desk", "sip": { "password": "secret" } }));
-    let made =
-        lab.create(&requester, &Reach::All, &account, kind("devices"), None, device).await.unwrap();
+    let made = lab
+        .create(&requester, &Rights::All, &account, kind("devices"), None, device)
+        .await
+        .unwrap();
     let place =
         Place { account: &account, kind: kind("devices"), id: made.data["id"].as_str().unwrap() };
     lab.change(
         &requester,
-        &Reach::All,
+        &Rights::All,
         place,
         Edit::Patch,
         fields(json!({ "name": "Lobby" })),
@@ -364,7 +371,7 @@ async fn changes_appear_in_the_audit_log_and_in_the_feed() {
     .unwrap();
 
     let audit =
-        lab.list(&Reach::All, &account, kind("audit"), &Query::default()).await.unwrap().entries;
+        lab.list(&Rights::All, &account, kind("audit"), &Query::default()).await.unwrap().entries;
     assert_eq!(
         (audit[0]["action"].as_str(), &audit[0]["fields"]),
         (Some("patch"), &json!(["name"]))
@@ -377,9 +384,9 @@ async fn changes_appear_in_the_audit_log_and_in_the_feed() {
     // A change that fails leaves no entry.
     let taken = json!({ "username": "ada", "password": "secret", "first_name": "A" });
     let user = (kind("users"), fields(taken));
-    let refused = lab.create(&requester, &Reach::All, &account, user.0, None, user.1).await;
+    let refused = lab.create(&requester, &Rights::All, &account, user.0, None, user.1).await;
     assert!(matches!(rejection(refused), Rejection::Invalid(_)));
-    let entries = lab.list(&Reach::All, &account, kind("audit"), &Query::default()).await.unwrap();
+    let entries = lab.list(&Rights::All, &account, kind("audit"), &Query::default()).await.unwrap();
     assert_eq!(entries.entries.len(), audit.len());
 
     let changes = feed.next(&before.last_seq, 99, now).await.unwrap();
@@ -441,7 +448,7 @@ async fn an_account_can_neither_raise_its_limits_nor_take_any_number() {
     let own = by(lab.authenticate(&token).await.unwrap());
     let limits = Place { account: &child, kind: kind("limits"), id: "limits" };
     let patch = async |by: &Requester, place: Place<'_>, data: Value| {
-        lab.change(by, &Reach::All, place, Edit::Patch, fields(data), None).await
+        lab.change(by, &Rights::All, place, Edit::Patch, fields(data), None).await
     };
     patch(&above, limits, json!({ "calls": 2 })).await.unwrap();
     let refused = patch(&own, limits, json!({ "calls": 500 })).await;
@@ -449,7 +456,7 @@ async fn an_account_can_neither_raise_its_limits_nor_take_any_number() {
 
     let add = async |by: &Requester, number: &str| {
         let numbers = kind("phone_numbers");
-        lab.create(by, &Reach::All, &child, numbers, Some(number), Map::new()).await
+        lab.create(by, &Rights::All, &child, numbers, Some(number), Map::new()).await
     };
     assert_eq!(rejection(add(&own, "+14155550100").await), Rejection::ForAccountAbove);
     assert_eq!(rejection(add(&above, "+14155550100").await), Rejection::ForAccountAbove);
@@ -499,7 +506,7 @@ async fn the_audit_log_keeps_the_latest_entries() {
     }
     let entries = async || {
         let query = Query::default();
-        lab.list(&Reach::All, &account, kind("audit"), &query).await.unwrap().entries
+        lab.list(&Rights::All, &account, kind("audit"), &query).await.unwrap().entries
     };
     let before = entries().await;
     lab.forget_surplus(&database_of(&account), 9).await.unwrap();
@@ -517,7 +524,9 @@ async fn a_phone_number_can_be_written_as_people_do() {
     assert_eq!(meant("100").await, "100");
     let place = Place::of_account(&account);
     let berlin = fields(json!({ "timezone": "Europe/Berlin" }));
-    lab.change(&by(Caller::Operator), &Reach::All, place, Edit::Patch, berlin, None).await.unwrap();
+    lab.change(&by(Caller::Operator), &Rights::All, place, Edit::Patch, berlin, None)
+        .await
+        .unwrap();
     assert_eq!(meant("030 1234567").await, "+49301234567");
 }
 
@@ -528,7 +537,7 @@ async fn no_new_extension_is_an_emergency_number_and_existing_ones_stay() {
     let account = lab.account(None, "Office").await;
     let callflow = |numbers: Value| json!({ "numbers": numbers, "flow": { "module": "menu" } });
     let change = async |place: Place<'_>, edit: Edit, data: Value| {
-        lab.change(&operator, &Reach::All, place, edit, fields(data), None).await
+        lab.change(&operator, &Rights::All, place, edit, fields(data), None).await
     };
     for number in ["112", "9-1-1", "0112"] {
         let refused = lab.make(&account, "callflows", callflow(json!(["100", number]))).await;
@@ -611,7 +620,7 @@ async fn the_operator_learns_what_to_mend_in_accounts_and_only_changed_ones_are_
     let number = json!({ "caller_id": { "external": { "number": "(312) 555-0100" } } });
     let change = async |place: Place<'_>, data: Value| {
         let operator = by(Caller::Operator);
-        lab.change(&operator, &Reach::All, place, Edit::Patch, fields(data), None).await.unwrap()
+        lab.change(&operator, &Rights::All, place, Edit::Patch, fields(data), None).await.unwrap()
     };
     change(Place::of_account(&well), number.clone()).await;
     let phone =
@@ -668,7 +677,7 @@ async fn a_program_that_edits_one_document_without_end_slows_only_that_down() {
     let edit = async |collection, id, number: usize| {
         let place = Place { account: &account, kind: kind(collection), id };
         let data = fields(json!({ "notes": format!("{number:20000}") }));
-        lab.change(&requester, &Reach::All, place, Edit::Patch, data, None).await
+        lab.change(&requester, &Rights::All, place, Edit::Patch, data, None).await
     };
     let device = device["id"].as_str().unwrap();
     let mut edits = 0;

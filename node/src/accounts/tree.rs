@@ -8,7 +8,7 @@ use super::lists::summary;
 use super::quantities::{LIMITS, limits_of_new};
 use super::rights::Standing;
 use super::types::{TYPES, Type};
-use super::{Accounts, Caller, Query, Reach, Rejection, Requester, text_in};
+use super::{Accounts, Caller, Query, Rejection, Requester, Rights, text_in};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, database_of};
 
@@ -139,7 +139,7 @@ impl Accounts {
     ) -> Result<Shown, Error> {
         let mut tree = Vec::new();
         if let Some(parent) = parent {
-            if self.reach(&requester.caller, parent).await? != Reach::All {
+            if self.reach(&requester.caller, parent).await? != Rights::All {
                 return Err(Rejection::Forbidden.into());
             }
             if let Some(entry) = self.account(parent).await? {
@@ -178,7 +178,7 @@ impl Accounts {
         id: &str,
         expected: Option<Revision>,
     ) -> Result<Shown, Error> {
-        let shown = self.read(&Reach::All, Place::of_account(id)).await?;
+        let shown = self.read(&Rights::All, Place::of_account(id)).await?;
         if expected.is_some_and(|expected| expected.to_string() != shown.revision) {
             let Shown { data: existing, revision } = shown;
             return Err(Rejection::Changed { requested: Value::Null, existing, revision }.into());

@@ -27,7 +27,7 @@ use super::slot::{Slot, wait};
 use super::state::ApiState;
 use crate::accounts::types::{Naming, Type};
 use crate::accounts::{
-    Caller, Page, Place, Query, Reach, Rejection, Requester, Shown, operator_in,
+    Caller, Page, Place, Query, Rejection, Requester, Rights, Shown, operator_in,
 };
 use crate::limits::UNPAGED_ROWS_MAX;
 use crate::net::Locked;
@@ -71,7 +71,7 @@ pub(super) struct AccountRequest {
     /// Who sends the request. `None` until [`AccountRequest::authenticate`] has found out.
     caller: Option<Caller>,
     /// The caller's rights in the account. `None` until [`AccountRequest::authorize`] has run.
-    reach: Option<Reach>,
+    reach: Option<Rights>,
 }
 
 #[derive(Default, Deserialize)]
@@ -209,7 +209,7 @@ impl AccountRequest {
     }
 
     /// The caller's rights in the account.
-    pub(super) fn reach(&self) -> Result<&Reach, Failure> {
+    pub(super) fn reach(&self) -> Result<&Rights, Failure> {
         Ok(self.reach.as_ref().ok_or(Rejection::Forbidden)?)
     }
 

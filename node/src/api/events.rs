@@ -18,7 +18,7 @@ use super::route::Access::LoggedIn;
 use super::route::Content::Other;
 use super::route::{Route, account_route};
 use crate::Error;
-use crate::accounts::{Caller, Problems, Reach, Rejection};
+use crate::accounts::{Caller, Problems, Rejection, Rights};
 use crate::events::{EventId, Filter, Listening, LiveEvent};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -75,7 +75,7 @@ async fn listen(request: AccountRequest) -> Result<Response, Failure> {
         Caller::Member(session) => Some(named.unwrap_or_else(|| session.account.clone())),
     };
     if let Some(account) = &account
-        && request.state.accounts.reach(&caller, account).await? != Reach::All
+        && request.state.accounts.reach(&caller, account).await? != Rights::All
     {
         return Err(Rejection::Forbidden.into());
     }

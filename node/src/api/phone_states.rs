@@ -17,7 +17,7 @@ use super::route::{Route, route};
 use super::state::ApiState;
 use super::switches::ask_all;
 use crate::accounts::types::type_of_collection;
-use crate::accounts::{Below, Query, Reach, Rejection};
+use crate::accounts::{Below, Query, Rejection, Rights};
 use crate::directory::{
     UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
@@ -179,7 +179,7 @@ async fn phones_of(
 ) -> Result<Vec<Phone>, Failure> {
     let id = account["id"].as_str().unwrap_or_default();
     let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
-    let devices = state.accounts.all_of(&Reach::All, id, kind).await?;
+    let devices = state.accounts.all_of(&Rights::All, id, kind).await?;
     let states = registrations.states(state, id, &devices).await;
     let phone = |(device, state): (&Map<String, Value>, PhoneState)| Phone {
         account_id: id.to_owned(),

@@ -13,7 +13,7 @@ use super::outcome::{Failure, Success};
 use super::route::Access::AccountAdmin;
 use super::route::Content::{Data, List};
 use super::route::{Route, account_route};
-use crate::accounts::{Place, Problems, Reach, Rejection, checked};
+use crate::accounts::{Place, Problems, Rejection, Rights, checked};
 use crate::rates::{FILE_MAX_BYTES, Found, Import, Stored};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -141,7 +141,7 @@ async fn users(request: AccountRequest) -> Result<Response, Failure> {
 async fn price(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("ratedecks")?));
     state.accounts.read(request.reach()?, place).await?;
-    let account = state.accounts.stored(&Reach::All, Place::of_account(place.account)).await?;
+    let account = state.accounts.stored(&Rights::All, Place::of_account(place.account)).await?;
     let places = ["country", "timezone"].into_iter().filter_map(|name| account.get(name)?.as_str());
     let country = places.map(country_of).find(|country| !country.is_empty()).unwrap_or_default();
     let number = normalized(request.path.get(5).map_or("", String::as_str), &country);

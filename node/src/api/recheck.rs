@@ -1,7 +1,7 @@
 //! Ends a long response when its client has lost the right to it.
 
 use super::account_request::AccountRequest;
-use crate::accounts::{Accounts, Caller, Reach};
+use crate::accounts::{Accounts, Caller, Rights};
 
 pub(super) struct Recheck {
     accounts: Accounts,
@@ -23,7 +23,7 @@ impl Recheck {
         match self.accounts.authenticate(token).await {
             Ok(Caller::Operator) => true,
             Ok(caller) => {
-                matches!(self.accounts.reach(&caller, &self.account).await, Ok(Reach::All))
+                matches!(self.accounts.reach(&caller, &self.account).await, Ok(Rights::All))
             }
             Err(_) => false,
         }

@@ -26,7 +26,7 @@ use super::state::ApiState;
 use crate::Error;
 use crate::accounts::filters::LIST_ROWS_DEFAULT;
 use crate::accounts::types::type_of_collection;
-use crate::accounts::{Reach, Rejection};
+use crate::accounts::{Rejection, Rights};
 use crate::log::{Key, News, PAGE_MAX, Search, Term, time_text};
 use crate::records::{Record, Records, csv, words};
 
@@ -157,7 +157,7 @@ const COLUMNS: [&str; 32] = [
 /// Selects records.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Wanted {
+pub(super) struct RecordFilter {
     /// The account's ID.
     account: Option<String>,
     /// Only legs that ended at this time or later.
@@ -211,16 +211,16 @@ const fn default_rows() -> u32 {
 /// `GET /v2/records`
 pub(super) async fn list(
     State(state): State<Arc<ApiState>>,
-    Parameters(wanted): Parameters<Wanted>,
+    Parameters(wanted): Parameters<RecordFilter>,
 ) -> Result<Success, Failure> {
     let [call, number, text] = [&wanted.call, &wanted.number, &wanted.text];
     let mut terms = terms(call.as_deref(), number.as_deref(), text.as_deref(), wanted.missed);
     if let Some(user) = &wanted.user {
         let account = wanted.account.as_ref().ok_or_else(|| invalid("user", "needs `account`"))?;
-        terms.insert(0, of_devices(&owners_in(&state, &Reach::All, account).await?, user));
+        terms.insert(0, of_devices(&owners_in(&state, &Rights::All, account).await?, user));
     }
     let before = place("after", wanted.after.as_deref())?;
-    let Wanted { account, since_ms, limit, calls_only, .. } = wanted;
+    let RecordFilter { account, since_ms, limit, calls_only, .. } = wanted;
     let before = wanted.until_ms.map_or(before.clone(), |until_ms| before.min(end_at(until_ms)));
     let search = Search { since_ms, before, limit, calls_only, terms, ..Search::all(account) };
     let page = state.records.page(search).await?;
@@ -338,7 +338,7 @@ pub(super) async fn owners(request: &AccountRequest) -> Result<Owners, Failure> 
     owners_in(&request.state, request.reach()?, request.account()).await
 }
 
-async fn owners_in(state: &ApiState, reach: &Reach, account: &str) -> Result<Owners, Failure> {
+async fn owners_in(state: &ApiState, reach: &Rights, account: &str) -> Result<Owners, Failure> {
     let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
     let devices = state.accounts.all_of(reach, account, kind).await?.into_iter();
     let owner = |(id, device): (String, Map<String, Value>)| {

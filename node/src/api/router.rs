@@ -19,7 +19,7 @@ use super::route::{Access, AccountHandler, Handler, Route};
 use super::socket;
 use super::state::ApiState;
 use super::{admission, authentication, cors, envelope, proxies};
-use crate::accounts::{Caller, Reach, Rejection};
+use crate::accounts::{Caller, Rejection, Rights};
 
 /// Builds the router for all routes.
 pub(super) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
@@ -153,7 +153,7 @@ async fn dispatch(
         Access::Operator => *request.caller()? == Caller::Operator,
         Access::AccountUser | Access::AccountAdmin => {
             request.authorize().await?;
-            route.access == Access::AccountUser || *request.reach()? == Reach::All
+            route.access == Access::AccountUser || *request.reach()? == Rights::All
         }
     };
     if !is_allowed {

@@ -24,7 +24,7 @@ use super::outcome::Failure;
 use super::server::Peer;
 use super::state::ApiState;
 use crate::Error;
-use crate::accounts::Reach;
+use crate::accounts::Rights;
 use crate::calls::Calls;
 use crate::events::{EventId, Filter, LiveEvent, MISSED};
 use crate::shares::{Share, Who};
@@ -292,7 +292,7 @@ impl Client {
         let accounts = &self.state.accounts;
         let admin = async {
             let caller = accounts.authenticate(token).await?;
-            let is_admin = accounts.reach(&caller, account).await? == Reach::All;
+            let is_admin = accounts.reach(&caller, account).await? == Rights::All;
             Ok(is_admin.then(|| caller.who()))
         };
         match admin.await {

@@ -20,7 +20,7 @@ use super::route::Content::Other;
 use super::route::{Route, route};
 use super::server::Peer;
 use super::state::ApiState;
-use crate::accounts::{Caller, Reach};
+use crate::accounts::{Caller, Rights};
 use crate::calls::{Calls, Commanded};
 use crate::streams::{SCRIPT_FEATURE, carriers_of, seal};
 use crate::switch::commands::{invalid, judge, word};
@@ -136,7 +136,7 @@ async fn end_call(
         Err(error) => Err(error),
     };
     match reach.map_err(Failure::from) {
-        Ok(Reach::All) => {}
+        Ok(Rights::All) => {}
         Err(failure) if !matches!(failure.status.as_u16(), 401 | 403 | 404) => return Err(failure),
         _ => {
             let message = "Use the account's SID and one of its API keys.";

@@ -14,7 +14,7 @@ use super::route::Access::Operator;
 use super::route::Content::{Lines, List};
 use super::route::{Route, account_route};
 use crate::Error;
-use crate::accounts::{Accounts, Caller, Place, Reach};
+use crate::accounts::{Accounts, Caller, Place, Rights};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -49,7 +49,7 @@ const EXPORT_FORMAT: u32 = 1;
 async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (request.state.accounts.clone(), request.account());
     accounts.reach(&Caller::Operator, account).await?;
-    let name = accounts.read(&Reach::All, Place::of_account(account)).await?.data["name"].take();
+    let name = accounts.read(&Rights::All, Place::of_account(account)).await?.data["name"].take();
     let first = json!({ "fipple_export": EXPORT_FORMAT, "account_id": account, "name": name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     #[cfg(feature = "stewards")]

@@ -55,7 +55,7 @@ pub(super) struct Gateway {
 
 /// Why a switch does not get a gateway.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Problem {
+pub(crate) enum GatewayProblem {
     /// Somebody has disabled it.
     #[error("disabled")]
     Disabled,
@@ -85,7 +85,7 @@ pub(crate) enum Problem {
     NotAllowed,
 }
 
-impl Problem {
+impl GatewayProblem {
     /// Whether somebody wants it so.
     pub(crate) fn is_intended(&self) -> bool {
         *self == Self::Disabled
@@ -158,23 +158,23 @@ pub(crate) fn gateways(carrier: &Map<String, Value>) -> impl Iterator<Item = &Va
 
 /// A gateway's place: the IDs of the account and the carrier, and its place in the list, from 0.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place<'a> {
+pub(crate) struct GatewayPosition<'a> {
     pub(crate) account: &'a str,
     pub(crate) carrier: &'a str,
     pub(crate) index: usize,
 }
 
-impl Place<'_> {
+impl GatewayPosition<'_> {
     /// The gateway's name. It belongs to this account alone: the first `-` ends the account's ID,
     /// and the last one begins the number.
-    fn name(&self) -> Result<String, Problem> {
+    fn name(&self) -> Result<String, GatewayProblem> {
         let fits = |id: &str, also: &[u8]| {
             let fits = |byte: u8| byte.is_ascii_alphanumeric() || also.contains(&byte);
             !id.is_empty() && id.len() <= 64 && id.bytes().all(fits)
         };
         let is_clear = fits(self.account, b"_") && fits(self.carrier, b"_-");
         let name = || gateway_name(self.account, self.carrier, self.index);
-        is_clear.then(name).ok_or(Problem::Name)
+        is_clear.then(name).ok_or(GatewayProblem::Name)
     }
 }
 
@@ -189,9 +189,9 @@ pub(crate) fn registers(settings: &Value) -> bool {
 /// document is not checked, because it may be encrypted.
 pub(crate) fn problem(
     carrier: &Map<String, Value>,
-    place: Place<'_>,
+    place: GatewayPosition<'_>,
     password: Option<&str>,
-) -> Option<Problem> {
+) -> Option<GatewayProblem> {
     gateway(carrier, place, password, false).err()
 }
 
@@ -200,33 +200,33 @@ pub(crate) fn problem(
 /// for a sign of life.
 pub(super) fn gateway(
     carrier: &Map<String, Value>,
-    place: Place<'_>,
+    place: GatewayPosition<'_>,
     password: Option<&str>,
     is_emergency: bool,
-) -> Result<Gateway, Problem> {
-    let settings = gateways(carrier).nth(place.index).ok_or(Problem::Disabled)?;
+) -> Result<Gateway, GatewayProblem> {
+    let settings = gateways(carrier).nth(place.index).ok_or(GatewayProblem::Disabled)?;
     if [carrier.get("enabled"), settings.get("enabled")].contains(&Some(&Value::Bool(false))) {
-        return Err(Problem::Disabled);
+        return Err(GatewayProblem::Disabled);
     }
     if place.index >= GATEWAYS_MAX {
-        return Err(Problem::TooMany);
+        return Err(GatewayProblem::TooMany);
     }
     let name = place.name()?;
-    let wrong_server = || Problem::Server(text(settings.get("server")).to_owned());
+    let wrong_server = || GatewayProblem::Server(text(settings.get("server")).to_owned());
     let server = host(text(settings.get("server"))).ok_or_else(wrong_server)?;
     let username = text(settings.get("username"));
     let registers = registers(settings);
     let sealed = settings.get("password").filter(|password| **password != "");
     if registers && (username.is_empty() || sealed.is_none()) {
-        return Err(Problem::NoLogin);
+        return Err(GatewayProblem::NoLogin);
     }
     let is_safe = |text: &str| !text.contains(|c: char| c.is_control() || ":\"\\".contains(c));
     let secret = password.unwrap_or_default();
     if !is_safe(username) || !is_safe(secret) || username.len() + secret.len() > LOGIN_MAX {
-        return Err(Problem::Login);
+        return Err(GatewayProblem::Login);
     }
     if !registers && !is_allowed(carrier, &server) {
-        return Err(Problem::NotAllowed);
+        return Err(GatewayProblem::NotAllowed);
     }
     let port =
         settings.get("port").and_then(Value::as_u64).filter(|port| (1..=65_535).contains(port));
@@ -295,7 +295,8 @@ mod tests {
 
     use super::*;
 
-    const PLACE: Place<'_> = Place { account: "a1", carrier: "telco", index: 0 };
+    const PLACE: GatewayPosition<'_> =
+        GatewayPosition { account: "a1", carrier: "telco", index: 0 };
 
     fn fields(value: Value) -> Map<String, Value> {
         value.as_object().unwrap().clone()
@@ -423,10 +424,10 @@ mod tests {
             ("x.sip.telco.example", json!(["sip.telco.example"])),
         ] {
             let refused = by_address(server, addresses.clone());
-            assert_eq!(refused, Err(Problem::NotAllowed), "{server} {addresses}");
+            assert_eq!(refused, Err(GatewayProblem::NotAllowed), "{server} {addresses}");
         }
         let unused = with_login(json!({ "register": false }));
-        assert_eq!(problem(&unused, PLACE, None), Some(Problem::NotAllowed));
+        assert_eq!(problem(&unused, PLACE, None), Some(GatewayProblem::NotAllowed));
     }
 
     #[test]
@@ -438,24 +439,27 @@ mod tests {
         assert!(found.xml.contains("value=\"&#36;&#36;&#123;x&#125;&#60;&#39;&#38;&#233;\""));
         assert!(!found.xml.contains("from-domain"), "{}", found.xml);
         for (change, expected) in [
-            (json!({ "server": hostile }), Problem::Server(hostile.into())),
-            (json!({ "server": "a;transport=tls" }), Problem::Server("a;transport=tls".into())),
-            (json!({ "server": "a b" }), Problem::Server("a b".into())),
-            (json!({ "server": "a..b" }), Problem::Server("a..b".into())),
-            (json!({ "server": "" }), Problem::Server(String::new())),
-            (json!({ "username": "a\r\nVia: b" }), Problem::Login),
-            (json!({ "username": "a:b" }), Problem::Login),
-            (json!({ "username": "x".repeat(LOGIN_MAX + 1) }), Problem::Login),
-            (json!({ "username": "" , "register": true }), Problem::NoLogin),
-            (json!({ "password": "" , "register": true }), Problem::NoLogin),
-            (json!({ "enabled": false }), Problem::Disabled),
+            (json!({ "server": hostile }), GatewayProblem::Server(hostile.into())),
+            (
+                json!({ "server": "a;transport=tls" }),
+                GatewayProblem::Server("a;transport=tls".into()),
+            ),
+            (json!({ "server": "a b" }), GatewayProblem::Server("a b".into())),
+            (json!({ "server": "a..b" }), GatewayProblem::Server("a..b".into())),
+            (json!({ "server": "" }), GatewayProblem::Server(String::new())),
+            (json!({ "username": "a\r\nVia: b" }), GatewayProblem::Login),
+            (json!({ "username": "a:b" }), GatewayProblem::Login),
+            (json!({ "username": "x".repeat(LOGIN_MAX + 1) }), GatewayProblem::Login),
+            (json!({ "username": "" , "register": true }), GatewayProblem::NoLogin),
+            (json!({ "password": "" , "register": true }), GatewayProblem::NoLogin),
+            (json!({ "enabled": false }), GatewayProblem::Disabled),
         ] {
             let carrier = with_login(change.clone());
             assert_eq!(gateway(&carrier, PLACE, Some("x"), false), Err(expected), "{change}");
         }
         for password in ["a:b", "a\"b", "a\\b", "a\nb"] {
             let refused = gateway(&with_login(json!({})), PLACE, Some(password), false);
-            assert_eq!(refused, Err(Problem::Login), "{password}");
+            assert_eq!(refused, Err(GatewayProblem::Login), "{password}");
         }
         // It is escaped for use in a URI.
         let user = with_login(json!({ "username": "a@b;c>?d" }));
@@ -469,13 +473,19 @@ mod tests {
     #[test]
     fn no_gateway_can_have_the_name_of_another_account() {
         // All three would be a-b-c-1.
-        let at = |account, carrier| Place { account, carrier, index: 0 }.name();
+        let at = |account, carrier| GatewayPosition { account, carrier, index: 0 }.name();
         assert_eq!(at("a", "b-c").as_deref(), Ok("a-b-c-1"));
         for (account, carrier) in [("a-b", "c"), ("", "x"), ("a", ""), ("a", "b/c"), ("a", "é")] {
-            assert_eq!(at(account, carrier), Err(Problem::Name), "{account} {carrier}");
+            assert_eq!(at(account, carrier), Err(GatewayProblem::Name), "{account} {carrier}");
         }
         let many = fields(json!({ "gateways": vec![json!({ "server": "a" }); 11] }));
-        assert_eq!(problem(&many, Place { index: 10, ..PLACE }, None), Some(Problem::TooMany));
-        assert_eq!(problem(&many, Place { index: 11, ..PLACE }, None), Some(Problem::Disabled));
+        assert_eq!(
+            problem(&many, GatewayPosition { index: 10, ..PLACE }, None),
+            Some(GatewayProblem::TooMany)
+        );
+        assert_eq!(
+            problem(&many, GatewayPosition { index: 11, ..PLACE }, None),
+            Some(GatewayProblem::Disabled)
+        );
     }
 }

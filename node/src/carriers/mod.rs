@@ -23,7 +23,7 @@ use crate::documents::{Documents, database_of};
 use book::Book;
 
 pub(crate) use addresses::Network;
-pub(crate) use gateway::{ADDRESSES, Place, problem};
+pub(crate) use gateway::{ADDRESSES, GatewayPosition, problem};
 
 /// The carriers of all accounts that this node keeps. Cloning is cheap: clones share what they
 /// know.

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 use super::Carriers;
 use super::addresses::extension;
 use super::book::Id;
-use super::gateway::{Gateway, MARK, Place, Problem, gateway, gateways, networks};
+use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, gateways, networks};
 use crate::Error;
 use crate::documents::database_of;
 use crate::hex::to_hex;
@@ -65,7 +65,7 @@ struct Configuration {
     locked: BTreeSet<Id>,
     /// Usernames and passwords that FreeSWITCH cannot use, by the places of their gateways. Only a
     /// node can check them: other problems are shown by `fipple carriers`.
-    unusable: BTreeMap<String, Problem>,
+    unusable: BTreeMap<String, GatewayProblem>,
 }
 
 /// The carriers of one switch.
@@ -82,7 +82,7 @@ pub(super) struct Keeper<'a, A> {
     /// Those that the switch did not take, with their marks.
     refused: BTreeMap<String, String>,
     /// The problems that are in the log already.
-    unusable: BTreeMap<String, Problem>,
+    unusable: BTreeMap<String, GatewayProblem>,
     /// Up to which change of a carrier the switch is up to date.
     done: Option<u64>,
 }
@@ -169,7 +169,7 @@ impl Carriers {
             let password = password.as_ref().and_then(Value::as_str);
             let name = gateway_name(account, carrier, index);
             let (place, is_emergency) =
-                (Place { account, carrier, index }, emergency.contains(&name));
+                (GatewayPosition { account, carrier, index }, emergency.contains(&name));
             match gateway(fields, place, password, is_emergency) {
                 Ok(mut gateway) => {
                     let probe = gateway.probe.take().map(|probe| *probe);
@@ -178,7 +178,7 @@ impl Carriers {
                         wanted.gateways.insert(one.name.clone(), one);
                     }
                 }
-                Err(problem @ Problem::Login) => {
+                Err(problem @ GatewayProblem::Login) => {
                     wanted.unusable.insert(name, problem);
                 }
                 Err(_) => {}

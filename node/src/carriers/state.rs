@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
-use super::gateway::{Place, gateways, problem, registers};
+use super::gateway::{GatewayPosition, gateways, problem, registers};
 use crate::switch::{GatewayState, PROBE, REASONS, states_of_gateways};
 
 /// Asks a switch for its gateways.
@@ -80,7 +80,7 @@ pub(crate) fn states_of_carrier(
                 "why": why,
             })
         };
-        if let Some(problem) = problem(fields, Place { account, carrier, index }, None) {
+        if let Some(problem) = problem(fields, GatewayPosition { account, carrier, index }, None) {
             let state = if problem.is_intended() { "disabled" } else { "unusable" };
             states.push(row(None, state, (!problem.is_intended()).then(|| problem.to_string())));
             continue;

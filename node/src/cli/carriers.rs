@@ -16,7 +16,7 @@ use crate::Error;
 use crate::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
-use crate::carriers::{ADDRESSES, Network, Place, problem};
+use crate::carriers::{ADDRESSES, GatewayPosition, Network, problem};
 use crate::documents::database_of;
 use crate::net::Host;
 
@@ -146,7 +146,7 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
     });
     let mut complete = carrier.as_object().cloned().unwrap_or_default();
     complete.insert(ADDRESSES.to_owned(), json!(addresses));
-    let place = Place { account: id, carrier: "new", index: 0 };
+    let place = GatewayPosition { account: id, carrier: "new", index: 0 };
     if let Some(problem) = problem(&complete, place, add.password.as_deref()) {
         return Err(Error::Usage(problem.to_string()));
     }

@@ -36,7 +36,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(2);
 /// What the operator asks for: a name, and either `agree_to_terms` or two files.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct Wanted {
+pub(crate) struct CertificateSettings {
     name: String,
     /// The terms of the certificate authority.
     agree_to_terms: bool,
@@ -133,8 +133,15 @@ impl Https {
     ///
     /// # Errors
     /// [`Rejection::Invalid`], on an edge, or if the documents cannot be written.
-    pub(crate) async fn turn_on(&self, wanted: Wanted) -> Result<(), Error> {
-        let Wanted { name, agree_to_terms, email, directory, certificate, private_key } = wanted;
+    pub(crate) async fn turn_on(&self, wanted: CertificateSettings) -> Result<(), Error> {
+        let CertificateSettings {
+            name,
+            agree_to_terms,
+            email,
+            directory,
+            certificate,
+            private_key,
+        } = wanted;
         let name = name.trim().trim_end_matches('.').to_ascii_lowercase();
         if !certificate::is_domain(&name) {
             return Err(invalid("name", "must be a domain name, such as phones.example.com"));

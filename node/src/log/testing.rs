@@ -23,7 +23,7 @@ pub(crate) struct Wires {
     edges: Mutex<BTreeSet<NodeId>>,
 }
 
-struct Place {
+struct Endpoint {
     wires: Arc<Wires>,
     node: NodeId,
 }
@@ -33,7 +33,7 @@ pub(crate) fn id(number: u8) -> NodeId {
     NodeId::from_bytes([number; 16])
 }
 
-impl Others for Place {
+impl Others for Endpoint {
     fn local(&self) -> NodeId {
         self.node
     }
@@ -86,7 +86,7 @@ impl Wires {
         let node = id(number);
         let log = Log::new(host, node, RECORD_DAYS, call_terms);
         log.keep_indexes();
-        *log.inner.others.locked() = Some(Arc::new(Place { wires: self.clone(), node }));
+        *log.inner.others.locked() = Some(Arc::new(Endpoint { wires: self.clone(), node }));
         self.logs.locked().insert(node, log.clone());
         log
     }

@@ -31,7 +31,7 @@ const WRITING_MAX: Duration = Duration::from_secs(60);
 
 /// Why nothing was collected.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Problem {
+pub(super) enum CollectionProblem {
     /// Another node is attached to the switch, or none.
     NotAttached,
     /// The switch writes no records, because it is not prepared for phones.
@@ -40,7 +40,7 @@ pub(super) enum Problem {
     Other(String),
 }
 
-impl From<String> for Problem {
+impl From<String> for CollectionProblem {
     fn from(problem: String) -> Self {
         Self::Other(problem)
     }
@@ -101,9 +101,9 @@ impl Records {
                     trouble.clear();
                     if has_more { COLLECT_PAUSE } else { COLLECT_INTERVAL }
                 }
-                Err(Problem::NotAttached) => COLLECT_INTERVAL,
-                Err(Problem::NoFolder) => RETRY_INTERVAL,
-                Err(Problem::Other(problem)) => {
+                Err(CollectionProblem::NotAttached) => COLLECT_INTERVAL,
+                Err(CollectionProblem::NoFolder) => RETRY_INTERVAL,
+                Err(CollectionProblem::Other(problem)) => {
                     if trouble.note(&problem) {
                         tracing::warn!(
                             switch,
@@ -129,10 +129,10 @@ where
     R: Future<Output = Result<String, Refusal>> + Send,
 {
     /// Collects the files that are there, up to a limit. Returns whether there are more.
-    pub(super) async fn collect_once(&mut self) -> Result<bool, Problem> {
+    pub(super) async fn collect_once(&mut self) -> Result<bool, CollectionProblem> {
         let answer = self.command(script::list()).await?;
         if script::lacks_folder(&answer) {
-            return Err(Problem::NoFolder);
+            return Err(CollectionProblem::NoFolder);
         }
         let names: Vec<String> = script::lines(&answer)?
             .filter(|name| script::is_name(name))
@@ -159,7 +159,7 @@ where
     }
 
     /// Collects some files. Returns how many of them the switch has handed over.
-    async fn collect_files(&mut self, names: &[String]) -> Result<usize, Problem> {
+    async fn collect_files(&mut self, names: &[String]) -> Result<usize, CollectionProblem> {
         let answer = self.command(script::read(names)).await?;
         let now_ms = self.records.inner.host.clock.unix_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
@@ -221,7 +221,7 @@ where
     }
 
     /// Whether something was recorded: a caller who hangs up at the beep leaves an empty file.
-    async fn is_kept(&self, recorded: &Recorded) -> Result<bool, Problem> {
+    async fn is_kept(&self, recorded: &Recorded) -> Result<bool, CollectionProblem> {
         let Some(path) = &recorded.message else { return Ok(true) };
         let length = match Length::question(path) {
             Some(question) => Length::read(&self.command(question).await?),
@@ -243,10 +243,10 @@ where
         since.elapsed() >= WRITING_MAX
     }
 
-    async fn command(&self, command: String) -> Result<String, Problem> {
+    async fn command(&self, command: String) -> Result<String, CollectionProblem> {
         match timeout(COMMAND_TIMEOUT, (self.api)(command)).await {
             Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(Refusal::SwitchUnavailable { .. })) => Err(Problem::NotAttached),
+            Ok(Err(Refusal::SwitchUnavailable { .. })) => Err(CollectionProblem::NotAttached),
             Ok(Err(refusal)) => Err(refusal.to_string().into()),
             Err(_elapsed) => Err("the switch did not answer in time".to_owned().into()),
         }

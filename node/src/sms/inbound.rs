@@ -6,7 +6,7 @@ use super::accepting::country_in;
 use super::carriers::Carrier;
 use super::dispatching::{Dispatcher, Key, key_of};
 use super::message::{Direction, Pieces, State};
-use super::pdu::{Delivered, Place};
+use super::pdu::{Delivered, PartPosition};
 use super::{Message, alphabet};
 use crate::Error;
 use crate::hex::{from_hex, to_hex};
@@ -73,14 +73,14 @@ impl Dispatcher<'_> {
         carrier: &Carrier,
         [from, to]: [&str; 2],
         (coding, bytes): (u8, &[u8]),
-        place: Option<Place>,
+        place: Option<PartPosition>,
     ) -> Result<(), Error> {
         let Some((account, to)) = self.addressee(carrier, to).await? else {
             tracing::warn!(carrier = carrier.name(), to, "no account has the number of an SMS");
             return Ok(());
         };
-        let Place { reference, count, number } =
-            place.unwrap_or(Place { reference: 0, count: 1, number: 1 });
+        let PartPosition { reference, count, number } =
+            place.unwrap_or(PartPosition { reference: 0, count: 1, number: 1 });
         let mut id = [0; 16];
         self.sms.outbox.host.random.fill(&mut id).map_err(Error::io("create an ID"))?;
         let new = Message {

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use super::dispatching::{Dispatcher, Key, key_of};
 use super::link::{Submission, named};
 use super::message::{State, Submitted};
-use super::pdu::{self, Place};
+use super::pdu::{self, PartPosition};
 use super::{Message, alphabet};
 use crate::Error;
 use crate::net::Locked;
@@ -96,7 +96,7 @@ impl Dispatcher<'_> {
         // The same for a node that goes on with it.
         let reference = md5::compute(&message.id).0[0].into();
         for (text, number) in parts.iter().zip(1..).skip(message.submitted.len()) {
-            let place = Place { reference, count: message.parts, number };
+            let place = PartPosition { reference, count: message.parts, number };
             let answer = match pdu::submit([&message.from, &message.to], coding, text, place) {
                 Some(pdu) => submit_part(&link, pdu).await,
                 None => PartResult::Refused(CommandStatus::EsmeRinvdstadr),

@@ -12,7 +12,7 @@ const IS_ACKNOWLEDGEMENT: u8 = 0x3c;
 
 /// Where a part belongs in a long message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct PartPosition {
     pub(super) reference: u16,
     pub(super) count: u8,
     /// From 1.
@@ -32,7 +32,7 @@ pub(super) enum Delivered {
         to: String,
         coding: u8,
         bytes: Vec<u8>,
-        place: Option<Place>,
+        place: Option<PartPosition>,
     },
 }
 
@@ -53,7 +53,12 @@ fn address(number: &str) -> Option<(Ton, COctetString<1, 21>)> {
 }
 
 /// One part of a message, with a request for a receipt. None if a number is too long.
-pub(super) fn submit([from, to]: [&str; 2], coding: u8, text: &[u8], place: Place) -> Option<Pdu> {
+pub(super) fn submit(
+    [from, to]: [&str; 2],
+    coding: u8,
+    text: &[u8],
+    place: PartPosition,
+) -> Option<Pdu> {
     let ((from_kind, from), (to_kind, to)) = (address(from)?, address(to)?);
     let header = [5, 0, 3, place.reference as u8, place.count, place.number];
     let (class, header) = if place.count > 1 { (HAS_HEADER, &header[..]) } else { (0, &[][..]) };
@@ -73,16 +78,18 @@ pub(super) fn submit([from, to]: [&str; 2], coding: u8, text: &[u8], place: Plac
 }
 
 /// Takes the header off a text, and finds the part's place in it.
-fn split_header(bytes: &[u8]) -> Option<(Option<Place>, &[u8])> {
+fn split_header(bytes: &[u8]) -> Option<(Option<PartPosition>, &[u8])> {
     let (length, rest) = bytes.split_first()?;
     let (mut header, text) = rest.split_at_checked((*length).into())?;
     let mut place = None;
     while let [kind, length, rest @ ..] = header {
         let (element, rest) = rest.split_at_checked((*length).into())?;
         place = match (kind, element) {
-            (0, &[low, count, number]) => Some(Place { reference: low.into(), count, number }),
+            (0, &[low, count, number]) => {
+                Some(PartPosition { reference: low.into(), count, number })
+            }
             (8, &[high, low, count, number]) => {
-                Some(Place { reference: u16::from_be_bytes([high, low]), count, number })
+                Some(PartPosition { reference: u16::from_be_bytes([high, low]), count, number })
             }
             _ => place,
         };
@@ -128,7 +135,7 @@ pub(super) fn read(pdu: &DeliverSm) -> Delivered {
     let with_header = split_header(bytes).filter(|_| class & HAS_HEADER != 0);
     let (mut place, bytes) = with_header.unwrap_or((None, bytes));
     if let (Some(reference), Some(count), Some(number)) = sar {
-        place = Some(Place { reference, count, number });
+        place = Some(PartPosition { reference, count, number });
     }
     let number = |kind: Ton, text: &str| match kind {
         Ton::International => format!("+{}", text.trim_start_matches('+')),
@@ -170,7 +177,7 @@ mod tests {
 
     #[test]
     fn a_header_has_a_short_or_a_long_reference_among_other_elements() {
-        let place = |reference| Some(Place { reference, count: 3, number: 2 });
+        let place = |reference| Some(PartPosition { reference, count: 3, number: 2 });
         assert_eq!(split_header(b"\x05\x00\x03\x07\x03\x02hi"), Some((place(7), &b"hi"[..])));
         let long = b"\x09\x24\x01\x01\x08\x04\x01\x00\x03\x02hi";
         assert_eq!(split_header(long), Some((place(256), &b"hi"[..])));

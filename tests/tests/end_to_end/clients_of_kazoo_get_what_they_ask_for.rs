@@ -253,3 +253,24 @@ fn clients_of_kazoo_get_what_they_ask_for() {
     assert!(run.differs.is_empty(), "{}", run.differs.join("\n"));
     assert!(works >= WORKS_MIN, "only {works} work");
 }
+
+#[test]
+fn trunks_count_towards_the_limit_on_devices() {
+    let cluster = TestCluster::start_each(1, 0, |_| Vec::new());
+    let send = |method: &str, path: &str, data: Value| {
+        let (path, body) = (format!("/v2/accounts{path}"), json!({ "data": data }).to_string());
+        cluster.nodes[0].client.send(method, &path, &body).unwrap()
+    };
+    let account = send("PUT", "", json!({ "name": "Trunks" })).body;
+    let account = account["data"]["id"].as_str().unwrap();
+    let limits = json!({ "quantities": { "devices": 1 } });
+    assert_eq!(send("POST", &format!("/{account}/limits"), limits).status, 200);
+    let add = |users: &[&str]| {
+        let server = |user| json!({ "auth": { "auth_user": user, "auth_password": "opensesame" } });
+        let servers: Vec<_> = users.iter().map(server).collect();
+        send("PUT", &format!("/{account}/connectivity"), json!({ "servers": servers }))
+    };
+    let refused = add(&["north", "south"]).body.to_string();
+    assert!(refused.contains("limit_reached"), "{refused}");
+    assert_eq!(add(&["north"]).status, 201, "the refused trunks have left no device");
+}

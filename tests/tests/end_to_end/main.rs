@@ -19,8 +19,6 @@ mod market;
 mod office;
 mod probes;
 
-mod a_real_freeswitch_is_controlled;
-mod a_real_freeswitch_keeps_its_calls_going;
 mod accounts_work_as_with_crossbar_and_stay_apart;
 mod boards_and_alerts_name_metrics_that_exist;
 mod callers_hear_their_own_language;
@@ -55,6 +53,8 @@ mod programs_hear_of_changes_and_browsers_may_ask;
 mod programs_hear_what_happens_to_calls;
 mod programs_learn_what_they_have_missed;
 mod programs_talk_to_callers;
+mod real_freeswitch_is_controlled;
+mod real_freeswitch_keeps_its_calls_going;
 mod rest_tells_each_failure_apart;
 mod servers_decide_calls_and_wallboards_show_them;
 mod sites_that_were_cut_off_keep_what_both_have_written;

@@ -7,7 +7,7 @@ use super::office::Document;
 use super::{Fields, kind};
 use crate::Error;
 use crate::accounts::types::Type;
-use crate::accounts::{Accounts, Edit, Place, Reach, Requester};
+use crate::accounts::{Accounts, Edit, Place, Requester, Rights};
 use crate::documents::database_of;
 
 pub(in crate::accounts) struct Draft<'a> {
@@ -39,7 +39,7 @@ impl<'a> Draft<'a> {
         change: Value,
     ) -> Result<String, Error> {
         let Self { accounts, requester, account, .. } = *self;
-        let (kind, change, all) = (kind(collection)?, fields(change), &Reach::All);
+        let (kind, change, all) = (kind(collection)?, fields(change), &Rights::All);
         let shown = match present {
             Some((id, _)) => {
                 let place = Place { account, kind, id };

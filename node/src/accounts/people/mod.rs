@@ -15,12 +15,12 @@ mod tests;
 use serde_json::{Map, Value, json};
 
 use super::types::{Type, type_of_collection};
-use super::{Accounts, Page, Query, Reach, Rejection};
+use super::{Accounts, Page, Query, Rejection, Rights};
 use crate::Error;
 use office::Office;
 
 pub(crate) use phones::PhoneLogin;
-pub(crate) use saving::{Saved, Wanted};
+pub(crate) use saving::{PersonChange, Saved};
 
 type Fields = Map<String, Value>;
 
@@ -48,7 +48,7 @@ impl Accounts {
     /// If the disk cannot be read.
     pub(crate) async fn people(
         &self,
-        reach: &Reach,
+        reach: &Rights,
         account: &str,
         query: &Query,
     ) -> Result<Page, Error> {
@@ -65,17 +65,17 @@ impl Accounts {
     /// [`Rejection::Unknown`], also if the caller may not see him.
     pub(crate) async fn person(
         &self,
-        reach: &Reach,
+        reach: &Rights,
         account: &str,
         id: &str,
     ) -> Result<Value, Error> {
-        if matches!(reach, Reach::Own(own) if own != id) {
+        if matches!(reach, Rights::Own(own) if own != id) {
             return Err(office::unknown(id).into());
         }
         let office = Office::read(self, account).await?;
         let person = office.person(id)?;
         let mut shown = person.shown();
-        if *reach == Reach::All {
+        if *reach == Rights::All {
             shown["named_by"] = json!(self.mentions(account, &office, &person).await?);
         }
         Ok(shown)

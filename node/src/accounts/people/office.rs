@@ -8,7 +8,7 @@ use super::restriction::MayCall;
 use super::{Fields, at, kind};
 use crate::Error;
 use crate::accounts::credentials::LOGIN;
-use crate::accounts::{Accounts, Reach, Rejection, text_in};
+use crate::accounts::{Accounts, Rejection, Rights, text_in};
 
 /// Documents of one kind, by their IDs.
 pub(super) type Documents = BTreeMap<String, Fields>;
@@ -60,7 +60,8 @@ pub(super) fn full_name(user: &Fields) -> String {
 
 impl Office {
     pub(super) async fn read(accounts: &Accounts, account: &str) -> Result<Self, Error> {
-        let all = async |collection| accounts.all_of(&Reach::All, account, kind(collection)?).await;
+        let all =
+            async |collection| accounts.all_of(&Rights::All, account, kind(collection)?).await;
         Ok(Self {
             users: all("users").await?,
             devices: all("devices").await?,

@@ -8,7 +8,7 @@ use super::draft::Draft;
 use super::office::{Office, full_name};
 use super::saving::{invalid, label};
 use super::{at, kind};
-use crate::accounts::{Accounts, Place, Reach, Rejection, Requester, text_in};
+use crate::accounts::{Accounts, Place, Rejection, Requester, Rights, text_in};
 use crate::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
 use crate::{Error, generated};
 
@@ -115,8 +115,8 @@ impl Accounts {
     /// [`Rejection::Unknown`], or if this node cannot open the password.
     pub(crate) async fn phone_login(&self, account: &str, id: &str) -> Result<PhoneLogin, Error> {
         let device =
-            self.stored(&Reach::All, Place { account, kind: kind("devices")?, id }).await?;
-        let fields = self.stored(&Reach::All, Place::of_account(account)).await?;
+            self.stored(&Rights::All, Place { account, kind: kind("devices")?, id }).await?;
+        let fields = self.stored(&Rights::All, Place::of_account(account)).await?;
         let sealed = at(&device, &["sip", "password"]);
         if sealed.is_null() {
             return Err(Rejection::Unknown(format!("password for the phone {id:?}")).into());

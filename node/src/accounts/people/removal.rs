@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::office::{Office, Person, numbers_of, owned};
 use super::{Fields, at, kind};
 use crate::Error;
-use crate::accounts::{Accounts, Edit, Place, Reach, Rejection, Requester, text_in};
+use crate::accounts::{Accounts, Edit, Place, Rejection, Requester, Rights, text_in};
 use crate::documents::{MAILBOX_INDEX, database_of};
 
 /// A document of somebody else that names a person, or something of his.
@@ -93,7 +93,7 @@ impl Accounts {
         office: &Office,
         person: &Person<'_>,
     ) -> Result<Vec<Mention>, Error> {
-        let all = async |collection| self.all_of(&Reach::All, account, kind(collection)?).await;
+        let all = async |collection| self.all_of(&Rights::All, account, kind(collection)?).await;
         let conferences = all("conferences").await?;
         let own = [&office.devices, &office.mailboxes, &office.callflows, &conferences];
         let own = own.into_iter().flat_map(|documents| owned(documents, person.id));
@@ -162,14 +162,14 @@ impl Accounts {
         let mut deleted = Vec::new();
         let mut delete = async |collection: &str, id: &str| {
             let place = Place { account, kind: kind(collection)?, id };
-            match self.delete(requester, &Reach::All, place, None).await {
+            match self.delete(requester, &Rights::All, place, None).await {
                 Ok(_) => deleted.push(json!({ "collection": collection, "id": id })),
                 Err(Error::Rejected(Rejection::Unknown(_))) => {}
                 Err(error) => return Err(error),
             }
             Ok(())
         };
-        let conferences = self.all_of(&Reach::All, account, kind("conferences")?).await?;
+        let conferences = self.all_of(&Rights::All, account, kind("conferences")?).await?;
         for (collection, all) in [
             ("devices", &office.devices),
             ("callflows", &office.callflows),
@@ -182,7 +182,7 @@ impl Accounts {
         for Mention { collection, id, patch, .. } in &named_by {
             let Some(Value::Object(patch)) = patch.clone() else { continue };
             let place = Place { account, kind: kind(collection)?, id };
-            self.change(requester, &Reach::All, place, Edit::Patch, patch, None).await?;
+            self.change(requester, &Rights::All, place, Edit::Patch, patch, None).await?;
         }
         let mut deleted_messages = 0;
         for (own, mailbox) in owned(&office.mailboxes, id) {
@@ -213,7 +213,7 @@ impl Accounts {
         office: &Office,
         (id, mailbox): (&str, &Fields),
     ) -> Result<Vec<String>, Error> {
-        let menus = self.all_of(&Reach::All, account, kind("menus")?).await?;
+        let menus = self.all_of(&Rights::All, account, kind("menus")?).await?;
         let is_shared = |greeting: &str| {
             let others = office.mailboxes.iter().chain(&office.callflows).chain(&menus);
             let mut values =

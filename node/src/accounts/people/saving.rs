@@ -26,7 +26,7 @@ const NAME_MAX: usize = 128;
 /// What a client says about a person. What it leaves out stays as it is.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Wanted {
+pub(crate) struct PersonChange {
     first_name: Option<String>,
     last_name: Option<String>,
     email: Option<String>,
@@ -85,7 +85,7 @@ impl Accounts {
         requester: &Requester,
         account: &str,
         id: Option<&str>,
-        wanted: Wanted,
+        wanted: PersonChange,
     ) -> Result<Saved, Error> {
         let office = Office::read(self, account).await?;
         let person = id.map(|id| office.person(id)).transpose()?;
@@ -102,7 +102,7 @@ impl Accounts {
         account: &str,
         office: &Office,
         person: Option<&Person<'_>>,
-        wanted: &Wanted,
+        wanted: &PersonChange,
     ) -> Result<Numbers, Error> {
         let country = self.country(account).await?;
         let check_free = |field: &str, number: &str| match office.holder(number, person) {
@@ -155,7 +155,7 @@ struct Saving<'a> {
     office: &'a Office,
     /// None if he is new.
     person: Option<Person<'a>>,
-    wanted: Wanted,
+    wanted: PersonChange,
     numbers: Numbers,
 }
 
@@ -167,7 +167,7 @@ impl Saving<'_> {
 
     /// Refuses what the checks of the single documents would accept, or would name badly.
     fn check(&self) -> Result<(), Error> {
-        let Wanted { pin, password, phone, .. } = &self.wanted;
+        let PersonChange { pin, password, phone, .. } = &self.wanted;
         password.as_deref().map_or(Ok(()), check_password)?;
         if pin.as_ref().is_some_and(|pin| !is_digits(pin, 4..=15)) {
             return Err(invalid("pin", "pattern", "must have 4 to 15 digits"));
@@ -233,7 +233,7 @@ impl Saving<'_> {
             let present = self.person.as_ref().map_or("", |person| text_in(person.user, field));
             wanted.as_deref().map_or(present, str::trim).to_owned()
         };
-        let Wanted { first_name, last_name, .. } = &self.wanted;
+        let PersonChange { first_name, last_name, .. } = &self.wanted;
         label(&format!("{} {}", part(first_name, "first_name"), part(last_name, "last_name")))
     }
 
@@ -246,7 +246,7 @@ impl Saving<'_> {
 
     /// The patch for the user.
     fn user(&self) -> Value {
-        let Wanted { first_name, last_name, email, username, password, .. } = &self.wanted;
+        let PersonChange { first_name, last_name, email, username, password, .. } = &self.wanted;
         let mut user = json!({});
         for (field, text) in [("first_name", first_name), ("last_name", last_name)] {
             text.iter().for_each(|text| user[field] = text.trim().into());

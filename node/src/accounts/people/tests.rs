@@ -20,7 +20,7 @@ impl Company {
     async fn save(&self, id: Option<&str>, wanted: Value) -> Result<Value, Error> {
         let (requester, wanted) = (by(Caller::Operator), serde_json::from_value(wanted).unwrap());
         let saved = self.lab.save_person(&requester, &self.id, id, wanted).await?;
-        self.lab.person(&Reach::All, &self.id, &saved.id).await
+        self.lab.person(&Rights::All, &self.id, &saved.id).await
     }
 
     /// Adds somebody with this first name, and returns the ID.
@@ -31,19 +31,19 @@ impl Company {
 
     async fn create(&self, collection: &str, data: Value) -> String {
         let (requester, kind) = (by(Caller::Operator), kind(collection));
-        let shown = self.lab.create(&requester, &Reach::All, &self.id, kind, None, fields(data));
+        let shown = self.lab.create(&requester, &Rights::All, &self.id, kind, None, fields(data));
         shown.await.unwrap().data["id"].as_str().unwrap().to_owned()
     }
 
     async fn patch(&self, collection: &str, id: &str, data: Value) {
         let place = Place { account: &self.id, kind: kind(collection), id };
         let (requester, data) = (by(Caller::Operator), fields(data));
-        self.lab.change(&requester, &Reach::All, place, Edit::Patch, data, None).await.unwrap();
+        self.lab.change(&requester, &Rights::All, place, Edit::Patch, data, None).await.unwrap();
     }
 
     /// The documents of a kind, by their IDs.
     async fn all(&self, collection: &str) -> Value {
-        json!(self.lab.all_of(&Reach::All, &self.id, kind(collection)).await.unwrap())
+        json!(self.lab.all_of(&Rights::All, &self.id, kind(collection)).await.unwrap())
     }
 
     async fn only(&self, collection: &str) -> (String, Value) {
@@ -87,7 +87,7 @@ async fn free_extensions_skip_the_emergency_numbers_of_the_country() {
     for _ in 0..11 {
         company.add("Eva", json!({ "phone": false, "voicemail": false })).await;
     }
-    let people = company.lab.people(&Reach::All, &company.id, &Query::first(50)).await.unwrap();
+    let people = company.lab.people(&Rights::All, &company.id, &Query::first(50)).await.unwrap();
     let mut all: Vec<_> =
         people.entries.iter().filter_map(|one| one["extension"].as_str()).collect();
     all.sort_unstable();
@@ -140,7 +140,7 @@ async fn a_change_reaches_all_documents_and_keeps_the_phone_connected() {
     assert_eq!(person["voicemail"], true);
     company.only("vmboxes").await;
     let next = company.add("Jan", json!({ "extension": "101" })).await;
-    let next = company.lab.person(&Reach::All, &company.id, &next).await.unwrap();
+    let next = company.lab.person(&Rights::All, &company.id, &next).await.unwrap();
     assert_eq!(next["phones"][0]["username"], "101-2");
 }
 
@@ -194,7 +194,7 @@ async fn deleting_only_the_user_disables_his_phone_and_no_other() {
     let company = Company::new("people-user-deleted").await;
     let (eva, jan) = (company.add("Eva", json!({})).await, company.add("Jan", json!({})).await);
     let place = Place { account: &company.id, kind: kind("users"), id: &eva };
-    company.lab.delete(&by(Caller::Operator), &Reach::All, place, None).await.unwrap();
+    company.lab.delete(&by(Caller::Operator), &Rights::All, place, None).await.unwrap();
     let phones = company.all("devices").await;
     let is_enabled = |owner: &str| {
         let mut all = phones.as_object().unwrap().values();
@@ -253,7 +253,7 @@ async fn a_callflow_that_is_too_long_is_refused_with_a_way_out() {
         let flow = (1..steps).fold(json!({ "module": "hangup", "data": {} }), |next, _| step(next));
         let data = fields(json!({ "numbers": [format!("2{steps}")], "flow": flow }));
         let (requester, kind) = (by(Caller::Operator), kind("callflows"));
-        company.lab.create(&requester, &Reach::All, &company.id, kind, None, data).await
+        company.lab.create(&requester, &Rights::All, &company.id, kind, None, data).await
     };
     create(15).await.unwrap();
     assert!(rejection(create(16).await).to_string().contains("continue in another one"));

@@ -4,7 +4,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
-use crate::accounts::{Reach, Rejection};
+use crate::accounts::{Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::crossbar::kind;
 use crate::api::outcome::{Failure, Success};
@@ -42,7 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("users")?));
-    if matches!(request.reach()?, Reach::Own(user) if user != place.id) {
+    if matches!(request.reach()?, Rights::Own(user) if user != place.id) {
         return Err(Rejection::Forbidden.into());
     }
     let websockets = websockets(&request, PHONE_PORT).await?;
@@ -55,7 +55,7 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
 async fn begin_visit(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("call_buttons")?));
     let unknown = || Rejection::Unknown("such call button with the number of a callflow".into());
-    state.accounts.stored(&Reach::All, place).await.map_err(|_| unknown())?;
+    state.accounts.stored(&Rights::All, place).await.map_err(|_| unknown())?;
     let random = state.accounts.new_id()?;
     let login = state.phones.directory.visit_login(place.account, place.id, &random[..16]).await?;
     respond(&login.ok_or_else(unknown)?, &websockets(&request, VISITOR_PORT).await?)

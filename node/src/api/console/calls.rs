@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::legs::{Call, Leg, calls_of};
 use super::timezone;
-use crate::accounts::{Reach, Rejection};
+use crate::accounts::{Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::log_pages::log_page;
 use crate::api::outcome::{Failure, Success};
@@ -67,8 +67,8 @@ pub(super) fn routes() -> Vec<Route> {
 async fn past(request: AccountRequest) -> Result<Response, Failure> {
     let mut search = search_of(&request, false)?;
     let user = match request.reach()? {
-        Reach::Own(user) => Some(user.as_str()),
-        Reach::All => request.parameter("user"),
+        Rights::Own(user) => Some(user.as_str()),
+        Rights::All => request.parameter("user"),
     };
     if let Some(user) = user {
         search.terms.insert(0, of_devices(&owners(&request).await?, user));
@@ -190,7 +190,7 @@ async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Cal
         let name = callflows.first().map(|entry| text(&entry.fields(), "name").to_owned());
         call.dialled_name = name.unwrap_or_default();
     }
-    if let Reach::Own(user) = request.reach()? {
+    if let Rights::Own(user) = request.reach()? {
         calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
     }
     Ok(calls)

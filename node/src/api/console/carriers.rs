@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use serde_json::Value;
 
 use super::all_of;
-use crate::accounts::{Place, Reach};
+use crate::accounts::{Place, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::AccountAdmin;
@@ -39,7 +39,7 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
         }
         switches.insert(switch, gateways);
     }
-    let fields = state.accounts.stored(&Reach::All, Place::of_account(account)).await?;
+    let fields = state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
     let emergency = fields.get("pvt_emergency_gateway").unwrap_or(&Value::Null);
     let mut states = Vec::new();
     for (id, carrier) in all_of(&request, "resources").await? {

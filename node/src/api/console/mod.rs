@@ -26,7 +26,7 @@ use super::account_request::AccountRequest;
 use super::crossbar::kind;
 use super::outcome::Failure;
 use super::route::Route;
-use crate::accounts::{Place, Reach};
+use crate::accounts::{Place, Rights};
 
 pub(super) fn routes() -> Vec<Route> {
     let all = [
@@ -52,12 +52,12 @@ async fn all_of(
     request: &AccountRequest,
     collection: &str,
 ) -> Result<BTreeMap<String, Map<String, Value>>, Failure> {
-    Ok(request.state.accounts.all_of(&Reach::All, request.account(), kind(collection)?).await?)
+    Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind(collection)?).await?)
 }
 
 /// The time zone of the request's account.
 async fn timezone(request: &AccountRequest) -> Result<String, Failure> {
     let place = Place::of_account(request.account());
-    let account = request.state.accounts.stored(&Reach::All, place).await?;
+    let account = request.state.accounts.stored(&Rights::All, place).await?;
     Ok(account.get("timezone").and_then(Value::as_str).unwrap_or("UTC").to_owned())
 }

@@ -4,7 +4,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 
 use super::phone_setup;
-use crate::accounts::Reach;
+use crate::accounts::Rights;
 use crate::accounts::people::Saved;
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
@@ -71,7 +71,7 @@ async fn save(request: AccountRequest) -> Result<Response, Failure> {
         let (requester, present) = (request.requester()?, part(&request, 3));
         let Saved { id, phone, pin } =
             accounts.save_person(&requester, account, present, request.data()?).await?;
-        let mut person = accounts.person(&Reach::All, account, &id).await?;
+        let mut person = accounts.person(&Rights::All, account, &id).await?;
         if let Some(phone) = phone {
             person["phone"] = phone_setup::settings(&request, &phone).await?;
         }

@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{all_of, kind, timezone};
-use crate::accounts::{Reach, Rejection};
+use crate::accounts::{Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::crossbar::agents::{phones_in, queues_of, username};
 use crate::api::outcome::{Failure, Success};
@@ -46,10 +46,10 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
     let mut agents = all_of(&request, "users").await?;
     agents.retain(|_, user| queues_of(user).contains(&place.id));
     let unknown = || Rejection::Unknown(format!("queue {:?}", place.id));
-    if matches!(request.reach()?, Reach::Own(user) if !agents.contains_key(user)) {
+    if matches!(request.reach()?, Rights::Own(user) if !agents.contains_key(user)) {
         return Err(unknown().into());
     }
-    let queue = state.accounts.stored(&Reach::All, place).await?;
+    let queue = state.accounts.stored(&Rights::All, place).await?;
     let name = queue_name(place.account, place.id).ok_or_else(unknown)?;
     let lists = ask_attached(state, &format!("fifo list {name}")).await?;
     let clocks = ask_all(state, LOCAL_TIME).await;

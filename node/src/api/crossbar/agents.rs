@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::registrations::{Devices, devices};
 use super::{below, kind, text};
-use crate::accounts::{Edit, Place, Problems, Reach, Rejection};
+use crate::accounts::{Edit, Place, Problems, Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::AccountAdmin;
@@ -181,7 +181,7 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
         }
     };
     let (accounts, account) = (&request.state.accounts, request.account());
-    let queues = accounts.all_of(&Reach::All, account, kind("queues")?).await?;
+    let queues = accounts.all_of(&Rights::All, account, kind("queues")?).await?;
     let is_wanted = |queue: &&str| queue_id.as_deref().is_none_or(|wanted| wanted == *queue);
     let own = queues_of(&user).into_iter().filter(is_wanted);
     let own: Vec<_> = own.filter_map(|queue| Some((queue, queues.get(queue)?))).collect();
@@ -204,7 +204,7 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/accounts/{account_id}/queues/stats`
 async fn stats(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
-    let queues = accounts.all_of(&Reach::All, account, kind("queues")?).await?;
+    let queues = accounts.all_of(&Rights::All, account, kind("queues")?).await?;
     let mut stats = Vec::new();
     for (id, queue) in &queues {
         let Some(name) = queue_name(account, id) else { continue };
@@ -230,8 +230,8 @@ async fn roster(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account, requester) =
         (&request.state.accounts, request.account(), request.requester()?);
     let queue = request.path.get(3).map_or("", String::as_str);
-    accounts.read(&Reach::All, Place { account, kind: kind("queues")?, id: queue }).await?;
-    let users = accounts.all_of(&Reach::All, account, kind("users")?).await?;
+    accounts.read(&Rights::All, Place { account, kind: kind("queues")?, id: queue }).await?;
+    let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
     let is_agent = |user: &Map<String, Value>| queues_of(user).contains(&queue);
     let present = || users.iter().filter(|(_, user)| is_agent(user)).map(|(id, _)| id.clone());
     let wanted: BTreeSet<String> = match request.method {
@@ -248,7 +248,7 @@ async fn roster(request: AccountRequest) -> Result<Response, Failure> {
         queues.extend(wanted.contains(id).then_some(queue));
         let change = Map::from_iter([("queues".to_owned(), json!(queues))]);
         let place = Place { account, kind: kind("users")?, id };
-        accounts.change(&requester, &Reach::All, place, Edit::Patch, change, None).await?;
+        accounts.change(&requester, &Rights::All, place, Edit::Patch, change, None).await?;
     }
     Ok(Success::ok(&wanted)?.with("page_size", wanted.len()).into_response())
 }

@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 
 use super::{below, kind};
 use crate::accounts::types::WHITELABEL;
-use crate::accounts::{Place, Reach, Rejection};
+use crate::accounts::{Place, Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::accounts;
 use crate::api::outcome::{Failure, Success};
@@ -51,7 +51,7 @@ async fn public(request: AccountRequest) -> Result<Response, Failure> {
     let domain = request.path.get(1).map_or("", String::as_str);
     let account = request.state.accounts.account_of_domain(domain).await?;
     let place = Place { account: &account, kind: kind(WHITELABEL)?, id: WHITELABEL };
-    let shown = request.state.accounts.read(&Reach::All, place).await?;
+    let shown = request.state.accounts.read(&Rights::All, place).await?;
     Ok(Success::ok(&shown.data)?.into_response())
 }
 

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::channels::{PHONE_CONTEXT, start_call};
 use super::{below, kind, text};
 use crate::accounts::types::CLICK_TO_CALL;
-use crate::accounts::{Problems, Reach, Rejection};
+use crate::accounts::{Problems, Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountAdmin, Open};
@@ -167,7 +167,7 @@ fn pause_s(button: &Map<String, Value>) -> u64 {
 async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     let unknown = || Rejection::Unknown("such click-to-call button".to_owned());
     let place = request.place(kind(CLICK_TO_CALL)?);
-    let found = request.state.accounts.stored(&Reach::All, place).await;
+    let found = request.state.accounts.stored(&Rights::All, place).await;
     let button = found.map_err(|_| unknown())?;
     if !is_open(&button) {
         request.authenticate().await?;

@@ -14,7 +14,7 @@ use serde_json::{Map, Value, json};
 use super::secrets::reveal;
 use super::{below, kind, text};
 use crate::accounts::types::{CONNECTIVITY, Type};
-use crate::accounts::{Edit, Place, Reach};
+use crate::accounts::{Edit, Place, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::AccountAdmin;
@@ -128,16 +128,16 @@ impl Trunks<'_> {
         let wanted = self.documents(id).await?;
         for collection in ["callflows", "devices"] {
             let kind = kind(collection)?;
-            let present = all.all_of(&Reach::All, self.account, kind).await?;
+            let present = all.all_of(&Rights::All, self.account, kind).await?;
             let own = present.iter().filter(|(_, fields)| text(fields, OWNER) == id);
             for (id, fields) in own {
                 let place = Place { account: self.account, kind, id };
                 let kept = wanted.get(id).map(|(_, wanted)| kept_numbers(fields, wanted));
                 match kept {
-                    None => all.delete(&requester, &Reach::All, place, None).await?,
+                    None => all.delete(&requester, &Rights::All, place, None).await?,
                     // Another server may get the other numbers.
                     Some(Some(kept)) => {
-                        all.change(&requester, &Reach::All, place, Edit::Patch, kept, None).await?
+                        all.change(&requester, &Rights::All, place, Edit::Patch, kept, None).await?
                     }
                     Some(None) => continue,
                 };
@@ -145,9 +145,9 @@ impl Trunks<'_> {
         }
         for (document, (kind, fields)) in wanted {
             let place = Place { account: self.account, kind, id: &document };
-            if all.read(&Reach::All, place).await.is_ok() {
+            if all.read(&Rights::All, place).await.is_ok() {
                 let edit = Edit::Replace;
-                all.change(&requester, &Reach::All, place, edit, fields, None).await?;
+                all.change(&requester, &Rights::All, place, edit, fields, None).await?;
             } else {
                 if matches!(limits, Limits::Checked) {
                     all.check_quantity(self.account, kind).await?;
@@ -161,11 +161,11 @@ impl Trunks<'_> {
     async fn documents(&self, id: &str) -> Result<Documents, Failure> {
         let all = &self.request.state.accounts;
         let place = Place { account: self.account, kind: kind(CONNECTIVITY)?, id };
-        let fields = all.stored(&Reach::All, place).await.unwrap_or_default();
+        let fields = all.stored(&Rights::All, place).await.unwrap_or_default();
         let country = all.country(self.account).await?;
         let servers = fields.get("servers").and_then(Value::as_array).into_iter().flatten();
         let mut documents = Documents::new();
-        let mut present = all.all_of(&Reach::All, self.account, kind("devices")?).await?;
+        let mut present = all.all_of(&Rights::All, self.account, kind("devices")?).await?;
         present.retain(|_, device| text(device, OWNER) == id);
         let numbered = present.keys().filter_map(|device| device.rsplit_once('-')?.1.parse().ok());
         let mut next = numbered.max().map_or(0, |last: u32| u64::from(last) + 1);

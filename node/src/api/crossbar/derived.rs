@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::secrets::reveal;
 use super::{kind, text};
 use crate::accounts::types::Type;
-use crate::accounts::{Place, Reach};
+use crate::accounts::{Place, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
 use crate::documents::voicemail::Folder;
@@ -33,7 +33,7 @@ pub(in crate::api) async fn add(
     let Some(fields) = document.as_object_mut() else { return Ok(()) };
     let has = |name: &str| fields.get(name).is_some_and(|own| *own != json!([]));
     match of.name {
-        "callflow" if !has("metadata") && *request.reach()? == Reach::All => {
+        "callflow" if !has("metadata") && *request.reach()? == Rights::All => {
             let names = names_in(request, fields.get("flow").unwrap_or(&Value::Null)).await?;
             fields.insert("metadata".to_owned(), names.into());
         }

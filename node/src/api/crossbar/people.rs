@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::registrations::devices;
 use super::{below, kind, text};
-use crate::accounts::{Reach, Rejection};
+use crate::accounts::{Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::accounts::logged_in;
 use crate::api::outcome::{Failure, Success};
@@ -84,7 +84,7 @@ async fn groups(request: AccountRequest) -> Result<Response, Failure> {
     let (id, _) = user(&request).await?;
     let devices = devices(&request).await?;
     let (accounts, account) = (&request.state.accounts, request.account());
-    let groups = accounts.all_of(&Reach::All, account, kind("groups")?).await?;
+    let groups = accounts.all_of(&Rights::All, account, kind("groups")?).await?;
     let is_own = |member: &String| {
         member == id || devices.get(member).is_some_and(|device| text(device, "owner_id") == id)
     };
@@ -101,7 +101,7 @@ async fn groups(request: AccountRequest) -> Result<Response, Failure> {
 /// The numbers that lead to each user: extensions first.
 async fn numbers(request: &AccountRequest) -> Result<BTreeMap<String, Vec<String>>, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
-    let callflows = accounts.all_of(&Reach::All, account, kind("callflows")?).await?;
+    let callflows = accounts.all_of(&Rights::All, account, kind("callflows")?).await?;
     let mut numbers: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for callflow in callflows.values() {
         let flow = callflow.get("flow").and_then(Value::as_object).cloned().unwrap_or_default();
@@ -192,7 +192,7 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/accounts/{account_id}/contact_list`
 async fn contacts(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
-    let users = accounts.all_of(&Reach::All, account, kind("users")?).await?;
+    let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
     let numbers = numbers(&request).await?;
     let contact = |(id, user): (&String, &Map<String, Value>)| {
         let own = numbers.get(id)?;

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::{below, kind};
 use crate::Error;
 use crate::accounts::types::Type;
-use crate::accounts::{Accounts, Edit, Place, Problems, Reach, Rejection, Requester, Shown};
+use crate::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountAdmin, AccountUser};
@@ -108,7 +108,7 @@ pub(in crate::api) async fn list(
     }
     let (accounts, account) = (&request.state.accounts, request.account());
     let page = accounts.list(request.reach()?, account, kind_of_numbers, &request.query()?).await?;
-    let callflows = accounts.all_of(&Reach::All, account, kind("callflows")?).await?;
+    let callflows = accounts.all_of(&Rights::All, account, kind("callflows")?).await?;
     let lists = callflows.values().filter_map(|callflow| callflow.get("numbers")?.as_array());
     let called: BTreeSet<&str> = lists.flatten().filter_map(Value::as_str).collect();
     let shown = |entry: &Value| {
@@ -182,7 +182,7 @@ async fn put(
     place: Place<'_>,
     fields: Map<String, Value>,
 ) -> Result<Shown, Error> {
-    let reach = &Reach::All;
+    let reach = &Rights::All;
     if accounts.read(reach, place).await.is_ok() {
         return accounts.change(requester, reach, place, Edit::Patch, fields, None).await;
     }
@@ -258,10 +258,10 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
         let number = accounts.number_meant(request.account(), written).await?;
         let place = Place { account: request.account(), kind: kind("phone_numbers")?, id: &number };
         let changed = match request.method {
-            Method::DELETE => accounts.delete(&requester, &Reach::All, place, None).await,
+            Method::DELETE => accounts.delete(&requester, &Rights::All, place, None).await,
             Method::POST | Method::PATCH if !is_activation => {
                 let (edit, fields) = (Edit::Patch, fields.clone());
-                accounts.change(&requester, &Reach::All, place, edit, fields, None).await
+                accounts.change(&requester, &Rights::All, place, edit, fields, None).await
             }
             _ if is_activation => activate(accounts, &requester, place, fields.clone()).await,
             _ => put(accounts, &requester, place, fields.clone()).await,
@@ -286,7 +286,7 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
 async fn identify(request: AccountRequest) -> Result<Response, Failure> {
     let number = request.path.get(3).map_or("", String::as_str);
     let place = Place { account: request.account(), kind: kind("phone_numbers")?, id: number };
-    request.state.accounts.read(&Reach::All, place).await?;
+    request.state.accounts.read(&Rights::All, place).await?;
     let owner = json!({ "account_id": request.account(), "number": number });
     Ok(Success::ok(&owner)?.into_response())
 }

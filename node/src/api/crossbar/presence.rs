@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::registrations::devices;
 use super::{below, kind, text};
-use crate::accounts::{Place, Problems, Reach, Rejection};
+use crate::accounts::{Place, Problems, Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::AccountAdmin;
@@ -101,7 +101,7 @@ async fn watched(request: &AccountRequest) -> Result<Vec<String>, Failure> {
     let fields = request.state.accounts.stored(request.reach()?, place).await?;
     if collection == "devices" {
         let owner = Place { account: place.account, kind: kind("users")?, id: user_of(&fields) };
-        let owner = request.state.accounts.stored(&Reach::All, owner).await.ok();
+        let owner = request.state.accounts.stored(&Rights::All, owner).await.ok();
         return Ok(lamp(&fields, owner.as_ref(), &realm).into_iter().collect());
     }
     let devices = devices(request).await?;

@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value};
 
-use crate::accounts::{Caller, Place, Reach};
+use crate::accounts::{Caller, Place, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
 use crate::documents::{HIDDEN, database_of};
@@ -26,11 +26,11 @@ async fn secrets(
     let own = SHOWN.iter().filter(|(kind, _)| *kind == place.kind.name);
     let mut pointers: Vec<_> = own.map(|(_, pointer)| (*pointer).to_owned()).collect();
     let is_admin =
-        matches!(request.caller()?, Caller::Member(_)) && *request.reach()? == Reach::All;
+        matches!(request.caller()?, Caller::Member(_)) && *request.reach()? == Rights::All;
     if !is_admin || request.token().is_none() || pointers.is_empty() && !is_trunk {
         return Ok(Vec::new());
     }
-    let stored = Value::Object(request.state.accounts.stored(&Reach::All, place).await?);
+    let stored = Value::Object(request.state.accounts.stored(&Rights::All, place).await?);
     let servers = stored["servers"].as_array().filter(|_| is_trunk).map_or(0, Vec::len);
     pointers.extend((0..servers).map(|server| format!("/servers/{server}/auth/auth_password")));
     let (database, mut secrets) = (database_of(place.account), Vec::new());

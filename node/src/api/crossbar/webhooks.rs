@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::{below, kind};
 use crate::accounts::types::TYPES;
-use crate::accounts::{Below, Edit, Place, Problems, Query, Reach, Rejection};
+use crate::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::log_pages::{log_page, place};
 use crate::api::outcome::{Failure, Success};
@@ -135,7 +135,7 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
     let kind = kind("webhooks")?;
     let mut enabled = Vec::new();
     for account in &all {
-        let webhooks = accounts.all_of(&Reach::All, account, kind).await?;
+        let webhooks = accounts.all_of(&Rights::All, account, kind).await?;
         // Those that somebody has disabled on purpose have no problem.
         let broken = webhooks.iter().filter(|(_, webhook)| {
             webhook.get("enabled") == Some(&Value::Bool(false))
@@ -145,7 +145,7 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
             let change = json!({ "enabled": true, "last_problem": null, "lost_events": 0 });
             let change = change.as_object().cloned().unwrap_or_default();
             let place = Place { account, kind, id };
-            accounts.change(&requester, &Reach::All, place, Edit::Patch, change, None).await?;
+            accounts.change(&requester, &Rights::All, place, Edit::Patch, change, None).await?;
             enabled.push(id.clone());
         }
     }

@@ -9,7 +9,7 @@ use fipple_protocol::peer::{ChannelInfo, Refusal};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::collecting::{Collector, Problem};
+use super::collecting::{CollectionProblem, Collector};
 use super::record::source;
 use super::script::{Content, uuid_of};
 use super::*;
@@ -92,7 +92,7 @@ impl Switch {
     }
 }
 
-async fn collect(records: &Records, switch: &Switch) -> Result<bool, Problem> {
+async fn collect(records: &Records, switch: &Switch) -> Result<bool, CollectionProblem> {
     let api = |command: String| async move { switch.api(&command).await };
     Collector { records, switch: "fs1", api, unfinished: BTreeMap::new() }.collect_once().await
 }

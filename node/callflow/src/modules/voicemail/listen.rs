@@ -1,7 +1,7 @@
 //! Plays the messages of a mailbox, and does with them what the owner wants.
 //!
 //! The memory is `menu MAILBOX TIMES` in the main menu, which was played so often, and after a
-//! message `at` with a [`Place`].
+//! message `at` with a [`PlayedMessage`].
 
 use serde_json::{Value, json};
 
@@ -21,7 +21,7 @@ type List<'a> = &'a str;
 
 /// A message that was played: its mailbox, the list, whether it was deleted then, its time and ID.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Place<'a> {
+pub(super) struct PlayedMessage<'a> {
     pub(super) mailbox: &'a str,
     list: List<'a>,
     is_deleted: bool,
@@ -29,7 +29,7 @@ pub(super) struct Place<'a> {
     pub(super) message: &'a str,
 }
 
-impl<'a> Place<'a> {
+impl<'a> PlayedMessage<'a> {
     pub(super) fn read(words: &[&'a str]) -> Option<Self> {
         let [mailbox, list, state, time, message] = words else { return None };
         let (is_deleted, time) = (*state == "deleted", time.parse().ok()?);
@@ -37,7 +37,7 @@ impl<'a> Place<'a> {
     }
 }
 
-impl std::fmt::Display for Place<'_> {
+impl std::fmt::Display for PlayedMessage<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { mailbox, list, is_deleted, time, message } = self;
         let state = if *is_deleted { "deleted" } else { "kept" };
@@ -117,7 +117,7 @@ pub(super) fn next(turn: &Turn<'_>, words: &[&str]) -> Option<Move> {
                 _ => main_menu(turn, id, prompt(turn, "menu-invalid_entry"), times + 1),
             })
         }
-        ["at", place @ ..] => Some(answer(turn, Place::read(place)?)),
+        ["at", place @ ..] => Some(answer(turn, PlayedMessage::read(place)?)),
         _ => None,
     }
 }
@@ -157,18 +157,18 @@ fn play(
     files.extend(recording(turn, message));
     files.extend(prompt(turn, "vm-message_menu"));
     let is_deleted = text(message, FOLDER) == "deleted";
-    let place = Place { mailbox: mailbox_id, list, is_deleted, time: *time, message: id };
+    let place = PlayedMessage { mailbox: mailbox_id, list, is_deleted, time: *time, message: id };
     menu(files, format!("listen at {place}"))
 }
 
 /// Plays the next older message of the list.
-pub(super) fn play_next(turn: &Turn<'_>, place: Place<'_>, files: Vec<String>) -> Move {
+pub(super) fn play_next(turn: &Turn<'_>, place: PlayedMessage<'_>, files: Vec<String>) -> Move {
     let last = (place.time, place.message);
     play(turn, place.mailbox, place.list, files, |all| all.iter().find(|one| **one < last).copied())
 }
 
 /// Plays a message again.
-pub(super) fn play_again(turn: &Turn<'_>, place: Place<'_>, files: Vec<String>) -> Move {
+pub(super) fn play_again(turn: &Turn<'_>, place: PlayedMessage<'_>, files: Vec<String>) -> Move {
     let last = (place.time, place.message);
     play(turn, place.mailbox, place.list, files, |all| {
         all.iter().find(|one| **one == last).copied()
@@ -176,7 +176,7 @@ pub(super) fn play_again(turn: &Turn<'_>, place: Place<'_>, files: Vec<String>) 
 }
 
 /// Does what the owner wants after a message. One that was heard counts as saved.
-fn answer(turn: &Turn<'_>, place: Place<'_>) -> Move {
+fn answer(turn: &Turn<'_>, place: PlayedMessage<'_>) -> Move {
     let last = (place.time, place.message);
     let moved = |folder: &str| json!({ FOLDER: folder, HEARD: heard(turn, place.list) });
     let save = |then: Move| match place.is_deleted {

@@ -21,7 +21,7 @@ use serde_json::{Map, Value, json};
 
 use super::{below, kind, text};
 use crate::accounts::types::{Naming, TYPES, Type};
-use crate::accounts::{Attachment, Place, Problems, Reach, Rejection, Requester};
+use crate::accounts::{Attachment, Place, Problems, Rejection, Requester, Rights};
 use crate::api::account_request::AccountRequest;
 use crate::api::accounts;
 use crate::api::outcome::{Failure, Success};
@@ -248,7 +248,7 @@ async fn start(request: AccountRequest) -> Result<Response, Failure> {
     let is_running = |task: &Map<String, Value>| {
         text(task, "status") == "executing" && number(task, "progress_timestamp") + SILENT_S > now_s
     };
-    let tasks = accounts.all_of(&Reach::All, place.account, place.kind).await?;
+    let tasks = accounts.all_of(&Rights::All, place.account, place.kind).await?;
     if tasks.values().any(is_running) || number(&task, "end_timestamp") > 0 {
         let message = "The task is done, or a task of the account is running. Wait for its end.";
         return Err(Failure::new(StatusCode::CONFLICT, "already_started", message));
@@ -368,7 +368,7 @@ impl Run {
             }
             let progress = progress.as_object().cloned().unwrap_or_default();
             accounts.remember(self.place()?, progress).await?;
-            let present = accounts.stored(&Reach::All, self.place()?).await?;
+            let present = accounts.stored(&Rights::All, self.place()?).await?;
             if text(&present, "status") == "stopped" {
                 break;
             }

@@ -3,13 +3,13 @@
 use serde_json::{Map, Value, json};
 
 use super::columns::read_flag;
-use crate::accounts::people::{Wanted, split_name};
+use crate::accounts::people::{PersonChange, split_name};
 
 /// What a row says about a person.
 ///
 /// # Errors
 /// What is wrong with the row.
-pub(super) fn wanted(mut row: Map<String, Value>) -> Result<Wanted, String> {
+pub(super) fn wanted(mut row: Map<String, Value>) -> Result<PersonChange, String> {
     if let Some(Value::String(name)) = row.remove("name") {
         // Beside a first name, the column has the last name.
         let (first, last) = match row.get("first_name").and_then(Value::as_str) {

@@ -90,7 +90,7 @@ impl Bench {
 }
 
 #[test]
-fn a_real_freeswitch_is_controlled() {
+fn real_freeswitch_is_controlled() {
     let Some(real) = RealSwitch::from_environment() else { return };
     let bench = Bench::new(&real.address, &real.password);
     commands_do_what_they_say(&bench);

@@ -224,7 +224,7 @@ impl Drop for Stop<'_> {
 }
 
 #[test]
-fn a_real_freeswitch_keeps_its_calls_going() {
+fn real_freeswitch_keeps_its_calls_going() {
     let Some(real) = RealSwitch::from_environment() else { return };
     let password = real.password.clone();
     let address =
