@@ -1,8 +1,8 @@
 //! Sends a message to another mailbox, with an introduction if the sender wants.
 //!
-//! The memory is a word and the [`PlayedMessage`] of the message: `to` while the sender enters the mailbox
-//! number, then with the mailbox `how TARGET` while he chooses, `ready TARGET` when its folder
-//! exists, and `sent`.
+//! The memory is a word and the [`PlayedMessage`]: `to` while the sender enters the mailbox number,
+//! then with the mailbox `how TARGET` while he chooses, `ready TARGET` when its folder exists, and
+//! `sent`.
 
 use super::listen::{self, PlayedMessage, play_again, play_next};
 use super::{ask_for_number, folder_of, make_folder, menu, numbered, record};
