@@ -207,6 +207,12 @@ impl Leg {
         self.is_confirmed() && !self.outage.is_on(now_ms)
     }
 
+    /// Whether the switch has been silent since the last ping. It may be looking for another node,
+    /// which takes a second or two for each dead one.
+    pub fn may_be_cut_off(&self) -> bool {
+        self.outage.is_suspected()
+    }
+
     /// Repeats requests, and notices a switch that is gone. Call it several times a second.
     pub fn tick(&mut self, now_ms: u64) -> Effects {
         let silence_ms = now_ms.saturating_sub(self.heard_ms);

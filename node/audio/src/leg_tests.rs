@@ -86,6 +86,24 @@ fn a_switch_that_takes_the_node_for_dead_does_not_end_the_stream() {
 }
 
 #[test]
+fn a_leg_may_be_cut_off_until_the_switch_answers_or_sends_sound() {
+    for answers in [true, false] {
+        let mut leg = leg();
+        hear(&mut leg, PCMU, 0, &[0xff]);
+        assert!(!leg.may_be_cut_off());
+        leg.ping(70).unwrap();
+        let asked = leg.tick(5_010).message.unwrap();
+        assert!(leg.may_be_cut_off());
+        if answers {
+            leg.receive(&read(&read(&asked).refusal("200 OK").unwrap()), 5_012);
+        } else {
+            hear(&mut leg, PCMU, 160, &[0xff]);
+        }
+        assert!(!leg.may_be_cut_off());
+    }
+}
+
+#[test]
 fn a_call_on_hold_stays_while_the_switch_answers() {
     for (status, ends_ms) in
         [(Some("200 OK"), None), (Some("481 No"), Some(5_000)), (None, Some(15_000))]

@@ -52,6 +52,11 @@ impl Outage {
         self.packet_ms.is_none() && self.is_overdue(now_ms)
     }
 
+    /// Whether neither sound nor an answer has come since the last ping.
+    pub(crate) fn is_suspected(&self) -> bool {
+        self.packet_ms.is_none() && self.awaits_answer
+    }
+
     fn is_overdue(&self, now_ms: u64) -> bool {
         let waited_ms = self.ping_ms.map(|ping_ms| now_ms.saturating_sub(ping_ms));
         self.awaits_answer && waited_ms.is_some_and(|ms| UNANSWERED_MS.contains(&ms))

@@ -52,8 +52,8 @@ const WAITING_MAX_BYTES: usize = 256 << 20;
 const FILLS_AFTER_MS: u64 = 200;
 
 /// While the switch has sent no sound for so long, it may have given up on this node, and the
-/// caller may hear nothing. So marks wait. After the end of that time, the switch would have
-/// reached another node: this phone sends no silence, and marks never wait again.
+/// caller may hear nothing. So marks wait. After the end of that time, the node assumes that this
+/// phone sends no silence, and marks wait only for the answer to a ping.
 const DOUBTS_MS: Range<u64> = 60..2_500;
 
 /// After a longer pause of the machine, the ticks that were missed are not made up for.
@@ -293,7 +293,8 @@ impl Line {
         }
         let (mut state, quiet_ms) = (stream.state(), now_ms.saturating_sub(self.heard_ms));
         self.pauses |= quiet_ms >= DOUBTS_MS.end;
-        state.marks_wait = !self.pauses && DOUBTS_MS.contains(&quiet_ms);
+        state.marks_wait =
+            self.leg.may_be_cut_off() || !self.pauses && DOUBTS_MS.contains(&quiet_ms);
         let is_over = |latest| state.playout.is_silent() || Instant::now() >= latest;
         let end = match (state.hangup, &state.ending) {
             (Some(Hangup::Moved), _) => Some((Cause::Moved, String::new())),
