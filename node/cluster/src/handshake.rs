@@ -33,7 +33,7 @@ pub const QUIC_HANDSHAKE_PIECES: u32 = 24;
 /// longest request.
 pub const QUIC_STRANGER_PIECES: u32 = 48;
 
-/// The total size of the packets with those handshake fragments, because each fragment can keep its
+/// The total size of the packets that carry handshake fragments, because each fragment can keep its
 /// whole packet in memory. Enough for a node's handshake to arrive seven times. Streams need no
 /// such limit: the door copies their fragments at once.
 const HANDSHAKE_PACKETS_BYTES: usize = 10 * 1024;

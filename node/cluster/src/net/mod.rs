@@ -48,8 +48,8 @@ pub struct Host {
     pub disk: Arc<dyn Disk>,
     /// Where everything runs that calls must not wait for.
     pub store_thread: Arc<dyn StoreThread>,
-    /// The bug that the simulator has planted in this machine's node. Only its build has this
-    /// field, because other programs build a `Host` from the public ones.
+    /// The bug that the simulator has planted in this machine's node. Other builds lack this field,
+    /// because it would break programs that construct a `Host`.
     #[cfg(feature = "planted")]
     pub planted: Option<crate::planted::Planted>,
 }
