@@ -178,9 +178,10 @@ impl Audit {
                 self.judge_refusal((number, switch), call, price, now)?;
             }
         }
-        let (cost, has) = (self.cost(), bank.paid - bank.debited().min(bank.paid));
-        check(cost <= has + self.allowance, OVERSPENT, || {
-            format!("calls have cost {cost} of {has}; lost disks excuse {}", self.allowance)
+        let (cost, debited, paid, excused) =
+            (self.cost(), bank.debited(), bank.paid, self.allowance);
+        check(cost + debited <= paid + excused, OVERSPENT, || {
+            format!("calls took {cost} and debits {debited} of {paid}; lost disks excuse {excused}")
         })
     }
 
