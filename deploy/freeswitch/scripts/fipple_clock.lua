@@ -3,6 +3,7 @@
 --
 --   luarun fipple_clock.lua watch <token> <extension> <dialplan> <context>
 --          Watches the clock for as long as the key fippleclock/watcher holds these arguments.
+--          Writes the time to fippleclock/watched, which shows that the thread is alive.
 --   API: lua fipple_clock.lua rewind <seconds> <extension> <dialplan> <context>
 --          Moves the leases, their watchdogs, and the timers of calls without an owner back by
 --          that time. Answers +OK <number of leases> <number of timers>.
@@ -85,6 +86,7 @@ local function watch(token, fallback)
       api:execute("lua", string.format("fipple_clock.lua rewind %d %s", before - second, fallback))
     end
     before = second
+    api:execute("hash", string.format("insert/fippleclock/watched/%d", second))
     freeswitch.msleep(LOOK_MS)
   end
 end

@@ -33,6 +33,9 @@ local LOOK_SECONDS_MAX = 5
 -- After three missed runs the task is considered lost, and created again.
 local LOOKS_MISSED_MAX = 3
 
+-- Then the clock's watcher is started again. If its script is missing, each attempt logs an error.
+local WATCHER_SILENCE_SECONDS_MAX = 30
+
 -- Ten years. Anything longer must be a mistake.
 local LEASE_SECONDS_MAX = 315360000
 
@@ -157,9 +160,13 @@ local function look(lease_seconds, words)
 end
 
 -- If several scripts start a watcher at once, all but the last one end again.
-local function watch_clock(target)
-  if hash("select", "fippleclock", "watcher"):match("^%S+ (.*)$") ~= target then
+local function watch_clock(target, second)
+  -- A time in the future is no sign of death: the watcher is about to handle that jump.
+  local silence = second - (tonumber(hash("select", "fippleclock", "watched")) or 0)
+  if silence > WATCHER_SILENCE_SECONDS_MAX
+    or hash("select", "fippleclock", "watcher"):match("^%S+ (.*)$") ~= target then
     local arguments = api:execute("create_uuid") .. " " .. target
+    hash("insert", "fippleclock", "watched", string.format("%d", second))
     hash("insert", "fippleclock", "watcher", arguments)
     api:execute("luarun", "fipple_clock.lua watch " .. arguments)
   end
@@ -179,7 +186,7 @@ local function renew(lease_text, target, nodes)
       make_task(node, marker, look_seconds, arguments)
     end
   end
-  watch_clock(target)
+  watch_clock(target, second)
   return "+OK " .. #nodes .. "\n"
 end
 

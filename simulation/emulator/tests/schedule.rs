@@ -458,6 +458,20 @@ fn a_call_without_an_owner_reaches_the_fallback_on_time_when_the_clock_is_set_ba
 }
 
 #[test]
+fn a_dead_watcher_of_the_clock_is_replaced() {
+    let mut bench = with_a_dead_node();
+    let watcher = bench.ask("api hash select/fippleclock/watcher");
+    renew_n2(&mut bench, 40);
+    assert_eq!(bench.ask("api hash select/fippleclock/watcher"), watcher, "a live one stays");
+    // This ends the thread, and leaves a key as a dead one would.
+    bench.ask("api hash insert/fippleclock/watcher/dead rescue XML default");
+    renew_n2(&mut bench, 35);
+    bench.switch.change_clock(bench.now, -600_000);
+    bench.wait_ms(40_000);
+    assert_eq!(place(&mut bench, "alive"), ["_undef_", "6", "rescue"]);
+}
+
+#[test]
 fn a_timer_of_an_earlier_epoch_stays_harmless_when_the_clock_is_set_back() {
     let mut bench = with_a_dead_node();
     bench.ask("api sched_api +10 fipple-alive lua fipple_fallback.lua alive 4 rescue XML default");
