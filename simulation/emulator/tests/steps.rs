@@ -200,6 +200,27 @@ fn a_call_that_is_hung_up_interrupts_its_step() {
     assert_eq!(bench.ask("api uuid_exists u"), "false");
 }
 
+/// After a hangup only `setVariable` could store them, and FreeSWITCH logs its value.
+#[test]
+fn a_step_drops_the_digits_of_a_caller_who_hangs_up() {
+    const READ: &str = "1 4 silence_stream://100 pin 5000 # 5000";
+    let pin_after_hangup = |start: fn(&mut Bench)| {
+        let mut bench = Bench::subscribed();
+        call(&mut bench, "u");
+        start(&mut bench);
+        bench.wait_ms(500);
+        bench.switch.caller_dtmf(bench.now, "u", "47").unwrap();
+        bench.wait_ms(1_000);
+        bench.ask("api uuid_kill u");
+        bench.wait_ms(2_000);
+        let events = bench.events();
+        let end = events.iter().find(|event| event.name() == "CHANNEL_HANGUP_COMPLETE");
+        end.unwrap().get("variable_pin").to_owned()
+    };
+    assert_eq!(pin_after_hangup(|bench| _ = bench.execute("u", "read", READ, "")), "47");
+    assert_eq!(pin_after_hangup(|bench| run_callflow(bench, &[("read", READ, &[])])), "");
+}
+
 #[test]
 fn a_step_that_is_queued_on_a_call_that_was_hung_up_does_not_begin() {
     let mut bench = Bench::subscribed();

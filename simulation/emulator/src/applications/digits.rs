@@ -197,6 +197,10 @@ impl Switch {
         let channel = self.channels.get_mut(uuid)?;
         if channel.hangup.is_some() || channel.next.is_some() {
             channel.variables.set("read_result", "failure");
+            // FreeSWITCH keeps the digits that it has so far.
+            if !collection.collected.is_empty() {
+                channel.variables.set(&collection.variable, collection.collected);
+            }
             return None;
         }
         match collection.phase {
