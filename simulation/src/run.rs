@@ -188,7 +188,7 @@ fn play(
     {
         checks.violated(rule, world.now(), what);
     }
-    if let Some(callers) = callers.filter(|_| checks.violation().is_none())
+    if let Some(callers) = callers.as_ref().filter(|_| checks.violation().is_none())
         && let Err((rule, what)) = callers.at_rest()
     {
         checks.violated(rule, world.now(), what);
@@ -221,7 +221,8 @@ fn play(
         };
         checks.at_rest(&rest);
     }
-    let report = report(seed, &world, &checks, &workload, played.begun)?;
+    let mut report = report(seed, &world, &checks, &workload, played.begun)?;
+    report.calls += customer.map_or(0, |it| it.calls) + callers.map_or(0, |it| it.calls);
     beliefs.sample(&mut world);
     let (events, violation) = (history::finish(), report.violation.clone());
     let (switches, end_us) = (world.switch_count(), world.now().0);

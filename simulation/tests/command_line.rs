@@ -73,6 +73,14 @@ fn the_same_seed_gives_the_same_trace_in_two_processes_and_another_seed_another(
 }
 
 #[test]
+fn prepaid_calls_count_as_calls() {
+    let ran = fipple_sim(&["run", "--seed", "1", "--json", "--scenario", "scenarios/debits.toml"]);
+    assert_eq!(ran.status.code(), Some(0), "{}", text(&ran.stderr));
+    let report: serde_json::Value = serde_json::from_slice(&ran.stdout).unwrap();
+    assert!(report["calls"].as_u64() > Some(0), "{report}");
+}
+
+#[test]
 fn a_planted_bug_is_found_and_the_report_says_how_to_see_it_again() {
     let swept = fipple_sim(&[
         "sweep",

@@ -34,6 +34,8 @@ const FIRST_CALL: Time = Time(10_000_000);
 pub(crate) struct Customer {
     draw: Stream,
     calls_per_100_s: u64,
+    /// How many calls he has made.
+    pub(crate) calls: u64,
     /// He begins no call after this, and ends those that run soon after.
     last_call: Time,
     next_tick: Time,
@@ -47,6 +49,7 @@ impl Customer {
         (scenario.prepaid.calls_per_100_s > 0).then(|| Self {
             draw: Stream::new(seed, "prepaid calls"),
             calls_per_100_s: scenario.prepaid.calls_per_100_s,
+            calls: 0,
             last_call: Time(scenario.disturbed_s * 1_000_000),
             next_tick: SET_UP,
             bank: Bank::new(scenario, seed, full_members),
@@ -66,6 +69,7 @@ impl Customer {
             || (START..self.last_call).contains(&now)
                 && happens(&mut self.draw, self.calls_per_100_s);
         if is_due {
+            self.calls += 1;
             shop::call(world, &mut self.draw, self.last_call);
         }
         shop::end_calls(world, self.last_call);

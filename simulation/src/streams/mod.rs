@@ -62,6 +62,8 @@ type Heard = (u32, Time);
 pub(crate) struct Callers {
     draw: Stream,
     calls_per_100_s: u64,
+    /// How many calls they have made.
+    pub(crate) calls: u64,
     last_call: Time,
     next_tick: Time,
     /// How many of the documents are there.
@@ -83,6 +85,7 @@ impl Callers {
         Some(Self {
             draw: Stream::new(seed, "streams"),
             calls_per_100_s,
+            calls: 0,
             last_call: Time(scenario.disturbed_s * 1_000_000),
             next_tick: SET_UP,
             written: 0,
@@ -106,6 +109,7 @@ impl Callers {
         if (FIRST_CALL..FIRST_CALL + TICK).contains(&now)
             || (FIRST_CALL..self.last_call).contains(&now) && self.draw.happens(chance_ppm as u32)
         {
+            self.calls += 1;
             let switch = self.draw.in_range(0..=world.switch_count() as u64 - 1) as usize;
             let phone = Phone::new(PHONE, REALM).with_password("simulated");
             // A caller whom the fallback keeps gives up.
