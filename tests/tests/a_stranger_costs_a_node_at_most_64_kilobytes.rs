@@ -144,6 +144,23 @@ fn a_stranger_costs_a_node_at_most_64_kilobytes() {
         ("a padded hello", &member, send_all(Level::Initial, padded(crypto, 1_100))),
         ("a padded certificate", &member, send_all(Level::Handshake, padded(crypto, 500))),
         ("a padded question", &door, send_all(Level::Data, padded(stream, 1_100))),
+        ("a padded hello, then a padded certificate", &member, {
+            Box::new(|stranger| {
+                assert!(stranger.reach(Level::Handshake), "it was not let so far");
+                let behind_hello = |at: u64, bytes: &[u8]| crypto(2_000 + at, bytes);
+                for frames in padded(behind_hello, 1_100).into_iter().take(3) {
+                    stranger.send(Level::Initial, frames);
+                }
+                for frames in padded(crypto, 300).into_iter().take(24) {
+                    stranger.send(Level::Handshake, frames);
+                }
+            })
+        }),
+        ("a padded handshake, a question and datagrams at the door", &door, {
+            let parts = padded(crypto, 400).into_iter().zip(padded(stream, 1_100));
+            let packets = parts.flat_map(|(more, question)| [more, question, datagram(b"x")]);
+            send_all(Level::Data, packets.collect())
+        }),
         ("a long chain of certificates", &long, send_all(Level::Data, Vec::new())),
         ("nothing at the door", &door, send_all(Level::Data, Vec::new())),
         (
