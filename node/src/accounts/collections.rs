@@ -173,18 +173,18 @@ impl Accounts {
     ///
     /// # Errors
     /// [`Rejection::Unknown`], also if the caller may not read the document.
-    pub async fn read(&self, reach: &Rights, place: Place<'_>) -> Result<Shown, Error> {
+    pub async fn read(&self, rights: &Rights, place: Place<'_>) -> Result<Shown, Error> {
         if let Some(entry) = self.documents().get(&database_of(place.account), place.id).await? {
             let fields = entry.fields();
             if text_in(&fields, TYPE_INDEX) == place.kind.name
-                && reach.covers(place.kind.name, place.id, &fields)
+                && rights.covers(place.kind.name, place.id, &fields)
             {
                 let data = show(place.id, fields);
                 return Ok(Shown { data, revision: entry.revision.to_string() });
             }
         }
         if matches!(place.kind.naming, Naming::Single(id) if id == place.id)
-            && *reach == Rights::All
+            && *rights == Rights::All
         {
             return Ok(Shown {
                 data: json!({ "id": place.id }),
@@ -200,7 +200,7 @@ impl Accounts {
     /// If the disk cannot be read.
     pub async fn list(
         &self,
-        reach: &Rights,
+        rights: &Rights,
         account: &str,
         kind: &'static Type,
         query: &Query,
@@ -216,7 +216,7 @@ impl Accounts {
             for entry in batch {
                 let fields = entry.fields();
                 let is_wanted =
-                    reach.covers(kind.name, &entry.document, &fields) && query.admits(&fields);
+                    rights.covers(kind.name, &entry.document, &fields) && query.admits(&fields);
                 let is_full = page.entries.len() == query.page_size;
                 if (is_wanted && is_full) || scanned == LIST_SCANNED_MAX {
                     page.next_start_key = Some(entry.document.clone());
@@ -244,7 +244,7 @@ impl Accounts {
     /// If the disk cannot be read.
     pub(crate) async fn all_of(
         &self,
-        reach: &Rights,
+        rights: &Rights,
         account: &str,
         kind: &'static Type,
     ) -> Result<BTreeMap<String, Map<String, Value>>, Error> {
@@ -257,7 +257,7 @@ impl Accounts {
             let Some(last) = batch.last() else { return Ok(all) };
             after = Some(last.document.clone());
             let read = batch.iter().map(|entry| (entry.document.clone(), entry.fields()));
-            all.extend(read.filter(|(id, fields)| reach.covers(kind.name, id, fields)));
+            all.extend(read.filter(|(id, fields)| rights.covers(kind.name, id, fields)));
         }
     }
 
@@ -268,13 +268,13 @@ impl Accounts {
     pub async fn create(
         &self,
         requester: &Requester,
-        reach: &Rights,
+        rights: &Rights,
         account: &str,
         kind: &'static Type,
         id: Option<&str>,
         data: Map<String, Value>,
     ) -> Result<Shown, Error> {
-        if *reach != Rights::All || kind.naming == Naming::ReadOnly || kind.name == ACCOUNT {
+        if *rights != Rights::All || kind.naming == Naming::ReadOnly || kind.name == ACCOUNT {
             return Err(Rejection::Forbidden.into());
         }
         if kind.name == NUMBER {
@@ -342,7 +342,7 @@ impl Accounts {
     pub async fn change(
         &self,
         requester: &Requester,
-        reach: &Rights,
+        rights: &Rights,
         place: Place<'_>,
         edit: Edit,
         data: Map<String, Value>,
@@ -359,14 +359,14 @@ impl Accounts {
                     && expected.is_none()
                 {
                     return self
-                        .create(requester, reach, place.account, place.kind, None, data)
+                        .create(requester, rights, place.account, place.kind, None, data)
                         .await;
                 }
                 return Err(unknown(place).into());
             };
             let mut before = entry.fields();
             correct(place.kind.fields, &mut before);
-            if !reach.covers(place.kind.name, place.id, &before) {
+            if !rights.covers(place.kind.name, place.id, &before) {
                 return Err(unknown(place).into());
             }
             if expected.is_some_and(|expected| expected != entry.revision) {
@@ -392,7 +392,7 @@ impl Accounts {
             merge(&mut after, data.clone());
             correct(place.kind.fields, &mut after);
             check(place.kind, &before, &after)?;
-            reach.check_change(place.kind.name, &before, &after)?;
+            rights.check_change(place.kind.name, &before, &after)?;
             check_from_above(&requester.caller, place, &before, &after)?;
             self.check_may_permit(&requester.caller, &before, &after).await?;
             self.check_ratedeck(&requester.caller, place, &before, &after).await?;
@@ -402,7 +402,7 @@ impl Accounts {
             self.complete(place.account, place.kind.name, Some(&before), &mut after).await?;
             let names = changed_names(&before, &after);
             if names.is_empty() {
-                return self.read(reach, place).await;
+                return self.read(rights, place).await;
             }
             self.count_change(&requester.caller, entry.json.len(), &after)?;
             self.count_history(&requester.caller, place, &entry).await?;
@@ -415,7 +415,7 @@ impl Accounts {
             match self.write_audited(requester, place, (action, names), replace).await {
                 Err(Error::Documents(fipple_crdt::Error::Changed { .. })) => {}
                 Err(error) => return Err(refusal(error, place)),
-                Ok(()) => return self.read(reach, place).await,
+                Ok(()) => return self.read(rights, place).await,
             }
         }
         Err(Rejection::TooManyRequests.into())
@@ -428,14 +428,14 @@ impl Accounts {
     pub async fn delete(
         &self,
         requester: &Requester,
-        reach: &Rights,
+        rights: &Rights,
         place: Place<'_>,
         expected: Option<Revision>,
     ) -> Result<Shown, Error> {
-        let shown = self.read(reach, place).await?;
+        let shown = self.read(rights, place).await?;
         let is_fixed =
             place.kind.naming == Naming::ReadOnly && ![RECORDING, TASK].contains(&place.kind.name);
-        if *reach != Rights::All || is_fixed {
+        if *rights != Rights::All || is_fixed {
             return Err(Rejection::Forbidden.into());
         }
         if expected.is_some_and(|expected| expected.to_string() != shown.revision) {

@@ -92,7 +92,7 @@ impl Accounts {
         let owners = self.documents().claimants("phone_number", "", to.id).await?;
         let owner = owners.first().and_then(|owner| owner.database.strip_prefix(ACCOUNT_DATABASE));
         let Some(account) = owner.filter(|owner| *owner != to.account) else { return Ok(()) };
-        if !matches!(self.reach(&requester.caller, account).await, Ok(Rights::All)) {
+        if !matches!(self.rights(&requester.caller, account).await, Ok(Rights::All)) {
             return Ok(());
         }
         if self.has_callflow(account, to.id).await? {

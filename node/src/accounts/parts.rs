@@ -39,11 +39,11 @@ impl Accounts {
     /// A document with its private fields, if the caller may see it.
     pub(crate) async fn stored(
         &self,
-        reach: &Rights,
+        rights: &Rights,
         place: Place<'_>,
     ) -> Result<Map<String, Value>, Error> {
         let fields = self.entry(place).await?.map(|entry| entry.fields());
-        let own = fields.filter(|fields| reach.covers(place.kind.name, place.id, fields));
+        let own = fields.filter(|fields| rights.covers(place.kind.name, place.id, fields));
         Ok(own.ok_or_else(|| unknown(place))?)
     }
 

@@ -46,7 +46,7 @@ impl Accounts {
             let fields = found.map(|entry| entry.fields()).unwrap_or_default();
             if text_in(&fields, TYPE_INDEX) == RATEDECK
                 && Stored::of(&fields).is_some()
-                && self.reach(caller, &owner).await.is_ok_and(|reach| reach == Rights::All)
+                && self.rights(caller, &owner).await.is_ok_and(|rights| rights == Rights::All)
             {
                 return Ok(());
             }

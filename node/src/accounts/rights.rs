@@ -115,12 +115,12 @@ pub(super) fn check_from_above(
 }
 
 impl Accounts {
-    /// What the caller can reach in an account.
+    /// The caller's rights in an account.
     ///
     /// # Errors
-    /// [`Rejection::Forbidden`] if nothing, whether the account exists or not. Only the operator
-    /// gets [`Rejection::Unknown`] for an account that does not exist.
-    pub async fn reach(&self, caller: &Caller, account: &str) -> Result<Rights, Error> {
+    /// [`Rejection::Forbidden`] if there are none, whether the account exists or not. Only the
+    /// operator gets [`Rejection::Unknown`] for an account that does not exist.
+    pub async fn rights(&self, caller: &Caller, account: &str) -> Result<Rights, Error> {
         let session = match caller {
             Caller::Operator => {
                 let known = self.account(account).await?;
@@ -145,6 +145,14 @@ impl Accounts {
         let is_below =
             standing.is_some_and(|standing| standing.pvt_tree.contains(&session.account));
         is_below.then_some(Rights::All).ok_or_else(|| Rejection::Forbidden.into())
+    }
+
+    /// An alias of [`Self::rights`].
+    ///
+    /// # Errors
+    /// Those of [`Self::rights`].
+    pub async fn reach(&self, caller: &Caller, account: &str) -> Result<Rights, Error> {
+        self.rights(caller, account).await
     }
 }
 

@@ -111,24 +111,24 @@ async fn admins_control_their_account_and_those_below_and_users_what_they_own() 
     let (bob, user) = lab.user(&top, "bob", "user").await;
     let admin = lab.authenticate(&admin).await.unwrap();
     let user = lab.authenticate(&user).await.unwrap();
-    assert_eq!(lab.reach(&admin, &top).await.unwrap(), Rights::All);
-    assert_eq!(lab.reach(&admin, &below).await.unwrap(), Rights::All);
-    assert_eq!(lab.reach(&user, &top).await.unwrap(), Rights::Own(bob.clone()));
+    assert_eq!(lab.rights(&admin, &top).await.unwrap(), Rights::All);
+    assert_eq!(lab.rights(&admin, &below).await.unwrap(), Rights::All);
+    assert_eq!(lab.rights(&user, &top).await.unwrap(), Rights::Own(bob.clone()));
     // An account that exists looks like one that does not.
     for (caller, account) in
         [(&admin, &other), (&admin, &"no-such".to_owned()), (&user, &below), (&user, &other)]
     {
-        assert_eq!(rejection(lab.reach(caller, account).await), Rejection::Forbidden);
+        assert_eq!(rejection(lab.rights(caller, account).await), Rejection::Forbidden);
     }
 
     let own = lab.make(&top, "devices", json!({ "name": "Own", "owner_id": bob })).await.unwrap();
     let theirs = lab.make(&top, "devices", json!({ "name": "Theirs" })).await.unwrap();
-    let (reach, requester) = (Rights::Own(bob.clone()), by(user));
-    let listed = lab.list(&reach, &top, kind("devices"), &Query::default()).await.unwrap();
+    let (rights, requester) = (Rights::Own(bob.clone()), by(user));
+    let listed = lab.list(&rights, &top, kind("devices"), &Query::default()).await.unwrap();
     assert_eq!(listed.entries.len(), 1);
     let place = |device: &'static str, id| Place { account: &top, kind: kind(device), id };
     let change =
-        |place, data| lab.change(&requester, &reach, place, Edit::Patch, fields(data), None);
+        |place, data| lab.change(&requester, &rights, place, Edit::Patch, fields(data), None);
     let own = place("devices", own["id"].as_str().unwrap());
     assert_eq!(change(own, json!({ "name": "Mine" })).await.unwrap().data["name"], "Mine");
     let theirs = place("devices", theirs["id"].as_str().unwrap());
@@ -141,7 +141,7 @@ async fn admins_control_their_account_and_those_below_and_users_what_they_own() 
     assert_eq!(raised, Rejection::read_only("priv_level"));
     let claimed = rejection(change(myself, json!({ "numbers": ["911"] })).await);
     assert_eq!(claimed, Rejection::read_only("numbers"));
-    assert_eq!(rejection(lab.delete(&requester, &reach, own, None).await), Rejection::Forbidden);
+    assert_eq!(rejection(lab.delete(&requester, &rights, own, None).await), Rejection::Forbidden);
     assert_eq!(
         rejection(change(Place::of_account(&top), json!({ "name": "Mine" })).await),
         Rejection::Forbidden

@@ -139,7 +139,7 @@ impl Accounts {
     ) -> Result<Shown, Error> {
         let mut tree = Vec::new();
         if let Some(parent) = parent {
-            if self.reach(&requester.caller, parent).await? != Rights::All {
+            if self.rights(&requester.caller, parent).await? != Rights::All {
                 return Err(Rejection::Forbidden.into());
             }
             if let Some(entry) = self.account(parent).await? {

@@ -71,7 +71,7 @@ pub(super) struct AccountRequest {
     /// Who sends the request. `None` until [`AccountRequest::authenticate`] has found out.
     caller: Option<Caller>,
     /// The caller's rights in the account. `None` until [`AccountRequest::authorize`] has run.
-    reach: Option<Rights>,
+    rights: Option<Rights>,
 }
 
 #[derive(Default, Deserialize)]
@@ -146,7 +146,7 @@ impl AccountRequest {
             is_encrypted,
             slot,
             caller: None,
-            reach: None,
+            rights: None,
         })
     }
 
@@ -176,7 +176,7 @@ impl AccountRequest {
     /// Finds out which rights the caller has in the account.
     pub(super) async fn authorize(&mut self) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
-        self.reach = Some(accounts.reach(self.caller()?, self.account()).await?);
+        self.rights = Some(accounts.rights(self.caller()?, self.account()).await?);
         if let [_, account, collection, number, ..] = &mut self.path[..]
             && collection == "phone_numbers"
         {
@@ -209,8 +209,8 @@ impl AccountRequest {
     }
 
     /// The caller's rights in the account.
-    pub(super) fn reach(&self) -> Result<&Rights, Failure> {
-        Ok(self.reach.as_ref().ok_or(Rejection::Forbidden)?)
+    pub(super) fn rights(&self) -> Result<&Rights, Failure> {
+        Ok(self.rights.as_ref().ok_or(Rejection::Forbidden)?)
     }
 
     /// What the audit log says about the request.

@@ -273,7 +273,7 @@ async fn siblings(request: AccountRequest) -> Result<Response, Failure> {
     let above = account.get("pvt_tree").and_then(|tree| tree.as_array()?.last()?.as_str());
     // Only those who may see the account above learn what else is below it.
     let above = above.ok_or(Rejection::Forbidden)?;
-    accounts.reach(request.caller()?, above).await?;
+    accounts.rights(request.caller()?, above).await?;
     let mut page = accounts.accounts(Below::Children(above), &request.query()?).await?;
     page.entries.retain(|entry| entry["id"] != request.account());
     request.page(&page)
@@ -343,7 +343,7 @@ pub(super) async fn list(
     kind: &'static Type,
 ) -> Result<Response, Failure> {
     let (accounts, query) = (&request.state.accounts, request.query()?);
-    let mut page = accounts.list(request.reach()?, request.account(), kind, &query).await?;
+    let mut page = accounts.list(request.rights()?, request.account(), kind, &query).await?;
     // The list is there even if a switch does not answer.
     if kind.name == "device"
         && request.parameter("with_status") == Some("true")
@@ -372,7 +372,7 @@ pub(super) async fn list_of_user(
 ) -> Result<Response, Failure> {
     let user = request.path.get(3).map_or("", String::as_str);
     let (accounts, query) = (&request.state.accounts, request.query()?.of_owner(user));
-    request.page(&accounts.list(request.reach()?, request.account(), kind, &query).await?)
+    request.page(&accounts.list(request.rights()?, request.account(), kind, &query).await?)
 }
 
 /// `PUT` on a collection of documents. The node chooses the ID.
@@ -403,8 +403,8 @@ async fn create_with_id(
     }
     let welcome = Welcome::wanted(request, kind, &mut fields).await?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let (reach, account) = (request.reach()?, request.account());
-    let mut shown = accounts.create(&requester, reach, account, kind, id, fields).await?;
+    let (rights, account) = (request.rights()?, request.account());
+    let mut shown = accounts.create(&requester, rights, account, kind, id, fields).await?;
     if let Some(welcome) = welcome {
         welcome.send(request, &shown.data).await?;
     }
@@ -421,7 +421,7 @@ pub(super) async fn read(
 }
 
 async fn read_at(request: &AccountRequest, place: Place<'_>) -> Result<Response, Failure> {
-    let mut shown = request.state.accounts.read(request.reach()?, place).await?;
+    let mut shown = request.state.accounts.read(request.rights()?, place).await?;
     if place.kind.name == "webhook" {
         // The nodes note this elsewhere, so that a server that is down makes no history.
         let receiver = format!("{}/{}", place.account, place.id);
@@ -465,11 +465,11 @@ async fn change_at(
     let (expected, mut fields) = (request.expected()?, request.fields()?);
     derived::remove(place.kind, &mut fields);
     if place.kind.name == "media" {
-        let before = accounts.stored(request.reach()?, place).await?;
+        let before = accounts.stored(request.rights()?, place).await?;
         speech::take_text(&request.state, &before, &mut fields).await?;
     }
     let fields = secrets::hide_unchanged(request, place, fields).await?;
-    let changed = accounts.change(&requester, request.reach()?, place, edit, fields, expected);
+    let changed = accounts.change(&requester, request.rights()?, place, edit, fields, expected);
     let mut changed = changed.await?;
     derived::add(request, place.kind, &mut changed.data).await?;
     request.document(changed)
@@ -481,7 +481,7 @@ pub(super) async fn delete(
     kind: &'static Type,
 ) -> Result<Response, Failure> {
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let (reach, expected) = (request.reach()?, request.expected()?);
-    let deleted = accounts.delete(&requester, reach, request.place(kind), expected).await?;
+    let (rights, expected) = (request.rights()?, request.expected()?);
+    let deleted = accounts.delete(&requester, rights, request.place(kind), expected).await?;
     request.document(deleted)
 }

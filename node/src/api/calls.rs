@@ -80,7 +80,7 @@ async fn story(
 async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
     let uuid = request.path.get(3).map_or("", String::as_str);
     let (story, success) = tell(&request.state, Some(request.account()), uuid).await?;
-    if *request.reach()? != Rights::All {
+    if *request.rights()? != Rights::All {
         // A user gets only his own devices.
         let own = owners(&request).await?;
         if !story.devices().any(|device| own.contains_key(device)) {

@@ -158,7 +158,7 @@ async fn room(request: &AccountRequest) -> Result<String, Failure> {
     let unknown = || Rejection::Unknown(format!("conference {id:?}"));
     let kind = type_of_collection("conferences").ok_or_else(unknown)?;
     let place = Place { account: request.account(), kind, id };
-    request.state.accounts.read(request.reach()?, place).await?;
+    request.state.accounts.read(request.rights()?, place).await?;
     Ok(room_name(request.account(), id))
 }
 

@@ -75,7 +75,7 @@ async fn listen(request: AccountRequest) -> Result<Response, Failure> {
         Caller::Member(session) => Some(named.unwrap_or_else(|| session.account.clone())),
     };
     if let Some(account) = &account
-        && request.state.accounts.reach(&caller, account).await? != Rights::All
+        && request.state.accounts.rights(&caller, account).await? != Rights::All
     {
         return Err(Rejection::Forbidden.into());
     }

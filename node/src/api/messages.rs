@@ -108,7 +108,7 @@ async fn mailbox(request: &AccountRequest) -> Result<Mailbox<'_>, Failure> {
     let unknown = || Rejection::Unknown(format!("mailbox {id:?}"));
     let kind = type_of_collection("vmboxes").ok_or_else(unknown)?;
     let place = Place { account: request.account(), kind, id };
-    let shown = request.state.accounts.read(request.reach()?, place).await?;
+    let shown = request.state.accounts.read(request.rights()?, place).await?;
     let number = shown.data["mailbox"].as_str().unwrap_or_default();
     Ok(Mailbox { id, address: format!("{number}@{}", realm(request).await?) })
 }
@@ -183,7 +183,7 @@ async fn list_all(request: AccountRequest) -> Result<Response, Failure> {
     let unknown = || Rejection::Unknown("mailboxes".to_owned());
     let kind = type_of_collection("vmboxes").ok_or_else(unknown)?;
     let accounts = &request.state.accounts;
-    let mailboxes = accounts.all_of(request.reach()?, request.account(), kind).await?;
+    let mailboxes = accounts.all_of(request.rights()?, request.account(), kind).await?;
     let realm = realm(&request).await?;
     let mut all = Map::new();
     for (id, mailbox) in mailboxes {

@@ -55,7 +55,7 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let is_dry_run = flag(&request, "dry_run")?;
     let file = request.upload(FILE_MAX_BYTES).await?;
 
-    let mut lists = state.accounts.all_of(request.reach()?, account, kind).await?;
+    let mut lists = state.accounts.all_of(request.rights()?, account, kind).await?;
     let has_name = |own: &str| own.to_lowercase() == name.to_lowercase();
     lists.retain(|_, list| list.get("name").and_then(Value::as_str).is_some_and(has_name));
     if lists.len() > 1 {
@@ -68,10 +68,11 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let import = state.rates.read_file(account, list, file, options).await?;
     let import = import.map_err(|why| Rejection::Invalid(Problems::one("file", "invalid", why)))?;
     if !is_dry_run {
-        let (requester, reach) = (request.requester()?, request.reach()?);
+        let (requester, rights) = (request.requester()?, request.rights()?);
         state.accounts.count_list(&requester.caller, import.bytes.len())?;
         if id.is_none() {
-            let list = state.accounts.create(&requester, reach, account, kind, None, named).await?;
+            let list =
+                state.accounts.create(&requester, rights, account, kind, None, named).await?;
             id = list.data["id"].as_str().map(str::to_owned);
         }
         let place = Place { account, kind, id: id.as_deref().unwrap_or_default() };
@@ -140,7 +141,7 @@ async fn users(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET` on a number
 async fn price(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("ratedecks")?));
-    state.accounts.read(request.reach()?, place).await?;
+    state.accounts.read(request.rights()?, place).await?;
     let account = state.accounts.stored(&Rights::All, Place::of_account(place.account)).await?;
     let places = ["country", "timezone"].into_iter().filter_map(|name| account.get(name)?.as_str());
     let country = places.map(country_of).find(|country| !country.is_empty()).unwrap_or_default();

@@ -23,7 +23,7 @@ impl Recheck {
         match self.accounts.authenticate(token).await {
             Ok(Caller::Operator) => true,
             Ok(caller) => {
-                matches!(self.accounts.reach(&caller, &self.account).await, Ok(Rights::All))
+                matches!(self.accounts.rights(&caller, &self.account).await, Ok(Rights::All))
             }
             Err(_) => false,
         }

@@ -335,12 +335,12 @@ async fn legs(request: AccountRequest) -> Result<Response, Failure> {
 type Owners = BTreeMap<String, String>;
 
 pub(super) async fn owners(request: &AccountRequest) -> Result<Owners, Failure> {
-    owners_in(&request.state, request.reach()?, request.account()).await
+    owners_in(&request.state, request.rights()?, request.account()).await
 }
 
-async fn owners_in(state: &ApiState, reach: &Rights, account: &str) -> Result<Owners, Failure> {
+async fn owners_in(state: &ApiState, rights: &Rights, account: &str) -> Result<Owners, Failure> {
     let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
-    let devices = state.accounts.all_of(reach, account, kind).await?.into_iter();
+    let devices = state.accounts.all_of(rights, account, kind).await?.into_iter();
     let owner = |(id, device): (String, Map<String, Value>)| {
         Some((id, device.get("owner_id")?.as_str()?.to_owned()))
     };

@@ -153,7 +153,7 @@ async fn dispatch(
         Access::Operator => *request.caller()? == Caller::Operator,
         Access::AccountUser | Access::AccountAdmin => {
             request.authorize().await?;
-            route.access == Access::AccountUser || *request.reach()? == Rights::All
+            route.access == Access::AccountUser || *request.rights()? == Rights::All
         }
     };
     if !is_allowed {

@@ -292,7 +292,7 @@ impl Client {
         let accounts = &self.state.accounts;
         let admin = async {
             let caller = accounts.authenticate(token).await?;
-            let is_admin = accounts.reach(&caller, account).await? == Rights::All;
+            let is_admin = accounts.rights(&caller, account).await? == Rights::All;
             Ok(is_admin.then(|| caller.who()))
         };
         match admin.await {

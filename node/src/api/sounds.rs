@@ -95,16 +95,16 @@ async fn download_recording(request: AccountRequest) -> Result<Response, Failure
 
 async fn download_of(request: &AccountRequest, collection: &str) -> Result<Response, Failure> {
     let place = request.place(kind(collection)?);
-    let shown = request.state.accounts.read(request.reach()?, place).await?;
+    let shown = request.state.accounts.read(request.rights()?, place).await?;
     download(request, place.id, shown.data.get("sound")).await
 }
 
 /// `POST /v2/accounts/{account_id}/media/{id}/raw`
 async fn upload_media(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, sounds) = (&request.state.accounts, &request.state.sounds);
-    let (place, reach) = (request.place(kind("media")?), request.reach()?);
+    let (place, rights) = (request.place(kind("media")?), request.rights()?);
     let requester = request.requester()?;
-    accounts.read(reach, place).await?;
+    accounts.read(rights, place).await?;
     accounts.check_room(&requester.caller)?;
     let file = request.upload(UPLOAD_MAX_BYTES).await?;
     let sound = sounds.upload(place.account, file).await.map_err(|refused| match refused {
@@ -122,7 +122,7 @@ async fn upload_media(request: AccountRequest) -> Result<Response, Failure> {
         Refused::Failed(error) => error.into(),
     })?;
     let change = Map::from_iter([("sound".to_owned(), sound)]);
-    let shown = accounts.change(&requester, reach, place, Edit::Patch, change, None).await?;
+    let shown = accounts.change(&requester, rights, place, Edit::Patch, change, None).await?;
     request.document(shown)
 }
 

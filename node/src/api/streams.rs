@@ -131,11 +131,11 @@ async fn end_call(
     let account = account_sid.strip_prefix("AC").unwrap_or_default();
     let (_, key) = basic_login(request.headers()).unwrap_or_default();
     let login = state.accounts.log_in_by_key(&key, &peer.address.ip().to_string()).await;
-    let reach = match login {
-        Ok(login) => state.accounts.reach(&Caller::Member(login.session), account).await,
+    let rights = match login {
+        Ok(login) => state.accounts.rights(&Caller::Member(login.session), account).await,
         Err(error) => Err(error),
     };
-    match reach.map_err(Failure::from) {
+    match rights.map_err(Failure::from) {
         Ok(Rights::All) => {}
         Err(failure) if !matches!(failure.status.as_u16(), 401 | 403 | 404) => return Err(failure),
         _ => {

@@ -48,7 +48,7 @@ const EXPORT_FORMAT: u32 = 1;
 /// documents. If the last line is missing, the export is incomplete.
 async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (request.state.accounts.clone(), request.account());
-    accounts.reach(&Caller::Operator, account).await?;
+    accounts.rights(&Caller::Operator, account).await?;
     let name = accounts.read(&Rights::All, Place::of_account(account)).await?.data["name"].take();
     let first = json!({ "fipple_export": EXPORT_FORMAT, "account_id": account, "name": name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });

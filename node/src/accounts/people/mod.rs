@@ -48,11 +48,11 @@ impl Accounts {
     /// If the disk cannot be read.
     pub(crate) async fn people(
         &self,
-        reach: &Rights,
+        rights: &Rights,
         account: &str,
         query: &Query,
     ) -> Result<Page, Error> {
-        let page = self.list(reach, account, kind("users")?, query).await?;
+        let page = self.list(rights, account, kind("users")?, query).await?;
         let office = Office::read(self, account).await?;
         let ids = page.entries.iter().filter_map(|user| user["id"].as_str());
         let entries = ids.filter_map(|id| Some(office.person(id).ok()?.shown())).collect();
@@ -65,17 +65,17 @@ impl Accounts {
     /// [`Rejection::Unknown`], also if the caller may not see him.
     pub(crate) async fn person(
         &self,
-        reach: &Rights,
+        rights: &Rights,
         account: &str,
         id: &str,
     ) -> Result<Value, Error> {
-        if matches!(reach, Rights::Own(own) if own != id) {
+        if matches!(rights, Rights::Own(own) if own != id) {
             return Err(office::unknown(id).into());
         }
         let office = Office::read(self, account).await?;
         let person = office.person(id)?;
         let mut shown = person.shown();
-        if *reach == Rights::All {
+        if *rights == Rights::All {
             shown["named_by"] = json!(self.mentions(account, &office, &person).await?);
         }
         Ok(shown)

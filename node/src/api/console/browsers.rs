@@ -42,7 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("users")?));
-    if matches!(request.reach()?, Rights::Own(user) if user != place.id) {
+    if matches!(request.rights()?, Rights::Own(user) if user != place.id) {
         return Err(Rejection::Forbidden.into());
     }
     let websockets = websockets(&request, PHONE_PORT).await?;

@@ -66,7 +66,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET /v2/accounts/{account_id}/calls`
 async fn past(request: AccountRequest) -> Result<Response, Failure> {
     let mut search = search_of(&request, false)?;
-    let user = match request.reach()? {
+    let user = match request.rights()? {
         Rights::Own(user) => Some(user.as_str()),
         Rights::All => request.parameter("user"),
     };
@@ -190,7 +190,7 @@ async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Cal
         let name = callflows.first().map(|entry| text(&entry.fields(), "name").to_owned());
         call.dialled_name = name.unwrap_or_default();
     }
-    if let Rights::Own(user) = request.reach()? {
+    if let Rights::Own(user) = request.rights()? {
         calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
     }
     Ok(calls)

@@ -56,12 +56,12 @@ pub(super) async fn to_the_end(
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, query) = (&request.state.accounts, request.query()?);
-    request.page(&accounts.people(request.reach()?, request.account(), &query).await?)
+    request.page(&accounts.people(request.rights()?, request.account(), &query).await?)
 }
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, id) = (&request.state.accounts, part(&request, 3).unwrap_or_default());
-    let person = accounts.person(request.reach()?, request.account(), id).await?;
+    let person = accounts.person(request.rights()?, request.account(), id).await?;
     Ok(Success::ok(&person)?.into_response())
 }
 

@@ -46,7 +46,7 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
     let mut agents = all_of(&request, "users").await?;
     agents.retain(|_, user| queues_of(user).contains(&place.id));
     let unknown = || Rejection::Unknown(format!("queue {:?}", place.id));
-    if matches!(request.reach()?, Rights::Own(user) if !agents.contains_key(user)) {
+    if matches!(request.rights()?, Rights::Own(user) if !agents.contains_key(user)) {
         return Err(unknown().into());
     }
     let queue = state.accounts.stored(&Rights::All, place).await?;

@@ -24,7 +24,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("webhooks")?));
-    let webhook = state.accounts.stored(request.reach()?, place).await?;
+    let webhook = state.accounts.stored(request.rights()?, place).await?;
     let now_ms = state.host.clock.unix_ms();
     let event = sample(text(&webhook, "hook"), now_ms).or_else(|| sample(NOTICE, now_ms));
     let mut event = event.and_then(|event| event.as_object().cloned()).unwrap_or_default();

@@ -82,7 +82,7 @@ pub(in crate::api) fn queues_of(user: &Map<String, Value>) -> Vec<&str> {
 
 async fn agents(request: &AccountRequest) -> Result<Users, Failure> {
     let accounts = &request.state.accounts;
-    let mut users = accounts.all_of(request.reach()?, request.account(), kind("users")?).await?;
+    let mut users = accounts.all_of(request.rights()?, request.account(), kind("users")?).await?;
     users.retain(|_, user| !queues_of(user).is_empty());
     Ok(users)
 }

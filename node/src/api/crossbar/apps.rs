@@ -47,7 +47,7 @@ async fn permit(request: AccountRequest) -> Result<Response, Failure> {
     let change: Map<String, Value> = change.as_object().cloned().unwrap_or_default();
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let place = Place::of_account(request.account());
-    accounts.change(&requester, request.reach()?, place, Edit::Patch, change, None).await?;
+    accounts.change(&requester, request.rights()?, place, Edit::Patch, change, None).await?;
     Ok(Success::ok(&permission)?.into_response())
 }
 
@@ -57,10 +57,10 @@ async fn blacklist(request: AccountRequest) -> Result<Response, Failure> {
     if request.method == Method::POST {
         let hidden = request.fields()?.remove("blacklist").unwrap_or_default();
         let change = Map::from_iter([(HIDDEN_APPS.to_owned(), hidden)]);
-        let (requester, reach) = (request.requester()?, request.reach()?);
-        accounts.change(&requester, reach, place, Edit::Patch, change, None).await?;
+        let (requester, rights) = (request.requester()?, request.rights()?);
+        accounts.change(&requester, rights, place, Edit::Patch, change, None).await?;
     }
-    let shown = accounts.read(request.reach()?, place).await?;
+    let shown = accounts.read(request.rights()?, place).await?;
     let hidden = shown.data.get(HIDDEN_APPS).cloned().unwrap_or_else(|| json!([]));
     Ok(Success::ok(&json!({ "blacklist": hidden }))?.into_response())
 }

@@ -24,10 +24,10 @@ pub(super) fn routes() -> Vec<Route> {
 async fn create(request: AccountRequest) -> Result<Response, Failure> {
     let carriers: Vec<Map<String, Value>> = request.list()?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let (reach, account, kind) = (request.reach()?, request.account(), kind("resources")?);
+    let (rights, account, kind) = (request.rights()?, request.account(), kind("resources")?);
     let mut created = Vec::new();
     for carrier in carriers {
-        let shown = accounts.create(&requester, reach, account, kind, None, carrier).await?;
+        let shown = accounts.create(&requester, rights, account, kind, None, carrier).await?;
         created.push(shown.data);
     }
     Ok(Success::ok(&created)?.status(StatusCode::CREATED).into_response())

@@ -71,7 +71,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET /v2/accounts/{account_id}/clicktocall/{id}/history`
 async fn history(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind(CLICK_TO_CALL)?);
-    let button = request.state.accounts.stored(request.reach()?, place).await?;
+    let button = request.state.accounts.stored(request.rights()?, place).await?;
     let mut calls = calls(&request, place.id, 0).await?;
     calls.extend(button.get(HISTORY).and_then(Value::as_array).into_iter().flatten().cloned());
     calls.truncate(HISTORY_MAX as usize);

@@ -55,7 +55,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET /v2/accounts/{account_id}/connectivity`: only the IDs, as Kazoo does.
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
-    let all = accounts.all_of(request.reach()?, request.account(), kind(CONNECTIVITY)?).await?;
+    let all = accounts.all_of(request.rights()?, request.account(), kind(CONNECTIVITY)?).await?;
     let ids: Vec<_> = all.into_keys().collect();
     Ok(Success::ok(&ids)?.with("page_size", ids.len()).into_response())
 }
@@ -64,39 +64,39 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 /// username or number is taken, the trunks stay as they were.
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let (all, kind) = (request.state.accounts.clone(), kind(CONNECTIVITY)?);
-    let (requester, reach) = (request.requester()?, request.reach()?.clone());
+    let (requester, rights) = (request.requester()?, request.rights()?.clone());
     let account = request.account().to_owned();
     let (method, id) = (request.method.clone(), request.path.get(3).cloned());
     let trunks = Trunks { request: &request, account: &account };
     if method == Method::PUT {
         let fields = request.fields()?;
-        let shown = all.create(&requester, &reach, &account, kind, None, fields).await?;
+        let shown = all.create(&requester, &rights, &account, kind, None, fields).await?;
         let id = shown.data["id"].as_str().unwrap_or_default().to_owned();
         if let Err(failure) = trunks.write(&id, Limits::Checked).await {
             let place = Place { account: &account, kind, id: &id };
-            all.delete(&requester, &reach, place, None).await?;
+            all.delete(&requester, &rights, place, None).await?;
             trunks.write(&id, Limits::Ignored).await?;
             return Err(failure);
         }
         let place = Place { account: &account, kind, id: &id };
-        let mut shown = all.read(&reach, place).await?;
+        let mut shown = all.read(&rights, place).await?;
         reveal(&request, place, &mut shown.data).await?;
         let success = Success::ok(&shown.data)?.revision(shown.revision);
         return Ok(success.status(StatusCode::CREATED).into_response());
     }
     let id = id.unwrap_or_default();
     let place = Place { account: &account, kind, id: &id };
-    let before = all.stored(&reach, place).await?;
+    let before = all.stored(&rights, place).await?;
     if method == Method::DELETE {
-        let deleted = all.delete(&requester, &reach, place, request.expected()?).await?;
+        let deleted = all.delete(&requester, &rights, place, request.expected()?).await?;
         trunks.write(&id, Limits::Ignored).await?;
         return request.document(deleted);
     }
     let edit = if method == Method::PATCH { Edit::Patch } else { Edit::Replace };
     let (fields, expected) = (request.fields()?, request.expected()?);
-    let mut changed = all.change(&requester, &reach, place, edit, fields, expected).await?;
+    let mut changed = all.change(&requester, &rights, place, edit, fields, expected).await?;
     if let Err(failure) = trunks.write(&id, Limits::Checked).await {
-        all.change(&requester, &reach, place, Edit::Replace, before, None).await?;
+        all.change(&requester, &rights, place, Edit::Replace, before, None).await?;
         trunks.write(&id, Limits::Ignored).await?;
         return Err(failure);
     }

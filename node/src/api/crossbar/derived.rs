@@ -33,7 +33,7 @@ pub(in crate::api) async fn add(
     let Some(fields) = document.as_object_mut() else { return Ok(()) };
     let has = |name: &str| fields.get(name).is_some_and(|own| *own != json!([]));
     match of.name {
-        "callflow" if !has("metadata") && *request.reach()? == Rights::All => {
+        "callflow" if !has("metadata") && *request.rights()? == Rights::All => {
             let names = names_in(request, fields.get("flow").unwrap_or(&Value::Null)).await?;
             fields.insert("metadata".to_owned(), names.into());
         }
@@ -120,7 +120,7 @@ async fn names_in(request: &AccountRequest, flow: &Value) -> Result<Fields, Fail
 /// Each user says himself in which directories he is.
 async fn users_in(request: &AccountRequest, directory: &str) -> Result<Vec<Value>, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
-    let users = accounts.all_of(request.reach()?, account, kind("users")?).await?;
+    let users = accounts.all_of(request.rights()?, account, kind("users")?).await?;
     let listed = users.iter().filter_map(|(id, user)| {
         let callflow = user.get("directories")?.get(directory)?;
         Some(json!({ "user_id": id, "callflow_id": callflow }))

@@ -65,7 +65,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET`, `POST` and `DELETE` on a user's photo.
 async fn photo(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("users")?);
-    request.state.accounts.read(request.reach()?, place).await?;
+    request.state.accounts.read(request.rights()?, place).await?;
     respond(&request, place, "photo").await
 }
 

@@ -56,7 +56,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn entries(request: &AccountRequest) -> Result<Map<String, Value>, Failure> {
     let place = request.place(kind("lists")?);
-    let mut list = request.state.accounts.stored(request.reach()?, place).await?;
+    let mut list = request.state.accounts.stored(request.rights()?, place).await?;
     match list.remove(LIST_ENTRIES) {
         Some(Value::Object(entries)) => Ok(entries),
         _ => Ok(Map::new()),

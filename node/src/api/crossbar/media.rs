@@ -34,7 +34,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// The IDs of the sounds, by their language or by the prompt that they replace.
 async fn grouped(request: &AccountRequest) -> Result<BTreeMap<String, Vec<String>>, Failure> {
     let accounts = &request.state.accounts;
-    let sounds = accounts.all_of(request.reach()?, request.account(), kind("media")?).await?;
+    let sounds = accounts.all_of(request.rights()?, request.account(), kind("media")?).await?;
     let is_language = request.path.get(3).is_some_and(|part| part == "languages");
     let mut groups: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (id, fields) in sounds {

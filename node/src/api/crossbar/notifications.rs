@@ -170,6 +170,6 @@ async fn write(request: &AccountRequest, changes: &[(&str, Value)]) -> Result<()
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let changes = changes.iter().map(|(name, value)| ((*name).to_owned(), value.clone()));
     let (place, changes) = (Place::of_account(request.account()), changes.collect());
-    accounts.change(&requester, request.reach()?, place, Edit::Patch, changes, None).await?;
+    accounts.change(&requester, request.rights()?, place, Edit::Patch, changes, None).await?;
     Ok(())
 }

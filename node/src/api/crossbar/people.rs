@@ -75,7 +75,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// The user that the path names, if the caller may see him.
 async fn user(request: &AccountRequest) -> Result<(&str, Map<String, Value>), Failure> {
     let place = request.place(kind("users")?);
-    let fields = request.state.accounts.stored(request.reach()?, place).await?;
+    let fields = request.state.accounts.stored(request.rights()?, place).await?;
     Ok((request.path.get(3).map_or("", String::as_str), fields))
 }
 
@@ -130,7 +130,7 @@ async fn recordings(request: AccountRequest) -> Result<Response, Failure> {
         phones.filter_map(|phone| Some(phone.get("sip")?.get("username")?.as_str()?.into())),
     );
     let kind = kind("recordings")?;
-    let all = request.state.accounts.all_of(request.reach()?, request.account(), kind).await?;
+    let all = request.state.accounts.all_of(request.rights()?, request.account(), kind).await?;
     let is_own = |recording: &Map<String, Value>| {
         ["caller_number", "dialled_number"]
             .iter()

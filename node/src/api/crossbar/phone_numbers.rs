@@ -107,7 +107,8 @@ pub(in crate::api) async fn list(
         return Ok(Success::ok(&json!([]))?.into_response());
     }
     let (accounts, account) = (&request.state.accounts, request.account());
-    let page = accounts.list(request.reach()?, account, kind_of_numbers, &request.query()?).await?;
+    let page =
+        accounts.list(request.rights()?, account, kind_of_numbers, &request.query()?).await?;
     let callflows = accounts.all_of(&Rights::All, account, kind("callflows")?).await?;
     let lists = callflows.values().filter_map(|callflow| callflow.get("numbers")?.as_array());
     let called: BTreeSet<&str> = lists.flatten().filter_map(Value::as_str).collect();
@@ -182,12 +183,12 @@ async fn put(
     place: Place<'_>,
     fields: Map<String, Value>,
 ) -> Result<Shown, Error> {
-    let reach = &Rights::All;
-    if accounts.read(reach, place).await.is_ok() {
-        return accounts.change(requester, reach, place, Edit::Patch, fields, None).await;
+    let rights = &Rights::All;
+    if accounts.read(rights, place).await.is_ok() {
+        return accounts.change(requester, rights, place, Edit::Patch, fields, None).await;
     }
     let Place { account, kind, id } = place;
-    accounts.create(requester, reach, account, kind, Some(id), fields).await
+    accounts.create(requester, rights, account, kind, Some(id), fields).await
 }
 
 /// The same, but a spare number of another account moves here if the caller may work in both.

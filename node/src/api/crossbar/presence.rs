@@ -98,7 +98,7 @@ async fn watched(request: &AccountRequest) -> Result<Vec<String>, Failure> {
         return Ok(vec![format!("{id}@{realm}")]);
     }
     let place = request.place(kind(collection)?);
-    let fields = request.state.accounts.stored(request.reach()?, place).await?;
+    let fields = request.state.accounts.stored(request.rights()?, place).await?;
     if collection == "devices" {
         let owner = Place { account: place.account, kind: kind("users")?, id: user_of(&fields) };
         let owner = request.state.accounts.stored(&Rights::All, owner).await.ok();

@@ -84,7 +84,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// The devices of the account that the caller may see, by their IDs.
 pub(in crate::api) async fn devices(request: &AccountRequest) -> Result<Devices, Failure> {
     let accounts = &request.state.accounts;
-    Ok(accounts.all_of(request.reach()?, request.account(), kind("devices")?).await?)
+    Ok(accounts.all_of(request.rights()?, request.account(), kind("devices")?).await?)
 }
 
 fn username(device: &Map<String, Value>) -> &str {
@@ -158,7 +158,7 @@ async fn remove(request: AccountRequest) -> Result<Response, Failure> {
 /// `POST /v2/accounts/{account_id}/devices/{id}/sync`
 async fn sync(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("devices")?);
-    request.state.accounts.read(request.reach()?, place).await?;
+    request.state.accounts.read(request.rights()?, place).await?;
     let unable = || Rejection::Unknown(format!("phone {:?} that can register", place.id));
     let command = read_configuration(place.account, place.id).ok_or_else(unable)?;
     ask_attached(&request.state, &command).await?;

@@ -101,7 +101,7 @@ async fn find(
     } else if request.path.first().is_some_and(|first| first == "accounts") {
         let kind = TYPES.iter().find(|kind| kind.name == name || kind.collection == name);
         let kind = kind.ok_or_else(|| Rejection::Unknown(format!("type {name:?}")))?;
-        for (id, mut fields) in accounts.all_of(request.reach()?, request.account(), kind).await? {
+        for (id, mut fields) in accounts.all_of(request.rights()?, request.account(), kind).await? {
             fields.insert("id".to_owned(), id.into());
             if fits(&fields, field, value) {
                 let shown = |name: &str| name == "id" || kind.summary.contains(&name);

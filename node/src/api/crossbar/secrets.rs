@@ -26,7 +26,7 @@ async fn secrets(
     let own = SHOWN.iter().filter(|(kind, _)| *kind == place.kind.name);
     let mut pointers: Vec<_> = own.map(|(_, pointer)| (*pointer).to_owned()).collect();
     let is_admin =
-        matches!(request.caller()?, Caller::Member(_)) && *request.reach()? == Rights::All;
+        matches!(request.caller()?, Caller::Member(_)) && *request.rights()? == Rights::All;
     if !is_admin || request.token().is_none() || pointers.is_empty() && !is_trunk {
         return Ok(Vec::new());
     }

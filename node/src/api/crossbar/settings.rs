@@ -43,7 +43,7 @@ fn place(request: &AccountRequest) -> Result<(Place<'_>, &str), Failure> {
 
 async fn setting(request: &AccountRequest) -> Result<Value, Failure> {
     let (place, name) = place(request)?;
-    let shown = request.state.accounts.read(request.reach()?, place).await?;
+    let shown = request.state.accounts.read(request.rights()?, place).await?;
     Ok(shown.data.get(name).cloned().unwrap_or_else(|| json!({})))
 }
 
@@ -61,7 +61,7 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
         _ => replacing(&setting(&request).await?, request.fields()?),
     };
     let change: Map<String, Value> = Map::from_iter([(name.to_owned(), wanted)]);
-    accounts.change(&requester, request.reach()?, place, Edit::Patch, change, None).await?;
+    accounts.change(&requester, request.rights()?, place, Edit::Patch, change, None).await?;
     Ok(Success::ok(&setting(&request).await?)?.into_response())
 }
 

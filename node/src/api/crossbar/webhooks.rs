@@ -62,7 +62,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET` on a webhook. Its problem is not in its document, which a failing server would make grow.
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("webhooks")?);
-    let mut shown = request.state.accounts.read(request.reach()?, place).await?;
+    let mut shown = request.state.accounts.read(request.rights()?, place).await?;
     let progress = request.state.log.progress(&receiver_of(place.account, place.id)).await?;
     if let (Some(progress), Some(fields)) = (progress, shown.data.as_object_mut()) {
         match progress.problem {
@@ -157,7 +157,7 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
     let kind = kind("webhooks")?;
     let wanted = request.path.get(3).filter(|id| *id != "attempts");
     let accounts = &request.state.accounts;
-    let webhooks = accounts.all_of(request.reach()?, request.account(), kind).await?;
+    let webhooks = accounts.all_of(request.rights()?, request.account(), kind).await?;
     if let Some(wanted) = wanted.filter(|wanted| !webhooks.contains_key(*wanted)) {
         return Err(Rejection::Unknown(format!("webhook {wanted:?}")).into());
     }

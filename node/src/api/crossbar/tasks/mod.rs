@@ -228,7 +228,7 @@ fn csv_file(file: &[u8]) -> Attachment {
 /// `GET` on `input` and `output`.
 async fn file(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("tasks")?);
-    request.state.accounts.read(request.reach()?, place).await?;
+    request.state.accounts.read(request.rights()?, place).await?;
     let name = request.path.get(4).map_or("", String::as_str);
     let found = request.state.accounts.attachment(place, name).await?;
     let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8")];
@@ -243,7 +243,7 @@ fn number(task: &Map<String, Value>, name: &str) -> u64 {
 async fn start(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("tasks")?);
     let accounts = &request.state.accounts;
-    let task = accounts.stored(request.reach()?, place).await?;
+    let task = accounts.stored(request.rights()?, place).await?;
     let now_s = request.state.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
     let is_running = |task: &Map<String, Value>| {
         text(task, "status") == "executing" && number(task, "progress_timestamp") + SILENT_S > now_s
@@ -270,7 +270,7 @@ async fn start(request: AccountRequest) -> Result<Response, Failure> {
             run.stop().await;
         }
     });
-    let shown = accounts.read(request.reach()?, place).await?;
+    let shown = accounts.read(request.rights()?, place).await?;
     Ok(Success::ok(&shown.data)?.into_response())
 }
 
@@ -278,12 +278,12 @@ async fn start(request: AccountRequest) -> Result<Response, Failure> {
 async fn stop(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("tasks")?);
     let accounts = &request.state.accounts;
-    let task = accounts.stored(request.reach()?, place).await?;
+    let task = accounts.stored(request.rights()?, place).await?;
     if text(&task, "status") == "executing" {
         let stopped = Map::from_iter([("status".to_owned(), "stopped".into())]);
         accounts.remember(place, stopped).await?;
     }
-    Ok(Success::ok(&accounts.read(request.reach()?, place).await?.data)?.into_response())
+    Ok(Success::ok(&accounts.read(request.rights()?, place).await?.data)?.into_response())
 }
 
 /// `DELETE /v2/accounts/{account_id}/tasks/{id}`
@@ -383,8 +383,8 @@ impl Run {
         mut fields: Map<String, Value>,
     ) -> Result<String, String> {
         let (accounts, account) = (&self.state.accounts, self.account.as_str());
-        let reach = accounts.reach(&self.requester.caller, account).await;
-        let reach = reach.map_err(|error| Failure::from(error).message)?;
+        let rights = accounts.rights(&self.requester.caller, account).await;
+        let rights = rights.map_err(|error| Failure::from(error).message)?;
         #[cfg(feature = "console")]
         if text(task, "category") == PEOPLE {
             let saved =
@@ -398,10 +398,10 @@ impl Run {
         };
         let changed = if text(task, "action") == DELETE {
             let place = Place { account, kind, id: &id };
-            accounts.delete(&self.requester, &reach, place, None).await
+            accounts.delete(&self.requester, &rights, place, None).await
         } else {
             let id = (kind.naming == Naming::Number).then_some(id.as_str());
-            accounts.create(&self.requester, &reach, account, kind, id, fields).await
+            accounts.create(&self.requester, &rights, account, kind, id, fields).await
         };
         let changed = changed.map_err(|error| Failure::from(error).message)?;
         Ok(changed.data["id"].as_str().unwrap_or_default().to_owned())
