@@ -30,7 +30,8 @@ export async function runOffice({ step, page, open, node }) {
     await sees(page, /private|public/);
     node.run("docs", "put", "cluster", "webhooks", '{"allow": ["127.0.0.1"]}');
     // Saving the form again keeps the password, which it does not show.
-    assert.doesNotMatch(await page.getByLabel("Address").inputValue(), /crm-secret/);
+    const shown = await page.getByLabel("Address", { exact: true }).inputValue();
+    assert.doesNotMatch(shown, /crm-secret/);
     await press(page, "Save");
     await sees(page, "Saved");
     await press(page, "Send an example");
