@@ -131,7 +131,7 @@ fn play(
     let full_members: Vec<usize> =
         (0..scenario.nodes).filter(|node| !scenario.edges.contains(&(node + 1))).collect();
     let mut filing = Filing::new(seed, full_members.clone(), last_write, scenario.planted);
-    let mut people = People::new(seed, full_members.clone(), last_write, &scenario.workload);
+    let mut people = People::new(seed, full_members.clone(), last_write, scenario);
     let last_fault = Time(scenario.disturbed_s * 1_000_000);
     let mut neighbours =
         Neighbours::new(scenario.neighbours, seed, full_members.clone(), last_fault);

@@ -4,7 +4,6 @@ mod customers;
 mod people;
 pub(crate) mod texts;
 
-use fipple::documents::CLUSTER_DATABASE;
 use fipple_emulator::Cause;
 use fipple_emulator::config::{Answer, CalleeScript, Destination};
 use fipple_emulator::far_end::{Act, Step};
@@ -162,10 +161,14 @@ fn documents() -> Vec<(String, Value)> {
     others.chain(phones).chain(callflows).chain(customers::documents()).collect()
 }
 
-/// What the operator allows: webhooks may reach the machine of the office's web server. Its
-/// database, its ID and its fields.
-fn permission() -> (&'static str, &'static str, Value) {
-    (CLUSTER_DATABASE, "webhooks", json!({ "allow": [CLIENT_ADDRESS.to_string()] }))
+/// The IDs and fields of what the operator writes into the cluster's database. Webhooks may reach
+/// the machine of the office's web server.
+fn cluster_documents(edges_keep_office: bool) -> Vec<(String, Value)> {
+    let mut all = vec![("webhooks".to_owned(), json!({ "allow": [CLIENT_ADDRESS.to_string()] }))];
+    if edges_keep_office {
+        all.push((format!("database.{OFFICE_DATABASE}"), json!({ "zones": ["default"] })));
+    }
+    all
 }
 
 /// A phone, as it logs in at a switch.

@@ -3,18 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use fipple::documents::CLUSTER_DATABASE;
 use fipple_determinism::Stream;
 use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::{InboundCall, RequestId, Switch, Time};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::customers::{self, Customers};
 use super::{
-    CALLED, CALLERS, EMERGENCY, EXTENSIONS, Extension, OFFICE_DATABASE, QUIET, TOGGLE, documents,
-    permission, phone,
+    CALLED, CALLERS, EMERGENCY, EXTENSIONS, Extension, OFFICE_DATABASE, QUIET, TOGGLE,
+    cluster_documents, documents, phone,
 };
 use crate::engine::{Purpose, RestAnswer, RestRequest, World};
-use crate::scenario::Workload;
+use crate::scenario::Scenario;
 
 /// How often they look whether something is left to do.
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
@@ -41,6 +42,8 @@ pub(crate) struct People {
     /// Documents that no node has acknowledged, by their places in the list, and when they were
     /// sent.
     unwritten: BTreeMap<usize, Option<Time>>,
+    /// These follow the account's documents in that list.
+    cluster_documents: Vec<(String, Value)>,
     /// Full members, which keep the documents.
     nodes: Vec<usize>,
     /// Every full member has the documents.
@@ -71,11 +74,15 @@ struct Asked {
 
 impl People {
     /// People who change nothing after `end`. `nodes` are the full members.
-    pub(crate) fn new(seed: u64, nodes: Vec<usize>, end: Time, workload: &Workload) -> Self {
+    pub(crate) fn new(seed: u64, nodes: Vec<usize>, end: Time, scenario: &Scenario) -> Self {
+        let workload = &scenario.workload;
+        let cluster_documents = cluster_documents(scenario.edges_keep_office);
+        let count = documents().len() + cluster_documents.len();
         Self {
             draw: Stream::new(seed, "office"),
             next_look: Time(2_000_000),
-            unwritten: (0..=documents().len()).map(|place| (place, None)).collect(),
+            unwritten: (0..count).map(|place| (place, None)).collect(),
+            cluster_documents,
             nodes,
             is_ready: false,
             switches: BTreeMap::new(),
@@ -132,10 +139,9 @@ impl People {
             if !is_due {
                 continue;
             }
-            // The last place is the operator's.
-            let (database, id, fields) = match documents.get(*place) {
-                Some((id, fields)) => (OFFICE_DATABASE, id.as_str(), fields.clone()),
-                None => permission(),
+            let (database, (id, fields)) = match documents.get(*place) {
+                Some(document) => (OFFICE_DATABASE, document),
+                None => (CLUSTER_DATABASE, &self.cluster_documents[*place - documents.len()]),
             };
             let Some(node) = self.draw.choose(&self.nodes).copied() else { return };
             *sent = Some(now);

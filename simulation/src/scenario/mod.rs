@@ -56,6 +56,8 @@ pub struct Scenario {
     /// The numbers of the nodes that are edges, from 2. Each is behind a router that lets in only
     /// replies.
     pub edges: Vec<usize>,
+    /// Whether the edges keep the office's account. They need it to copy its phones to a switch.
+    pub edges_keep_office: bool,
     /// The numbers of the nodes that speak a later protocol version.
     pub upgraded: Vec<usize>,
     /// The numbers of the full members that are in a second zone.
@@ -289,6 +291,7 @@ impl Default for Scenario {
             seed: None,
             nodes: 3,
             edges: Vec::new(),
+            edges_keep_office: false,
             upgraded: Vec::new(),
             far: Vec::new(),
             switches: 2,

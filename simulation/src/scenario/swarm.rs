@@ -81,6 +81,8 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
     Scenario {
         seed: Some(seed),
         nodes,
+        // As docs/phones.md requires: these faults can silence all nodes that a switch asks.
+        edges_keep_office: !edges.is_empty(),
         edges,
         upgraded: Vec::new(),
         far: Vec::new(),
