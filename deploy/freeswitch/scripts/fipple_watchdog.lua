@@ -33,7 +33,7 @@ local LOOK_SECONDS_MAX = 5
 -- After three missed runs the task is considered lost, and created again.
 local LOOKS_MISSED_MAX = 3
 
--- Then the clock's watcher is started again. If its script is missing, each attempt logs an error.
+-- Long enough to keep the log readable: without fipple_clock.lua, each restart logs an error.
 local WATCHER_SILENCE_SECONDS_MAX = 30
 
 -- Ten years. Anything longer must be a mistake.
