@@ -59,6 +59,8 @@ struct Promise {
     claim: Claim,
     /// The revision that the document had then; none if it was new.
     revision: Option<Revision>,
+    /// The count of [`Documents::changed_since`] at that time.
+    count: u64,
     until: Instant,
 }
 
@@ -69,6 +71,14 @@ impl Promise {
         let Claim { database, document, .. } = &self.claim;
         store.is_deleted(database, document).unwrap_or(false)
             || self.claim.revision(store) != self.revision
+    }
+
+    /// Whether its new document has been written. The store cannot tell once that is deleted and
+    /// forgotten, which can take less time than the reservation lasts.
+    fn was_created(&self, documents: &Documents) -> bool {
+        let place = (self.claim.database.clone(), self.claim.document.clone());
+        self.revision.is_none()
+            && documents.changed_since(Some(self.count)).1.is_some_and(|all| all.contains(&place))
     }
 }
 
@@ -86,6 +96,7 @@ impl Reservations {
         &mut self,
         claims: Vec<(Claim, Option<Claim>)>,
         revision: Option<Revision>,
+        count: u64,
         now: Instant,
     ) -> Option<Claim> {
         self.promised.retain(|_, promise| promise.until > now);
@@ -99,7 +110,7 @@ impl Reservations {
             let until = now + RESERVATION;
             let promised = claims
                 .into_iter()
-                .map(|(claim, _)| (claim.key(), Promise { claim, revision, until }));
+                .map(|(claim, _)| (claim.key(), Promise { claim, revision, count, until }));
             self.promised.extend(promised);
         }
         None
@@ -220,8 +231,12 @@ impl Documents {
             let promised = &self.reservations().promised;
             claims.iter().filter_map(|claim| promised.get(&claim.key()).cloned()).collect()
         };
+        let (count, _) = self.changed_since(None);
+        let (created, others): (Vec<_>, Vec<_>) =
+            earlier.into_iter().partition(|one| one.was_created(self));
         let look = move |store: &Store| {
-            let void: Vec<_> = earlier.iter().filter(|one| one.is_void(store)).cloned().collect();
+            let void = others.iter().filter(|one| one.is_void(store));
+            let void: Vec<_> = void.chain(&created).cloned().collect();
             let revision = claims.first().and_then(|claim| claim.revision(store));
             let claims = claims.iter().cloned().map(|claim| claim.with_owner(store));
             Ok((claims.collect::<Result<_, _>>()?, revision, void))
@@ -230,7 +245,7 @@ impl Documents {
         if !void.is_empty() {
             self.reservations().promised.retain(|_, promise| !void.contains(promise));
         }
-        Ok(self.reservations().promise(claims, revision, Instant::now()))
+        Ok(self.reservations().promise(claims, revision, count, Instant::now()))
     }
 }
 
@@ -257,7 +272,8 @@ mod tests {
 
     use super::*;
     use crate::cluster::{Members, Registry, node_id};
-    use crate::documents::tests::{create, signer};
+    use crate::documents::tests::{create, open, signer, write};
+    use crate::testing::TestDirectory;
 
     #[test]
     fn an_edge_asks_for_its_own_zone_only() {
@@ -282,6 +298,26 @@ mod tests {
         assert_eq!(answer.try_recv(), Ok(None));
     }
 
+    #[tokio::test]
+    async fn a_value_is_free_after_its_document_is_deleted_and_forgotten() {
+        let directory = TestDirectory::new("forgotten-reservation");
+        let documents = open(&directory);
+        let holder = async |document: &str| {
+            let [index, value, database, document] =
+                ["number", "100", "account.1", document].map(str::to_owned);
+            let taken = documents.promise(vec![Claim { index, value, database, document }]).await;
+            taken.unwrap().map(|claim| claim.document)
+        };
+        assert_eq!(holder("sales").await, None);
+        documents.write(write("account.1", "other", json!({"name": "Other"}))).await.unwrap();
+        assert_eq!(holder("support").await.as_deref(), Some("sales"));
+        documents.write(write("account.1", "sales", json!({"numbers": ["100"]}))).await.unwrap();
+        documents.write(Write::new("account.1", "sales", Edit::Delete)).await.unwrap();
+        documents.inner.store.forget("account.1", u64::MAX, 1).unwrap();
+        assert!(!documents.is_deleted("account.1", "sales").await.unwrap(), "it is forgotten");
+        assert_eq!(holder("support").await, None);
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_value_is_promised_to_one_document_for_a_while() {
         let store = Store::in_memory(SCHEMA).unwrap();
@@ -295,7 +331,7 @@ mod tests {
         let mut reservations = Reservations::default();
         let mut promise = |claim: Claim| {
             let claims = vec![claim.with_owner(&store).unwrap()];
-            reservations.promise(claims, None, Instant::now())
+            reservations.promise(claims, None, 0, Instant::now())
         };
         let taken = promise(claim("account.1", "support", "100")).unwrap();
         assert_eq!(taken.document, "sales");
