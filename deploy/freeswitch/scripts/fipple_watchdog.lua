@@ -161,7 +161,7 @@ end
 
 -- If several scripts start a watcher at once, all but the last one end again.
 local function watch_clock(target, second)
-  -- A time in the future is no sign of death: the watcher is about to handle that jump.
+  -- A time in the future means that the clock was set back, and the watcher has to handle that.
   local silence = second - (tonumber(hash("select", "fippleclock", "watched")) or 0)
   if silence > WATCHER_SILENCE_SECONDS_MAX
     or hash("select", "fippleclock", "watcher"):match("^%S+ (.*)$") ~= target then

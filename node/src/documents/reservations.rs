@@ -73,8 +73,8 @@ impl Promise {
             || self.claim.revision(store) != self.revision
     }
 
-    /// Whether its new document has been written. The store cannot tell once that is deleted and
-    /// forgotten, which can take less time than the reservation lasts.
+    /// Whether the document has been created since. The store cannot tell: it may forget a deleted
+    /// document before the reservation ends.
     fn was_created(&self, documents: &Documents) -> bool {
         let place = (self.claim.database.clone(), self.claim.document.clone());
         self.revision.is_none()

@@ -178,10 +178,13 @@ impl Audit {
                 self.judge_refusal((number, switch), call, price, now)?;
             }
         }
-        let (cost, debited, paid, excused) =
-            (self.cost(), bank.debited(), bank.paid, self.allowance);
-        check(cost + debited <= paid + excused, OVERSPENT, || {
-            format!("calls took {cost} and debits {debited} of {paid}; lost disks excuse {excused}")
+        let (cost, debited) = (self.cost(), bank.debited());
+        check(cost + debited <= bank.paid + self.allowance, OVERSPENT, || {
+            format!(
+                "call charges of {cost} and debits of {debited} exceed payments of {} plus an \
+                 allowance of {} for disk failures",
+                bank.paid, self.allowance
+            )
         })
     }
 
