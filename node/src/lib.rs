@@ -63,6 +63,7 @@ mod sounds;
 mod stewards;
 mod stories;
 pub mod streams;
+mod stun;
 mod support;
 mod terminal;
 #[cfg(test)]

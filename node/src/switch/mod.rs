@@ -28,6 +28,7 @@ pub(crate) mod originate;
 pub(crate) mod pace;
 mod phone_check;
 pub(crate) mod run;
+pub(crate) mod scripts;
 pub(crate) mod service;
 pub(crate) mod shown;
 pub(crate) mod stored;

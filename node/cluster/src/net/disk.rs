@@ -89,24 +89,50 @@ impl DataDirectory {
         std::os::windows::fs::OpenOptionsExt::share_mode(&mut options, 0);
         let file = options.open(&path)?;
         #[cfg(unix)]
-        self.give_to_owner(&file)?;
+        give_to_owner(&file, &self.path)?;
         #[cfg(windows)]
         super::access_list::keep_private(&path)?;
         Ok(file)
     }
 
-    /// Gives a file of root's to the owner of the directory. Otherwise the node, which runs as that
-    /// user, could not read what a command has written as root.
+    /// [`Disk::replace`] for a file that the directory's group may use too.
+    ///
+    /// # Errors
+    /// If it cannot be written.
     #[cfg(unix)]
-    fn give_to_owner(&self, file: &File) -> io::Result<()> {
-        use std::os::unix::fs::{MetadataExt, fchown};
-
-        let directory = fs::metadata(&self.path)?;
-        if file.metadata()?.uid() == 0 && directory.uid() != 0 {
-            fchown(file, Some(directory.uid()), Some(directory.gid()))?;
-        }
-        Ok(())
+    pub fn replace_shared(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        let new_name = format!("{name}.new");
+        let mut file = self.new_file(&new_name)?;
+        share(&file, &self.path)?;
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        self.rename(&new_name, name)
     }
+}
+
+/// Gives a file of root's to the owner of the directory. Otherwise the node, which runs as that
+/// user, could not read what a command has written as root.
+#[cfg(unix)]
+fn give_to_owner(file: &File, directory: &Path) -> io::Result<()> {
+    use std::os::unix::fs::{MetadataExt, fchown};
+
+    let directory = fs::metadata(directory)?;
+    if file.metadata()?.uid() == 0 && directory.uid() != 0 {
+        fchown(file, Some(directory.uid()), Some(directory.gid()))?;
+    }
+    Ok(())
+}
+
+/// Lets a directory's owner use a new file in it, and its group too if that may write there.
+#[cfg(unix)]
+pub(super) fn share(file: &File, directory: &Path) -> io::Result<()> {
+    use std::os::unix::fs::{MetadataExt, PermissionsExt};
+
+    const GROUP_WRITES: u32 = 0o020;
+    if fs::metadata(directory)?.mode() & GROUP_WRITES != 0 {
+        file.set_permissions(fs::Permissions::from_mode(0o660))?;
+    }
+    give_to_owner(file, directory)
 }
 
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
@@ -163,7 +189,7 @@ impl Disk for DataDirectory {
         // Only a new file is given away: an existing one can be a link to a file of root's.
         #[cfg(unix)]
         if let Ok(file) = writing.clone().create_new(true).open(&path) {
-            self.give_to_owner(&file)?;
+            give_to_owner(&file, &self.path)?;
         }
         let (file, is_writable) = match writing.open(&path) {
             // What is there can still be read.

@@ -20,16 +20,22 @@ use tokio::sync::oneshot;
 mod access_list;
 mod capacity;
 pub(crate) mod disk;
+#[cfg(unix)]
+mod interfaces;
 pub mod isolated;
 mod locked;
 mod memory;
 pub(crate) mod priority;
+#[cfg(unix)]
+pub mod process;
 mod service_manager;
 pub(crate) mod system;
 mod udp;
 
 pub use capacity::Room;
 pub use disk::{DataDirectory, Disk};
+#[cfg(unix)]
+pub use interfaces::{InterfaceAddress, interface_addresses};
 pub use locked::Locked;
 pub use service_manager::ServiceManager;
 pub use system::address_towards;

@@ -1,0 +1,106 @@
+//! Asks a STUN server for this machine's public IPv4 address (RFC 8489).
+
+use std::future::poll_fn;
+use std::io::{self, IoSliceMut};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use quinn::AsyncUdpSocket;
+use quinn::udp::{RecvMeta, Transmit};
+use stun_types::attribute::{AttributeType, MappedSocketAddr, XorMappedAddress};
+use stun_types::message::{
+    BINDING, Message, MessageClass, MessageType, MessageWriteVec, TransactionId,
+};
+use stun_types::prelude::*;
+use tokio::time::timeout;
+
+use crate::net::Host;
+
+/// The server in FreeSWITCH's stock configuration.
+pub(crate) const DEFAULT_SERVER: &str = "stun.freeswitch.org";
+
+const DEFAULT_PORT: u16 = 3478;
+
+/// The limit for the DNS lookup and all retransmissions. Commands wait for it when the uplink is
+/// down.
+const TIMEOUT: Duration = Duration::from_secs(4);
+
+/// RFC 8489's initial RTO.
+const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(500);
+
+/// All that a server of RFC 3489 sends.
+const MAPPED_ADDRESS: AttributeType = AttributeType::new(0x0001);
+
+/// The address that `server` sees our packets come from. `server` is `HOST` or `HOST:PORT`.
+///
+/// # Errors
+/// If the name does not resolve, or the server does not answer.
+pub(crate) async fn public_address(host: &Host, server: &str) -> io::Result<Ipv4Addr> {
+    let silent = |_| io::Error::new(io::ErrorKind::TimedOut, "no response");
+    timeout(TIMEOUT, bind(host, server)).await.map_err(silent)?
+}
+
+async fn bind(host: &Host, server: &str) -> io::Result<Ipv4Addr> {
+    let server =
+        if server.contains(':') { server.to_owned() } else { format!("{server}:{DEFAULT_PORT}") };
+    let addresses = host.network.resolve(&server).await?;
+    let mut random = [0; 16];
+    host.random.fill(&mut random)?;
+    let id = TransactionId::from(u128::from_be_bytes(random));
+    let kind = MessageType::from_class_method(MessageClass::Request, BINDING);
+    let contents = &Message::builder(kind, id, MessageWriteVec::new()).finish();
+    let socket = host.network.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into())?;
+    let mut poller = socket.clone().create_io_poller();
+    for destination in addresses.into_iter().filter(SocketAddr::is_ipv4).cycle() {
+        poll_fn(|context| poller.as_mut().poll_writable(context)).await?;
+        let request =
+            Transmit { destination, ecn: None, contents, segment_size: None, src_ip: None };
+        socket.try_send(&request)?;
+        if let Ok(response) = timeout(RETRANSMIT_INTERVAL, response(&*socket, id)).await {
+            return response;
+        }
+    }
+    Err(io::Error::other("the name has no IPv4 address"))
+}
+
+async fn response(socket: &dyn AsyncUdpSocket, id: TransactionId) -> io::Result<Ipv4Addr> {
+    let (mut buffer, mut metas) = ([0; 1_500], [RecvMeta::default()]);
+    loop {
+        let mut buffers = [IoSliceMut::new(&mut buffer)];
+        poll_fn(|context| socket.poll_recv(context, &mut buffers, &mut metas)).await?;
+        if let Some(IpAddr::V4(address)) = mapped(&buffer[..metas[0].len], id) {
+            return Ok(address);
+        }
+    }
+}
+
+fn mapped(packet: &[u8], id: TransactionId) -> Option<IpAddr> {
+    let message = Message::from_bytes(packet).ok()?;
+    if message.transaction_id() != id || !message.has_class(MessageClass::Success) {
+        return None;
+    }
+    let address = match message.attribute::<XorMappedAddress>() {
+        Ok(attribute) => attribute.addr(id),
+        Err(_) => MappedSocketAddr::from_raw(&message.raw_attribute(MAPPED_ADDRESS)?).ok()?.addr(),
+    };
+    Some(address.ip())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_kinds_of_response_are_read_and_other_transactions_are_ignored() {
+        let response = |attribute: [u8; 12]| {
+            [&[1, 1, 0, 12, 0x21, 0x12, 0xa4, 0x42][..], &[0; 11], &[7], &attribute].concat()
+        };
+        let plain = response([0, 0x01, 0, 8, 0, 1, 0x80, 0x55, 192, 0, 2, 1]);
+        let xored = response([0, 0x20, 0, 8, 0, 1, 0xa1, 0x47, 0xe1, 0x12, 0xa6, 0x43]);
+        for packet in [plain, xored] {
+            assert_eq!(mapped(&packet, 7.into()), Some([192, 0, 2, 1].into()));
+            assert_eq!(mapped(&packet, 8.into()), None);
+            assert_eq!(mapped(&packet[..25], 7.into()), None);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! The Lua scripts that run on a switch. `deploy/freeswitch/README.md` describes them.
+
+use crate::packed::{Packed, packed};
+
+/// The scripts of this version. Each comes before those that load it, because calls go on during an
+/// upgrade.
+pub(crate) const SCRIPTS: [(&str, Packed); 28] = [
+    ("fipple_pot.lua", packed!("fipple_pot.lua")),
+    ("fipple_credit.lua", packed!("fipple_credit.lua")),
+    ("fipple_outside.lua", packed!("fipple_outside.lua")),
+    ("fipple_stream.lua", packed!("fipple_stream.lua")),
+    ("fipple_legs.lua", packed!("fipple_legs.lua")),
+    ("fipple_command.lua", packed!("fipple_command.lua")),
+    ("fipple_step.lua", packed!("fipple_step.lua")),
+    ("fipple_fence.lua", packed!("fipple_fence.lua")),
+    ("fipple_clock.lua", packed!("fipple_clock.lua")),
+    ("fipple_watchdog.lua", packed!("fipple_watchdog.lua")),
+    ("fipple_fallback.lua", packed!("fipple_fallback.lua")),
+    ("fipple_take.lua", packed!("fipple_take.lua")),
+    ("fipple_arrival.lua", packed!("fipple_arrival.lua")),
+    ("fipple_park.lua", packed!("fipple_park.lua")),
+    ("fipple_phones.lua", packed!("fipple_phones.lua")),
+    ("fipple_pickup.lua", packed!("fipple_pickup.lua")),
+    ("fipple_pins.lua", packed!("fipple_pins.lua")),
+    ("fipple_queue.lua", packed!("fipple_queue.lua")),
+    ("fipple_record.lua", packed!("fipple_record.lua")),
+    ("fipple_records.lua", packed!("fipple_records.lua")),
+    ("fipple_lamps.lua", packed!("fipple_lamps.lua")),
+    ("fipple_sounds.lua", packed!("fipple_sounds.lua")),
+    ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
+    ("fipple_messages.lua", packed!("fipple_messages.lua")),
+    ("fipple_dial.lua", packed!("fipple_dial.lua")),
+    ("fipple_fax.lua", packed!("fipple_fax.lua")),
+    ("fipple_signal.lua", packed!("fipple_signal.lua")),
+    ("fipple_probe.lua", packed!("fipple_probe.lua")),
+];
