@@ -1,0 +1,89 @@
+"""The internet, with DNS and STUN, and the NAT routers of sites."""
+
+import sys
+from pathlib import Path
+
+from .hosts import Host
+
+PUBLIC, PUBLIC6 = "203.0.113", "2001:db8"
+
+# The last byte of each name's public address.
+NAMES = {"stun.freeswitch.org": 1, "pbx.test": 10, "sip.telco.test": 50}
+
+
+class Gateway(Host):
+    """The default gateway of a /24, and optionally of a /64."""
+
+    def __init__(self, lab, name, lan, lan6):
+        super().__init__(lab, name)
+        self.lan, self.lan6 = lan, lan6
+        self.sh(f"""ip link add lan type bridge; ip link set lan up; ip addr add {lan}.1/24 dev lan
+                    sysctl -q net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1""")
+        if lan6:
+            self.sh(f"ip addr add {lan6}::1/64 dev lan")
+
+    def host(self, name, number):
+        """A new machine on this network, whose address ends in `number`."""
+        return self.connect(Host(self.lab, name), number)
+
+    def connect(self, host, number):
+        host.ip = f"{self.lan}.{number}"
+        self.sh(f"""ip link add port{number} type veth peer name eth0 netns {host.namespace}
+                    ip link set port{number} master lan up""")
+        host.sh(f"""ip link set eth0 up; ip addr add {host.ip}/24 dev eth0
+                    ip route add default via {self.lan}.1""")
+        if self.lan6:
+            host.ip6 = f"{self.lan6}::{number}"
+            host.sh(f"ip addr add {host.ip6}/64 dev eth0; ip route add default via {self.lan6}::1")
+        return host
+
+
+class Internet(Gateway):
+    def __init__(self, lab):
+        super().__init__(lab, "internet", PUBLIC, f"{PUBLIC6}:0")
+        self.sh("ip route add blackhole default; ip -6 route add blackhole default")
+        records = " ".join(f"--host-record={name},{PUBLIC}.{last}" for name, last in NAMES.items())
+        flags = "-d -C /dev/null --no-resolv --no-hosts --local=/#/ --local-ttl=30 --log-queries"
+        self.start("dns", f"dnsmasq {flags} {records}")
+        self.start("stun", f"{sys.executable} {Path(__file__).with_name('stun.py')} {PUBLIC}.1")
+
+
+class Router(Gateway):
+    """NAT with random ports, no forwarding and no hairpinning.
+
+    With `exposes`, it is a cloud's 1:1 NAT for the host with that number.
+    """
+
+    def __init__(self, internet, name, number, lan, exposes=None, ipv6=False):
+        super().__init__(internet.lab, name, lan, ipv6 and f"{PUBLIC6}:{number}")
+        internet.connect(self, number)
+        if ipv6:
+            internet.sh(f"ip route add {self.lan6}::/64 via {self.ip6}")
+        inbound = f"iif eth0 dnat to {lan}.{exposes};" if exposes else ""
+        outbound = "oif eth0 masquerade" + ("" if exposes else " random")
+        self.sh(f"""nft 'table ip nat {{
+            chain inbound {{ type nat hook prerouting priority -100; {inbound} }}
+            chain outbound {{ type nat hook postrouting priority 100; {outbound}; }}
+            chain own {{ type filter hook input priority 0; iif eth0 drop; }}
+        }}'""")
+        self.forgets_after(120)
+
+    def forgets_after(self, seconds):
+        """Sets how long an idle UDP mapping lasts."""
+        key = "net.netfilter.nf_conntrack_udp_timeout"
+        self.sh(f"sysctl -q {key}={min(seconds, 30)} {key}_stream={seconds}")
+
+    def renumber(self, number):
+        """The provider assigns another public address."""
+        self.ip = f"{PUBLIC}.{number}"
+        self.sh(f"""ip -4 addr flush eth0; ip addr add {self.ip}/24 dev eth0
+                    ip route replace default via {PUBLIC}.1; conntrack -F""")
+
+    def cut(self):
+        """The uplink silently drops everything."""
+        self.sh("""nft 'table inet cut {
+            chain uplink { type filter hook forward priority 0; iif lan oif lan accept; drop; }
+        }'""")
+
+    def heal(self):
+        self.sh("nft delete table inet cut")

@@ -1,0 +1,117 @@
+"""The two ways to set up a PBX. Both follow the manual, as an unprivileged user."""
+
+import http.client
+import json
+import os
+import re
+import shutil
+
+from waiting import wait_for
+
+from . import freeswitch, manual
+
+
+class Pbx:
+    """A host with fipple and FreeSWITCH. `name` is that of its switch.
+
+    `public` is for a PBX that phones reach through the internet: its value for `--public`.
+    """
+
+    def __init__(self, host, public=None):
+        self.flags = f" --public {public}" if public else ""
+        self.host, self.data = host, host.folder / "data"
+        path = f"{os.environ['LAB_BIN']}:{freeswitch.BINARY.parent}:{os.environ['PATH']}"
+        host.environment |= {"PATH": path, "FIPPLE_DATA_DIR": self.data}
+
+    def sh(self, script, check=True):
+        return self.host.sh(script, check, root=False)
+
+    def fipple(self, words, check=True):
+        return self.sh(f"fipple {words}", check)
+
+    def json(self, words, check=True):
+        return json.loads(self.sh(f"fipple {words} --json 2>>errors.log", check))
+
+    def api(self, command):
+        """Runs one of FreeSWITCH's API commands."""
+        return self.fipple(f"api {self.name} '{command}'", check=False)
+
+    def rest(self, method, path, data=None):
+        headers = {"X-Auth-Token": (self.data / "admin.key").read_text().strip()}
+        with self.host.inside():
+            link = http.client.HTTPConnection("127.0.0.1", 8000, timeout=40)
+            link.request(method, f"/v2/{path}", data and json.dumps({"data": data}), headers)
+        with link.getresponse() as response:
+            answer = json.load(response)
+        assert response.status < 300, answer
+        return answer["data"]
+
+    def check(self):
+        """The lines of `switch check` that are not `ok`."""
+        lines = self.fipple(f"switch check {self.name}", check=False).splitlines()
+        return "\n".join(line for line in lines if not line.startswith("ok"))
+
+    def wait_until_attached(self):
+        self.name = wait_for(
+            "the node attaches",
+            lambda: re.search(r"(?m)^(\S+) .*strict", self.fipple("switches", check=False)),
+            60,
+        )[1]
+
+    def power_off(self):
+        self.host.power_off()
+
+
+class Managed(Pbx):
+    """`fipple up`, as in docs/start.md."""
+
+    def install(self):
+        """Returns what the commands printed."""
+        self.log = self.data / "switch/log/freeswitch.log"
+        steps = [line + self.flags * (line == "fipple up") for line in manual.first_steps()]
+        printed = [self.sh(command) for command in steps]
+        self.wait_until_attached()
+        return "\n".join(printed)
+
+    def power_on(self):
+        self.fipple("up")
+        self.wait_until_attached()
+
+    def set_emergency_gateway(self, gateway):
+        self.fipple(f"switch set --emergency-gateway {gateway}")
+
+
+class Stock(Pbx):
+    """`fipple switch install` on FreeSWITCH's untouched configuration, as in docs/freeswitch.md."""
+
+    def install(self):
+        """Returns what the commands printed."""
+        self.conf, self.log = self.host.folder / "conf", self.host.folder / "log/freeswitch.log"
+        shutil.copytree(freeswitch.stock_configuration(), self.conf)
+        self.data.mkdir(mode=0o700)
+        freeswitch.prepare(self.host)
+        script = "\n".join(manual.commands("freeswitch.md", "## Phones on your own FreeSWITCH"))
+        before, after = script.split("sudo systemctl restart freeswitch fipple\n", 1)
+        printed = [self.sh(before.replace("switch install", "switch install" + self.flags))]
+        self.power_on()
+        # The check fails until there is a carrier for emergency calls.
+        printed.append(self.sh(after, check=False))
+        office = [line for line in manual.first_steps() if line.split()[1] in ("account", "person")]
+        return "\n".join(printed + [self.sh(command) for command in office])
+
+    def sh(self, script, check=True):
+        """Replaces the users and folders of the Debian packages with the lab's."""
+        folders = f"--conf {self.conf} --scripts {self.host.folder}/scripts"
+        script = re.sub("sudo (runuser -u fipple -- )?", "", script)
+        script = script.replace("/etc/freeswitch", str(self.conf))
+        script = script.replace("/var/lib/fipple", str(self.data))
+        return super().sh(script.replace("switch install", f"switch install {folders}"), check)
+
+    def power_on(self):
+        freeswitch.start(self.host)
+        self.host.start("node", "fipple node", root=False)
+        self.wait_until_attached()
+
+    def set_emergency_gateway(self, gateway):
+        self.fipple(f"switch install --emergency-gateway {gateway}")
+        self.api("reloadxml")

@@ -1,0 +1,114 @@
+"""A softphone: baresip on a host of its own. It answers by itself, and plays a unique tone."""
+
+import array
+import json
+import re
+import socket
+
+from sound import PIECE, has_tone
+from waiting import wait_for
+
+RATE = 8000
+WAV_HEADER_BYTES = 44
+
+CONFIG = """\
+sip_listen {address}:5060
+audio_source aufile,{folder}/tone.wav
+audio_player aubridge,speaker
+audio_alert aubridge,ringer
+snd_path {folder}
+statmode_default off
+ctrl_tcp_listen 127.0.0.1:4444
+module_path /usr/lib/baresip/modules
+module g711.so
+module srtp.so
+module sndfile.so
+module aufile.so
+module aubridge.so
+module uuid.so
+module_app account.so
+module_app menu.so
+module_app ctrl_tcp.so
+"""
+
+
+class Phone:
+    def __init__(self, host, login):
+        self.host, self.login, self.name, self.folder = host, login, host.name, host.folder
+        # Above all call progress tones.
+        self.tone = 700 + 70 * host.lab.hosts.index(host)
+        self.process = None
+        host.sh(f"sox -r {RATE} -n -b 16 tone.wav synth 1 sine {self.tone} vol 0.3 repeat 300")
+
+    def start(self, server, **options):
+        """Like `register`, but insists on success, and returns the phone."""
+        status = self.register(server, **options)
+        assert status == 200, f"{self.name} cannot register: {status}"
+        return self
+
+    def register(self, server, transport="udp", **account):
+        """Starts or restarts the phone, and returns the final status of its REGISTER.
+
+        `account` has further parameters of baresip, such as `mediaenc="srtp"`.
+        """
+        self.stop()
+        family, address = (6, f"[{self.host.ip6}]") if server[0] == "[" else (4, self.host.ip)
+        (self.folder / "config").write_text(CONFIG.format(address=address, folder=self.folder))
+        account = {
+            "outbound": f'"sip:{server};transport={transport}"',
+            "auth_pass": self.login["password"],
+            "regint": 3600,
+            "answermode": "auto",
+            "audio_codecs": "pcmu,pcma",
+        } | account
+        user = f"<sip:{self.login['username']}@{self.login['realm']};transport={transport}>"
+        parameters = "".join(f";{name}={value}" for name, value in account.items())
+        (self.folder / "accounts").write_text(f"{user}{parameters}\n")
+        self.process = self.host.start("phone", f"stdbuf -oL baresip -{family} -s -f {self.folder}")
+        final = re.compile(r"SIP/2.0 (?!1|401)(\d+) .*\n(?:.+\n)*CSeq: \d+ REGISTER")
+        return int(wait_for(f"{self.name} gets an answer", lambda: final.search(self.log))[1])
+
+    def stop(self):
+        """Unregisters and quits."""
+        if self.process:
+            self.process.terminate()
+            self.process.wait(60)
+
+    @property
+    def log(self):
+        """What baresip has printed, including all SIP messages."""
+        return (self.folder / "phone.log").read_text(errors="replace")
+
+    def do(self, command, parameters=""):
+        """Runs a command of baresip, whose control socket speaks JSON in netstrings."""
+        request = json.dumps({"command": command, "params": parameters}).encode()
+        with self.host.inside():
+            link = socket.create_connection(("127.0.0.1", 4444), 10)
+        with link, link.makefile("rb") as answers:
+            link.sendall(b"%d:%s," % (len(request), request))
+            while True:
+                size = b""
+                while (digit := answers.read(1)).isdigit():
+                    size += digit
+                answer = json.loads(answers.read(int(size) + 1)[:-1], strict=False)
+                if answer.get("response"):
+                    return answer.get("data", "")
+
+    def is_talking(self):
+        return "ESTABLISHED" in self.do("listcalls")
+
+    def is_idle(self):
+        return "sip:" not in self.do("listcalls")
+
+    def recorded(self):
+        """The size of each recording of what the phone has received."""
+        return {file: file.stat().st_size for file in self.folder.glob("*-dec.wav")}
+
+    def heard(self, other, since):
+        """For how many seconds it has heard another phone, since `recorded` returned `since`."""
+        size, pieces = 2 * int(RATE * PIECE), 0
+        for file in self.recorded():
+            data = file.read_bytes()[max(since.get(file, 0), WAV_HEADER_BYTES) :]
+            for start in range(0, len(data) - size, size):
+                pieces += has_tone(array.array("h", data[start : start + size]), RATE, other.tone)
+        return pieces * PIECE
