@@ -51,6 +51,7 @@ local WARNS_SECONDS = 2
 local WARNING = "tone_stream://%(150,100,1400);loops=3"
 
 local api = freeswitch.API()
+local unpack = table.unpack or unpack -- luacheck: compat
 local Pot = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_pot.lua")
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_credit"
 local is_windows = package.config:sub(1, 1) == "\\"
@@ -424,7 +425,7 @@ local function for_node(command, account)
     hash("delete/fipple_open/" .. account)
     return function() end
   end
-  local forms, action = table.unpack(CHANGES[command] or {})
+  local forms, action = unpack(CHANGES[command] or {})
   local arguments = {}
   for index, form in ipairs(forms or {}) do
     local word = (argv[2 + index] or ""):match(form)
@@ -432,7 +433,7 @@ local function for_node(command, account)
   end
   return forms and #arguments == #forms and function(pot, is_open)
     if is_open then
-      action(pot, table.unpack(arguments))
+      action(pot, unpack(arguments))
     end
   end
 end

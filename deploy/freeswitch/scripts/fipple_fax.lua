@@ -16,6 +16,7 @@ local VERSION = "fipple_fax 1"
 local RINGS_SECONDS = 60
 
 local api = freeswitch.API()
+local unpack = table.unpack or unpack -- luacheck: compat
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_faxes"
 local is_windows = package.config:sub(1, 1) == "\\"
 local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
@@ -76,7 +77,7 @@ local function run(attempt)
     or ("mkdir -p %s; find %s -type f -mtime +7 -delete"):format(quoted, quoted))
   local _, state = pcall(function()
     note(attempt, "begun")
-    return dial(table.unpack(argv, 3))
+    return dial(unpack(argv, 3))
   end)
   local is_state = state:match("^sent %d") or state:match("^failed %d")
   -- Without its file the attempt would begin again, so it goes on running if the disk is full.

@@ -85,7 +85,7 @@ local function may_start(carrier, per_second, start)
     -- The clock may have been set back.
     return math.abs(now - (tonumber(holder) or 0)) >= 1000
   end
-  local holder = string.format("%d", now)
+  local holder = string.format("%.0f", now)
   return take_place("fipple_starts/" .. carrier, per_second, holder, is_past, start) ~= nil
 end
 
@@ -96,7 +96,7 @@ end
 
 local function note_failures(gateway, count)
   local until_ms = count >= FAILURES_MAX and now_ms() + REST_MS or 0
-  hash(string.format("insert/%s%s/%d %d", FAILURES, gateway, count, until_ms))
+  hash(string.format("insert/%s%s/%d %.0f", FAILURES, gateway, count, until_ms))
 end
 
 local Outside = {}

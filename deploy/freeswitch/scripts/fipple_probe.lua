@@ -19,6 +19,7 @@ local SETTLES_MS = 1000
 local KEPT_SECONDS = 600
 
 local api = freeswitch.API()
+local unpack = table.unpack or unpack -- luacheck: compat
 
 local function script(name)
   return dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
@@ -97,9 +98,9 @@ end
 
 local function run(attempt)
   local began_ms = now_ms()
-  local has_run, result = pcall(call, table.unpack(argv, 2))
+  local has_run, result = pcall(call, unpack(argv, 2))
   result = has_run and result or { obstacle = tostring(result) }
-  hash("insert", attempt, ("%d %s"):format(began_ms, to_json(result)))
+  hash("insert", attempt, ("%.0f %s"):format(began_ms, to_json(result)))
   hash("delete", attempt .. ".rang")
 end
 
@@ -119,7 +120,7 @@ if command == "version" then
 elseif command == "run" and attempt then
   run(attempt)
 elseif command == "rang" and attempt then
-  hash("insert_ifempty", attempt .. ".rang", ("%d"):format(now_ms()))
+  hash("insert_ifempty", attempt .. ".rang", ("%.0f"):format(now_ms()))
 elseif command == "call" and attempt and argv[5] then
   stream:write("+OK " .. state_of(attempt) .. "\n")
 else

@@ -153,7 +153,7 @@ function Signal.measure(wav)
     if arrival and blocks > 0 then
       -- FreeSWITCH sometimes adds a packet of silence, and never takes one out.
       shortest = math.min(shortest or math.huge, arrival - start)
-      level_db = 10 * math.log((energy / blocks) / (energy_out / blocks_out), 10)
+      level_db = 10 * math.log((energy / blocks) / (energy_out / blocks_out)) / math.log(10)
     end
   end
   return shortest and {
