@@ -6,4 +6,6 @@
   <!-- A carrier that sends nothing at all, not even a 100, is left after 5 seconds (in ms), and the
        next one gets the call. One that has sent a 100 has as long as it needs. -->
   <param name="timer-T1X64" value="5000"/>
+  <!-- Gateways on another VLAN or on a VPN get the switch's private address too. -->
+  <param name="local-network-acl" value="rfc1918.auto"/>
 </include>

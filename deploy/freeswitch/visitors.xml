@@ -15,6 +15,7 @@
       <param name="local-network-acl" value="localnet.auto"/>
       <param name="apply-candidate-acl" value="wan.auto"/>
       <param name="apply-candidate-acl" value="rfc1918.auto"/>
+      <param name="apply-candidate-acl" value="rfc6598.auto"/>
       <param name="apply-candidate-acl" value="localnet.auto"/>
       <param name="inbound-codec-prefs" value="PCMU,PCMA"/>
       <param name="outbound-codec-prefs" value="PCMU,PCMA"/>

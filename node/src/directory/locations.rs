@@ -52,6 +52,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 ///   chosen, or else the phone's own.
 /// - A caller whom the phone transfers to an emergency number gets the phone's site. Users choose
 ///   some of these values, so each has its own action: `multiset` could find further assignments.
+/// - A device that enforces SRTP gets it on the last leg.
 /// - A telephone system gets the number that was called.
 /// - The headers are cleared. Otherwise, they would reach the phone, and carriers after a transfer.
 /// - A phone that forwards the call with a 302 sends the caller on, as a transfer does.
@@ -87,11 +88,12 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
   data="fipple_emergency_gateway=${user_data($1 var fipple_emergency_gateway)}"/>
 <action application="set" inline="true"
   data="fipple_emergency_numbers=${user_data($1 var fipple_emergency_numbers)}"/>
+<action application="set" data="fipple_srtp=${user_data($1 var rtp_secure_media)}" inline="true"/>
 </condition>
 <condition>
 <action application="set"
   data="fipple_leg=presence_id=${fipple_lamp},sip_auto_answer=${sip_auto_answer_detected}"/>
-<action application="bridge" data="{${fipple_leg}}${fipple_contacts}"/>
+<action application="bridge" data="{${fipple_leg},rtp_secure_media=${fipple_srtp}}${fipple_contacts}"/>
 </condition>
 </extension>
 <extension name="fipple_echo">
