@@ -6,6 +6,7 @@
 use ring::hmac;
 
 use super::brands::escaped;
+use super::transport::{EXPIRY_SECONDS, Security, host_and_port};
 use crate::accounts::people::PhoneLogin;
 use crate::hex::{from_hex, to_hex};
 
@@ -38,15 +39,23 @@ pub(crate) fn is_valid(key: &str, login: &PhoneLogin, now_s: u64) -> bool {
 }
 
 /// The file. It replaces the first account in the app.
-pub(crate) fn configuration(login: &PhoneLogin) -> String {
+pub(crate) fn configuration(login: &PhoneLogin, security: Option<Security>) -> String {
     let PhoneLogin { name, username, password, realm, server, .. } = login;
     let (name, server) = (name.replace(['"', '\\'], ""), server.as_ref().unwrap_or(realm));
     let identity = format!("\"{name}\" <sip:{username}@{realm}>");
-    let proxy = format!("<sip:{server};transport=udp>");
+    let proxy = match (security, host_and_port(server, security)) {
+        (Some(Security::Tls(_)), (host, port)) => format!("<sip:{host}:{port};transport=tls>"),
+        _ => format!("<sip:{server};transport=udp>"),
+    };
+    let mut sip = vec![("default_proxy", "0")];
+    if let Some(security) = security {
+        let (kind, is_mandatory) = if security.has_srtp() { ("srtp", "1") } else { ("none", "0") };
+        sip.extend([("media_encryption", kind), ("media_encryption_mandatory", is_mandatory)]);
+    }
     let sections: [(&str, &[(&str, &str)]); 4] = [
         // Otherwise the app asks again at each start, when the link has long ended.
         ("misc", &[("transient_provisioning", "1")]),
-        ("sip", &[("default_proxy", "0")]),
+        ("sip", &sip),
         (
             "auth_info_0",
             &[("username", username), ("passwd", password), ("realm", realm), ("domain", realm)],
@@ -57,7 +66,7 @@ pub(crate) fn configuration(login: &PhoneLogin) -> String {
                 ("reg_identity", &identity),
                 ("reg_proxy", &proxy),
                 ("reg_route", &proxy),
-                ("reg_expires", "600"),
+                ("reg_expires", &EXPIRY_SECONDS.to_string()),
                 ("reg_sendregister", "1"),
             ],
         ),
@@ -83,7 +92,8 @@ mod tests {
     fn login(password: &str) -> PhoneLogin {
         let [id, name, username, password, realm] =
             ["desk.1", "Ada \"A\" <L> & Co", "101", password, "acme.example"].map(str::to_owned);
-        PhoneLogin { id, name, username, password, realm, server: Some("192.0.2.1:5060".into()) }
+        let server = Some("192.0.2.1:5060".into());
+        PhoneLogin { id, name, username, password, realm, server, enforces_security: None }
     }
 
     #[test]
@@ -98,8 +108,14 @@ mod tests {
     }
 
     #[test]
+    fn an_encrypting_phone_uses_the_tls_port() {
+        let text = configuration(&login("secret"), Some(Security::Tls(5061)));
+        assert!(text.contains("sip:192.0.2.1:5061;transport=tls") && text.contains(">srtp<"));
+    }
+
+    #[test]
     fn a_name_cannot_break_the_file() {
-        let text = configuration(&login("secret"));
+        let text = configuration(&login("secret"), None);
         let file = roxmltree::Document::parse(&text).unwrap();
         let identity = file.descendants().find(|one| one.attribute("name") == Some("reg_identity"));
         assert_eq!(identity.unwrap().text(), Some("\"Ada A <L> & Co\" <sip:101@acme.example>"));

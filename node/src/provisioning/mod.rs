@@ -10,6 +10,7 @@ mod clock;
 pub(crate) mod linphone;
 mod office;
 mod phone;
+mod transport;
 mod waiting;
 
 use std::sync::Arc;
@@ -28,6 +29,7 @@ use clock::Clock;
 use office::Office;
 pub(crate) use phone::mac_address;
 use phone::{Phone, keys, mac_in};
+pub(crate) use transport::Security;
 
 /// How long a new phone can use the account's key, in milliseconds: phones restart a few times and
 /// fetch several files until they are set up.
@@ -79,8 +81,12 @@ impl Provisioning {
     }
 
     /// The file that a phone asks for by its MAC address. None if there is no such file, or the key
-    /// is not the right one.
-    pub(crate) async fn file(&self, request: &FileRequest<'_>) -> Result<Option<File>, Error> {
+    /// is not the right one. `supported` asks the switches.
+    pub(crate) async fn file(
+        &self,
+        request: &FileRequest<'_>,
+        supported: impl Future<Output = Result<Security, Error>>,
+    ) -> Result<Option<File>, Error> {
         let FileRequest { account, key, file, agent, .. } = *request;
         let (database, wanted) = (database_of(account), mac_in(file));
         if wanted.is_none() && file != BOOK {
@@ -101,7 +107,10 @@ impl Provisioning {
         };
         let Some(own_key) = own_key else { return Ok(brand.file(None, file)) };
         let phone = self.phone(request, &account_fields, &fields, &own_key).await?;
-        Ok(phone.and_then(|phone| brand.file(Some(&phone), file)))
+        let Some(mut phone) = phone else { return Ok(None) };
+        let is_enforced = transport::is_enforced(&fields);
+        phone.security = Security::choose(is_enforced, &phone.switch, supported).await?;
+        Ok(brand.file(Some(&phone), file))
     }
 
     /// The device that a phone with the account's key is, and its own key if it may learn that.
@@ -227,6 +236,7 @@ impl Provisioning {
             password,
             realm: realm.to_owned(),
             switch: text(account_fields, ["provision", "registrar"]).unwrap_or_default(),
+            security: None,
             url: format!("{}/provision/{account}/{key}/", base.trim_end_matches('/')),
             model: model.as_deref().unwrap_or(request.agent).to_ascii_uppercase(),
             language: language.to_ascii_lowercase(),

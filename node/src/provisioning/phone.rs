@@ -4,6 +4,7 @@ use fipple_callflow::{queue_name, room_name};
 use serde_json::{Map, Value};
 
 use super::clock::Clock;
+use super::transport::{Security, host_and_port};
 use crate::hex::mac;
 
 /// The highest number of a key. The largest phones have 60, or 160 with their modules.
@@ -19,6 +20,8 @@ pub(super) struct Phone {
     pub(super) realm: String,
     /// The switch, as `HOST` or `HOST:PORT`.
     pub(super) switch: String,
+    /// None if the phone keeps its own.
+    pub(super) security: Option<Security>,
     /// Where it asks for its configuration from now on. It ends with a slash.
     pub(super) url: String,
     /// The account's star code for taking a call that rings elsewhere.
@@ -54,11 +57,8 @@ pub(super) enum Function {
 
 impl Phone {
     /// The host and the port of the switch.
-    pub(super) fn switch(&self) -> (&str, &str) {
-        match self.switch.rsplit_once(':') {
-            Some((host, port)) if !host.ends_with(':') => (host, port),
-            _ => (&self.switch, "5060"),
-        }
+    pub(super) fn switch(&self) -> (&str, String) {
+        host_and_port(&self.switch, self.security)
     }
 
     /// What a brand calls the phone's language, if it has that one.

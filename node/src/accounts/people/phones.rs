@@ -23,6 +23,8 @@ pub(crate) struct PhoneLogin {
     pub(crate) realm: String,
     /// The address of the switch, if the account names one.
     pub(crate) server: Option<String>,
+    #[serde(skip)]
+    pub(crate) enforces_security: Option<bool>,
 }
 
 impl Draft<'_> {
@@ -130,6 +132,7 @@ impl Accounts {
             username: at(&device, &["sip", "username"]).as_str().unwrap_or_default().to_owned(),
             password: password.as_str().unwrap_or_default().to_owned(),
             realm: text_in(&fields, "realm").to_owned(),
+            enforces_security: at(&device, &["media", "encryption", "enforce_security"]).as_bool(),
             server: server.filter(|server| !server.is_empty()).map(str::to_owned),
         })
     }

@@ -17,12 +17,13 @@ use crate::Error;
 use crate::accounts::people::PhoneLogin;
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
+use crate::api::provision::supported_security;
 use crate::api::route::Content::Other;
 use crate::api::route::{Route, route};
 use crate::api::server::Peer;
 use crate::api::state::ApiState;
 use crate::api::switches::ask_all;
-use crate::provisioning::linphone;
+use crate::provisioning::{Security, linphone};
 
 /// Asks a switch where its profile for phones listens, in FreeSWITCH's own configuration.
 const SIP_ADDRESS: &str = "eval ${local_ip_v4}:${internal_sip_port}";
@@ -84,5 +85,9 @@ async fn file(
         _ => return Err(unknown()),
     };
     let headers = [(CONTENT_TYPE, "application/xml"), (CACHE_CONTROL, "no-store")];
-    Ok((headers, linphone::configuration(&complete(&state, login).await)).into_response())
+    let login = complete(&state, login).await;
+    let (server, supported) =
+        (login.server.as_deref().unwrap_or_default(), supported_security(&state));
+    let security = Security::choose(login.enforces_security, server, supported).await?;
+    Ok((headers, linphone::configuration(&login, security)).into_response())
 }

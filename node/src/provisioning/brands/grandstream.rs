@@ -1,6 +1,7 @@
 //! Grandstream: XML with numbered settings, the P-values.
 
 use super::super::phone::{Function, Key, Phone};
+use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS};
 use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [&str; 9] = ["cs", "de", "en", "es", "fr", "it", "nl", "pl", "pt"];
@@ -51,6 +52,10 @@ pub(super) fn configuration(phone: &Phone) -> String {
         (34, &phone.password),
         (47, &phone.realm),
         (48, &format!("{host}:{port}")),
+        (32, &(EXPIRY_SECONDS / 60).to_string()),
+        // NAT traversal by keep-alives. These phones always ask for rport.
+        (52, "2"),
+        (84, &KEEPALIVE_SECONDS.to_string()),
         (33, MAILBOX),
         (212, protocol),
         (237, url),
@@ -64,6 +69,10 @@ pub(super) fn configuration(phone: &Phone) -> String {
     ];
     let mut settings: Vec<_> = always.map(|(at, value)| (at, value.to_owned())).into();
     settings.extend(LANGUAGES.contains(&&*phone.language).then(|| (1362, phone.language.clone())));
+    if let Some(security) = phone.security {
+        let mode = |is_on| if is_on { "2" } else { "0" }.to_owned();
+        settings.extend([(130, mode(security.has_tls())), (183, mode(security.has_srtp()))]);
+    }
     if let Some(clock) = phone.clock {
         settings.extend([(30, TIME_SERVER.into()), (64, "customize".into()), (246, clock.posix())]);
     }

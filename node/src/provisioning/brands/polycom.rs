@@ -2,6 +2,7 @@
 
 use super::super::clock::{Clock, LAST_WEEK};
 use super::super::phone::{Function, Phone};
+use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS};
 use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 /// What follows the MAC address in the name of the file with the settings.
@@ -47,9 +48,12 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("reg.1.auth.userId", &phone.username),
         ("reg.1.auth.password", &phone.password),
         ("reg.1.server.1.address", &phone.realm),
-        ("reg.1.server.1.port", port),
+        ("reg.1.server.1.port", &port),
         ("reg.1.outboundProxy.address", host),
-        ("reg.1.outboundProxy.port", port),
+        ("reg.1.outboundProxy.port", &port),
+        ("reg.1.server.1.expires", &EXPIRY_SECONDS.to_string()),
+        ("voIpProt.SIP.rport", "1"),
+        ("nat.keepalive.interval", &KEEPALIVE_SECONDS.to_string()),
         ("msg.mwi.1.callBackMode", "contact"),
         ("msg.mwi.1.callBack", MAILBOX),
         ("call.directedCallPickupString", &phone.pickup),
@@ -61,6 +65,14 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("attendant.reg", "1"),
     ] {
         set(name, value);
+    }
+    if let Some(security) = phone.security {
+        for name in ["reg.1.server.1.transport", "reg.1.outboundProxy.transport"] {
+            set(name, if security.has_tls() { "TLS" } else { "DNSnaptr" });
+        }
+        for name in ["reg.1.srtp.offer", "reg.1.srtp.require"] {
+            set(name, if security.has_srtp() { "1" } else { "0" });
+        }
     }
     if let Some(language) = phone.language_in(&LANGUAGES) {
         set("lcl.ml.lang", language);

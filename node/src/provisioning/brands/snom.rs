@@ -2,6 +2,7 @@
 
 use super::super::clock::{Change, Clock, Summer};
 use super::super::phone::{Function, Phone};
+use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS, Security};
 use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [(&str, &str); 7] = [
@@ -18,6 +19,10 @@ fn setting(name: &str, value: &str) -> String {
     format!("<{name} perm=\"RW\">{}</{name}>\n", escaped(value))
 }
 
+fn of_login(name: &str, value: &str) -> String {
+    format!("<{name} idx=\"1\" perm=\"R\">{}</{name}>\n", escaped(value))
+}
+
 fn file(settings: &str, others: &str) -> String {
     // The stored address comes first, and ends the search if it answers.
     let order = setting("provisioning_order", "redirection:stop pnp:stop dhcp:stop tr69:stop");
@@ -32,6 +37,8 @@ pub(super) fn without_dhcp() -> String {
 
 pub(super) fn configuration(phone: &Phone) -> String {
     let (host, port) = phone.switch();
+    let transport =
+        if phone.security.is_some_and(Security::has_tls) { ";transport=tls" } else { "" };
     let login = [
         ("user_active", "on"),
         ("user_realname", &phone.name),
@@ -40,11 +47,17 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("user_pname", &phone.username),
         ("user_pass", &phone.password),
         ("user_host", &phone.realm),
-        ("user_outbound", &format!("{host}:{port}")),
+        ("user_outbound", &format!("{host}:{port}{transport}")),
+        ("user_expiry", &EXPIRY_SECONDS.to_string()),
+        ("keepalive_interval", &KEEPALIVE_SECONDS.to_string()),
         ("user_mailbox", MAILBOX),
     ]
-    .map(|(name, value)| format!("<{name} idx=\"1\" perm=\"R\">{}</{name}>\n", escaped(value)));
-    let mut settings = login.concat();
+    .map(|(name, value)| of_login(name, value));
+    let mut settings = login.concat() + &setting("enable_rport_rfc3581", "on");
+    if let Some(security) = phone.security {
+        settings += &of_login("user_srtp", if security.has_srtp() { "on" } else { "off" });
+        settings += &of_login("user_savp", if security.has_srtp() { "mandatory" } else { "off" });
+    }
     // The phone fills in its MAC address.
     settings += &setting("setting_server", &format!("{}snom-{{mac}}.xml", phone.url));
     settings += &setting("settings_refresh_timer", &(FETCH_MINUTES * 60).to_string());

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::super::clock::Clock;
 use super::super::phone::{Function, Key};
+use super::super::transport::Security;
 use super::*;
 
 fn key(place: u32, function: Function) -> Key {
@@ -18,6 +19,7 @@ fn phone() -> Phone {
         password: "a&b<c".into(),
         realm: "office.example".into(),
         switch: "192.0.2.10".into(),
+        security: None,
         url: "https://fipple.example:8000/provision/a/d.k/".into(),
         model: String::new(),
         language: "de".into(),
@@ -146,4 +148,30 @@ fn the_brand_follows_from_the_mac_address_unless_it_is_named() {
     assert_eq!(Brand::of(&Map::new(), "805ec0aabbcc", ""), Some(Brand::Yealink));
     assert_eq!(Brand::of(&Map::new(), "aabbccddeeff", "curl"), None);
     assert_eq!(Brand::of(&Map::new(), "aabbccddeeff", "Yealink SIP-T54W"), Some(Brand::Yealink));
+}
+
+#[test]
+fn each_brand_keeps_its_nat_mapping_open() {
+    let yealink = ["expires = 120\n", "rport = 1\n", "udp_update_time = 20\n"];
+    let snom = [">120</user_expiry>", ">on</enable_rport", ">20</keepalive_interval>"];
+    let polycom = ["expires=\"120\"", "rport=\"1\"", "keepalive.interval=\"20\""];
+    each_has(Some(&phone()), [&yealink, &["<P32>2<", "<P52>2<", "<P84>20<"], &snom, &polycom]);
+}
+
+#[test]
+fn each_brand_turns_encryption_on_and_off() {
+    let on: [&[&str]; 4] = [
+        &["proxy.1.port = 5061\n", "transport_type = 2\n", "srtp_encryption = 2\n"],
+        &["<P48>192.0.2.10:5061<", "<P130>2<", "<P183>2<"],
+        &[">192.0.2.10:5061;transport=tls<", ">mandatory</user_savp>"],
+        &["Proxy.port=\"5061\"", "Proxy.transport=\"TLS\"", "srtp.require=\"1\""],
+    ];
+    each_has(Some(&Phone { security: Some(Security::Tls(5061)), ..phone() }), on);
+    let off: [&[&str]; 4] = [
+        &["proxy.1.port = 5060\n", "transport_type = 0\n", "srtp_encryption = 0\n"],
+        &["<P130>0<", "<P183>0<"],
+        &[">192.0.2.10:5060<", ">off</user_savp>"],
+        &["Proxy.transport=\"DNSnaptr\"", "srtp.require=\"0\""],
+    ];
+    each_has(Some(&Phone { security: Some(Security::Plain), ..phone() }), off);
 }

@@ -2,6 +2,7 @@
 
 use super::super::clock::{Change, Clock, hours};
 use super::super::phone::{Function, Phone};
+use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS};
 use super::{BOOK, FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [(&str, &str); 7] = [
@@ -34,10 +35,14 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("account.1.auth_name", &phone.username),
         ("account.1.password", &phone.password),
         ("account.1.sip_server.1.address", &phone.realm),
-        ("account.1.sip_server.1.port", port),
+        ("account.1.sip_server.1.port", &port),
         ("account.1.outbound_proxy_enable", "1"),
         ("account.1.outbound_proxy.1.address", host),
-        ("account.1.outbound_proxy.1.port", port),
+        ("account.1.outbound_proxy.1.port", &port),
+        ("account.1.sip_server.1.expires", &EXPIRY_SECONDS.to_string()),
+        ("account.1.nat.rport", "1"),
+        ("account.1.nat.udp_update_enable", "1"),
+        ("account.1.nat.udp_update_time", &KEEPALIVE_SECONDS.to_string()),
         ("account.1.subscribe_mwi", "1"),
         ("voice_mail.number.1", MAILBOX),
         ("static.auto_provision.server.url", &phone.url),
@@ -48,6 +53,10 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("remote_phonebook.data.1.url", &format!("{}{BOOK}", phone.url)),
     ] {
         set(name, value);
+    }
+    if let Some(security) = phone.security {
+        set("account.1.sip_server.1.transport_type", if security.has_tls() { "2" } else { "0" });
+        set("account.1.srtp_encryption", if security.has_srtp() { "2" } else { "0" });
     }
     if let Some(language) = phone.language_in(&LANGUAGES) {
         set("lang.gui", language);
