@@ -510,6 +510,11 @@ pub(super) struct Install {
     /// removes them [default: as before]
     #[arg(long, value_name = "IP")]
     pub(super) proxy: Vec<String>,
+    /// The switch's public IPv4 address, at which phones are told to register. `auto` asks a STUN
+    /// server, for a switch on the phones' own network. `none` uses no public address [default:
+    /// `auto` at first, then as before]
+    #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["remove", "dialplan"])]
+    pub(super) public: Option<super::install::address::Public>,
     #[cfg(feature = "console")]
     #[command(flatten)]
     pub(super) web: super::install::web::Web,

@@ -1,8 +1,11 @@
 //! `fipple switch install`: prepares the FreeSWITCH on this machine, and undoes it.
 
+pub(super) mod address;
 mod disk;
 mod files;
+mod marks;
 mod phones;
+mod samples;
 mod stock;
 #[cfg(feature = "console")]
 pub(super) mod web;
@@ -30,10 +33,23 @@ const NAME: &str = "fs1";
 pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), Error> {
     #[cfg(feature = "console")]
     let web = arguments.web.clone().check()?;
-    let Install { name, conf, scripts, dialplan, node, emergency_gateway, proxy, remove, .. } =
-        arguments;
+    let Install {
+        name,
+        conf,
+        scripts,
+        dialplan,
+        node,
+        emergency_gateway,
+        proxy,
+        public,
+        remove,
+        ..
+    } = arguments;
     // With these directories alone, only the files for them are written.
     if conf.is_none() && !remove && (scripts.is_some() || dialplan.is_some()) {
+        if public.is_some() {
+            return Err(Error::Usage("--public needs --conf as well as --scripts".into()));
+        }
         return print(&copy(scripts.as_deref(), dialplan.as_deref())?.join("\n"));
     }
     let is_url = |text: &&String| {
@@ -58,7 +74,15 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
             check(&scripts)?;
             Folders { conf, scripts, modules: PathBuf::new() }
         }
-        (None, None) => Folders::find(&host, &config).await.ok_or_else(not_here)?,
+        (None, None) => {
+            // The search would find the package's configuration, which that switch does not read.
+            if name.is_none() {
+                refuse_managed(&data_dir.join("switch"))?;
+            }
+            let found = Folders::find(&host, &config).await.ok_or_else(not_here)?;
+            refuse_managed(&found.conf)?;
+            found
+        }
         _ => return Err(not_here()),
     };
     let mut lines = match remove {
@@ -71,7 +95,8 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
                 emergency_gateway: gateway,
                 proxies: proxies.as_deref(),
             };
-            phones::install(&folders, &choices, &*host.random)?
+            let address = address::install(&host, &folders.conf, public).await?;
+            [phones::install(&folders, &choices, &*host.random)?, address].concat()
         }
     };
     #[cfg(feature = "console")]
@@ -124,9 +149,9 @@ fn not_here() -> Error {
 
 /// Writes the scripts and the extension that sends calls to fipple.
 fn copy(scripts: Option<&Path>, dialplan: Option<&Path>) -> Result<Vec<String>, Error> {
+    scripts.into_iter().chain(dialplan).try_for_each(check)?;
     let mut disk = Disk::default();
     if let Some(directory) = scripts {
-        check(directory)?;
         for (name, file) in SCRIPTS {
             disk.put(&directory.join(name), Present::Replace, &file.text(), None)?;
         }
@@ -135,7 +160,6 @@ fn copy(scripts: Option<&Path>, dialplan: Option<&Path>) -> Result<Vec<String>, 
         );
     }
     if let Some(directory) = dialplan {
-        check(directory)?;
         for (name, present, file) in DIALPLAN {
             disk.put(&directory.join(name), present, &file.text(), None)?;
         }
@@ -153,12 +177,28 @@ fn copy(scripts: Option<&Path>, dialplan: Option<&Path>) -> Result<Vec<String>, 
     Ok(disk.report)
 }
 
-/// Refuses a mistyped directory.
+/// Refuses a mistyped directory, and one that `fipple up` writes.
 fn check(directory: &Path) -> Result<(), Error> {
     match directory.is_dir() {
-        true => Ok(()),
+        true => refuse_managed(directory),
         false => Err(Error::Usage(format!("there is no directory {}", directory.display()))),
     }
+}
+
+/// Fails if the directory is in or beside a configuration that `fipple up` has generated.
+fn refuse_managed(directory: &Path) -> Result<(), Error> {
+    let places =
+        ["freeswitch.xml", "conf/freeswitch.xml", "../freeswitch.xml", "../conf/freeswitch.xml"];
+    let mut texts = places.iter().filter_map(|place| read(&directory.join(place)).ok().flatten());
+    if texts.any(|text| text.contains("fipple_managed=true")) {
+        return Err(Error::Usage(format!(
+            "{} belongs to the switch that `fipple up` runs, which needs no installation. Change \
+             its settings with `fipple switch set`. For another FreeSWITCH, give its --conf and \
+             --scripts",
+            directory.display()
+        )));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ use super::commands::{
 use super::connection::Connection;
 use super::detection::find_fence;
 use super::dump::ChannelDump;
+use super::features::Features;
 use super::fence::{
     Fence, FencedStep, InEpoch, application_name, command_script, fenced, flow_script, join_script,
     judge_run, run_script,
@@ -52,8 +53,7 @@ pub(crate) struct Attachment {
     /// The replies to commands, if the switch does not remember their ids itself.
     answers: Arc<Mutex<Answers>>,
     stored: StoredTexts,
-    /// What the switch's scripts could do when they were last asked.
-    known_features: Mutex<BTreeSet<String>>,
+    features: Features,
 }
 
 /// The progress of a call, as read from its channel.
@@ -84,17 +84,9 @@ impl Attachment {
             .await?;
         let core_uuid = connection.api("global_getvar core_uuid").await?.trim().to_owned();
         let fence = find_fence(&connection, config).await?;
-        let (applications, stored, known_features) = Default::default();
-        let attachment = Self {
-            connection,
-            gate,
-            fence,
-            core_uuid,
-            applications,
-            answers,
-            stored,
-            known_features,
-        };
+        let (applications, stored, features) = Default::default();
+        let attachment =
+            Self { connection, gate, fence, core_uuid, applications, answers, stored, features };
         attachment.learn_features().await?;
         if let Err(refusal) = attachment.learn_applications().await {
             // It is asked again when the first call needs an application.
@@ -123,30 +115,24 @@ impl Attachment {
     /// Asks what the scripts can do. They may be replaced while the node is attached.
     pub(crate) async fn learn_features(&self) -> Result<(), Refusal> {
         if self.fence == Fence::Strict {
-            let features = self.features().await?;
-            *self.known_features.locked() = features;
+            self.features.note(&self.connection.api(Features::QUESTION).await?);
         }
         Ok(())
     }
 
-    async fn features(&self) -> Result<BTreeSet<String>, Refusal> {
-        let features = self.connection.api("lua fipple_step.lua features").await?;
-        Ok(features.split_whitespace().map(str::to_owned).collect())
-    }
-
     /// Whether one run of the switch's script can take several steps.
     pub(crate) fn has_runs(&self) -> bool {
-        self.known_features.locked().contains("run")
+        self.features.has("run")
     }
 
     /// Whether several steps of a callflow can travel together.
     pub(crate) fn has_plans(&self) -> bool {
-        self.known_features.locked().contains("plan")
+        self.features.has("plan")
     }
 
     /// Whether a waiting script can begin a step without reporting that.
     pub(crate) fn has_quiet_steps(&self) -> bool {
-        self.known_features.locked().contains("quiet")
+        self.features.has("quiet")
     }
 
     /// Which fence the switch has.
@@ -233,7 +219,10 @@ impl Attachment {
             self.look_up_application(application).await?;
         }
         let collects = matches!(command, ChannelCommand::CollectDigits(_));
-        if collects && self.fence == Fence::Strict && !self.features().await?.contains("digits") {
+        if collects && !self.features.has("digits") {
+            self.learn_features().await?;
+        }
+        if collects && self.fence == Fence::Strict && !self.features.has("digits") {
             let detail =
                 "the scripts on the switch are too old for this: run `fipple switch install`";
             return Err(invalid("collect_digits", detail));
@@ -477,6 +466,9 @@ impl Attachment {
 
     /// Runs any API command; its whole result, whatever it says.
     pub(crate) async fn api(&self, command: &str) -> Result<String, Refusal> {
+        if let Some(answer) = self.features.answer_to(command) {
+            return Ok(answer);
+        }
         if self.stored.has(command) {
             return Ok("+OK\n".to_owned());
         }

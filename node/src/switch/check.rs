@@ -1,7 +1,7 @@
 //! Checks whether a FreeSWITCH meets fipple's requirements, and suggests fixes.
 //!
 //! The checks use the same kind of connection as an attaching node, so the results apply to this
-//! machine and this password. They change nothing on the switch.
+//! machine and this password. They change nothing on the switch, and ring no phone.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +26,8 @@ pub const SWITCH_CHECK_EVENT_MS: u64 = 2_000;
 /// FreeSWITCH's default limit on calls per second; a machine is built for ten times as many.
 pub const SWITCH_SESSIONS_PER_SECOND_SHIPPED: u64 = 30;
 
-/// FreeSWITCH's default limit on concurrent channels: 500 calls of two legs.
+/// FreeSWITCH's default limit on concurrent channels: 500 calls of two legs. That suits two cores
+/// (`docs/sizing.md`).
 pub const SWITCH_SESSIONS_MAX_SHIPPED: u64 = 1_000;
 
 /// The first FreeSWITCH without some thirty known security faults.
@@ -124,7 +125,11 @@ async fn ask(
     let status = connection.api("status").await?;
     findings.extend(version(&status));
     findings.extend(caps(config, &status));
-    findings.extend(phones(connection, config).await?);
+    let is_managed = connection.api("global_getvar fipple_managed").await?.trim() == "true";
+    findings.extend(phones(connection, config, is_managed).await?);
+    for finding in findings.iter_mut().filter(|it| is_managed && it.verdict != Verdict::Ok) {
+        finding.mend = mend::for_managed(config, finding.subject, &finding.mend);
+    }
     Ok(())
 }
 
@@ -307,46 +312,33 @@ fn version(status: &str) -> Option<Finding> {
     })
 }
 
-/// Whether the switch still has the caps on calls that it ships with, which the answer to `status`
-/// tells.
+/// The switch's limits on calls, from the answer to `status`.
 fn caps(config: &SwitchConfig, status: &str) -> [Finding; 2] {
     let number = |before: &str, after: &str| -> Option<u64> {
         let line = status.lines().find(|line| line.contains(before) && line.contains(after))?;
         let rest = &line[line.find(before)? + before.len()..];
         rest.split(|c: char| !c.is_ascii_digit()).find(|digits| !digits.is_empty())?.parse().ok()
     };
-    let cap = |subject, is: Option<u64>, shipped, raised: u64, command: &str| {
-        let Some(is) = is else { return Finding::ok(subject, "the switch does not report it") };
-        if is > shipped {
-            return Finding::ok(subject, is.to_string());
+    let unknown = |subject| Finding::ok(subject, "the switch does not report it");
+    let subject = "sessions-per-second";
+    let rate = match number("out of max ", "per Sec") {
+        None => unknown(subject),
+        Some(is) if is > SWITCH_SESSIONS_PER_SECOND_SHIPPED => Finding::ok(subject, is.to_string()),
+        Some(is) => {
+            let detail = format!("{is}: the switch rejects calls above this limit");
+            let mend = [
+                mend::fs_cli(config, "fsctl sps 1000"),
+                mend::parameter(subject, "1000", "autoload_configs/switch.conf.xml"),
+            ];
+            Finding::lacking(subject, Verdict::Advice, detail, mend)
         }
-        let mend = [
-            mend::fs_cli(config, &format!("fsctl {command} {raised}")),
-            mend::parameter(subject, &raised.to_string(), "autoload_configs/switch.conf.xml"),
-        ];
-        Finding::lacking(
-            subject,
-            Verdict::Advice,
-            format!("{is}: the switch rejects calls above this limit"),
-            mend,
-        )
     };
-    [
-        cap(
-            "sessions-per-second",
-            number("out of max ", "per Sec"),
-            SWITCH_SESSIONS_PER_SECOND_SHIPPED,
-            1_000,
-            "sps",
-        ),
-        cap(
-            "max-sessions",
-            number("", "session(s) max"),
-            SWITCH_SESSIONS_MAX_SHIPPED,
-            10_000,
-            "max_sessions",
-        ),
-    ]
+    // This limit protects the switch, and the right value depends on its machine.
+    let subject = "max-sessions";
+    let channels = number("", "session(s) max").map_or(unknown(subject), |is| {
+        Finding::ok(subject, format!("{is} ({SWITCH_SESSIONS_MAX_SHIPPED} suits two cores)"))
+    });
+    [rate, channels]
 }
 
 /// One of the switch's own directories.

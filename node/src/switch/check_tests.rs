@@ -110,16 +110,15 @@ const STATUS: &str = "UP 0 years, 0 days, 0 hours, 1 minute, 2 seconds, 0 millis
                       0.00/99.00\n";
 
 #[test]
-fn the_caps_that_a_switch_ships_with_are_named_with_what_raises_them() {
+fn the_shipped_call_rate_should_be_raised_and_the_shipped_channel_limit_not() {
     let caps = |status: &str| caps(&SwitchConfig::example("127.0.0.1:8021", "ClueCon"), status);
     let [a_second, at_once] = caps(STATUS);
-    assert_eq!((a_second.verdict, at_once.verdict), (Verdict::Advice, Verdict::Advice));
+    assert_eq!((a_second.verdict, at_once.verdict), (Verdict::Advice, Verdict::Ok));
     assert!(
-        a_second.detail.starts_with("30:") && at_once.detail.starts_with("1000:"),
+        a_second.detail.starts_with("30:") && at_once.detail.starts_with("1000 "),
         "{a_second:?} {at_once:?}"
     );
     assert_eq!(a_second.mend[0], "fs_cli -x 'fsctl sps 1000'");
-    assert!(at_once.mend[1].contains("<param name=\"max-sessions\" value=\"10000\"/>"));
     let raised = STATUS
         .replace("max 30,", "max 500,")
         .replace("1000 session(s) max", "20000 session(s) max");

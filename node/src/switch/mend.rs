@@ -11,6 +11,32 @@ use crate::switch::SHIPPED_PASSWORD;
 
 const EVENT_SOCKET_FILE: &str = "autoload_configs/event_socket.conf.xml";
 
+pub(super) const INSTALL: &str = "fipple switch install   # on the switch's machine";
+pub(super) const RESTART: &str = "systemctl restart freeswitch   # while no call is up";
+
+/// The same fix for a switch that `fipple up` runs. Its files are generated, and nobody knows its
+/// password, so lines that edit XML or use `fs_cli` are dropped.
+pub(super) fn for_managed(config: &SwitchConfig, subject: &str, lines: &[String]) -> Vec<String> {
+    let restart = "fipple down && fipple up   # on the switch's machine, while no call is up";
+    let setting = |line: &String| {
+        let flag = line.strip_prefix("fipple switch install --")?.split("   #").next()?;
+        let is_setting = flag.starts_with("public") || flag.starts_with("emergency-gateway");
+        is_setting.then(|| format!("fipple switch set {} --{flag}", config.name))
+    };
+    let starting = |starts: &[&str]| -> Vec<String> {
+        lines.iter().filter(|line| starts.iter().any(|it| line.starts_with(it))).cloned().collect()
+    };
+    let mut commands = starting(&["fipple carriers", "ss "]);
+    commands.extend(lines.iter().filter_map(setting));
+    if commands.is_empty() {
+        commands = starting(&["apt ", "make "]);
+        let package = subject.strip_prefix("mod_").map(|name| name.replace('_', "-"));
+        commands.extend(package.map(|name| format!("apt install freeswitch-mod-{name}")));
+        commands.push(restart.to_owned());
+    }
+    commands
+}
+
 /// Runs an API command on the switch's machine. The password is never printed: the line reads it
 /// from a variable.
 ///

@@ -10,17 +10,18 @@ use super::detection::has_module;
 use super::gateways::{
     EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, states_of_gateways,
 };
+use super::network_check::network;
+use super::sample_check::samples;
+use super::step_check::steps;
 use super::{SwitchConfig, mend};
 
 /// The modules that phones use, and what happens without them.
-const MODULES: [(&str, Verdict, &str); 12] = [
+const MODULES: [(&str, Verdict, &str); 10] = [
     ("mod_sofia", Verdict::Missing, "the switch speaks no SIP"),
     ("mod_dialplan_xml", Verdict::Missing, "no call gets to fipple"),
     ("mod_dptools", Verdict::Missing, "the switch cannot answer or connect calls"),
     ("mod_sndfile", Verdict::Missing, "the switch cannot play prompts or record messages"),
     ("mod_tone_stream", Verdict::Missing, "callers hear no ringing tone and no beep"),
-    ("mod_xml_curl", Verdict::Missing, "the switch cannot ask a node which phones may register"),
-    ("mod_json_cdr", Verdict::Missing, "there are no call records"),
     ("mod_conference", Verdict::Advice, "callflows cannot use `conference` or `page_group`"),
     ("mod_valet_parking", Verdict::Advice, "callflows cannot use `park`"),
     ("mod_fifo", Verdict::Advice, "callflows cannot use queues"),
@@ -33,7 +34,7 @@ const MODULES: [(&str, Verdict, &str); 12] = [
 struct Told {
     dialplan: String,
     profiles: String,
-    nodes: String,
+    asks_node: bool,
     /// The gateways for emergency calls, in the order in which they are tried.
     emergency: Vec<String>,
     gateways: BTreeMap<String, GatewayState>,
@@ -52,6 +53,7 @@ struct Told {
 pub(super) async fn phones(
     connection: &Connection,
     config: &SwitchConfig,
+    is_managed: bool,
 ) -> Result<Vec<Finding>, Refusal> {
     let ask = async |command: &str| connection.api(command).await;
     let mut told = Told {
@@ -62,7 +64,13 @@ pub(super) async fn phones(
         return Ok(judge(&told, config));
     }
     let mut findings = Vec::new();
-    for (module, verdict, purpose) in MODULES {
+    let (directory, records) =
+        if is_managed { ("mod_xml_scgi", "mod_xml_cdr") } else { ("mod_xml_curl", "mod_json_cdr") };
+    let links = [
+        (directory, Verdict::Missing, "the switch cannot ask a node which phones may register"),
+        (records, Verdict::Missing, "there are no call records"),
+    ];
+    for (module, verdict, purpose) in MODULES.into_iter().chain(links) {
         if !has_module(connection, module).await? {
             let detail = format!("not loaded: {purpose}");
             let lines = mend::load(config, module);
@@ -72,7 +80,8 @@ pub(super) async fn phones(
     let configuration =
         |name: &str| format!("xml_locate configuration configuration name {name}.conf");
     told.profiles = ask(&configuration("sofia")).await?;
-    told.nodes = ask(&configuration("xml_curl")).await?;
+    let bindings = ask(&configuration(directory.trim_start_matches("mod_"))).await?;
+    told.asks_node = bindings.contains(if is_managed { "directory" } else { "/fetch" });
     for variable in EMERGENCY_GATEWAYS {
         let name = ask(&format!("global_getvar {variable}")).await?.trim().to_owned();
         // Without a value, the switch says "-ERR no reply".
@@ -90,39 +99,52 @@ pub(super) async fn phones(
     told.hold_music = ask("global_getvar hold_music").await?;
     told.music = ask("local_stream show").await?;
     told.features = ask("lua fipple_step.lua features").await?;
+    // Older scripts, or none, have a finding of their own.
+    if told.features.contains(" plan") {
+        findings.push(steps(connection, config).await?);
+    }
     findings.extend(judge(&told, config));
+    findings.extend(network(connection, config).await?);
+    findings.extend(samples(connection, &told.profiles).await?);
     Ok(findings)
 }
 
 fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
-    let install = [
-        "fipple switch install   # on the switch's machine",
-        "systemctl restart freeswitch   # while no call is up",
-    ];
-    let install = install.map(str::to_owned);
+    let install = [mend::INSTALL, mend::RESTART].map(str::to_owned);
     let subject = "phones";
     if !told.dialplan.contains("fipple_account") {
         let detail = "the switch is not prepared for the phones of accounts";
         return vec![Finding::lacking(subject, Verdict::Advice, detail, install)];
     }
     let has = |name: &str| told.profiles.contains(&format!("name=\"{name}\""));
-    let problem = if has("force-register-domain") || !has("inbound-reg-in-new-thread") {
+    // The operator's other profiles may serve a single realm.
+    let has_one_realm = told.profiles.split("<profile name=").any(|profile| {
+        ["\"internal\"", "\"internal-ipv6\""].iter().any(|name| profile.starts_with(name))
+            && profile.contains("name=\"force-register-domain\"")
+    });
+    let problem = if has_one_realm || !has("inbound-reg-in-new-thread") {
         Some("the SIP profile does not have fipple's settings")
     } else if !has("max-reg-threads") {
         Some("a node that hangs stops all registrations: max-reg-threads is not set")
-    } else if !told.nodes.contains("/fetch") {
+    } else if !told.asks_node {
         Some("the switch does not ask any node who may register")
     } else {
         None
     };
     let phones = match problem {
         Some(detail) => Finding::lacking(subject, Verdict::Missing, detail, install),
+        None if !has("aggressive-nat-detection") || !has("sip-force-expires-max") => {
+            let detail = "the SIP profile lacks fipple's NAT settings: phones behind routers can \
+                          be unreachable for up to an hour";
+            Finding::lacking(subject, Verdict::Advice, detail, install)
+        }
         None => Finding::ok(subject, "phones of all accounts can register"),
     };
     let emergency = if let Some(why) = emergency_problem(&told.emergency, &told.gateways) {
         let detail = format!("phones cannot call 911 or 112: {why}");
         let lines = [
-            format!("{}   # lists the gateways", mend::fs_cli(config, "sofia status")),
+            "fipple carriers   # lists the gateways of accounts".to_owned(),
+            format!("{}   # lists all gateways", mend::fs_cli(config, "sofia status")),
             "fipple switch install --emergency-gateway NAME   # on the switch's machine".to_owned(),
             mend::fs_cli(config, "reloadxml"),
         ];
@@ -180,7 +202,7 @@ fn outdated(told: &Told) -> Option<Finding> {
     (!has_legs).then(|| {
         let detail = "from an older version of fipple: transfers to the outside and forwarding on \
                       the phone itself fail, and limits on calls do not count";
-        let lines = ["fipple switch install   # on the switch's machine".to_owned()];
+        let lines = [mend::INSTALL.to_owned()];
         Finding::lacking("scripts", Verdict::Advice, detail, lines)
     })
 }
@@ -198,13 +220,15 @@ mod tests {
         };
         assert_eq!(verdicts(&Told::default()), [("phones", Verdict::Advice)]);
 
-        let profiles =
-            "<param name=\"max-reg-threads\"/><param name=\"inbound-reg-in-new-thread\"/>";
+        let profiles = concat!(
+            "<param name=\"max-reg-threads\"/><profile name=\"internal\">",
+            include_str!("../../../deploy/freeswitch/profile.xml")
+        );
         let up = GatewayState { is_up: true, ..GatewayState::default() };
         let ready = || Told {
             dialplan: "<extension name=\"fipple_account\">".into(),
             profiles: profiles.into(),
-            nodes: "http://127.0.0.1:8000/fetch".into(),
+            asks_node: true,
             emergency: vec!["telco".into()],
             gateways: BTreeMap::from([("telco".into(), up.clone())]),
             down: "-ERR no reply\n".into(),
@@ -216,10 +240,15 @@ mod tests {
         let emergency = "emergency calls";
         assert_eq!(verdicts(&ready()), [("phones", Verdict::Ok), (emergency, Verdict::Ok)]);
         let one_realm = format!("{profiles}<param name=\"force-register-domain\"/>");
+        let other =
+            format!("{profiles}<profile name=\"own\"><param name=\"force-register-domain\"/>");
+        let old = profiles.replace("aggressive-nat-detection", "");
         for (told, expected) in [
+            (Told { profiles: other, ..ready() }, [Verdict::Ok, Verdict::Ok]),
+            (Told { profiles: old, ..ready() }, [Verdict::Advice, Verdict::Ok]),
             (Told { profiles: one_realm, ..ready() }, [Verdict::Missing, Verdict::Ok]),
             (Told { profiles: String::new(), ..ready() }, [Verdict::Missing, Verdict::Ok]),
-            (Told { nodes: String::new(), ..ready() }, [Verdict::Missing, Verdict::Ok]),
+            (Told { asks_node: false, ..ready() }, [Verdict::Missing, Verdict::Ok]),
             (Told { gateways: BTreeMap::new(), ..ready() }, [Verdict::Ok, Verdict::Missing]),
         ] {
             assert_eq!(verdicts(&told), [("phones", expected[0]), (emergency, expected[1])]);

@@ -17,7 +17,8 @@ pub(super) struct Disk {
     pub(super) report: Vec<String>,
 }
 
-fn saved(path: &Path) -> PathBuf {
+/// Where the copy of a file is.
+pub(super) fn saved(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".");
     name.push(SAVED);
@@ -53,6 +54,15 @@ fn write(path: &Path, text: &str, model: Option<&Path>) -> Result<(), Error> {
         fs::rename(&new_path, path)
     };
     write().map_err(Error::io(format!("write {}", path.display())))
+}
+
+/// Whether there was a file to rename, and none in its way.
+fn rename_if_free(from: &Path, to: &Path) -> Result<bool, Error> {
+    let is_possible = from.exists() && !to.exists();
+    if is_possible {
+        fs::rename(from, to).map_err(Error::io(format!("rename {}", from.display())))?;
+    }
+    Ok(is_possible)
 }
 
 #[cfg(unix)]
@@ -141,6 +151,22 @@ impl Disk {
         if !copy.exists() && !text.contains("fipple") {
             write(&copy, text, Some(path))?;
             self.note("saved", &copy);
+        }
+        Ok(())
+    }
+
+    /// Renames a file so that FreeSWITCH ignores it, unless the operator has copied it back.
+    pub(super) fn set_aside(&mut self, path: &Path) -> Result<(), Error> {
+        if rename_if_free(path, &saved(path))? {
+            self.note("disabled", path);
+        }
+        Ok(())
+    }
+
+    /// Undoes [`Disk::set_aside`].
+    pub(super) fn put_back(&mut self, path: &Path) -> Result<(), Error> {
+        if rename_if_free(&saved(path), path)? {
+            self.note("restored", path);
         }
         Ok(())
     }

@@ -28,6 +28,9 @@ pub(super) const DIALPLAN: [(&str, Present, Packed); 2] = [
 /// The name of the file with the settings of the site, relative to the configuration directory.
 pub(super) const SITE: &str = "dialplan/fipple/site.xml";
 
+/// The name of the file with the global variables.
+pub(super) const VARS: &str = "vars.xml";
+
 /// The name of the file that says which nodes the switch asks.
 pub(super) const NODES: &str = "autoload_configs/xml_curl.conf.xml";
 

@@ -4,10 +4,11 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use super::disk::{Disk, read};
-use super::files::{DIALPLAN, FLOWS, NODES, PHONES, PROXIES, Present, SCRIPTS, SITE};
-use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, lock_sample_users, undo};
+use super::files::{DIALPLAN, FLOWS, NODES, PHONES, PROXIES, Present, SCRIPTS, SITE, VARS};
+use super::marks::{undo, without_comments};
+use super::samples;
+use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, without_tuned};
 use crate::Error;
-use crate::hex::to_hex;
 use crate::net::Random;
 use crate::switch::Folders;
 
@@ -62,6 +63,9 @@ pub(super) fn install(
             let password = password.as_deref().unwrap_or(crate::config::SHIPPED_PASSWORD);
             // It contains the password, so the same people may read it.
             disk.put(&path, present, &nodes(text, choices, password), Some(&event_socket))?;
+        } else if let Some(profile) = name.strip_prefix("sip_profiles/fipple/") {
+            let profile = read(&conf.join("sip_profiles").join(profile))?.unwrap_or_default();
+            disk.put(&path, present, &without_tuned(text, &profile), None)?;
         } else {
             disk.put(&path, present, text, None)?;
         }
@@ -74,18 +78,12 @@ pub(super) fn install(
         disk.report.extend((!proxies.is_empty()).then(|| FIREWALL.to_owned()));
     }
     for (name, change) in CHANGES {
-        disk.change(&conf.join(name), |text| Some(change(text)))?;
+        // Many operators delete the profiles for IPv6.
+        if !name.ends_with("-ipv6.xml") || conf.join(name).exists() {
+            disk.change(&conf.join(name), |text| Some(change(text)))?;
+        }
     }
-    let mut secret = [0; 16];
-    random.fill(&mut secret).map_err(Error::io("choose a password"))?;
-    let secret = to_hex(&secret);
-    if disk.change(&conf.join("vars.xml"), |text| lock_sample_users(text, &secret))? {
-        disk.report.push(
-            "FreeSWITCH's sample users 1000 to 1019 had the password 1234. They have a random one \
-             now: default_password in vars.xml"
-                .into(),
-        );
-    }
+    samples::close(&mut disk, conf, random)?;
     let needed: Vec<_> = MODULES.into_iter().chain(["mod_lua"]).collect();
     disk.report.extend(missing_modules(&folders.modules, "MISSING  ", &needed));
     let optional = "optional: text messages and faxes need ";
@@ -109,18 +107,15 @@ pub(super) fn remove(folders: &Folders) -> Result<Vec<String>, Error> {
     for (name, _) in CHANGES {
         disk.undo(&conf.join(name), undo)?;
     }
+    disk.undo(&conf.join(VARS), undo)?;
+    samples::restore(&mut disk, conf)?;
     Ok(disk.report)
 }
 
 /// Whether the operator uses the module for something else: there is a URL outside of the comments.
 fn is_in_use(text: &str) -> bool {
     let urls = ["<param name=\"gateway-url\"", "<param name=\"url\""];
-    // What follows the end of each comment, and what comes before the first.
-    let mut parts = text.split("<!--");
-    let first = parts.next();
-    let active = parts.filter_map(|part| part.split_once("-->")).map(|(_, after)| after);
-    !text.contains("fipple")
-        && first.into_iter().chain(active).any(|part| urls.iter().any(|url| part.contains(url)))
+    !text.contains("fipple") && urls.iter().any(|url| without_comments(text).contains(url))
 }
 
 /// The value of a parameter in a configuration file.

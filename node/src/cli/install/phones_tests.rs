@@ -95,9 +95,7 @@ fn a_module_that_serves_something_else_is_left_alone() {
 #[test]
 fn the_packages_of_missing_modules_are_named() {
     let modules = tempfile::tempdir().unwrap();
-    for name in ["mod_lua", "mod_http_cache"] {
-        write(&modules.path().join(format!("{name}.so")), "");
-    }
+    write(&modules.path().join("mod_lua.so"), "");
     let missing = missing_modules(modules.path(), "", &MODULES).unwrap();
     let command = "apt install freeswitch-mod-xml-curl freeswitch-mod-json-cdr\n";
     assert!(missing.contains(command), "{missing}");

@@ -1,15 +1,10 @@
-//! Changes to the configuration files that come with FreeSWITCH. Each added or removed line is
-//! marked, so that it can be undone even if the operator has edited the file since.
+//! Changes to the configuration files that come with FreeSWITCH.
 
-/// Ends each line that was added.
-const ADDED: &str = " <!-- fipple -->";
-
-/// The markers around each line that was removed.
-const REMOVED: (&str, &str) = ("<!-- fipple removed: ", " -->");
+use super::marks::{include_once, insert, insert_missing, remove_lines, undo, without_comments};
 
 /// The modules that phones need, beside those that FreeSWITCH loads anyway. Each has a package of
 /// its own.
-pub(super) const MODULES: [&str; 3] = ["mod_xml_curl", "mod_json_cdr", "mod_http_cache"];
+pub(super) const MODULES: [&str; 2] = ["mod_xml_curl", "mod_json_cdr"];
 
 /// The modules for text messages and faxes. Calls work without them.
 pub(super) const OPTIONAL_MODULES: [&str; 2] = ["mod_sms", "mod_spandsp"];
@@ -21,13 +16,28 @@ const REGISTRATION_THREADS: u32 = 200;
 /// The extension that hands calls to fipple, as this release writes it.
 const FLOWS: &str = include_str!("../../../../deploy/freeswitch/fipple.xml");
 
+/// The settings of a SIP profile that depend on the network. The operator knows it better.
+const TUNABLE: [&str; 6] = [
+    "local-network-acl",
+    "NDLB-force-rport",
+    "aggressive-nat-detection",
+    "ping-mean-interval",
+    "unregister-on-options-fail",
+    "sip-force-expires-max",
+];
+
+/// The only one of them that FreeSWITCH ships with.
+const STOCK_LOCAL_NETWORK: &str = "<param name=\"local-network-acl\" value=\"localnet.auto\"";
+
 /// A file, relative to the configuration directory, and the change to its text.
 type Change = (&'static str, fn(&str) -> String);
 
 /// What changes in the files that FreeSWITCH ships with.
-pub(super) const CHANGES: [Change; 6] = [
+pub(super) const CHANGES: [Change; 8] = [
     ("sip_profiles/internal.xml", profile),
+    ("sip_profiles/internal-ipv6.xml", profile),
     ("sip_profiles/external.xml", external),
+    ("sip_profiles/external-ipv6.xml", external),
     ("freeswitch.xml", transfers),
     ("autoload_configs/sofia.conf.xml", sofia),
     ("autoload_configs/modules.conf.xml", modules),
@@ -59,38 +69,25 @@ pub(super) fn choosable_flow(text: &str) -> String {
     format!("{before}{over}{extension}{number}\n{chosen}{after}")
 }
 
-/// Undoes the changes.
-pub(super) fn undo(text: &str) -> String {
-    let lines = text.lines().filter(|line| !line.ends_with(ADDED)).map(|line| {
-        let (before, after) = line.split_once(REMOVED.0).unwrap_or((line, ""));
-        format!("{before}{}\n", after.strip_suffix(REMOVED.1).unwrap_or(after))
-    });
-    lines.collect()
-}
-
 /// Lets phones of all realms register: see `deploy/freeswitch/profile.xml`.
 fn profile(text: &str) -> String {
     let one_realm = ["force-register-domain", "force-subscription-domain"].map(parameter);
-    let lines = undo(text);
-    let lines = lines.lines().map(|line| {
-        let tag = line.trim_start();
-        let (indent, is_removed) = (
-            &line[..line.len() - tag.len()],
-            one_realm.iter().any(|parameter| tag.starts_with(parameter)) && tag.ends_with("/>"),
-        );
-        match is_removed {
-            true => format!("{indent}{}{tag}{}\n", REMOVED.0, REMOVED.1),
-            false => format!("{line}\n"),
-        }
-    });
-    let include = "<X-PRE-PROCESS cmd=\"include\" data=\"fipple/internal.xml\"/>";
-    insert(&lines.collect::<String>(), "</settings>", &[include.to_owned()])
+    let text = remove_lines(text, |tag| one_realm.iter().any(|start| tag.starts_with(start)));
+    include_once(&text, "fipple/internal.xml")
 }
 
 /// Keeps carriers from transferring calls: see `deploy/freeswitch/external.xml`.
 fn external(text: &str) -> String {
-    let include = "<X-PRE-PROCESS cmd=\"include\" data=\"fipple/external.xml\"/>";
-    insert(&undo(text), "</settings>", &[include.to_owned()])
+    include_once(text, "fipple/external.xml")
+}
+
+/// fipple's settings for a SIP profile, without those that the operator has tuned in it. Coming
+/// last, fipple's would override them.
+pub(super) fn without_tuned(settings: &str, profile: &str) -> String {
+    let above = profile.split("data=\"fipple/").next().unwrap_or_default();
+    let own = without_comments(above).replace(STOCK_LOCAL_NETWORK, "");
+    let tuned: Vec<_> = TUNABLE.map(parameter).into_iter().filter(|it| own.contains(it)).collect();
+    remove_lines(settings, |tag| tuned.iter().any(|start| tag.starts_with(start)))
 }
 
 /// Refuses transfers to calls that the switch does not know. It would call the server that the
@@ -120,49 +117,21 @@ fn lua(text: &str) -> String {
     insert(&undo(text), "</settings>", &[line])
 }
 
+/// What an earlier release has added stays: flows may play `http_cache://` URLs.
 fn modules(text: &str) -> String {
     let load = |module| format!("<load module=\"{module}\"");
     let all = MODULES.into_iter().chain(OPTIONAL_MODULES);
     let lines = all.map(|module| (load(module), format!("{}/>", load(module))));
-    insert_missing(&undo(text), "</modules>", lines)
+    insert_missing(text, "</modules>", lines)
 }
 
 fn parameter(name: &str) -> String {
     format!("<param name=\"{name}\"")
 }
 
-/// Inserts the lines that the file does not have yet. Each is paired with the prefix that
-/// identifies it.
-fn insert_missing(
-    text: &str,
-    end: &str,
-    lines: impl IntoIterator<Item = (String, String)>,
-) -> String {
-    let has = |start: &String| text.lines().any(|line| line.trim_start().starts_with(start));
-    let missing = lines.into_iter().filter(|(start, _)| !has(start)).map(|(_, line)| line);
-    insert(text, end, &missing.collect::<Vec<_>>())
-}
-
-/// Inserts lines before the last line with this tag. A file without it stays as it is.
-fn insert(text: &str, end: &str, lines: &[String]) -> String {
-    let Some(place) = text.rfind(end) else { return text.to_owned() };
-    let start = text[..place].rfind('\n').map_or(0, |newline| newline + 1);
-    let added = lines.iter().map(|line| format!("    {line}{ADDED}\n"));
-    format!("{}{}{}", &text[..start], added.collect::<String>(), &text[start..])
-}
-
-/// The line with which FreeSWITCH sets the password of its sample users, if it is still the one
-/// that everybody knows.
-const SAMPLE_PASSWORD: &str = "data=\"default_password=1234\"";
-
-/// Gives the sample users another password; none if they have one already.
-pub(super) fn lock_sample_users(vars: &str, password: &str) -> Option<String> {
-    let changed = format!("data=\"default_password={password}\"");
-    vars.contains(SAMPLE_PASSWORD).then(|| vars.replace(SAMPLE_PASSWORD, &changed))
-}
-
 #[cfg(test)]
 mod tests {
+    use super::super::marks::ADDED;
     use super::*;
 
     const PROFILE: &str = "<profile name=\"internal\">\n  <settings>\n    <!-- <param \
@@ -176,7 +145,7 @@ mod tests {
                        module=\"mod_json_cdr\"/>\n</modules>\n";
         let sofia = "<global_settings>\n</global_settings>\n";
         let all = "<document type=\"freeswitch/xml\">\n</document>\n";
-        let texts = [PROFILE, PROFILE, all, sofia, modules, PROFILE];
+        let texts = [PROFILE, PROFILE, PROFILE, PROFILE, all, sofia, modules, PROFILE];
         for ((name, change), text) in CHANGES.into_iter().zip(texts) {
             let changed = change(text);
             assert_ne!(changed, text, "{name}");
@@ -186,7 +155,7 @@ mod tests {
         }
         let changed = super::modules(modules);
         let added: Vec<_> = changed.lines().filter(|line| line.ends_with(ADDED)).collect();
-        assert_eq!(added.len(), 4, "{changed}");
+        assert_eq!(added.len(), 3, "{changed}");
     }
 
     #[test]
@@ -222,11 +191,16 @@ mod tests {
     }
 
     #[test]
-    fn only_the_password_that_everybody_knows_is_changed() {
-        let vars = |password: &str| {
-            format!("<X-PRE-PROCESS cmd=\"set\" data=\"default_password={password}\"/>\n")
-        };
-        assert_eq!(lock_sample_users(&vars("1234"), "x"), Some(vars("x")));
-        assert_eq!(lock_sample_users(&vars("12345"), "x"), None);
+    fn what_the_operator_has_tuned_wins_wherever_it_is() {
+        let own = "<param name=\"ping-mean-interval\" value=\"7\"/>\n  </settings>";
+        let below = profile(PROFILE).replace("</settings>", own);
+        assert_eq!(profile(&below), below);
+
+        let settings = include_str!("../../../../deploy/freeswitch/profile.xml");
+        let above = profile(&PROFILE.replace("</settings>", own));
+        let left = without_comments(&without_tuned(settings, &above));
+        assert!(!left.contains("ping-mean-interval") && left.contains("local-network-acl"));
+        let stock = format!("{STOCK_LOCAL_NETWORK}/>\n<!-- {own} -->\n");
+        assert_eq!(without_tuned(settings, &stock), settings);
     }
 }
