@@ -1,5 +1,7 @@
 """The PBX is in a cloud, behind 1:1 NAT. The phones are in homes, behind their own routers."""
 
+import re
+import socket
 import time
 
 import pytest
@@ -7,6 +9,8 @@ import pytest
 from lab.calls import call, connected, talk
 from lab.internet import Router
 from lab.office import Office
+from lab.phone import Phone
+from waiting import wait_for
 
 
 @pytest.fixture(scope="module")
@@ -30,7 +34,12 @@ def test_two_homes_have_the_same_range(office, internet, ada):
 
 def test_a_home_has_the_range_of_the_cloud(office, internet):
     home = Router(internet, "overlap", 23, "10.0.0")
-    call(office.phone(home), office.phone(home))
+    caller, callee = office.phone(home), office.phone(home)
+    with connected(caller, callee.extension, callee):
+        talk((caller, callee))
+        caller.do("hangup")
+        wait_for("the caller's BYE arrives", callee.is_idle, 10)
+    call(caller, callee)
 
 
 def test_a_home_is_behind_carrier_grade_nat(office, internet):
@@ -41,6 +50,45 @@ def test_a_home_is_behind_carrier_grade_nat(office, internet):
 def test_phones_use_ipv6(office, internet):
     home = Router(internet, "dual", 25, "192.168.1", ipv6=True)
     call(*(office.phone(home, f"[{office.pbx.host.ip6}]") for _ in range(2)))
+
+
+def test_a_phone_without_rport_gets_answers(office, internet):
+    host = Router(internet, "plain", 26, "192.168.1").host("old-phone", 7)
+    request = [
+        "REGISTER sip:office.example SIP/2.0",
+        f"Via: SIP/2.0/UDP {host.ip}:5060;branch=z9hG4bK1",
+        "From: <sip:101@office.example>;tag=1",
+        "To: <sip:101@office.example>",
+        f"Contact: <sip:101@{host.ip}>",
+        "Call-ID: without-rport",
+        "CSeq: 1 REGISTER",
+        "Content-Length: 0",
+    ]
+    with host.inside(), socket.socket(type=socket.SOCK_DGRAM) as phone:
+        phone.bind((host.ip, 5060))
+        phone.settimeout(10)
+        phone.sendto("\r\n".join([*request, "", ""]).encode(), ("203.0.113.10", 5060))
+        assert phone.recv(1500).startswith(b"SIP/2.0 401")
+
+
+def test_a_wrong_password_is_logged_with_its_address(office, internet):
+    phone = office.person(internet)
+    phone.login["password"] = "mistyped"
+    assert phone.register("pbx.test") == 403
+    line = re.compile(f"SIP auth failure .* from ip {phone.host.ip}".encode())
+    wait_for("the log has the address", lambda: line.search(office.pbx.log.read_bytes()))
+
+
+def test_the_sample_logins_and_extensions_are_gone(office, internet):
+    guest = Phone(internet.host("guest", 70), {"password": "password", "realm": office.pbx.host.ip})
+    for guest.login["username"] in ["default", "SEP001120AABBCC", "example.com"]:
+        assert guest.register("pbx.test") == 403, guest.login
+    guest.register("pbx.test:5080")
+    for number in ["1000", "3500", "5551212"]:
+        mark = len(guest.log)
+        guest.do("dial", number)
+        wait_for(f"the call to {number} ends", guest.is_idle, 10)
+        assert re.search("session closed: (404|480)", guest.log[mark:]), number
 
 
 def test_phones_ring_after_trouble_with_their_routers(office, internet):

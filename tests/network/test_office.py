@@ -29,10 +29,17 @@ def desks(office, router):
 
 def test_switch_check_passes(office, mobile):
     office.pbx.fipple(f"switch check {office.pbx.name}")
+    findings = office.pbx.findings()
+    assert [findings[one]["verdict"] for one in ("steps", "phones", "public address")] == ["ok"] * 3
 
 
 def test_two_desks_talk(desks):
     call(*desks)
+
+
+def test_desks_on_another_vlan_talk(office, router):
+    vlan = router.vlan("voice", 2, "192.168.20")
+    call(*(office.phone(vlan, office.pbx.host.ip) for _ in range(2)))
 
 
 def test_an_emergency_call_lasts(desks, mobile):

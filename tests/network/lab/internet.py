@@ -68,6 +68,12 @@ class Router(Gateway):
         }}'""")
         self.forgets_after(120)
 
+    def vlan(self, name, number, lan):
+        """Another private network of this site, routed without NAT."""
+        other = self.connect(Gateway(self.lab, name, lan, None), number)
+        self.sh(f"ip route add {lan}.0/24 via {other.ip}")
+        return other
+
     def forgets_after(self, seconds):
         """Sets how long an idle UDP mapping lasts."""
         key = "net.netfilter.nf_conntrack_udp_timeout"

@@ -12,7 +12,7 @@ from .phone import Phone
 class Office:
     def __init__(self, pbx):
         self.pbx, self.printed, self.phones = pbx, pbx.install(), []
-        self.id = next(one["id"] for one in pbx.json("account list") if one["name"] == "Office")
+        self.id = next(one["id"] for one in pbx.rest("GET", "accounts") if one["name"] == "Office")
 
     def rest(self, method, path, data=None):
         return self.pbx.rest(method, f"accounts/{self.id}/{path}", data)

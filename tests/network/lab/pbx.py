@@ -46,10 +46,10 @@ class Pbx:
         assert response.status < 300, answer
         return answer["data"]
 
-    def check(self):
-        """The lines of `switch check` that are not `ok`."""
-        lines = self.fipple(f"switch check {self.name}", check=False).splitlines()
-        return "\n".join(line for line in lines if not line.startswith("ok"))
+    def findings(self):
+        """What `switch check` finds, by subject."""
+        report = self.json(f"switch check {self.name}", check=False)
+        return {finding["subject"]: finding for finding in report["findings"]}
 
     def wait_until_attached(self):
         self.name = wait_for(

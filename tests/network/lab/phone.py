@@ -94,6 +94,12 @@ class Phone:
                 if answer.get("response"):
                     return answer.get("data", "")
 
+    def hold_and_resume(self):
+        for command in ("hold", "resume"):
+            mark = len(self.log)
+            self.do(command)
+            wait_for(f"{self.name}: {command}", lambda mark=mark: "ACK sip:" in self.log[mark:])
+
     def is_talking(self):
         return "ESTABLISHED" in self.do("listcalls")
 
