@@ -47,6 +47,11 @@ def test_a_home_is_behind_carrier_grade_nat(office, internet):
     call(office.phone(home, transport="tcp"), office.phone(home))
 
 
+def test_a_webrtc_offer_comes_from_a_mobile_network(office, internet, ada):
+    network = Router(internet, "cellular", 27, "100.64.8")
+    call(office.phone(network, transport="tcp", medianat="ice", mediaenc="dtls_srtp"), ada)
+
+
 def test_phones_use_ipv6(office, internet):
     home = Router(internet, "dual", 25, "192.168.1", ipv6=True)
     call(*(office.phone(home, f"[{office.pbx.host.ip6}]") for _ in range(2)))

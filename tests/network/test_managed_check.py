@@ -20,7 +20,13 @@ def pbx(internet):
 def test_install_refuses_its_folders(pbx):
     conf, scripts = (pbx.api(f"global_getvar {name}_dir") for name in ("conf", "script"))
     both = f"--conf {conf} --scripts {scripts}"
-    for flags in ["", both, f"{both} --remove", f"--scripts {scripts}", f"--dialplan {conf}/dialplan"]:
+    for flags in [
+        "",
+        both,
+        f"{both} --remove",
+        f"--scripts {scripts}",
+        f"--dialplan {conf}/dialplan",
+    ]:
         assert "fipple switch set" in pbx.sh(f"! fipple switch install {flags}"), flags
 
 

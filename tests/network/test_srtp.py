@@ -41,11 +41,11 @@ def test_a_phone_that_demands_srtp_can_be_called(office, home):
     assert "SRTP is Enabled" in callee.log[mark:]
 
 
-def test_phones_with_optional_srtp_talk_and_hold(office, home):
+def test_phones_with_optional_srtp_talk_and_renegotiate(office, home):
     caller, callee = (office.phone(home, **OFFERS) for _ in range(2))
     with connected(caller, callee.extension, callee):
         for phone in (caller, callee):
-            phone.hold_and_resume()
+            phone.reinvite()
         talk((caller, callee))
     assert "SIP/2.0 488" not in caller.log + callee.log
 

@@ -18,10 +18,13 @@ audio_player aubridge,speaker
 audio_alert aubridge,ringer
 snd_path {folder}
 statmode_default off
+rtcp_mux {mux}
 ctrl_tcp_listen 127.0.0.1:4444
 module_path /usr/lib/baresip/modules
 module g711.so
 module srtp.so
+module dtls_srtp.so
+module ice.so
 module sndfile.so
 module aufile.so
 module aubridge.so
@@ -53,7 +56,10 @@ class Phone:
         """
         self.stop()
         family, address = (6, f"[{self.host.ip6}]") if server[0] == "[" else (4, self.host.ip)
-        (self.folder / "config").write_text(CONFIG.format(address=address, folder=self.folder))
+        # Browsers multiplex RTCP, and desk phones do not.
+        mux = "yes" if account.get("medianat") == "ice" else "no"
+        config = CONFIG.format(address=address, folder=self.folder, mux=mux)
+        (self.folder / "config").write_text(config)
         account = {
             "outbound": f'"sip:{server};transport={transport}"',
             "auth_pass": self.login["password"],
@@ -94,11 +100,11 @@ class Phone:
                 if answer.get("response"):
                     return answer.get("data", "")
 
-    def hold_and_resume(self):
-        for command in ("hold", "resume"):
-            mark = len(self.log)
-            self.do(command)
-            wait_for(f"{self.name}: {command}", lambda mark=mark: "ACK sip:" in self.log[mark:])
+    def reinvite(self):
+        """Sends a new offer. Holding would do that too, but it ends baresip's recording."""
+        mark = len(self.log)
+        self.do("reinvite")
+        wait_for(f"{self.name} gets an answer", lambda: "ACK sip:" in self.log[mark:])
 
     def is_talking(self):
         return "ESTABLISHED" in self.do("listcalls")
