@@ -75,7 +75,8 @@ def test_remove_restores_everything_but_the_sample_password(pbx):
     edit(pbx.conf / "vars.xml", password, "1234")
     (pbx.conf / "vars.xml.before-fipple").unlink()
     now, stock = files(pbx.conf), files(freeswitch.stock_configuration())
-    assert [name for name in now | stock if now.get(name) != stock.get(name)] == []
+    changed = [name for name in now | stock if now.get(name) != stock.get(name)]
+    assert changed == ["autoload_configs/event_socket.conf.xml"], "only the operator edited it"
 
 
 def test_what_the_operator_has_changed_survives(pbx):

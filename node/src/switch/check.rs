@@ -156,7 +156,7 @@ async fn events(
     let lacking = |detail: String| {
         Finding::lacking("events", Verdict::Missing, detail, [mend::slow_reader(config)])
     };
-    if let Err(loss) = connection.subscribe(&["CHANNEL_PARK"], &[TRIAL]).await {
+    if let Err(loss) = connection.subscribe(&["CHANNEL_PARK", "BACKGROUND_JOB"], &[TRIAL]).await {
         return Ok(lacking(loss.to_string()));
     }
     let trial =
