@@ -1,5 +1,5 @@
--- Hands the switch's call records to a node. mod_json_cdr writes a file for each leg that ends,
--- even if no node is running, and a node deletes the file once it has stored the record.
+-- Hands the switch's call records to a node. mod_json_cdr or mod_xml_cdr writes a file for each leg
+-- that ends, even if no node is running, and a node deletes the file once it has stored the record.
 --
 --   API: lua fipple_records.lua list <number>
 --          Answers +OK, then a line with the name of each file, at most that many. The order is
@@ -7,7 +7,7 @@
 --   API: lua fipple_records.lua read <name>...
 --          Answers +OK, then a line for each file: <name> whole <content>, <name> part <content> if
 --          the switch has not finished the file or it is too long, or <name> gone. Stops after a
---          megabyte, so the last files may be missing: read them again.
+--          megabyte, so the last files may be missing: read them again. Tabs end the lines of XML.
 --   API: lua fipple_records.lua delete <name>...
 --          Answers +OK, then a line for each file that is still there: <name> <reason>.
 --   API: lua fipple_records.lua version
@@ -20,7 +20,7 @@ local VERSION = "fipple_records 1"
 -- Set as log-dir in autoload_configs/json_cdr.conf.xml. No other program may use this folder.
 local FOLDER = "fipple_records"
 
-local SUFFIX = ".cdr.json"
+local FORMATS = { json = true, xml = true }
 
 -- About 40 KB of names. A node asks again until there are no more.
 local LIST_MAX = 1000
@@ -51,7 +51,7 @@ end
 local function decode(text)
   local name = text:gsub("%%(%x%x)", function(digits) return string.char(tonumber(digits, 16)) end)
   local is_safe = name:sub(1, 1) ~= "." and not name:find("[%c/\\]")
-  return is_safe and name:sub(-#SUFFIX) == SUFFIX and name or nil
+  return is_safe and FORMATS[name:match("%.cdr%.(%l+)$")] and name or nil
 end
 
 local function list(limit)
@@ -82,7 +82,11 @@ local function read_file(path)
   end
   local content = file:read(FILE_MAX_BYTES) or ""
   file:close()
-  -- The switch ends each file with a line break.
+  if path:sub(-4) == ".xml" then
+    local state = content:find("\n</cdr>", -8, true) and "whole " or "part "
+    return state .. content:gsub("%c", function(byte) return byte == "\n" and "\t" or " " end)
+  end
+  -- mod_json_cdr ends each file with a line break.
   local state = content:sub(-1) == "\n" and "whole " or "part "
   -- After a power failure, a file can contain zeros.
   return state .. content:gsub("%c", " ")

@@ -148,6 +148,9 @@ fn read_quality(record: &mut Record, text: impl Fn(&str) -> String) {
 
 /// Parses the content of a leg's file, or what is left of it, and says which it was.
 pub(super) fn parse(content: &str) -> Parsed {
+    if content.starts_with('<') {
+        return super::xml::parse(content);
+    }
     match serde_json::from_str(content) {
         Ok(cdr) => (cdr, source::SWITCH),
         Err(_) => {

@@ -28,6 +28,7 @@ mod tests;
 #[cfg(feature = "rates")]
 pub(crate) mod totals;
 pub(crate) mod words;
+mod xml;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};

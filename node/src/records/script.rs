@@ -8,7 +8,7 @@ pub(super) const LISTED_FILES: usize = 1_000;
 pub(super) const FILES_PER_COMMAND: usize = 10;
 
 /// The end of each file's name. The leg's UUID comes before it.
-const SUFFIX: &str = ".cdr.json";
+const SUFFIXES: [&str; 2] = [".cdr.json", ".cdr.xml"];
 
 /// What the script says about a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +59,7 @@ pub(super) fn lines(answer: &str) -> Result<impl Iterator<Item = &str>, String> 
 /// Whether a name can be an argument of the script. Others could change the command.
 pub(super) fn is_name(name: &str) -> bool {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"%._-".contains(&byte);
-    name.len() <= 1_024 && name.ends_with(SUFFIX) && name.bytes().all(fits)
+    name.len() <= 1_024 && stem(name).is_some() && name.bytes().all(fits)
 }
 
 /// Splits a line of the answer to [`read`] into the file's name and its content.
@@ -77,7 +77,15 @@ pub(super) fn file(line: &str) -> Option<(&str, Content<'_>)> {
 
 /// The UUID of the leg that a file is about. The script writes unusual characters as `%XX`.
 pub(super) fn uuid_of(name: &str) -> String {
-    let mut parts = name.strip_suffix(SUFFIX).unwrap_or(name).split('%');
+    percent_decoded(stem(name).unwrap_or(name))
+}
+
+fn stem(name: &str) -> Option<&str> {
+    SUFFIXES.iter().find_map(|suffix| name.strip_suffix(suffix))
+}
+
+pub(super) fn percent_decoded(text: &str) -> String {
+    let mut parts = text.split('%');
     let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
     for part in parts {
         match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
