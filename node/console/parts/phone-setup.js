@@ -23,6 +23,8 @@ export function PhoneSetup({ phone, pin }) {
     [t`Password`, t`shown only this once`, phone.password],
     [t`Domain`, t`or SIP server, or realm`, phone.realm],
     [t`Outbound proxy`, t`with the transport UDP`, phone.server],
+    ...(phone.local_server ? [[t`Local proxy`, t`on the switch’s LAN`, phone.local_server]] : []),
+    ...(phone.public_server ? [[t`Remote proxy`, t`over the internet`, phone.public_server]] : []),
     ...(pin ? [[t`Mailbox PIN`, t`for calls from other phones`, pin]] : []),
   ];
   const code = phone.qr_svg && `data:image/svg+xml,${encodeURIComponent(phone.qr_svg)}`;

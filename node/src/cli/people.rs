@@ -194,10 +194,13 @@ fn phone_lines(phone: &Value) -> String {
     let server = phone["server"].as_str().unwrap_or("the address of the switch");
     let [username, password, realm] =
         ["username", "password", "realm"].map(|name| text(phone, name));
+    let others = [("local_server", "on the switch's LAN"), ("public_server", "over the internet")];
+    let other = |(key, place)| Some(format!(" ({place}: {})", phone[key].as_str()?));
+    let other = others.into_iter().find_map(other).unwrap_or_default();
     let link = phone["link"].as_str().map(|link| format!("\nOr let Linphone fetch it:  {link}"));
     format!(
         "Enter this on the phone:\n  username        {username}\n  password        {password}\n  \
-         domain          {realm}\n  outbound proxy  {server}{}",
+         domain          {realm}\n  outbound proxy  {server}{other}{}",
         link.unwrap_or_default()
     )
 }

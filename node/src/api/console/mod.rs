@@ -16,6 +16,7 @@ mod phone_setup;
 mod phones;
 mod queues;
 mod session;
+mod sip_server;
 mod webhooks;
 
 use std::collections::BTreeMap;

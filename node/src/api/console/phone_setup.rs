@@ -1,6 +1,5 @@
 //! What people need to set up a phone: its settings, and a QR code for Linphone.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use axum::Extension;
@@ -13,6 +12,7 @@ use qrcode::render::svg;
 use serde_json::{Value, json};
 
 use super::listener;
+use super::sip_server::SipServer;
 use crate::Error;
 use crate::accounts::people::PhoneLogin;
 use crate::api::account_request::AccountRequest;
@@ -22,11 +22,7 @@ use crate::api::route::Content::Other;
 use crate::api::route::{Route, route};
 use crate::api::server::Peer;
 use crate::api::state::ApiState;
-use crate::api::switches::ask_all;
 use crate::provisioning::{Security, linphone};
-
-/// Asks a switch where its profile for phones listens, in FreeSWITCH's own configuration.
-const SIP_ADDRESS: &str = "eval ${local_ip_v4}:${internal_sip_port}";
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/provision/{account}/{key}/linphone.xml";
@@ -42,9 +38,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// Adds the address of a switch, if the account names none.
 async fn complete(state: &ApiState, mut login: PhoneLogin) -> PhoneLogin {
     if login.server.is_none() {
-        let answers = ask_all(state, SIP_ADDRESS).await.into_values().flatten().flatten();
-        let first = { answers }.find_map(|answer| answer.trim().parse::<SocketAddr>().ok());
-        login.server = first.map(|address| address.to_string());
+        login.server = SipServer::find(state).await.map(|server| server.preferred);
     }
     login
 }
@@ -57,13 +51,20 @@ fn now_s(state: &ApiState) -> u64 {
 /// to that password.
 pub(super) async fn settings(request: &AccountRequest, phone: &str) -> Result<Value, Failure> {
     let (state, account) = (&request.state, request.account());
-    let login = complete(state, state.accounts.phone_login(account, phone).await?).await;
+    let login = state.accounts.phone_login(account, phone).await?;
     let browser = Some(request.browser()).filter(|browser| browser.is_encrypted);
     let origin = listener::url(state).or_else(|| browser?.origin());
     let key = linphone::key(&login, now_s(state));
     let link = origin.map(|origin| format!("{origin}/provision/{account}/{key}/linphone.xml"));
     let code = link.as_ref().and_then(|link| QrCode::new(link).ok());
     let mut settings = json!(login);
+    if login.server.is_none()
+        && let Some(SipServer { preferred, local, public }) = SipServer::find(state).await
+    {
+        settings["server"] = preferred.into();
+        settings["local_server"] = local.into();
+        settings["public_server"] = public.into();
+    }
     settings["link"] = json!(link);
     settings["qr_svg"] = json!(code.map(|code| code.render::<svg::Color<'_>>().build()));
     Ok(settings)
