@@ -19,6 +19,10 @@ const BEST_COMPRESSION: u8 = 10;
 fn main() -> io::Result<()> {
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
     pack(&out)?;
+    // A managed switch needs the signals and file locks of Unix.
+    if cfg!(feature = "managed") && env::var_os("CARGO_CFG_UNIX").is_some() {
+        println!("cargo::rustc-cfg=managed");
+    }
     #[cfg(feature = "console")]
     console::embed(&out)?;
     Ok(())

@@ -28,6 +28,7 @@ import { Phones } from "./pages/phones.js";
 import { Prices } from "./pages/prices.js";
 import { Probes } from "./pages/probes.js";
 import { Queues, Wallboard } from "./pages/queues.js";
+import { SwitchSettings } from "./pages/switch.js";
 import { Texts } from "./pages/texts.js";
 import { Updates } from "./pages/updates.js";
 import { Webhooks } from "./pages/webhooks.js";
@@ -43,6 +44,7 @@ function pages() {
   if (!isAdmin()) return [me, calls];
   const system = [
     { path: "/machines", icon: "machines", name: t`Machines`, Content: Machines },
+    { path: "/switch", icon: "route", name: t`Switch`, Content: SwitchSettings },
     { path: "/updates", icon: "update", name: t`Updates`, Content: Updates },
     { path: "/email", icon: "email", name: t`Email`, Content: Email },
     { path: "/https", icon: "lock", name: t`HTTPS`, Content: Https },

@@ -115,6 +115,26 @@ interface Member {
   calls: number | null;
 }
 
+interface SwitchStatus {
+  version: string | null;
+  public_address: string | null;
+  profiles: {
+    profile: "phones" | "phones_ipv6" | "trunks" | "visitors";
+    address: string;
+    sip_port: number;
+    tls_port: number | null;
+    wss_port: number | null;
+  }[];
+  problems: { is_critical: boolean; title: string; effect: string; remedy: string }[];
+}
+
+interface ManagedSwitch {
+  name: string;
+  settings: Record<string, string | number | boolean | string[] | null>;
+  status: SwitchStatus | null;
+  is_applying: boolean;
+}
+
 interface Switch {
   name: string;
   zone: string;

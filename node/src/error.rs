@@ -20,11 +20,12 @@ pub enum Error {
     },
     /// The data directory contains no node. Nothing was changed.
     #[error(
-        "{directory} contains no node yet.\n\
+        "{directory} contains no node yet.\n{}\
          To create a new cluster:  fipple init --data-dir {directory}\n\
          To join a cluster:        fipple node --data-dir {directory} --seed HOST:7400 \
          --token TOKEN\n\
-         If your node is in another directory, name it with --data-dir or FIPPLE_DATA_DIR."
+         If your node is in another directory, name it with --data-dir or FIPPLE_DATA_DIR.",
+        if cfg!(managed) { "To start a phone system:  fipple up\n" } else { "" }
     )]
     NotInitialised {
         /// The data directory.
@@ -194,14 +195,20 @@ pub enum Error {
 
 /// The command that starts the node in a data directory: the service's, if a package installed one.
 pub(crate) fn start_command(directory: &str) -> String {
-    let folders = ["/etc/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"];
-    let is_service = directory == "/var/lib/fipple"
-        && folders.iter().any(|folder| Path::new(folder).join("fipple.service").exists());
-    if is_service {
-        "sudo systemctl start fipple".to_owned()
-    } else {
-        format!("fipple node --data-dir {directory}")
+    let path = Path::new(directory);
+    match (path.join("switch/machine.json").exists(), has_unit(path, "fipple.service")) {
+        (true, true) => "sudo fipple up".to_owned(),
+        (true, false) => format!("fipple up --data-dir {directory}"),
+        (false, true) => "sudo systemctl start fipple".to_owned(),
+        (false, false) => format!("fipple node --data-dir {directory}"),
     }
+}
+
+/// Whether this systemd unit is installed, and `directory` is the data directory of the package.
+pub(crate) fn has_unit(directory: &Path, unit: &str) -> bool {
+    let folders = ["/etc/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"];
+    directory == Path::new("/var/lib/fipple")
+        && folders.iter().any(|folder| Path::new(folder).join(unit).exists())
 }
 
 impl Error {

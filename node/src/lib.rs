@@ -37,7 +37,11 @@ mod generated;
 mod hex;
 #[cfg(feature = "console")]
 mod https;
+#[cfg(managed)]
+mod keeper;
 mod log;
+#[cfg(managed)]
+mod managed;
 mod node;
 mod notices;
 mod notifications;
@@ -77,4 +81,5 @@ pub use fipple_cluster as cluster;
 pub(crate) use fipple_cluster::{boxed, request_id, spawn};
 pub use fipple_cluster::{counters as metrics, net};
 pub use node::Node;
+pub(crate) use node::Surroundings;
 pub use support::RecentLog;

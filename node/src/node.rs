@@ -77,6 +77,13 @@ pub struct Node {
     inspector: Inspector,
 }
 
+/// What `fipple node` gives a node beside its configuration.
+pub(crate) struct Surroundings {
+    pub(crate) log: RecentLog,
+    #[cfg(managed)]
+    pub(crate) local_switch: Option<crate::managed::LocalSwitch>,
+}
+
 impl Node {
     /// Starts the node that the host's data directory holds.
     ///
@@ -93,7 +100,25 @@ impl Node {
     /// # Errors
     /// As for [`Node::start`].
     pub async fn start_with_log(host: Host, config: Config, log: RecentLog) -> Result<Self, Error> {
+        Self::start_with(
+            host,
+            config,
+            Surroundings {
+                log,
+                #[cfg(managed)]
+                local_switch: None,
+            },
+        )
+        .await
+    }
+
+    pub(crate) async fn start_with(
+        host: Host,
+        config: Config,
+        surroundings: Surroundings,
+    ) -> Result<Self, Error> {
         host.bugs().admit();
+        let log = surroundings.log;
         let missing = || Error::NotInitialised { directory: "the data directory".into() };
         let identity = Identity::load(&host)?.ok_or_else(missing)?;
         let id = identity.id();
@@ -231,6 +256,13 @@ impl Node {
         let https = Https::new(host.clone(), documents.clone(), cluster.clone());
         #[cfg(feature = "console")]
         chores.start("https", https.clone(), Https::run);
+        #[cfg(managed)]
+        if let Some(local) = surroundings.local_switch.clone() {
+            let parts = (local, documents.clone(), https.clone(), host.clone());
+            chores.start("managed switch", parts, |(local, documents, https, host)| {
+                local.run(documents, https, move || PublishedApi::read(&host).ok()?.map(Into::into))
+            });
+        }
         #[cfg(feature = "stewards")]
         let stewards = Stewards {
             cluster: cluster.clone(),
@@ -295,6 +327,8 @@ impl Node {
             probes,
             #[cfg(feature = "console")]
             https,
+            #[cfg(managed)]
+            local_switch: surroundings.local_switch,
         };
         chores.start("notices", notices.clone(), Notices::run);
         #[cfg(feature = "webhooks")]

@@ -51,6 +51,8 @@ mod kinds;
 #[cfg(feature = "stewards")]
 mod ledgers;
 mod log_pages;
+#[cfg(managed)]
+mod managed_switches;
 mod messages;
 mod metrics;
 mod notices;

@@ -60,6 +60,13 @@ impl PublishedApi {
     }
 }
 
+#[cfg(managed)]
+impl From<PublishedApi> for crate::managed::folder::NodeApi {
+    fn from(PublishedApi { address, certificate_pem }: PublishedApi) -> Self {
+        Self { address, certificate_pem }
+    }
+}
+
 fn read<T: DeserializeOwned>(host: &Host) -> Result<Option<T>, Error> {
     let Some(bytes) = host.disk.read(FILE).map_err(Error::io(format!("read {FILE}")))? else {
         return Ok(None);

@@ -34,6 +34,8 @@ pub(super) fn all() -> Vec<Route> {
         super::sounds::routes(),
         super::transfer::routes(),
         super::dispatcher::routes(),
+        #[cfg(managed)]
+        super::managed_switches::routes(),
         #[cfg(feature = "console")]
         super::console::routes(),
         #[cfg(feature = "rates")]

@@ -16,11 +16,12 @@ pub(super) const DEFAULT_DATA_DIR: &str =
     if cfg!(windows) { r"C:\ProgramData\fipple" } else { "/var/lib/fipple" };
 
 /// What `fipple` alone prints: the commands that a new user needs first.
-pub(super) const FIRST_STEPS: &str = if cfg!(feature = "demo") {
+pub(super) const FIRST_STEPS: &str = if cfg!(all(managed, feature = "demo")) {
     "\
 fipple controls the calls on your FreeSWITCH servers. Start here:
 
-  fipple demo                               watch calls survive the death of a node
+  fipple demo                               try a live office, with nothing to install
+  fipple up                                 start a phone system on this machine
   fipple init                               create a cluster and its first node
   fipple node --switch fs1=10.0.0.9:8021    run the node, with a FreeSWITCH to control
   fipple console                            get a link to the web console
@@ -127,6 +128,13 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 pub(super) enum Command {
+    /// Start a phone system on this machine: a node, and a FreeSWITCH that fipple runs
+    #[cfg(managed)]
+    #[command(after_help = super::up::HELP)]
+    Up(Box<super::up::Up>),
+    /// Stop what `fipple up` started. Calls end, and all data is kept
+    #[cfg(managed)]
+    Down,
     /// Create a new cluster and its first node. Other machines join with `fipple node`
     Init(Init),
     /// Run a node. With --seed and --token, a new node joins a cluster first
@@ -169,7 +177,7 @@ pub(super) enum Command {
     Ca(Ca),
     /// List the switches, and the node attached to each
     Switches,
-    /// Prepare a FreeSWITCH for fipple, check what it still needs, or drain it
+    /// Set up a switch, check what it still needs, or drain it
     #[command(subcommand)]
     Switch(Switch),
     /// List the channels on all switches, or show what happened to a call
@@ -450,7 +458,17 @@ changed, and files that you edit are kept.";
 
 #[derive(Subcommand)]
 pub(super) enum Switch {
-    /// Prepare the FreeSWITCH on this machine for fipple and its phones, or undo it
+    /// Show the settings and status of a switch that `fipple up` runs
+    #[cfg(managed)]
+    Show(super::switch_settings::Show),
+    /// Change its settings: addresses, local networks, TLS, codecs, emergency gateways
+    #[cfg(managed)]
+    #[command(after_help = super::switch_settings::HELP)]
+    Set(super::switch_settings::Set),
+    /// Run its keeper, which supervises FreeSWITCH. `fipple up` or a service manager starts this
+    #[cfg(managed)]
+    Run(super::up::Run),
+    /// Prepare a FreeSWITCH that you manage yourself for fipple and its phones, or undo it
     #[command(after_help = INSTALL_EXAMPLES)]
     Install(Install),
     /// Check what a FreeSWITCH still needs, and print the lines that fix it

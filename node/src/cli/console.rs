@@ -6,7 +6,7 @@ use std::path::Path;
 
 use clap::Subcommand;
 use hyper::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::client::{Client, segment};
 use super::listings::{list, text};
@@ -33,6 +33,12 @@ pub(super) enum Operators {
 
 /// `fipple console`
 pub(super) async fn link(client: &Client, json: bool) -> Result<(), Error> {
+    let (fields, text) = invite(client).await?;
+    if json { print_json(&fields) } else { print(&text) }
+}
+
+/// A new link, for scripts and for people.
+pub(super) async fn invite(client: &Client) -> Result<(Value, String), Error> {
     let invitation = client.post("/v2/operators/invitation", json!({})).await?;
     let (code, minutes) = (text(&invitation["code"]), &invitation["valid_minutes"]);
     let (address, is_encrypted) = client.address();
@@ -42,16 +48,16 @@ pub(super) async fn link(client: &Client, json: bool) -> Result<(), Error> {
     let local = if is_encrypted || address.ip().is_loopback() { address } else { tunnel };
     let public = invitation["https_url"].as_str();
     let link = format!("{}/#{code}", public.unwrap_or(&format!("{scheme}://{local}")));
-    if json {
-        return print_json(&json!({ "link": link, "code": code, "valid_minutes": minutes }));
-    }
     let otherwise = match public {
         Some(_) => format!("If that name does not work:  {scheme}://{local}/#{code}"),
         None => format!(
             "To open it on another machine, run this there first:  ssh -L {local}:{address} HOST"
         ),
     };
-    print(&format!("Console: {link}\nThe link works once, within {minutes} minutes.\n{otherwise}"))
+    Ok((
+        json!({ "link": link, "code": code, "valid_minutes": minutes }),
+        format!("Console: {link}\nThe link works once, within {minutes} minutes.\n{otherwise}"),
+    ))
 }
 
 /// Prints a link when a node starts and there is no operator yet. Only a terminal gets it, because

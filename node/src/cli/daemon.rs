@@ -11,7 +11,7 @@ use crate::api::check_certificate;
 use crate::cluster::{Exclusion, Identity, JoinToken, Standing, read_registry};
 use crate::config::Config;
 use crate::net::Host;
-use crate::{Error, Node};
+use crate::{Error, Node, Surroundings};
 
 /// Runs a node, and returns when it has stopped.
 pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(), Error> {
@@ -71,7 +71,12 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
             Config::load(settings.clone(), config.as_deref(), data_dir)?
         }
     };
-    let node = Node::start_with_log(host, loaded.clone(), log)
+    let surroundings = Surroundings {
+        log,
+        #[cfg(managed)]
+        local_switch: crate::managed::LocalSwitch::open(data_dir)?,
+    };
+    let node = Node::start_with(host, loaded.clone(), surroundings)
         .await
         .map_err(|error| named(error, data_dir))?;
     tracing::info!(node = %node.id(), api = %node.api_address(), "running");

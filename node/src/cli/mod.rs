@@ -29,6 +29,8 @@ mod example;
 mod features;
 mod files;
 mod flow;
+#[cfg(managed)]
+mod home;
 mod install;
 pub(crate) mod listings;
 mod logging;
@@ -53,13 +55,17 @@ mod setup;
 mod sink;
 mod story;
 mod support;
+#[cfg(managed)]
+mod switch_settings;
 #[cfg(feature = "rates")]
 mod totals;
 mod trace;
+#[cfg(managed)]
+mod up;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser};
+use clap::{CommandFactory, FromArgMatches};
 
 pub use crate::terminal::client::{Client, Reply};
 
@@ -87,7 +93,7 @@ pub fn main() -> ExitCode {
         eprintln!("{}", arguments::FIRST_STEPS);
         return ExitCode::from(USAGE);
     }
-    let arguments = Arguments::parse();
+    let arguments = parse();
     let data_dir = arguments.data_dir.clone();
     let creates_files =
         matches!(arguments.command, Command::Init(_) | Command::Node(_) | Command::Token(_));
@@ -101,6 +107,18 @@ pub fn main() -> ExitCode {
             ExitCode::from(exit_status(&error))
         }
     }
+}
+
+fn parse() -> Arguments {
+    let matches = Arguments::command().get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    #[cfg(managed)]
+    if matches.value_source("data_dir") == Some(clap::parser::ValueSource::DefaultValue)
+        && let Some(data_dir) = home::data_dir(matches!(arguments.command, Command::Up(_)))
+    {
+        return Arguments { data_dir, ..arguments };
+    }
+    arguments
 }
 
 /// The exit status, by which scripts can distinguish failures.
@@ -132,6 +150,20 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
     let Arguments { data_dir, json, command } = arguments;
     let client = || Client::open(&data_dir);
     match command {
+        #[cfg(managed)]
+        Command::Up(wanted) => Box::pin(up::up(&data_dir, *wanted, json)).await,
+        #[cfg(managed)]
+        Command::Down => up::down(&data_dir, json).await,
+        #[cfg(managed)]
+        Command::Switch(Switch::Run(wanted)) => up::run_keeper(&data_dir, wanted).await,
+        #[cfg(managed)]
+        Command::Switch(Switch::Show(wanted)) => {
+            switch_settings::show(&client()?, wanted, json).await
+        }
+        #[cfg(managed)]
+        Command::Switch(Switch::Set(wanted)) => {
+            switch_settings::set(&client()?, wanted, json).await
+        }
         Command::Init(init) => setup::init(&data_dir, init).await,
         Command::Token(token) => belonging::token(&data_dir, token, json).await,
         Command::Node(node) => daemon::run(&data_dir, *node).await,

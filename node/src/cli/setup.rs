@@ -42,7 +42,11 @@ pub(super) async fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
     ))
 }
 
-async fn create(host: &Host, cluster_name: &str, name: Option<&str>) -> Result<NodeId, Error> {
+pub(super) async fn create(
+    host: &Host,
+    cluster_name: &str,
+    name: Option<&str>,
+) -> Result<NodeId, Error> {
     let identity = found(host, cluster_name, name.unwrap_or_default())?;
     let documents = Documents::open(host, &identity)?;
     // A new cluster has no members of releases without automerge.
@@ -82,7 +86,7 @@ pub(super) fn read_token(path: &Path) -> Result<JoinToken, Error> {
     text.parse().map_err(wrong)
 }
 
-fn open(data_dir: &Path) -> Result<Host, Error> {
+pub(super) fn open(data_dir: &Path) -> Result<Host, Error> {
     Host::system(data_dir)
         .map_err(Error::io(format!("open the data directory {}", data_dir.display())))
 }

@@ -126,7 +126,10 @@ impl Config {
             Some(path) => Settings::parse(&text::read(path)?, &path.display().to_string())?,
             None => Settings::default(),
         };
-        settings.or(from_file).complete()
+        let settings = settings.or(from_file);
+        #[cfg(managed)]
+        let settings = with_managed_switch(settings, data_directory)?;
+        settings.complete()
     }
 
     /// Whether a running node can switch to `other` without a restart. Only the log level and the
@@ -135,6 +138,20 @@ impl Config {
         let reloaded = other.clone();
         *other == Self { log_level: reloaded.log_level, api_tls: reloaded.api_tls, ..self.clone() }
     }
+}
+
+/// Adds the switch that `fipple up` runs in this data directory, if there is one.
+#[cfg(managed)]
+fn with_managed_switch(mut settings: Settings, data_directory: &Path) -> Result<Settings, Error> {
+    use crate::managed::folder::{Folder, Machine};
+
+    let machine = Folder::of_node(data_directory).read()?;
+    if let Some(Machine { name, password, event_socket, .. }) = machine {
+        let (address, password) = (event_socket.to_string(), Some(password));
+        let switch = SwitchSettings { name, address, password, ..SwitchSettings::default() };
+        settings.switch.get_or_insert_default().push(switch);
+    }
+    Ok(settings)
 }
 
 #[cfg(test)]

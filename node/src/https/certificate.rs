@@ -13,6 +13,8 @@ use rustls::sign::CertifiedKey;
 /// A chain with its key.
 pub(super) struct Certificate {
     pub(super) key: Arc<CertifiedKey>,
+    #[cfg(managed)]
+    pub(super) pem: String,
     pub(super) begins_ms: u64,
     pub(super) expires_ms: u64,
     /// The ACME directory that it is from; none if it was uploaded.
@@ -35,7 +37,14 @@ impl Certificate {
         let key = key.map_err(|_| "the key must be in the format PEM, without a passphrase")?;
         let key = CertifiedKey::from_der(chain, key, &default_provider());
         let key = Arc::new(key.map_err(|_| "the key does not belong to the certificate")?);
-        Ok(Self { key, begins_ms, expires_ms, directory })
+        Ok(Self {
+            key,
+            #[cfg(managed)]
+            pem: pem.to_owned(),
+            begins_ms,
+            expires_ms,
+            directory,
+        })
     }
 
     pub(super) fn is_for(&self, name: &str) -> bool {

@@ -90,6 +90,16 @@ impl Https {
         self.stored().certificate.as_ref().map(|certificate| certificate.key.clone())
     }
 
+    /// The name and PEM for a managed switch, or none if HTTPS is off. It is itself none while that
+    /// is not known, or a certificate is on order: the switch keeps what it has.
+    #[cfg(managed)]
+    pub(crate) async fn for_switch(&self) -> Option<Option<(String, String)>> {
+        match self.name().zip(self.stored().fitting()) {
+            Some((name, certificate)) => Some(Some((name, certificate.pem.clone()))),
+            None => Stored::read(&self.documents).await.ok()?.settings.is_none().then_some(None),
+        }
+    }
+
     /// What the certificate authority gets when it checks the name.
     pub(crate) fn challenge(&self) -> Option<Arc<CertifiedKey>> {
         self.stored().challenge.clone()

@@ -87,6 +87,8 @@ impl Notices {
         }
         #[cfg(feature = "console")]
         found.extend(self.about_https_port(name));
+        #[cfg(managed)]
+        found.extend(self.about_local_switch());
         let sign = |notice: Notice| Notice {
             key: format!("{}/{id}", notice.key),
             node: id.to_string(),

@@ -14,6 +14,8 @@ mod fraud;
 #[cfg(feature = "console")]
 mod https;
 mod machine;
+#[cfg(managed)]
+mod managed;
 mod members;
 mod notice;
 #[cfg(feature = "stewards")]
@@ -70,6 +72,8 @@ pub(crate) struct Notices {
     pub(crate) probes: crate::probes::Probes,
     #[cfg(feature = "console")]
     pub(crate) https: crate::https::Https,
+    #[cfg(managed)]
+    pub(crate) local_switch: Option<crate::managed::LocalSwitch>,
 }
 
 /// What a node remembers from round to round.

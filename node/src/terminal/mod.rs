@@ -2,7 +2,7 @@
 
 pub(crate) mod client;
 pub(crate) mod output;
-mod pinned;
+pub(crate) mod pinned;
 pub(crate) mod signals;
 pub(crate) mod table;
 mod wording;

@@ -16,7 +16,7 @@ use tokio_rustls::TlsConnector;
 use crate::net::BoxStream;
 
 /// Performs the TLS handshake.
-pub(super) async fn connect(
+pub(crate) async fn connect(
     stream: BoxStream,
     certificate_pem: &str,
     address: IpAddr,

@@ -83,8 +83,8 @@ async fn websockets(request: &AccountRequest, port: u16) -> Result<Vec<String>, 
         (drained.contains(switch), md5::compute(format!("{account} {switch}")).0)
     });
     if able.is_empty() {
-        let message = "No switch takes calls from browsers. The operator prepares one with `fipple \
-                       switch install --web-name`.";
+        let message = "No switch takes calls from browsers. Turn on HTTPS, or for a self-managed \
+                       switch run `fipple switch install --web-name`.";
         return Err(Failure::new(StatusCode::CONFLICT, "no_web_switch", message));
     }
     Ok(able.iter().map(|(_, name)| format!("wss://{name}:{port}")).collect())

@@ -1,7 +1,7 @@
 //! The files that `fipple switch install` writes. `deploy/freeswitch/README.md` describes them.
 
 use crate::packed::{Packed, packed};
-pub(super) use crate::switch::scripts::SCRIPTS;
+pub(super) use crate::switch::files::SCRIPTS;
 
 /// What happens to a file that is already there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! The Lua scripts that run on a switch. `deploy/freeswitch/README.md` describes them.
+//! The scripts and XML that go onto a switch. `deploy/freeswitch/README.md` describes them.
 
 use crate::packed::{Packed, packed};
 
@@ -34,3 +34,22 @@ pub(crate) const SCRIPTS: [(&str, Packed); 28] = [
     ("fipple_signal.lua", packed!("fipple_signal.lua")),
     ("fipple_probe.lua", packed!("fipple_probe.lua")),
 ];
+
+/// The XML that every switch has unchanged, by its path in the configuration directory.
+pub(crate) const FRAGMENTS: [(&str, Packed); 8] = [
+    ("dialplan/fipple/carrier_call.xml", packed!("carrier_call.xml")),
+    ("dialplan/fipple_phones.xml", packed!("phones.xml")),
+    ("dialplan/public/00_fipple_carriers.xml", packed!("carriers.xml")),
+    ("chatplan/fipple.xml", packed!("chatplan.xml")),
+    ("sip_profiles/external/fipple.xml", packed!("gateways.xml")),
+    ("directory/fipple_phones.xml", packed!("directory.xml")),
+    ("sip_profiles/fipple/internal.xml", packed!("profile.xml")),
+    ("sip_profiles/fipple/external.xml", packed!("external.xml")),
+];
+
+/// The path of the file with the site's emergency settings.
+pub(crate) const SITE: &str = "dialplan/fipple/site.xml";
+
+/// The dialplan for call buttons.
+#[cfg(feature = "console")]
+pub(crate) const VISITS: (&str, Packed) = ("dialplan/fipple/visits.xml", packed!("visits.xml"));

@@ -1,0 +1,70 @@
+//! `/v2/cluster/managed_switches`: the settings and status of the switches that `fipple up` runs.
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use serde_json::Map;
+
+use super::account_request::AccountRequest;
+use super::outcome::{Failure, Success};
+use super::route::Access::Operator;
+use super::route::Content::{Data, List};
+use super::route::{Route, account_route};
+use super::state::ApiState;
+use crate::managed::report::ManagedSwitch;
+use crate::managed::settings::Settings;
+use crate::managed::{LocalSwitch, document};
+
+pub(super) fn routes() -> Vec<Route> {
+    let (all, one) = ("/v2/cluster/managed_switches", "/v2/cluster/managed_switches/{name}");
+    vec![
+        account_route(Method::GET, all, Operator, list, "List the switches that fipple runs")
+            .returns(List("ManagedSwitch")),
+        account_route(Method::GET, one, Operator, get, "Get a switch's settings and status")
+            .returns(Data("ManagedSwitch"))
+            .errors(&[404]),
+        account_route(Method::PATCH, one, Operator, change, "Change a switch's settings")
+            .describe("Null resets a setting. Changes that restart SIP wait until no call is up.")
+            .takes("SwitchSettings")
+            .returns(Data("ManagedSwitch"))
+            .errors(&[404]),
+    ]
+}
+
+async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
+    let local = state.notices.local_switch.as_ref().filter(|local| local.name == name);
+    let chosen = document::chosen(&state.documents, name).await?;
+    let chosen = chosen.or(local.map(|_| Map::new())).ok_or_else(|| {
+        let message = format!("No switch named {name:?} was started with `fipple up`.");
+        Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message)
+    })?;
+    let settings = Settings::salvage(chosen);
+    let is_applying = local.is_some_and(|local| local.is_applying(&settings));
+    Ok(ManagedSwitch {
+        name: name.into(),
+        settings,
+        status: local.map(LocalSwitch::status),
+        is_applying,
+    })
+}
+
+async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let mut all = Vec::new();
+    for name in document::names(&request.state.documents).await? {
+        all.push(read(&request.state, &name).await?);
+    }
+    Ok(Success::ok(&all)?.into_response())
+}
+
+fn name(request: &AccountRequest) -> &str {
+    request.path.last().map_or("", String::as_str)
+}
+
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    Ok(Success::ok(&read(&request.state, name(&request)).await?)?.into_response())
+}
+
+async fn change(request: AccountRequest) -> Result<Response, Failure> {
+    let switch = read(&request.state, name(&request)).await?;
+    document::change(&request.state.documents, &switch.name, request.fields()?).await?;
+    get(request).await
+}

@@ -1,0 +1,219 @@
+//! `fipple switch show` and `fipple switch set`: the settings of a managed switch.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
+use serde_json::{Map, Value, json};
+use tokio::time::{Instant, sleep};
+
+use super::client::{Client, segment};
+use super::listings::{list, text};
+use super::output::{print, print_json};
+use super::table::Table;
+use crate::Error;
+use crate::managed::fields::FIELDS;
+use crate::managed::report::{ManagedSwitch, Profile};
+use crate::managed::settings::{Invalid, Settings, as_text};
+
+pub(super) const HELP: &str = "\
+Examples:
+  fipple switch set --public 203.0.113.7
+  fipple switch set --codecs G722,PCMA --local-networks 10.0.0.0/8,100.64.0.0/10
+  fipple switch set --codecs default
+
+Lists are separated by commas, and `default` resets a setting. Changes to local addresses, ports and
+TLS wait until no call is up. All others apply at once.";
+
+const ALL: &str = "/v2/cluster/managed_switches";
+
+/// How long a command waits for the keeper: as long as that waits for FreeSWITCH to start.
+const APPLY_TIMEOUT: Duration = Duration::from_secs(180);
+
+const POLL: Duration = Duration::from_millis(200);
+
+/// The settings that were given as flags, by their names in the document.
+pub(super) struct Flags(pub(super) Map<String, Value>);
+
+impl Args for Flags {
+    fn augment_args(command: Command) -> Command {
+        let defaults = json!(Settings::default());
+        command.args(FIELDS.iter().map(|field| {
+            let help = format!("{} [default: {}]", field.help, as_text(&defaults[field.name]));
+            let flag = Arg::new(field.name).long(field.flag).value_name("VALUE");
+            flag.help(help).help_heading("Switch settings")
+        }))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for Flags {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let given = |name: &str| Some((name.into(), json!(matches.get_one::<String>(name)?)));
+        Ok(Self(FIELDS.iter().filter_map(|field| given(field.name)).collect()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|more| self.0.extend(more.0))
+    }
+}
+
+impl Flags {
+    /// # Errors
+    /// Names the flag that is wrong.
+    pub(super) fn applied_to(&self, settings: &Settings) -> Result<Settings, Error> {
+        // As from an unset shell variable, which must not remove the emergency gateway.
+        let empty = self.0.iter().find(|(_, value)| as_text(value).trim().is_empty());
+        let why = "the value is empty. To reset the setting, write `default`".into();
+        let checked = match empty {
+            Some((field, _)) => Err(Invalid { field: field.clone(), why }),
+            None => settings.with(&self.0),
+        };
+        checked.map_err(|Invalid { field, why }| {
+            let flag = FIELDS.iter().find(|it| it.name == field).map_or("", |it| it.flag);
+            Error::Usage(format!("--{flag}: {why}"))
+        })
+    }
+}
+
+#[derive(Args)]
+pub(super) struct Show {
+    /// The switch's name [default: the one on this machine]
+    switch: Option<String>,
+}
+
+#[derive(Args)]
+pub(super) struct Set {
+    #[command(flatten)]
+    which: Show,
+    #[command(flatten)]
+    flags: Flags,
+}
+
+pub(super) fn path(switch: &str) -> String {
+    format!("{ALL}/{}", segment(switch))
+}
+
+async fn get(client: &Client, name: &str) -> Result<ManagedSwitch, Error> {
+    let read = serde_json::from_value(client.get(&path(name)).await?);
+    read.map_err(|error| Error::io("understand the node's answer")(error.into()))
+}
+
+async fn find(client: &Client, Show { switch }: Show) -> Result<ManagedSwitch, Error> {
+    if let Some(name) = switch {
+        return get(client, &name).await;
+    }
+    let all = client.get(ALL).await?;
+    let local = list(&all).find(|switch| switch["status"].is_object());
+    let names: Vec<_> = list(&all).map(|switch| text(&switch["name"])).collect();
+    match (local, &names[..]) {
+        (Some(local), _) => get(client, &text(&local["name"])).await,
+        (None, [name]) => get(client, name).await,
+        (None, []) => Err(Error::Usage(
+            "no switch was started with `fipple up`. For one that you manage yourself, use `fipple \
+             switch install`"
+                .into(),
+        )),
+        (None, _) => Err(Error::Usage(format!("name one of the switches: {}", names.join(", ")))),
+    }
+}
+
+/// `fipple switch show`
+pub(super) async fn show(client: &Client, which: Show, json: bool) -> Result<(), Error> {
+    let switch = find(client, which).await?;
+    if json {
+        return print_json(&json!(switch));
+    }
+    let (mut table, settings) = (Table::new(["SETTING", "VALUE"]), json!(switch.settings));
+    for field in &FIELDS {
+        table.row([field.flag.into(), as_text(&settings[field.name])]);
+    }
+    print(&format!("{}\n\n{}", describe(&switch), table.render()))
+}
+
+/// `fipple switch set`
+pub(super) async fn set(
+    client: &Client,
+    Set { which, flags }: Set,
+    json: bool,
+) -> Result<(), Error> {
+    if flags.0.is_empty() {
+        return Err(Error::Usage("name a setting: `fipple switch set --help` lists them".into()));
+    }
+    let ManagedSwitch { name, settings, .. } = find(client, which).await?;
+    flags.applied_to(&settings)?;
+    client.patch(&path(&name), flags.0.into()).await?;
+    let switch = wait_until_applied(client, &name).await?;
+    if json {
+        print_json(&json!(switch))
+    } else {
+        print(&format!("Saved. {}", describe(&switch)))
+    }?;
+    verdict(&switch)
+}
+
+/// Waits until the keeper has applied the settings, or has said why it cannot.
+pub(super) async fn wait_until_applied(
+    client: &Client,
+    name: &str,
+) -> Result<ManagedSwitch, Error> {
+    let began = Instant::now();
+    loop {
+        let switch = get(client, name).await?;
+        if !switch.is_applying || began.elapsed() > APPLY_TIMEOUT {
+            return Ok(switch);
+        }
+        sleep(POLL).await;
+    }
+}
+
+/// Fails unless the switch works, as far as this node can tell.
+pub(super) fn verdict(switch: &ManagedSwitch) -> Result<(), Error> {
+    if switch.status.is_none() || switch.is_working() {
+        return Ok(());
+    }
+    let why = "fix the problem above. The settings are saved, and fipple keeps trying";
+    Err(Error::io(format!("put switch {} in service", switch.name))(std::io::Error::other(why)))
+}
+
+/// Where the switch listens, and what is wrong with it.
+pub(super) fn describe(ManagedSwitch { name, settings, status, .. }: &ManagedSwitch) -> String {
+    let Some(status) = status else {
+        return format!(
+            "Switch {name} is on another machine. `fipple notices` lists its problems."
+        );
+    };
+    let mut lines = vec![match &status.version {
+        Some(version) => format!("Switch {name} is running FreeSWITCH {version}."),
+        None => format!("There is no status from switch {name}."),
+    }];
+    for listener in &status.profiles {
+        let (who, has_sip) = match listener.profile {
+            Profile::Phones | Profile::PhonesIpv6 => ("phones", true),
+            Profile::Trunks => ("trunks", true),
+            Profile::Visitors => ("call buttons", false),
+        };
+        let sip = has_sip.then_some(listener.sip_port);
+        for (port, how) in
+            [(sip, "UDP, TCP"), (listener.tls_port, "TLS"), (listener.wss_port, "WSS")]
+        {
+            let socket = port.map(|port| SocketAddr::new(listener.address, port));
+            lines.extend(socket.map(|socket| format!("  {who:16}{socket} ({how})")));
+        }
+    }
+    if status.version.is_some() {
+        let Settings { rtp_start_port, rtp_end_port, .. } = settings;
+        lines.push(format!("  RTP             {rtp_start_port}-{rtp_end_port} (UDP)"));
+    }
+    lines.extend(status.public_address.map(|address| format!("  public address  {address}")));
+    for problem in &status.problems {
+        lines.push(format!(
+            "\n{}: {problem}",
+            if problem.is_critical { "critical" } else { "warning" }
+        ));
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,214 @@
+//! `fipple up` and `fipple down`: a node and its managed switch, with one command each.
+
+mod prepare;
+mod processes;
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Args;
+use serde_json::{Value, json};
+use tokio::time::{sleep, timeout};
+
+use super::client::Client;
+use super::listings::list;
+use super::output::{agrees, print, print_json};
+use super::signals::StopSignals;
+use super::switch_settings::{self, Flags};
+use super::table::counted;
+use super::{console, logging};
+use crate::Error;
+use crate::config::{Config, Settings};
+use crate::keeper;
+use crate::keeper::freeswitch::Control;
+use crate::managed::folder::{Folder, Machine, Process};
+use crate::net::{Host, process};
+use processes::Processes;
+
+pub(super) const HELP: &str = "\
+Examples:
+  fipple up                           an office: the phones are on this machine's network
+  fipple up --public 203.0.113.7      a hosted server: the phones connect over the internet
+  fipple down
+
+It creates a cluster unless the data directory has a node, generates FreeSWITCH's configuration,
+starts both, and returns when SIP works. Flags are remembered. Run it again at any time: after a
+reboot, after upgrading fipple, or for a new console link. Calls in progress continue.";
+
+/// How long the node may take to start, and to attach to the switch.
+const NODE_TIMEOUT: Duration = Duration::from_secs(90);
+
+const POLL: Duration = Duration::from_millis(200);
+
+#[derive(Args)]
+pub(super) struct Up {
+    /// The name of the node and its switch [default: the machine's host name]
+    #[arg(long)]
+    name: Option<String>,
+    /// The FreeSWITCH binary [default: the one on the PATH, or in a usual place]
+    #[arg(long, value_name = "BINARY")]
+    freeswitch: Option<PathBuf>,
+    /// The directory with FreeSWITCH's sound files, which contains en/us/callie
+    #[arg(long, value_name = "DIR")]
+    sounds: Option<PathBuf>,
+    /// Where the node serves the console and REST [default: 127.0.0.1:8000]
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    api: Option<SocketAddr>,
+    /// Where it serves them over HTTPS, once that is on [default: 0.0.0.0:443]
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    https: Option<SocketAddr>,
+    /// Where it accepts other nodes [default: UDP port 7400 on all addresses]
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    listen: Option<SocketAddr>,
+    /// Keep running and log to standard error, as in a container. SIGTERM then stops everything
+    #[arg(long)]
+    foreground: bool,
+    #[command(flatten)]
+    settings: Flags,
+}
+
+#[derive(Args)]
+pub(super) struct Run {
+    /// The switch's folder, if a service manager runs the node [default: the one in the data
+    /// directory; the keeper then restarts the node too]
+    #[arg(long, value_name = "DIR")]
+    folder: Option<PathBuf>,
+}
+
+/// `fipple up`
+pub(super) async fn up(data_dir: &Path, up: Up, json: bool) -> Result<(), Error> {
+    let data_dir = std::path::absolute(data_dir).map_err(Error::io("find the data directory"))?;
+    let mut processes = Processes::new(&data_dir, up.foreground);
+    if !up.foreground {
+        return start(&mut processes, &up, json).await;
+    }
+    let mut stop = StopSignals::listen()?;
+    let run = async {
+        match start(&mut processes, &up, json).await {
+            // The keeper retries, and what works already must keep working.
+            Err(error) if processes.has_started() => eprintln!("error: {error}"),
+            started => started?,
+        }
+        processes.watch().await
+    };
+    tokio::select! {
+        biased;
+        () = stop.next() => {}
+        ended = Box::pin(run) => return ended,
+    }
+    processes.stop().await.map(drop)
+}
+
+async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Error> {
+    let prepared = prepare::prepare(processes, up).await?;
+    processes.start(&prepared).await?;
+    let name = &prepared.machine.name;
+    let client = wait_for(processes, "start", async || {
+        let client = Client::open(&processes.data_dir).ok()?.with_timeout(10 * POLL);
+        client.get("/v2/cluster/switches").await.ok()?;
+        Client::open(&processes.data_dir).ok()
+    });
+    let client = client.await?;
+    client.patch(&switch_settings::path(name), up.settings.0.clone().into()).await?;
+    // Before the wait for FreeSWITCH, whose first start can take a minute.
+    let (mut result, text) = console::invite(&client).await?;
+    if !json {
+        print(&text)?;
+    }
+    let switch = switch_settings::wait_until_applied(&client, name).await?;
+    if switch.is_working() {
+        let is_attached = |it: &Value| it["name"] == **name && it["attached_to"].is_string();
+        let attached = async || {
+            list(&client.get("/v2/cluster/switches").await.ok()?).any(is_attached).then_some(())
+        };
+        wait_for(processes, "attach to the switch", attached).await?;
+    }
+    if json {
+        let folder = processes.folder();
+        result["keeper_pid"] = folder.pid(Process::Keeper)?.into();
+        result["node_pid"] = folder.pid(Process::Node)?.into();
+        result["switch_pid"] = folder.pid(Process::Switch)?.into();
+        result["switch"] = json!(switch);
+        print_json(&result)?;
+    } else {
+        print(&format!("\n{}", switch_settings::describe(&switch)))?;
+        print(&format!("\nData: {}\nLog:  {}", processes.data_dir.display(), processes.log()))?;
+    }
+    switch_settings::verdict(&switch)
+}
+
+/// Waits until the node has done something, or the keeper reports that it does not start.
+async fn wait_for<T>(
+    processes: &Processes,
+    action: &str,
+    attempt: impl AsyncFn() -> Option<T>,
+) -> Result<T, Error> {
+    let wait = async {
+        loop {
+            if let Some(result) = attempt().await {
+                return Ok(result);
+            } else if let Some(problem) = processes.node_problem() {
+                return Err(problem.title);
+            }
+            sleep(POLL).await;
+        }
+    };
+    let waited = timeout(NODE_TIMEOUT, wait).await;
+    let waited = waited.unwrap_or_else(|_| Err(format!("The node did not {action} in time")));
+    waited.map_err(|why| failed(format!("{why}\nThe log has details:  {}", processes.log())))
+}
+
+fn failed(why: impl ToString) -> Error {
+    Error::io("bring fipple up")(std::io::Error::other(why.to_string()))
+}
+
+/// `fipple down`
+pub(super) async fn down(data_dir: &Path, json: bool) -> Result<(), Error> {
+    let processes = Processes::new(data_dir, false);
+    let folder = processes.folder();
+    let (mut legs, mut was_running) = (0, false);
+    // A damaged file must not keep anything running.
+    let machine = folder.read::<Machine>();
+    if let Ok(Some(machine)) = &machine
+        && folder.pid(Process::Switch)?.is_some()
+        && let Ok(host) = Host::without_data()
+        && let Some(control) = Control::open(&host, machine).await
+    {
+        legs = control.status().await.map_or(0, |status| status.sessions);
+    }
+    let ended = counted(legs.into(), "call leg");
+    let is_interactive = std::io::IsTerminal::is_terminal(&std::io::stdin());
+    if legs > 0 && is_interactive && !agrees(&format!("This hangs up {ended}. Stop?"), "stop")? {
+        return print("Nothing was stopped.");
+    }
+    if !matches!(machine, Ok(None)) {
+        was_running = processes.stop().await?;
+    }
+    match (was_running, legs) {
+        _ if json => print_json(&json!({ "was_running": was_running, "ended_legs": legs })),
+        (false, _) => print(&format!(
+            "Nothing that `fipple up` started is running in {}.",
+            data_dir.display()
+        )),
+        (true, 0) => print("Stopped the node and FreeSWITCH."),
+        (true, _) => print(&format!("Stopped the node and FreeSWITCH, and hung up {ended}.")),
+    }
+}
+
+/// `fipple switch run`
+pub(super) async fn run_keeper(data_dir: &Path, Run { folder }: Run) -> Result<(), Error> {
+    process::detach();
+    let mut stop = StopSignals::listen()?;
+    let node = folder.is_none().then_some(data_dir);
+    // The node's log is this one too. Its wrong settings must not keep the switch down.
+    let config = node.and_then(|node| Config::load(Settings::default(), None, node).ok());
+    let log_format = config.unwrap_or_default().log_format;
+    logging::start(&Config { log_format, ..Config::default() })?;
+    let folder = folder.map_or_else(|| Folder::of_node(data_dir), |path| Folder::at(&path));
+    tokio::select! {
+        biased;
+        () = stop.next() => Ok(()),
+        failed = Box::pin(keeper::run(&folder, node)) => match failed? {},
+    }
+}

@@ -1,0 +1,231 @@
+//! Starts and stops the keeper, the node and the switch: through systemd if the package's units are
+//! there, and otherwise directly.
+
+use std::io;
+use std::os::unix::fs::{MetadataExt, lchown, symlink};
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+
+use super::prepare::Prepared;
+use super::{POLL, failed};
+use crate::Error;
+use crate::error::has_unit;
+use crate::keeper::LOG_FILE;
+use crate::keeper::installation::stamp;
+use crate::managed::folder::{Folder, Process};
+use crate::managed::problem::Problem;
+use crate::managed::report::Report;
+use crate::net::process::{Lock, open_log, user_id};
+
+const NODE_UNIT: &str = "fipple.service";
+const KEEPER_UNIT: &str = "fipple-switch.service";
+
+/// The folder of that unit's user, who cannot read the node's keys.
+const UNIT_FOLDER: &str = "/var/lib/fipple-switch";
+
+/// How long a command waits for another `up` or `down`: longer than either takes.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(400);
+
+/// How long a new keeper may take to lock the folder.
+const KEEPER_TIMEOUT: Duration = Duration::from_secs(30);
+
+const ROOT: u32 = 0;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    Systemd,
+    Background,
+    Foreground,
+}
+
+pub(super) struct Processes {
+    pub(super) data_dir: PathBuf,
+    mode: Mode,
+    /// The keeper, if this command has started it.
+    keeper: Option<Child>,
+}
+
+impl Processes {
+    pub(super) fn new(data_dir: &Path, is_foreground: bool) -> Self {
+        let folder = Folder::of_node(data_dir);
+        let is_packaged = has_unit(data_dir, KEEPER_UNIT)
+            && Path::new("/run/systemd/system").exists()
+            && (!folder.path().exists()
+                || folder.path() == Folder::at(UNIT_FOLDER.as_ref()).path());
+        let mode = match (is_foreground, is_packaged) {
+            (true, _) => Mode::Foreground,
+            (_, true) => Mode::Systemd,
+            _ => Mode::Background,
+        };
+        Self { data_dir: data_dir.to_owned(), mode, keeper: None }
+    }
+
+    pub(super) fn folder(&self) -> Folder {
+        Folder::of_node(&self.data_dir)
+    }
+
+    /// The data directory's user and group, if root runs the command for them.
+    fn owner(&self) -> Option<(u32, u32)> {
+        let directory = self.data_dir.metadata().ok()?;
+        (user_id() == ROOT && directory.uid() != ROOT).then(|| (directory.uid(), directory.gid()))
+    }
+
+    pub(super) fn create_folder(&self) -> Result<Folder, Error> {
+        let folder = self.folder();
+        let (path, owner) = (folder.path(), self.owner().unzip());
+        let cannot = || Error::io(format!("create {}", path.display()));
+        if !path.exists() {
+            match self.mode {
+                Mode::Systemd => symlink(UNIT_FOLDER, path).map_err(cannot())?,
+                _ => drop(folder.create("")?),
+            }
+            lchown(path, owner.0, owner.1).map_err(cannot())?;
+        }
+        Ok(self.folder())
+    }
+
+    /// Waits until no other `up` or `down` is at work.
+    pub(super) async fn lock(&self) -> Result<Lock, Error> {
+        let wait = async {
+            loop {
+                match self.folder().lock(Process::Command)? {
+                    Some(lock) => return Ok(lock),
+                    None => sleep(POLL).await,
+                }
+            }
+        };
+        let busy = |_| Error::Usage("another `fipple up` or `fipple down` does not finish".into());
+        timeout(LOCK_TIMEOUT, wait).await.map_err(busy)?
+    }
+
+    /// Where people read the log.
+    pub(super) fn log(&self) -> String {
+        match self.mode {
+            Mode::Systemd => "journalctl -u fipple -u fipple-switch".into(),
+            Mode::Background => self.data_dir.join(LOG_FILE).display().to_string(),
+            Mode::Foreground => "standard error".into(),
+        }
+    }
+
+    pub(super) fn has_started(&self) -> bool {
+        self.keeper.is_some()
+    }
+
+    /// False for a node that was started by hand before there was a managed switch.
+    pub(super) fn can_restart_node(&self) -> Result<bool, Error> {
+        Ok(self.mode == Mode::Systemd || self.folder().pid(Process::Node)?.is_some())
+    }
+
+    pub(super) fn node_problem(&self) -> Option<Problem> {
+        let key = Problem::node_fails("").key;
+        Report::current(&self.folder())?.status.problems.into_iter().find(|it| it.key == key)
+    }
+
+    /// Starts what is not running, and restarts the keeper and the node if they are out of date.
+    /// The switch is the keeper's business.
+    pub(super) async fn start(&mut self, prepared: &Prepared) -> Result<(), Error> {
+        let folder = self.folder();
+        let report: Report = folder.read().ok().flatten().unwrap_or_default();
+        // The package restarts its units when it is upgraded.
+        let is_upgrade = self.mode != Mode::Systemd && report.release != stamp(&binary()?);
+        let restarts_node = prepared.is_node_outdated || is_upgrade;
+        // A new keeper retries at once, and reports no failure from before the operator's fix.
+        let restarts_keeper = prepared.is_keeper_outdated
+            || is_upgrade
+            || self.mode == Mode::Foreground
+            || report.installation != prepared.installation.fingerprint()
+            || report.status.problems.iter().any(|problem| problem.is_critical);
+        if self.mode == Mode::Systemd {
+            systemctl(&["enable", "--quiet", KEEPER_UNIT, NODE_UNIT])?;
+            for (unit, restarts) in [(KEEPER_UNIT, restarts_keeper), (NODE_UNIT, restarts_node)] {
+                systemctl(&[if restarts { "restart" } else { "start" }, unit])?;
+            }
+        } else {
+            for (process, restarts) in
+                [(Process::Keeper, restarts_keeper), (Process::Node, restarts_node)]
+            {
+                if restarts {
+                    folder.stop(process).await?;
+                }
+            }
+            if folder.pid(Process::Keeper)?.is_none() {
+                self.spawn_keeper()?;
+            }
+        }
+        let locked = async {
+            while !matches!(folder.pid(Process::Keeper), Ok(Some(_))) {
+                sleep(POLL).await;
+            }
+        };
+        let silent =
+            |_| failed(format!("the keeper does not start. The log has details:  {}", self.log()));
+        timeout(KEEPER_TIMEOUT, locked).await.map_err(silent)
+    }
+
+    fn spawn_keeper(&mut self) -> Result<(), Error> {
+        let mut command = Command::new(binary()?);
+        command.args(["switch", "run", "--data-dir"]).arg(&self.data_dir);
+        command.stdin(Stdio::null()).stdout(Stdio::null());
+        if self.mode == Mode::Background {
+            let path = self.data_dir.join(LOG_FILE);
+            command.stderr(open_log(&path).map_err(Error::io(format!("open {}", path.display())))?);
+        }
+        if let Some((user, group)) = self.owner() {
+            command.uid(user).gid(group);
+        }
+        self.keeper = Some(command.spawn().map_err(Error::io("start the keeper"))?);
+        Ok(())
+    }
+
+    /// Restarts the keeper whenever it dies, until `fipple down` has stopped everything.
+    pub(super) async fn watch(&mut self) -> Result<(), Error> {
+        let folder = self.folder();
+        loop {
+            sleep(5 * POLL).await;
+            let is_alive = self.keeper.as_mut().is_some_and(|it| matches!(it.try_wait(), Ok(None)));
+            if is_alive || folder.pid(Process::Keeper)?.or(folder.pid(Process::Command)?).is_some()
+            {
+                continue;
+            }
+            match folder.pid(Process::Switch)?.or(folder.pid(Process::Node)?) {
+                Some(_) => self.spawn_keeper()?,
+                None => return Ok(()),
+            }
+        }
+    }
+
+    /// False if nothing was running.
+    pub(super) async fn stop(&self) -> Result<bool, Error> {
+        // The keeper is first, or it would restart the others. The node sees the calls end.
+        const ORDER: [Process; 3] = [Process::Keeper, Process::Switch, Process::Node];
+        let (folder, _lock) = (self.folder(), self.lock().await?);
+        let was_running = ORDER.iter().any(|it| matches!(folder.pid(*it), Ok(Some(_))));
+        if self.mode == Mode::Systemd {
+            systemctl(&["disable", "--quiet", "--now", KEEPER_UNIT, NODE_UNIT])?;
+        }
+        // A process that the keeper had only just started holds its lock by the second pass.
+        for pause in [Duration::ZERO, 5 * POLL].into_iter().filter(|_| was_running) {
+            sleep(pause).await;
+            for process in ORDER {
+                folder.stop(process).await?;
+            }
+        }
+        Ok(was_running)
+    }
+}
+
+fn binary() -> Result<PathBuf, Error> {
+    std::env::current_exe().map_err(Error::io("find the fipple binary"))
+}
+
+fn systemctl(arguments: &[&str]) -> Result<(), Error> {
+    let done = Command::new("systemctl").args(arguments).output().and_then(|output| {
+        let said = String::from_utf8_lossy(&output.stderr);
+        output.status.success().then_some(()).ok_or_else(|| io::Error::other(said.trim()))
+    });
+    done.map_err(Error::io(format!("run `systemctl {}`", arguments.join(" "))))
+}

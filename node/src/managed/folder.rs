@@ -1,0 +1,178 @@
+//! The folder of a managed switch, and the files through which its processes talk.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::settings::Settings;
+use crate::Error;
+use crate::net::process::{self, Lock};
+use crate::net::{DataDirectory, Disk};
+
+/// A node needs up to 20 s to hand over its calls, and FreeSWITCH to hang up.
+const STOP_GRACE: Duration = Duration::from_secs(30);
+
+/// A JSON file in the folder. Each has one writer.
+pub(crate) trait File: Serialize + DeserializeOwned {
+    const NAME: &str;
+}
+
+/// What belongs to this machine, and not into a backup. `fipple up` writes it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Machine {
+    /// The switch's name.
+    pub(crate) name: String,
+    /// The Event Socket's password, which also authenticates directory lookups.
+    pub(crate) password: String,
+    pub(crate) event_socket: SocketAddr,
+    /// Where the keeper answers directory lookups.
+    pub(crate) directory: SocketAddr,
+    /// The FreeSWITCH binary.
+    pub(crate) freeswitch: PathBuf,
+    /// The sound files, unless they are the installation's own.
+    pub(crate) sounds: Option<PathBuf>,
+}
+
+impl File for Machine {
+    const NAME: &str = "machine.json";
+}
+
+/// What the cluster wants of the switch. The node writes it.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Desired {
+    pub(crate) settings: Settings,
+    pub(crate) certificate: Option<Certificate>,
+    /// The nodes that get directory lookups, in order.
+    pub(crate) nodes: Vec<NodeApi>,
+}
+
+impl File for Desired {
+    const NAME: &str = "desired.json";
+}
+
+/// The console's certificate.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Certificate {
+    pub(crate) name: String,
+    /// The chain and its key.
+    pub(crate) pem: String,
+}
+
+/// Where a node serves REST.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NodeApi {
+    pub(crate) address: SocketAddr,
+    /// Its certificate, if it uses TLS.
+    pub(crate) certificate_pem: Option<String>,
+}
+
+/// The processes of which only one runs for a folder.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Process {
+    Keeper,
+    Node,
+    Switch,
+    /// `fipple up` or `fipple down`.
+    Command,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Folder(PathBuf);
+
+impl Folder {
+    /// The folder in a data directory. The Debian package makes it a link to one that belongs to
+    /// the switch's own user.
+    pub(crate) fn of_node(data_dir: &Path) -> Self {
+        Self::at(&data_dir.join("switch"))
+    }
+
+    pub(crate) fn at(path: &Path) -> Self {
+        let full = path.canonicalize().or_else(|_| std::path::absolute(path));
+        Self(full.unwrap_or_else(|_| path.to_owned()))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+
+    pub(crate) fn read<T: File>(&self) -> Result<Option<T>, Error> {
+        let path = self.0.join(T::NAME);
+        let damaged = |error: serde_json::Error| Error::Damaged {
+            file: path.display().to_string(),
+            detail: error.to_string(),
+        };
+        self.bytes(T::NAME)?
+            .map(|bytes| serde_json::from_slice(&bytes).map_err(damaged))
+            .transpose()
+    }
+
+    pub(crate) fn write<T: File>(&self, content: &T) -> Result<(), Error> {
+        self.put(T::NAME, &format!("{:#}\n", json!(content)))
+    }
+
+    pub(crate) fn bytes(&self, name: &str) -> Result<Option<Vec<u8>>, Error> {
+        if !self.0.exists() {
+            return Ok(None);
+        }
+        let read = DataDirectory::open(&self.0).and_then(|folder| folder.read(name));
+        read.map_err(Error::io(format!("read {}", self.0.join(name).display())))
+    }
+
+    /// Replaces a file atomically. One that has this text already is left alone, so a full disk
+    /// does not keep the switch from starting.
+    pub(crate) fn put(&self, name: &str, text: &str) -> Result<(), Error> {
+        if self.bytes(name).is_ok_and(|old| old.as_deref() == Some(text.as_bytes())) {
+            return Ok(());
+        }
+        let (parent, file) = name.rsplit_once('/').unwrap_or(("", name));
+        let written = self.create(parent)?.replace_shared(file, text.as_bytes());
+        written.map_err(Error::io(format!("write {}", self.0.join(name).display())))
+    }
+
+    /// Creates a directory in the folder, unless it exists.
+    pub(crate) fn create(&self, name: &str) -> Result<DataDirectory, Error> {
+        let path = self.0.join(name);
+        DataDirectory::open(&path).map_err(Error::io(format!("create {}", path.display())))
+    }
+
+    fn lock_file(&self, process: Process) -> PathBuf {
+        self.0.join(match process {
+            Process::Keeper => "keeper.lock",
+            Process::Node => "node.lock",
+            Process::Switch => "run/freeswitch.pid",
+            Process::Command => "command.lock",
+        })
+    }
+
+    /// Makes this process the one of its kind; none if another one is.
+    pub(crate) fn lock(&self, process: Process) -> Result<Option<Lock>, Error> {
+        let path = self.lock_file(process);
+        Lock::take(&path).map_err(Error::io(format!("open {}", path.display())))
+    }
+
+    /// The ID of another process, if it is running.
+    pub(crate) fn pid(&self, process: Process) -> Result<Option<i32>, Error> {
+        let path = self.lock_file(process);
+        process::holder(&path).map_err(Error::io(format!("read {}", path.display())))
+    }
+
+    /// Ends another process, and waits for it. False if it was not running.
+    pub(crate) async fn stop(&self, process: Process) -> Result<bool, Error> {
+        self.end(process, STOP_GRACE).await
+    }
+
+    /// The same for a process that hangs.
+    pub(crate) async fn kill(&self, process: Process) -> Result<bool, Error> {
+        self.end(process, Duration::ZERO).await
+    }
+
+    async fn end(&self, process: Process, grace: Duration) -> Result<bool, Error> {
+        let stopped = process::stop(&self.lock_file(process), grace).await;
+        stopped.map_err(Error::io(format!("stop the {process:?}").to_lowercase()))
+    }
+}

@@ -1,0 +1,15 @@
+//! A managed switch: the FreeSWITCH that `fipple up` runs beside the node.
+//!
+//! Its `settings` are a `document`. The node and the switch's keeper share a `folder` and nothing
+//! else, so either works while the other is down, and they can run as different users. The node
+//! writes the settings there (`local`), and the keeper writes its `report`.
+
+pub(crate) mod document;
+pub(crate) mod fields;
+pub(crate) mod folder;
+mod local;
+pub(crate) mod problem;
+pub(crate) mod report;
+pub(crate) mod settings;
+
+pub(crate) use local::LocalSwitch;

@@ -1,0 +1,171 @@
+//! Everything that can be wrong with a managed switch, each with its effect and its fix. Commands
+//! print these, and the node raises them as notices.
+
+use std::fmt::{self, Display};
+use std::net::{IpAddr, SocketAddr};
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Problem {
+    /// The key of its notice.
+    pub(crate) key: String,
+    /// Whether calls fail.
+    pub(crate) is_critical: bool,
+    pub(crate) title: String,
+    pub(crate) effect: String,
+    pub(crate) remedy: String,
+}
+
+const NO_CALLS: &str = "No calls work on this switch, including emergency calls.";
+
+impl Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}\n  {}\n  {}", self.title, self.effect, self.remedy)
+    }
+}
+
+impl Problem {
+    fn new(key: impl Display, title: impl Display, effect: &str, remedy: impl Display) -> Self {
+        Self {
+            key: format!("switch_{key}"),
+            is_critical: false,
+            title: title.to_string(),
+            effect: effect.into(),
+            remedy: remedy.to_string(),
+        }
+    }
+
+    fn critical(self) -> Self {
+        Self { is_critical: true, ..self }
+    }
+
+    pub(crate) fn no_keeper() -> Self {
+        Self::new(
+            "keeper",
+            "The keeper is not running",
+            "Calls continue, but settings are not applied, password guessing is not throttled, \
+             and nothing restarts FreeSWITCH.",
+            "Run `fipple up` on its machine.",
+        )
+    }
+
+    pub(crate) fn not_applied(why: impl Display) -> Self {
+        Self::new(
+            "settings",
+            format!("The settings cannot be applied: {why}"),
+            "The switch keeps its previous settings.",
+            "Fix the cause. fipple retries automatically.",
+        )
+    }
+
+    pub(crate) fn not_running(why: impl Display, logs: &Path) -> Self {
+        let remedy = format!("fipple keeps restarting it. Check the logs in {}.", logs.display());
+        Self::new("process", format!("FreeSWITCH is down: {why}"), NO_CALLS, remedy).critical()
+    }
+
+    pub(crate) fn node_fails(why: impl Display) -> Self {
+        let effect = "Without another node, only emergency calls and calls in progress work.";
+        let remedy = "Fix the cause. fipple retries automatically.";
+        Self::new("node", format!("The node does not start: {why}"), effect, remedy).critical()
+    }
+
+    pub(crate) fn profile_fails(profile: &str, logs: &Path) -> Self {
+        let problem = Self::new(
+            format!("profile/{profile}"),
+            format!("The SIP profile {profile} does not start"),
+            "Its phones or trunks cannot make or receive calls.",
+            format!("fipple keeps restarting it. Check the logs in {}.", logs.display()),
+        );
+        problem.critical()
+    }
+
+    /// `flag` chooses another port. `is_fatal` if phones or trunks are left without any.
+    pub(crate) fn port_busy(socket: SocketAddr, flag: &str, is_fatal: bool) -> Self {
+        let (ip, port) = (socket.ip(), socket.port());
+        let problem = Self::new(
+            format!("port/{socket}"),
+            format!("Port {port} on {ip} is in use by another process"),
+            "The switch cannot accept SIP there.",
+            format!(
+                "Find the process with `sudo ss -tulpn sport = :{port}` and stop it, or run \
+                 `fipple up {flag}`. If it is FreeSWITCH's own service, run `sudo systemctl \
+                 disable --now freeswitch`."
+            ),
+        );
+        Self { is_critical: is_fatal, ..problem }
+    }
+
+    pub(crate) fn control_port_busy(socket: SocketAddr) -> Self {
+        Self {
+            effect: "The switch and the node cannot talk to each other.".into(),
+            remedy: "Run `fipple down` and then `fipple up`, which picks a free port.".into(),
+            ..Self::port_busy(socket, "", true)
+        }
+    }
+
+    pub(crate) fn address_missing(address: IpAddr) -> Self {
+        let flag = if address.is_ipv4() { "--address" } else { "--ipv6-address" };
+        let problem = Self::new(
+            format!("address/{address}"),
+            format!("The machine does not have the address {address}"),
+            "Phones and carriers that use this address cannot reach the switch.",
+            format!("Check the machine's network, or run `fipple switch set {flag} auto`."),
+        );
+        problem.critical()
+    }
+
+    pub(crate) fn no_network() -> Self {
+        Self::new(
+            "network",
+            "The machine has no network address",
+            "Only phones on the machine itself can reach the switch.",
+            "Connect it to the network. The switch picks up the address automatically.",
+        )
+    }
+
+    pub(crate) fn no_public_address(server: &str) -> Self {
+        Self::new(
+            "public_address",
+            format!("The public address is unknown: the lookup of {server} failed"),
+            "Local calls work. Behind NAT, trunks and remote phones may have no audio.",
+            "Check the internet connection, or run `fipple switch set --public ADDRESS`. Without \
+             NAT, use `--public none`.",
+        )
+    }
+
+    pub(crate) fn stale_public_address(server: &str) -> Self {
+        Self {
+            title: format!("The public address cannot be verified: the lookup of {server} failed"),
+            effect: "The switch keeps the last known address, and would miss a change.".into(),
+            ..Self::no_public_address(server)
+        }
+    }
+
+    pub(crate) fn restart_pending(hour: Option<i8>) -> Self {
+        Self::new(
+            "restart",
+            "A change is waiting for a restart of SIP",
+            "Calls work with the previous addresses, ports, certificate and FreeSWITCH.",
+            match hour {
+                Some(hour) => format!("It applies between {hour}:00 and {hour}:59, when idle."),
+                None => "It applies as soon as no call is up.".into(),
+            },
+        )
+    }
+
+    pub(crate) fn no_prompts(sounds: &Path, install: &str) -> Self {
+        Self::new(
+            "prompts",
+            format!("FreeSWITCH's sound files are not in {}", sounds.display()),
+            "Calls work, but voicemail and other prompts are silent.",
+            format!("Install them ({install}), or run `fipple up --sounds DIR`."),
+        )
+    }
+
+    pub(crate) fn no_module(module: &str, effect: &str, install: &str) -> Self {
+        let title = format!("FreeSWITCH lacks {module}");
+        Self::new(format!("module/{module}"), title, effect, format!("Install it ({install})."))
+    }
+}
