@@ -1,5 +1,4 @@
-// The console's phone and a call button, on a real switch, judged by what each side hears. The
-// switch needs `fipple switch install --web-name`.
+// The console's phone and a call button, on a real switch, judged by what each side hears.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
@@ -47,7 +46,7 @@ async function stranger({ origin, login, number, method, body }) {
 
 browserTest("phones in the browser", async ({ lab, open, step }) => {
   const real = await lab.takeRealSwitch();
-  if (!real) return console.log("skipped: FIPPLE_TEST_FREESWITCH is not set");
+  if (!real) return console.log("skipped: use tests/phones/run --only browsers");
   const { peers } = real;
   const voice = join(lab.folder, "voice.wav");
   execFileSync("espeak-ng", [

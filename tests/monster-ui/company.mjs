@@ -21,7 +21,7 @@ const OTHER_APPS = { parkinglot: "Parking Lot", switchboard: "Switchboard" };
 
 export async function startCompany(lab, folder) {
   const real = await lab.takeRealSwitch();
-  if (!real) throw new Error("set FIPPLE_TEST_FREESWITCH: see tests/phones/run");
+  if (!real) throw new Error("there is no switch: use tests/monster-ui/run");
   const site = await serveSite(folder, () => lab.nodes[0].api);
   lab.afterwards.push(site.close);
   const [mail, web] = [await mailServer(lab), await webServer(lab)];

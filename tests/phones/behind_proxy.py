@@ -187,11 +187,9 @@ def no_node(office):
 
 
 def trust(cluster, proxy):
-    """Names the proxy on each switch, or `none`."""
+    """Names the proxy on each switch, or none."""
     for switch in cluster.switches:
-        conf, scripts = (switch.ask(f"global_getvar {name}_dir") for name in ["conf", "script"])
-        cluster.run("switch", "install", "--conf", conf, "--scripts", scripts, "--proxy", proxy)
-        switch.ask("sofia profile internal rescan")
+        switch.trust_proxy(cluster, proxy)
 
 
 def behind_proxy(cluster, kind, check):
@@ -213,4 +211,4 @@ def behind_proxy(cluster, kind, check):
         office = Office(cluster, kind)
         return sum(not check(case.__doc__.removesuffix("."), case, office) for case in cases)
     finally:
-        trust(cluster, "none")
+        trust(cluster, None)

@@ -1,124 +1,22 @@
 """Three nodes, one switch, and what a test does with them."""
 
-import contextlib
-import ctypes
-import functools
 import io
 import json
 import os
-import re
 import signal
-import socket
 import subprocess
-import time
 import urllib.error
 import urllib.request
 import wave
-from pathlib import Path
 
 import eight_steps
 from phone import free_port
+from switch import environment
 from waiting import wait_for
 
 NODES = ["a", "b", "c"]
 
-# fipple rejects FIPPLE_TEST_FREESWITCH, because it is no setting.
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("FIPPLE_")}
-
-
-class Switch:
-    """A real FreeSWITCH, as `HOST:PORT:PASSWORD`."""
-
-    def __init__(self, text, name="fs1"):
-        self.name = name
-        host, port, password = [*text.split(":", 2), "ClueCon"][:3]
-        self.host, self.password = host, password
-        self.address = f"{host}:{port}"
-        self.sip = f"{host}:{self.ask('global_getvar internal_sip_port')}"
-        self.external = f"{host}:{self.ask('global_getvar external_sip_port')}"
-
-    def ask(self, command, seconds=5):
-        """Runs an API command without fipple."""
-        host, port = self.address.rsplit(":", 1)
-        with socket.create_connection((host, int(port)), seconds) as connection:
-            connection.sendall(f"auth {self.password}\n\napi {command}\n\nexit\n\n".encode())
-            answer = connection.makefile("rb").read().decode(errors="replace")
-        length, _, rest = answer.partition("Content-Length: ")[2].partition("\n\n")
-        return rest[: int(length)].strip()
-
-    @functools.cached_property
-    def process(self):
-        """The ID of its process."""
-        return int(Path(self.ask("global_getvar run_dir"), "freeswitch.pid").read_text())
-
-    def cpu_seconds(self):
-        """The CPU time that it has used."""
-        # /proc counts in steps of 10 ms, which is all that an idle switch uses in a second.
-        clock = ctypes.c_int()
-        assert ctypes.CDLL(None).clock_getcpuclockid(int(self.process), ctypes.byref(clock)) == 0
-        return time.clock_gettime(clock.value)
-
-    def crash(self):
-        """Kills it without a warning, and starts it again."""
-        with self.dead():
-            time.sleep(1)
-
-    @contextlib.contextmanager
-    def dead(self):
-        """Kills it without a warning, and afterwards starts it again as it was started."""
-        process = self.process
-        del self.process
-        words = Path(f"/proc/{process}/cmdline").read_text().split("\0")[:-1]
-        program = Path(f"/proc/{process}/exe").readlink()
-        os.kill(process, signal.SIGKILL)
-        try:
-            yield
-        finally:
-            self.revive(program, words)
-
-    def revive(self, program, words):
-        """Starts it, and waits until it takes calls."""
-        quiet = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.DEVNULL)
-        subprocess.Popen(words, executable=program, start_new_session=True, **quiet)
-
-        def is_ready():
-            with contextlib.suppress(OSError, ValueError):
-                return "is ready" in self.ask("status") and "RUNNING" in self.ask("sofia status")
-
-        wait_for("the switch is back", is_ready, 60)
-
-    @contextlib.contextmanager
-    def tracking_calls(self):
-        """Lets it save its calls for `sofia recover`."""
-        folder = Path(self.ask("global_getvar conf_dir"), "sip_profiles")
-        texts = {name: (folder / f"{name}.xml").read_text() for name in ["internal", "external"]}
-        tracking = '<settings><param name="track-calls" value="true"/>'
-
-        def use(texts):
-            for name, text in texts.items():
-                (folder / f"{name}.xml").write_text(text)
-                self.ask(f"sofia profile {name} rescan")
-
-        use({name: text.replace("<settings>", tracking, 1) for name, text in texts.items()})
-        try:
-            yield
-        finally:
-            use(texts)
-
-    def asked(self):
-        """The addresses at which the switch asks for phones."""
-        bindings = self.ask("xml_locate configuration configuration name xml_curl.conf")
-        found = re.findall(r'name="gateway-url" value="http://(127\.[\d.]+:\d+)/', bindings)
-        assert found, "the switch asks no node on this machine: run `fipple switch install`"
-        return found
-
-    def settings(self):
-        """What fipple.toml says about it. Older releases know no `sip_internal`."""
-        internal = "" if self.sip.endswith(":5060") else f'sip_internal = "{self.sip}"\n'
-        return (
-            f'[[switch]]\nname = "{self.name}"\naddress = "{self.address}"\n'
-            f'password = "{self.password}"\nsip = "{self.external}"\n{internal}'
-        )
+ENVIRONMENT = environment()
 
 
 class Cluster:

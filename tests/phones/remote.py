@@ -9,9 +9,9 @@ import os
 import sys
 import time
 
-from cluster import Switch
 from company import hears, talk
 from peer import RINGS, Peer
+from switch import Switch
 from waiting import wait_for
 
 HOST = "127.0.63.1"

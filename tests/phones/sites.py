@@ -1,9 +1,6 @@
 """Phones of one account at two switches, while somebody kills nodes."""
 
-import os
-import signal
 import time
-from pathlib import Path
 
 from calls import calling, dial, hears, kill, transfer_between
 from peer import Peer
@@ -76,30 +73,26 @@ def stranger(cluster, account, folder):
 
 
 def dead_switch(cluster, phones, account, folder):
-    """The second switch is killed during a call, and its phone goes to the first one.
-
-    Start the switch again afterwards.
-    """
+    """The second switch is killed during a call, and its phone goes to the first one."""
     here, there = cluster.switches
     local, login = phones["101"], cluster.phone(account, "250")
     remote = Phone(folder / "remote-dead", login, there, 750)
     wait_for("the phone is known", lambda: place(cluster, login) == there.name)
     dial(cluster, local, remote.name, "nobody")
     wait_for("the phones talk", lambda: local.is_talking() and remote.is_talking())
-    process = int(Path(there.ask("global_getvar run_dir"), "freeswitch.pid").read_text())
-    os.kill(process, signal.SIGKILL)
-    killed = time.monotonic()
-    remote.stop()
-    moved = Phone(folder / "moved-dead", login, here, 750)
-    try:
-        wait_for("the phone has moved", lambda: place(cluster, login) == here.name)
-        wait_for("the call ends", lambda: not local.is_talking(), SESSION_ENDS)
-        ended = time.monotonic() - killed
-        with calling(cluster, {**phones, "remote": moved}):
-            dial(cluster, local, moved.name, "nobody")
-            wait_for("the phones talk", lambda: local.is_talking() and moved.is_talking())
-    finally:
-        moved.stop()
+    with there.dead():
+        killed = time.monotonic()
+        remote.stop()
+        moved = Phone(folder / "moved-dead", login, here, 750)
+        try:
+            wait_for("the phone has moved", lambda: place(cluster, login) == here.name)
+            wait_for("the call ends", lambda: not local.is_talking(), SESSION_ENDS)
+            ended = time.monotonic() - killed
+            with calling(cluster, {**phones, "remote": moved}):
+                dial(cluster, local, moved.name, "nobody")
+                wait_for("the phones talk", lambda: local.is_talking() and moved.is_talking())
+        finally:
+            moved.stop()
     return f"the call ended after {ended:.0f} s"
 
 

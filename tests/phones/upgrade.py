@@ -1,10 +1,9 @@
 """Upgrades the switch's files and the nodes in both orders, during calls."""
 
-import subprocess
-
-from cluster import ENVIRONMENT, Cluster
+from cluster import Cluster
 from company import Company, talk
 from peer import RINGS, Answer
+from stock_switch import install
 from waiting import wait_for
 
 
@@ -72,12 +71,7 @@ def upgraded(company, part, program):
 
 def prepare(cluster, program):
     """Writes the switch's files of a release, and loads them."""
-    folders = {"--conf": "conf_dir", "--scripts": "script_dir"}
-    command = [program, "switch", "install", "--data-dir", cluster.folder]
-    for option, name in folders.items():
-        command += [option, cluster.switch.ask(f"global_getvar {name}")]
-    for address in cluster.switch.asked():
-        command += ["--node", f"http://{address}"]
-    subprocess.run(command, check=True, capture_output=True, env=ENVIRONMENT)
+    conf, scripts = (cluster.switch.ask(f"global_getvar {name}_dir") for name in ["conf", "script"])
+    install(program, cluster.folder, conf, scripts, cluster.switch.asked())
     for reload in ["reloadxml", "sofia profile internal rescan"]:
         cluster.switch.ask(reload)
