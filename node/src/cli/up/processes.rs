@@ -20,6 +20,7 @@ use crate::managed::folder::{Folder, Process};
 use crate::managed::problem::Problem;
 use crate::managed::report::Report;
 use crate::net::process::{Lock, open_log, user_id};
+use crate::net::{DataDirectory, Disk};
 
 const NODE_UNIT: &str = "fipple.service";
 const KEEPER_UNIT: &str = "fipple-switch.service";
@@ -74,7 +75,25 @@ impl Processes {
         (user_id() == ROOT && directory.uid() != ROOT).then(|| (directory.uid(), directory.gid()))
     }
 
+    /// Refuses what would conflict with the package's units.
+    fn check_units(&self) -> Result<(), Error> {
+        let is_new = !self.data_dir.join("node.key").exists();
+        let is_linked = self.folder().path() == Folder::at(UNIT_FOLDER.as_ref()).path();
+        let conflict = match self.mode {
+            Mode::Foreground if is_linked => "systemd runs this switch: leave out --foreground",
+            Mode::Systemd if user_id() != ROOT => "starting the services needs root: use sudo",
+            Mode::Systemd if is_new && unit_has_seeds() => {
+                "/etc/default/fipple has seeds, but this node has not joined their cluster: run \
+                 `systemctl start fipple` with a token first, or remove the seeds to create a new \
+                 cluster"
+            }
+            _ => return Ok(()),
+        };
+        Err(Error::Usage(conflict.into()))
+    }
+
     pub(super) fn create_folder(&self) -> Result<Folder, Error> {
+        self.check_units()?;
         let folder = self.folder();
         let (path, owner) = (folder.path(), self.owner().unzip());
         let cannot = || Error::io(format!("create {}", path.display()));
@@ -216,6 +235,15 @@ impl Processes {
         }
         Ok(was_running)
     }
+}
+
+/// The unit's environment file reaches the node, but not this command.
+fn unit_has_seeds() -> bool {
+    let read = DataDirectory::open(Path::new("/etc/default")).and_then(|it| it.read("fipple"));
+    let bytes = read.ok().flatten().unwrap_or_default();
+    let text = String::from_utf8_lossy(&bytes);
+    let seeds = text.lines().rev().find_map(|line| line.trim().strip_prefix("FIPPLE_SEEDS="));
+    seeds.is_some_and(|seeds| seeds.contains(char::is_alphanumeric))
 }
 
 fn binary() -> Result<PathBuf, Error> {
