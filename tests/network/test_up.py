@@ -1,0 +1,150 @@
+"""`fipple up` on one machine: what it refuses, and which deaths the calls survive."""
+
+import os
+import shutil
+import signal
+import socket
+
+import pytest
+from waiting import wait_for
+
+from lab import freeswitch
+from lab.calls import call, connected, talk
+from lab.hosts import run
+from lab.internet import Router
+from lab.office import Office
+from lab.pbx import Managed
+
+
+@pytest.fixture(scope="module")
+def kind():
+    return Managed
+
+
+@pytest.fixture(scope="module")
+def router(internet):
+    return Router(internet, "router", 30, "192.168.10")
+
+
+@pytest.fixture(scope="module")
+def spare(router):
+    """A machine on which nothing has started yet."""
+    return Managed(router.host("spare", 6))
+
+
+@pytest.fixture(scope="module")
+def office(router):
+    return Office(Managed(router.host("pbx", 5)))
+
+
+@pytest.fixture(scope="module")
+def desks(office, router):
+    return [office.phone(router, office.pbx.host.ip) for _ in range(2)]
+
+
+def up(pbx):
+    """The IDs of the three processes."""
+    started = pbx.json("up")
+    return {name: started[f"{name}_pid"] for name in ("keeper", "node", "switch")}
+
+
+def processes(pbx):
+    return run("ip", "netns", "pids", pbx.host.namespace).stdout.split()
+
+
+def refusal(pbx, flags=""):
+    said = pbx.sh(f"fipple up {flags} || echo refused")
+    assert said.endswith("refused") and not (pbx.data / "node.key").exists(), said
+    return said
+
+
+def freeswitch_without(host, module):
+    """A copy of the installation that also lacks the sound files."""
+    prefix = host.folder / f"without-{module}"
+    for folder in ("bin", "mod"):
+        (prefix / folder).mkdir(parents=True)
+    for pattern in ("mod/*.so", "lib*/freeswitch/mod/*.so"):
+        for file in freeswitch.BINARY.parents[1].glob(pattern):
+            if file.stem != module:
+                (prefix / "mod" / file.name).symlink_to(file)
+    return shutil.copy(freeswitch.BINARY, prefix / "bin")
+
+
+def test_without_freeswitch_it_says_how_to_get_one(spare):
+    said = spare.host.sh(f"mount --bind /dev/null {freeswitch.BINARY}; ! fipple up")
+    assert "FreeSWITCH is not installed" in said and "fipple demo" in said
+    assert not spare.data.exists()
+
+
+def test_a_missing_module_is_named(spare):
+    binary = freeswitch_without(spare.host, "mod_lua")
+    assert "lacks mod_lua" in refusal(spare, f"--freeswitch {binary}")
+
+
+@pytest.mark.parametrize(
+    ("protocol", "port", "flag"),
+    [
+        (socket.SOCK_DGRAM, 5060, "--sip-port"),
+        (socket.SOCK_STREAM, 5080, "--trunk-port"),
+        (socket.SOCK_STREAM, 8000, "--api"),
+        (socket.SOCK_DGRAM, 7400, "--listen"),
+    ],
+)
+def test_a_busy_port_names_the_flag_that_avoids_it(spare, protocol, port, flag):
+    with spare.host.inside(), socket.socket(type=protocol) as other:
+        other.bind(("", port))
+        said = refusal(spare)
+    assert str(port) in said and f"fipple up {flag}" in said
+
+
+def test_it_starts_without_sound_files_and_remembers_its_flags(spare):
+    binary = freeswitch_without(spare.host, "mod_fifo")
+    del spare.host.environment["FIPPLE_DATA_DIR"]
+    said = spare.fipple(f"up --freeswitch {binary} --sip-port 5070 --api 127.0.0.1:8001")
+    assert "--sounds DIR" in said and "lacks mod_fifo" in said and "/.local/share/fipple" in said
+    spare.fipple("down")
+    said = spare.fipple("up")
+    spare.fipple("down")
+    assert ":5070" in said and ":8001/#" in said and "lacks mod_fifo" in said
+
+
+def test_a_call_outlives_node_keeper_and_upgrade(office, desks):
+    pbx = office.pbx
+    with connected(desks[0], desks[1].extension, desks[1]):
+        first = up(pbx)
+        assert up(pbx) == first, "a second `up` changes nothing"
+        for name in ("keeper", "node"):
+            os.kill(first[name], signal.SIGKILL)
+        talk(desks, seconds=20)
+        second = up(pbx)
+        pbx.sh('mkdir newer; cp "$(command -v fipple)" newer')
+        pbx.host.environment["PATH"] = f"{pbx.host.folder}/newer:{pbx.host.environment['PATH']}"
+        third = up(pbx)
+        talk(desks, seconds=20)
+    assert third["switch"] == first["switch"]
+    assert third["node"] != second["node"] and third["keeper"] != second["keeper"]
+    wait_for("the call has a CDR", lambda: desks[1].extension in pbx.fipple("records"))
+
+
+@pytest.mark.parametrize(
+    ("name", "how"), [("switch", signal.SIGKILL), ("node", signal.SIGKILL), ("node", signal.SIGSTOP)]
+)
+def test_the_keeper_restarts_what_dies_or_hangs(office, desks, name, how):
+    pid = up(office.pbx)[name]
+    os.kill(pid, how)
+    wait_for("it is gone", lambda: str(pid) not in processes(office.pbx), 60)
+    wait_for("it is back", lambda: office.pbx.api("sofia status").count("RUNNING") == 2, 60)
+    call(*desks)
+
+
+def test_a_dead_keeper_is_reported_and_calls_work(office, desks):
+    os.kill(up(office.pbx)["keeper"], signal.SIGKILL)
+    call(*desks)
+    wait_for("a notice", lambda: "keeper is not running" in office.pbx.fipple("notices", False), 90)
+
+
+def test_down_ends_everything(office):
+    assert "Stopped" in office.pbx.fipple("down")
+    assert not processes(office.pbx)
+    assert "Nothing" in office.pbx.fipple("down")
+    assert "fipple up" in office.pbx.fipple("status", check=False)
