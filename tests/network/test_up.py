@@ -137,6 +137,17 @@ def test_the_keeper_restarts_what_dies_or_hangs(office, desks, name, how):
     call(*desks)
 
 
+@pytest.mark.parametrize(
+    "command", ["sofia profile internal restart", "sofia profile internal stop", "unload mod_sofia"]
+)
+def test_sip_comes_back_after_a_command_of_the_operator(office, desks, command):
+    pbx = office.pbx
+    assert "-ERR" not in pbx.api(command)
+    wait_for("it is back", lambda: pbx.api("sofia status").count("RUNNING") == 2, 60)
+    call(*desks)
+    assert pbx.json("switch show")["status"]["problems"] == []
+
+
 def test_a_dead_keeper_is_reported_and_calls_work(office, desks):
     os.kill(up(office.pbx)["keeper"], signal.SIGKILL)
     call(*desks)

@@ -3,7 +3,7 @@
 //! What needs a restart waits until no call is up. The switch is never paused to get there, because
 //! a paused switch refuses emergency calls too.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -13,18 +13,18 @@ use tokio::time::{sleep, timeout};
 use super::addresses::Interfaces;
 use super::freeswitch::{Control, presents};
 use super::plan::Plan;
-use super::{Keeper, configuration, ports};
+use super::{Keeper, configuration};
 use crate::Error;
 use crate::managed::folder::Process;
 use crate::managed::problem::Problem;
 use crate::managed::report::{Listener, Profile, Status};
 
-/// How long a SIP profile may take to start, to release its port, or to load a certificate.
+/// How long a SIP profile may take to start, or to load a certificate.
 const PROFILE_TIMEOUT: Duration = Duration::from_secs(10);
 const PROFILE_POLL: Duration = Duration::from_millis(100);
 
-/// The same in rounds of the keeper, for the profiles that start with the switch.
-const STARTUP_ROUNDS: u8 = 10;
+/// How many rounds mod_sofia gets to start or restart a profile. It usually needs one to three.
+const GRACE_ROUNDS: u8 = 15;
 
 /// The time within which a replaced gateway has unregistered.
 const UNREGISTER_TIME: Duration = Duration::from_secs(4);
@@ -38,22 +38,18 @@ pub(super) struct Changes<'a> {
     pub(super) applied: Option<Plan>,
     /// Whether this keeper has loaded it. An earlier one may be of another release.
     is_loaded: bool,
-    /// For how many more rounds the profiles of a new switch may be missing.
-    startup_rounds: u8,
+    /// For how many more rounds a profile may be missing.
+    grace_rounds: u8,
     /// The profiles that still present an earlier certificate.
     stale: Vec<Profile>,
+    /// Whether restarting the switch has been tried since all profiles last ran.
+    has_restarted: bool,
 }
 
 impl<'a> Changes<'a> {
     pub(super) fn new(keeper: &'a Keeper<'a>) -> Self {
         let applied = keeper.folder.read().ok().flatten();
-        Self {
-            keeper,
-            applied,
-            is_loaded: false,
-            startup_rounds: STARTUP_ROUNDS,
-            stale: Vec::new(),
-        }
+        Self { keeper, applied, is_loaded: false, grace_rounds: GRACE_ROUNDS, stale: Vec::new() }
     }
 
     pub(super) fn listeners(&self) -> Vec<Listener> {
@@ -68,14 +64,16 @@ impl<'a> Changes<'a> {
     }
 
     pub(super) fn switch_started(&mut self) {
-        (self.is_loaded, self.startup_rounds, self.stale) = (false, STARTUP_ROUNDS, Vec::new());
+        (self.is_loaded, self.grace_rounds, self.stale) = (false, GRACE_ROUNDS, Vec::new());
     }
 
-    /// Whether the profiles of a new switch are still coming `up`. Their ports would look busy.
+    /// Whether a profile that is not `up` may be starting or restarting. Its port would look busy,
+    /// and starting it too would leave a nameless copy on that port.
     pub(super) fn is_starting(&mut self, up: &[Listener]) -> bool {
         let is_complete = up == self.listeners();
-        self.startup_rounds = if is_complete { 0 } else { self.startup_rounds.saturating_sub(1) };
-        self.startup_rounds > 0
+        self.grace_rounds =
+            if is_complete { GRACE_ROUNDS } else { self.grace_rounds.saturating_sub(1) };
+        !is_complete && self.grace_rounds > 0
     }
 
     /// True if nothing is left that can be applied now.
@@ -88,6 +86,7 @@ impl<'a> Changes<'a> {
         let is_current =
             self.is_loaded && self.stale.is_empty() && status.profiles == wanted.listeners;
         if is_current && self.applied.as_ref() == Some(&wanted) {
+            self.has_restarted = false;
             return Ok(true);
         }
         let Keeper { host, machine, .. } = self.keeper;
@@ -120,10 +119,7 @@ impl<'a> Changes<'a> {
             let is_cut_off = core.is_some_and(|core| has_moved(core.address, wanted.core.address));
             let would_work = wanted.listener(Profile::Phones).is_some() || !is_known;
             if is_cut_off || would_work && self.may_restart(control, hour).await {
-                // With malformed XML it would not come back.
-                control.reload_xml().await?;
-                tracing::info!("restarting FreeSWITCH to apply a change");
-                return self.keeper.folder.stop(Process::Switch).await.map(|_| false);
+                return self.restart_switch(control, "a change needs it").await.map(|()| false);
             }
             status.problems.push(Problem::restart_pending(hour));
             return Ok(true);
@@ -134,7 +130,10 @@ impl<'a> Changes<'a> {
             let new = wanted.listener(old.profile);
             let is_cut_off = new.is_some_and(|new| has_moved(old.address, new.address));
             if is_cut_off || self.may_restart(control, hour).await {
-                return self.restart_profile(control, *old, wanted, status).await.map(|()| false);
+                return self
+                    .restart_profile(control, *old, wanted, &status.profiles)
+                    .await
+                    .map(|()| false);
             }
         }
         status.problems.extend((!outdated.is_empty()).then(|| Problem::restart_pending(hour)));
@@ -206,24 +205,36 @@ impl<'a> Changes<'a> {
         Ok(())
     }
 
+    /// Only mod_sofia knows when the old profile is gone, so it starts the new one itself.
     async fn restart_profile(
         &mut self,
         control: &Control,
         old: Listener,
         wanted: &Plan,
-        status: &mut Status,
+        up: &[Listener],
     ) -> Result<(), Error> {
-        let name = old.profile.name();
-        // mod_sofia refuses during a profile's first ten seconds.
-        if !control.run(&format!("sofia profile {name} stop wait")).await?.contains("stopping") {
-            return Ok(());
+        let (Keeper { folder, machine, .. }, name) = (self.keeper, old.profile.name());
+        let Some(running) = &self.applied else { return Ok(()) };
+        let others: Vec<_> = up.iter().copied().filter(|listener| *listener != old).collect();
+        let new = wanted.clone().without_restart(running, &others);
+        control.reload_xml().await?;
+        configuration::write(folder, machine, &new)?;
+        if !control.run(&format!("sofia profile {name} restart")).await?.contains("restarting") {
+            // mod_sofia refuses during a profile's first ten seconds.
+            return configuration::write(folder, machine, running);
         }
-        tracing::info!("stopped the SIP profile {name} to apply a change");
-        let socket = SocketAddr::new(old.address, old.sip_port);
-        comes_true(async || !ports::is_udp_busy(&self.keeper.host, socket)).await;
-        status.profiles.retain(|listener| *listener != old);
-        let loaded = self.load(control, wanted, &status.profiles).await;
-        self.start_profiles(control, status).await.and(loaded)
+        tracing::info!("restarting the SIP profile {name} to apply a change");
+        self.stale.retain(|stale| *stale != old.profile);
+        self.grace_rounds = GRACE_ROUNDS;
+        self.save(new);
+        Ok(())
+    }
+
+    async fn restart_switch(&self, control: &Control, reason: &str) -> Result<(), Error> {
+        // With malformed XML it would not come back.
+        control.reload_xml().await?;
+        tracing::info!("restarting FreeSWITCH: {reason}");
+        self.keeper.folder.stop(Process::Switch).await.map(drop)
     }
 
     /// Starts the profiles of the plan in force that are not running, whoever stopped them.
@@ -248,6 +259,11 @@ impl<'a> Changes<'a> {
         let Some(up) = control.running(&all).await else { return Ok(()) };
         for name in all.iter().filter(|it| !up.contains(it)).map(|down| down.profile.name()) {
             status.problems.push(Problem::profile_fails(name, &folder.path().join("log")));
+        }
+        // A profile that fails halfway can keep its port until the process ends.
+        if up != all && !self.has_restarted && self.may_restart(control, None).await {
+            self.has_restarted = true;
+            self.restart_switch(control, "a SIP profile does not start").await?;
         }
         status.profiles = up;
         Ok(())
