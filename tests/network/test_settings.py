@@ -83,6 +83,12 @@ def test_codecs_change_during_a_call(office, desks):
     office.pbx.fipple("switch set --codecs default")
 
 
+def test_a_mistyped_emergency_gateway_is_refused(office, mobile):
+    before = office.pbx.json("switch show")["settings"]
+    assert "no gateway tleco" in office.pbx.sh("! fipple switch set --emergency-gateway tleco")
+    assert office.pbx.json("switch show")["settings"] == before
+
+
 def test_a_restart_waits_for_calls_and_refuses_no_emergency_call(office, desks, mobile):
     pbx = office.pbx
     with connected(desks[0], desks[1].extension, desks[1]):

@@ -1,8 +1,11 @@
 //! `/v2/cluster/managed_switches`: the settings and status of the switches that `fipple up` runs.
 
+use std::time::Duration;
+
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::Map;
+use tokio::time::sleep;
 
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
@@ -10,8 +13,9 @@ use super::route::Access::Operator;
 use super::route::Content::{Data, List};
 use super::route::{Route, account_route};
 use super::state::ApiState;
+use crate::Error;
 use crate::managed::report::ManagedSwitch;
-use crate::managed::settings::Settings;
+use crate::managed::settings::{Invalid, Settings};
 use crate::managed::{LocalSwitch, document};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -65,6 +69,35 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let switch = read(&request.state, name(&request)).await?;
-    document::change(&request.state.documents, &switch.name, request.fields()?).await?;
+    let (state, changes, old) = (&request.state, request.fields()?, &switch.settings);
+    let new = old.with(&changes).map_err(Error::from)?;
+    for (field, old, new) in [
+        ("emergency_gateway", &old.emergency_gateway, new.emergency_gateway),
+        ("second_emergency_gateway", &old.second_emergency_gateway, new.second_emergency_gateway),
+    ] {
+        if let Some(gateway) = new.filter(|new| Some(new) != old.as_ref())
+            && lacks_gateway(state, &switch.name, &gateway).await
+        {
+            let why = format!("the switch has no gateway {gateway}: `fipple carriers` lists them");
+            return Err(Error::from(Invalid { field: field.into(), why }).into());
+        }
+    }
+    document::change(&state.documents, &switch.name, changes).await?;
     get(request).await
+}
+
+/// A typo must not replace a working emergency route. False if the switch cannot be asked.
+async fn lacks_gateway(state: &ApiState, switch: &str, gateway: &str) -> bool {
+    /// A carrier that was just added takes a second or two to reach the switch.
+    const ATTEMPTS: usize = 4;
+    for _ in 0..ATTEMPTS {
+        let (switch, command) = (switch.to_owned(), format!("sofia status gateway {gateway}"));
+        let answer =
+            state.ask_calls(|calls| async move { calls.switch_api(&switch, &command).await });
+        if !answer.await.is_ok_and(|answer| answer.starts_with("Invalid Gateway")) {
+            return false;
+        }
+        sleep(Duration::from_secs(1)).await;
+    }
+    true
 }

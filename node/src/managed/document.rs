@@ -45,9 +45,7 @@ pub(crate) async fn change(
     let stored = chosen(documents, switch).await?;
     let mut merged = stored.clone().unwrap_or_default();
     merged.extend(changes.clone());
-    let rejected =
-        |Invalid { field, why }| Rejection::Invalid(Problems::one(&field, "invalid", why));
-    let mut settings = json!(Settings::default().with(&merged).map_err(rejected)?);
+    let mut settings = json!(Settings::default().with(&merged)?);
     let mut fields = changes;
     for (name, value) in &mut fields {
         *value = if is_reset(value) { Value::Null } else { settings[name].take() };
@@ -62,4 +60,10 @@ pub(crate) async fn change(
         }
     };
     documents.write(Write::new(CLUSTER_DATABASE, format!("{PREFIX}{switch}"), edit)).await.map(drop)
+}
+
+impl From<Invalid> for Error {
+    fn from(Invalid { field, why }: Invalid) -> Self {
+        Rejection::Invalid(Problems::one(&field, "invalid", why)).into()
+    }
 }
