@@ -167,11 +167,9 @@ fn failed(why: impl ToString) -> Error {
 pub(super) async fn down(data_dir: &Path, json: bool) -> Result<(), Error> {
     let processes = Processes::new(data_dir, false);
     let folder = processes.folder();
-    let (mut legs, mut was_running) = (0, false);
-    // A damaged file must not keep anything running.
-    let machine = folder.read::<Machine>();
-    if let Ok(Some(machine)) = &machine
-        && folder.pid(Process::Switch)?.is_some()
+    let mut legs = 0;
+    if folder.pid(Process::Switch)?.is_some()
+        && let Ok(Some(machine)) = &folder.read::<Machine>()
         && let Ok(host) = Host::without_data()
         && let Some(control) = Control::open(&host, machine).await
     {
@@ -182,9 +180,7 @@ pub(super) async fn down(data_dir: &Path, json: bool) -> Result<(), Error> {
     if legs > 0 && is_interactive && !agrees(&format!("This hangs up {ended}. Stop?"), "stop")? {
         return print("Nothing was stopped.");
     }
-    if !matches!(machine, Ok(None)) {
-        was_running = processes.stop().await?;
-    }
+    let was_running = folder.path().exists() && processes.stop().await?;
     match (was_running, legs) {
         _ if json => print_json(&json!({ "was_running": was_running, "ended_legs": legs })),
         (false, _) => print(&format!(
