@@ -36,8 +36,8 @@ const sections = () => [
         t`TLS and browser phones`,
         t`They use the certificate on the HTTPS page.`,
         [
-          ["true", t`On`],
-          ["false", t`Off`],
+          ["true", t`Enabled`],
+          ["false", t`Disabled`],
         ],
       ],
       ["tls_port", t`TLS port`],
