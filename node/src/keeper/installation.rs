@@ -143,7 +143,9 @@ impl Installation {
         let wrong = |why: String| Error::Usage(format!("{} {why}", binary.display()));
         let binary = binary.canonicalize().ok().filter(|binary| binary.is_file());
         let fix = "Name the FreeSWITCH binary with `fipple up --freeswitch BINARY`";
-        let binary = binary.ok_or_else(|| wrong(format!("is not a file. {fix}")))?;
+        let binary = binary.ok_or_else(|| {
+            wrong(format!("is missing, or the switch's user cannot read it. {fix}"))
+        })?;
         let prefix = prefix_of(&binary);
         let found = MODULE_FOLDERS.iter().map(|name| prefix.join(name)).find(|it| it.is_dir());
         let module_folder =
