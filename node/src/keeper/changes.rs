@@ -49,7 +49,14 @@ pub(super) struct Changes<'a> {
 impl<'a> Changes<'a> {
     pub(super) fn new(keeper: &'a Keeper<'a>) -> Self {
         let applied = keeper.folder.read().ok().flatten();
-        Self { keeper, applied, is_loaded: false, grace_rounds: GRACE_ROUNDS, stale: Vec::new() }
+        Self {
+            keeper,
+            applied,
+            is_loaded: false,
+            grace_rounds: GRACE_ROUNDS,
+            stale: Vec::new(),
+            has_restarted: false,
+        }
     }
 
     pub(super) fn listeners(&self) -> Vec<Listener> {
