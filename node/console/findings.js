@@ -11,11 +11,24 @@ export function connectionOf(state) {
   const reasons = {
     refused: t`The phone uses a wrong password`,
     silent: t`The phone has stopped answering`,
+    unreachable: t`The phone is unreachable`,
+    sip_down: t`SIP is down on its switch`,
     logged_out: t`The phone has logged out`,
     switch_unreachable: t`Its switch does not answer`,
     disabled: t`The phone is disabled`,
   };
   return reasons[state?.reason] ?? t`Not connected yet`;
+}
+
+/**
+ * Whether a switch takes calls, and its state in words.
+ * @param {Switch} row @param {Member[]} members @returns {[boolean, string]}
+ */
+export function conditionOf({ attached_to, profiles_down }, members) {
+  const node = members.find(({ id }) => id === attached_to)?.name;
+  if (!node) return [false, t`switch, takes no calls`];
+  if (profiles_down.length) return [false, t`switch, SIP is down: ${list(profiles_down)}`];
+  return [true, t`switch, controlled by ${node}`];
 }
 
 /** The page that mends each kind of notice. */
@@ -24,6 +37,8 @@ const buttons = () => ({
   external_caller_id: { text: t`Enter the number`, href: "/office" },
   unlimited_calls: { text: t`Set a limit`, href: "/office" },
   conflicts: { text: t`Decide`, href: "/machines" },
+  phones_unreachable: { text: t`Show them`, href: "/phones" },
+  ack_timeout: { text: t`All calls`, href: "/calls" },
   email: { text: t`Open Email`, href: "/email" },
   webhook: { text: t`Open Webhooks`, href: "/webhooks" },
   fraud: { text: t`Open Fraud`, href: "/fraud" },

@@ -68,6 +68,7 @@ interface PhoneState {
 
 interface Leg {
   id: string;
+  ack_timeout: boolean;
   name: string;
   number: string;
   device_id: string;
@@ -142,6 +143,7 @@ interface Switch {
   state: string;
   attached_to: string | null;
   reachable_from: string[];
+  profiles_down: string[];
 }
 
 /** A message or a recording. */

@@ -34,6 +34,7 @@ mod events;
 #[cfg(feature = "fax")]
 mod faxes;
 mod generated;
+mod health;
 mod hex;
 #[cfg(feature = "console")]
 mod https;

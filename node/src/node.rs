@@ -27,11 +27,12 @@ use crate::config::shown::{secrets, shown};
 use crate::credit::Credit;
 #[cfg(feature = "webhooks")]
 use crate::delivery::{Couriers, Deliveries};
-use crate::directory::{Absences, Addresses, Directory, Locations};
+use crate::directory::{Absences, Addresses, Directory, Locations, Suspects};
 use crate::documents::{Documents, database_of};
 use crate::events::Events;
 #[cfg(feature = "fax")]
 use crate::faxes::Faxes;
+use crate::health::{Health, Monitor};
 #[cfg(feature = "console")]
 use crate::https::Https;
 use crate::log::{Custody, Log};
@@ -170,6 +171,8 @@ impl Node {
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Lamps::new(documents.clone(), directory.clone())));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
+        calls.add_service(Arc::new(Suspects::new(directory.clone())));
+        calls.add_service(Arc::new(Monitor::new(id, host.clock.clone())));
         #[cfg(feature = "stewards")]
         let bells = Bells::default();
         #[cfg(feature = "stewards")]
@@ -178,7 +181,7 @@ impl Node {
         calls.add_service(Arc::new(sound_nodes.clone()));
         let provisioning = Provisioning::new(host.clone(), documents.clone());
         let logins = logins.iter().map(|(name, key)| (&**name, &**key));
-        let phones = Phones::new(directory, provisioning, logins);
+        let phones = Phones::new(directory.clone(), provisioning, logins);
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
         #[cfg(feature = "streams")]
         let port = match config.streams {
@@ -239,6 +242,7 @@ impl Node {
         calls.metrics().register(&mut registry);
         documents.metrics().register(&mut registry);
         events.metrics().register(&mut registry);
+        directory.guard.register(&mut registry);
         let (leaving, leaving_receiver) = watch::channel(false);
         let chores =
             Chores { host: &host, leaving: &leaving_receiver, watchdog: cluster.watchdog() };
@@ -319,6 +323,8 @@ impl Node {
             log: log.clone(),
             events: events.clone(),
             announcer,
+            directory,
+            health: Health::new(cluster.clone(), calls.clone()),
             #[cfg(feature = "stewards")]
             stewards,
             #[cfg(feature = "stewards")]

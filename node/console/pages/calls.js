@@ -155,11 +155,12 @@ function PastCall({ call, isChosen, hasMessage }) {
   const length = answeredLegs(call).length
     ? talkOf(call)
     : caller.ended_at_ms - caller.started_at_ms;
-  const [icon, result] = hasMessage
-    ? ["voicemail", t`left a message`]
-    : call.is_missed
-      ? ["missed", t`reached nobody`]
-      : ["call", span(length)];
+  const outcome = () => {
+    if (call.legs.some((leg) => leg.ack_timeout)) return ["missed", t`dropped: no ACK`];
+    if (hasMessage) return ["voicemail", t`left a message`];
+    return call.is_missed ? ["missed", t`reached nobody`] : ["call", span(length)];
+  };
+  const [icon, result] = outcome();
   return html`
     <li class=${icon}>
       <a href="/calls/${call.id}" aria-current=${isChosen}>

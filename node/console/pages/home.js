@@ -2,7 +2,7 @@
 import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
 import { useDocuments } from "../documents.js";
-import { findingsOf, reserveOf } from "../findings.js";
+import { conditionOf, findingsOf, reserveOf } from "../findings.js";
 import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
 import { FindingRow } from "../parts/finding.js";
 import { Icon } from "../parts/icon.js";
@@ -112,14 +112,7 @@ function Machines({ members, switches }) {
     html`<li key=${name} class="tone-${isWell ? "good" : "bad"}">
       <span class="dot" /><strong>${name}</strong><small>${text}</small>
     </li>`;
-  const ofSwitch = (/** @type {Switch} */ { name, attached_to }) => {
-    const node = members.find(({ id }) => id === attached_to)?.name;
-    return row(
-      name,
-      Boolean(node),
-      node ? t`switch, controlled by ${node}` : t`switch, takes no calls`,
-    );
-  };
+  const ofSwitch = (/** @type {Switch} */ one) => row(one.name, ...conditionOf(one, members));
   return html`
     <section class="card">
       <header><h2>${t`Machines`}</h2></header>

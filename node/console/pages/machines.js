@@ -1,6 +1,6 @@
 // The nodes and switches of the cluster, zone by zone.
 import { ask } from "../api.js";
-import { reserveOf } from "../findings.js";
+import { conditionOf, reserveOf } from "../findings.js";
 import { useMachines } from "../lists.js";
 import { Copy } from "../parts/copy.js";
 import { Refused, useAction } from "../parts/form.js";
@@ -91,8 +91,8 @@ function Node({ node }) {
 }
 
 /** @param {{ row: Switch, members: Member[] }} properties */
-function SwitchRow({ row: { name, attached_to, address, state }, members }) {
-  const node = members.find(({ id }) => id === attached_to)?.name;
+function SwitchRow({ row, members }) {
+  const [{ name, address, state }, [isWell, text]] = [row, conditionOf(row, members)];
   const reasons = {
     refused: t`It refuses the password or the address of the nodes.`,
     not_running: t`FreeSWITCH does not run there.`,
@@ -101,9 +101,8 @@ function SwitchRow({ row: { name, attached_to, address, state }, members }) {
     silent: t`It does not answer.`,
     unreachable: t`The nodes that know it are down.`,
   };
-  const text = node ? t`switch, controlled by ${node}` : t`switch, takes no calls`;
   return html`
-    <li class="line tone-${node ? "good" : "bad"}">
+    <li class="line tone-${isWell ? "good" : "bad"}">
       <span class="dot" />
       <span class="who"><strong>${name}</strong><small>${text} · ${address}</small></span>
       ${reasons[state]}

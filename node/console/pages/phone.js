@@ -29,6 +29,8 @@ const adviceOn = (state) =>
   ({
     refused: t`Open its person, choose “Set up again”, and enter the new password on the phone.`,
     silent: t`Check its power and its network.`,
+    unreachable: t`Check its power and its network.`,
+    sip_down: t`An operator sees more on the page Machines.`,
     logged_out: t`Start the phone or its app.`,
     switch_unreachable: t`An operator sees more on the page Machines.`,
     never_registered: t`The switch has seen no phone with this username and domain. Check both,

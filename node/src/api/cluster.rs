@@ -197,15 +197,21 @@ struct SwitchEntry<'a> {
     reachable_from: Vec<String>,
     /// Whether proxies send it no new phones and calls.
     is_drained: bool,
+    /// The SIP profiles that should be running, and are not.
+    profiles_down: Vec<String>,
 }
 
 /// `GET /v2/cluster/switches`
 async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    let mut reports = state.notices.health.reports().await;
     let members = state.cluster.members().borrow().clone();
     // The list matters most when something is broken, such as the disk.
     let drained = drained_switches(&state.documents).await.unwrap_or_default();
     let mut entries = switch_entries(&members);
-    entries.iter_mut().for_each(|entry| entry.is_drained = drained.contains(entry.name));
+    for entry in &mut entries {
+        entry.is_drained = drained.contains(entry.name);
+        entry.profiles_down = reports.remove(entry.name).unwrap_or_default().profiles_down;
+    }
     Success::ok(&entries)
 }
 
@@ -225,6 +231,7 @@ fn switch_entries(members: &Members) -> Vec<SwitchEntry<'_>> {
                 restarted_at_ms: None,
                 reachable_from: Vec::new(),
                 is_drained: false,
+                profiles_down: Vec::new(),
             });
             if member.state == MemberState::Down {
                 continue;

@@ -17,6 +17,7 @@ use super::route::Content::{Data, Other};
 use super::route::{Route, route};
 use super::state::ApiState;
 use crate::dispatcher::{self, Format, drained_switches, is_alive};
+use crate::health::Report;
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/cluster/switches/{name}/drain";
@@ -57,7 +58,12 @@ async fn list(
     }
     let drained = drained_switches(&state.documents).await?;
     let members = state.cluster.members().borrow().clone();
-    let is_in_service = |switch: &str| is_alive(&members, switch) && !drained.contains(switch);
+    let reports = state.notices.health.reports().await;
+    let is_in_service = |switch: &str| {
+        is_alive(&members, switch)
+            && !drained.contains(switch)
+            && reports.get(switch).is_none_or(Report::serves_calls)
+    };
     Ok(dispatcher::list(format, &state.phone_addresses, is_in_service))
 }
 

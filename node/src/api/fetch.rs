@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use axum::body::{Body, Bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use futures_util::TryStreamExt;
 
 use super::body;
 use super::route::Content::Other;
@@ -29,7 +31,18 @@ async fn fetch(State(state): State<Arc<ApiState>>, request: Request) -> Response
         let challenge = [(WWW_AUTHENTICATE, "Basic realm=\"fipple\"")];
         return (StatusCode::UNAUTHORIZED, challenge).into_response();
     };
-    let answer = match body::read_up_to(FETCH_MAX_BYTES, request).await {
+    if let Some(report) = state.notices.health.last_report(switch) {
+        state.phones.directory.guard.configure(switch, report.logins);
+    }
+    // The start of an oversized form is enough to reject its login.
+    let mut room = FETCH_MAX_BYTES + 1;
+    let truncate = move |mut bytes: Bytes| {
+        bytes.truncate(room);
+        room -= bytes.len();
+        bytes
+    };
+    let start = Body::from_stream(request.into_body().into_data_stream().map_ok(truncate));
+    let answer = match body::read_up_to(FETCH_MAX_BYTES + 1, Request::new(start)).await {
         Ok(form) => state.phones.directory.fetch(switch, &form).await,
         Err(_) => None,
     };

@@ -77,6 +77,7 @@ async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     struct Ready<'a> {
         members_alive: usize,
         switches_unreachable: Vec<&'a str>,
+        switches_sip_down: Vec<String>,
     }
     let members = state.cluster.members().borrow().clone();
     let Some(local) = members.all.get(&state.cluster.local()) else {
@@ -89,9 +90,12 @@ async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
         return Err(not_ready(&format!("The node stops, because its task {task} has failed.")));
     }
     let unreachable = local.switches.iter().filter(|fact| fact.link == SwitchLink::Unreachable);
+    let mut reports = state.notices.health.reports().await;
+    reports.retain(|_, report| !report.profiles_down.is_empty());
     Success::ok(&Ready {
         members_alive: members.all.keys().filter(|id| members.is_alive(**id)).count(),
         switches_unreachable: unreachable.map(|fact| fact.name.as_str()).collect(),
+        switches_sip_down: reports.into_keys().collect(),
     })
 }
 

@@ -50,16 +50,25 @@ pub(super) struct PhoneState {
     absence: Option<Absence>,
 }
 
-#[derive(Serialize)]
+#[derive(Clone, Serialize)]
 struct Absence {
     reason: &'static str,
     since_ms: Option<u64>,
 }
 
+/// Where a phone has registered.
+#[derive(Clone)]
+struct Binding {
+    switch: String,
+    address: String,
+    /// Why calls do not reach it there.
+    absence: Option<Absence>,
+}
+
 /// What the switches say about phones.
 pub(super) struct Registrations {
-    /// The switch and the address, by account and device.
-    found: BTreeMap<(String, String), (String, String)>,
+    /// By account and device.
+    found: BTreeMap<(String, String), Binding>,
     /// The switches that have answered.
     answered: Vec<String>,
 }
@@ -68,11 +77,22 @@ impl Registrations {
     /// Asks each switch once, about one account or about all.
     pub(super) async fn ask(state: &ApiState, account: Option<&str>) -> Self {
         let (mut found, mut answered) = (BTreeMap::new(), Vec::new());
+        let mut reports = state.notices.health.reports().await;
         for (switch, answer) in ask_about(state, account).await {
             let Some(Ok(answer)) = answer else { continue };
+            let report = reports.remove(&switch).unwrap_or_default();
+            let unreachable = state.notices.health.unreachable(&switch, &report).await;
             for (phone, row) in all_rows(&answer) {
                 let address = format!("{}:{}", row.network_ip, row.network_port);
-                found.insert(phone, (switch.clone(), address));
+                let since_ms = unreachable.get(&row.reg_user).copied();
+                let absence = match report.serves_phones() {
+                    true => since_ms.map(|_| Absence { reason: "unreachable", since_ms }),
+                    false => Some(Absence { reason: "sip_down", since_ms: None }),
+                };
+                // A phone that has moved leaves a dead registration behind.
+                if absence.is_none() || !found.contains_key(&phone) {
+                    found.insert(phone, Binding { switch: switch.clone(), address, absence });
+                }
             }
             answered.push(switch);
         }
@@ -94,9 +114,10 @@ impl Registrations {
         }
         let state_of = |(id, device): (&String, &Map<String, Value>)| {
             let device_id = id.clone();
-            if let Some((switch, address)) = place(id).cloned() {
+            if let Some(Binding { switch, address, absence }) = place(id).cloned() {
                 let (switch, address) = (Some(switch), Some(address));
-                return PhoneState { device_id, registered: true, switch, address, absence: None };
+                let registered = absence.is_none();
+                return PhoneState { device_id, registered, switch, address, absence };
             }
             let last = notes.iter().filter_map(|notes| notes.get(id)).max_by_key(|note| note.at_ms);
             let switch = device.get("pvt_switch").and_then(Value::as_str);

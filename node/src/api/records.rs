@@ -429,6 +429,7 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
         "ringing_seconds": record.ringing_seconds,
         "disposition": record.disposition,
         "hung_up_by": record.hung_up_by,
+        "ack_timeout": record.ack_timeout,
         "sound": record.sound(),
         "lost_percent": record.lost_percent,
         "jitter_ms": record.jitter_ms,

@@ -14,7 +14,7 @@ use crate::directory::device_of_registration;
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Row {
-    reg_user: String,
+    pub(super) reg_user: String,
     pub(super) token: String,
     pub(super) url: String,
     pub(super) expires: String,

@@ -21,9 +21,9 @@ const GATEWAYS_MAX: usize = 10;
 /// fit 256 bytes, in which there is also the realm of the carrier.
 const LOGIN_MAX: usize = 160;
 
-/// How often the switch registers, in seconds. If the carrier loses the registration, it sends no
-/// calls until the next one.
-const REGISTER_SECONDS: u32 = 600;
+/// How often the switch registers, in seconds. If the carrier loses the registration, or the site's
+/// public address changes, no calls arrive until the next one.
+const REGISTER_SECONDS: u32 = 120;
 
 /// How often the switch asks a carrier for a sign of life, in seconds. A call to a carrier that is
 /// down waits for 32 seconds until the next gateway is tried, unless the switch knows it before.

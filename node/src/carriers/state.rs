@@ -119,7 +119,7 @@ fn described(
     if state.is_up {
         let why = match registers {
             true => {
-                "the server answers no OPTIONS requests. If it fails, the switch may notice it ten \
+                "the server answers no OPTIONS requests. If it fails, the switch may notice it two \
                  minutes later"
             }
             false => {

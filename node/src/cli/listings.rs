@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::body::Bytes;
 use hyper::Method;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::client::Client;
@@ -12,6 +13,9 @@ use super::table::{Table, moment, or_dash, span};
 use crate::Error;
 use crate::cluster::is_off;
 use crate::notices::CERTIFICATE_WARNING_BEFORE_END;
+
+/// How many notices `fipple status` names, so that it fits one screen.
+const PROBLEMS_SHOWN: usize = 10;
 
 /// `fipple members`
 pub(super) async fn members(client: &Client, json: bool) -> Result<(), Error> {
@@ -88,9 +92,16 @@ pub(super) async fn switches(client: &Client, json: bool) -> Result<(), Error> {
     for switch in list(&switches) {
         let reachable: Vec<_> =
             list(&switch["reachable_from"]).map(|id| node_name(&names, id)).collect();
+        let mut state = text(&switch["state"]);
+        if let Some(profiles) = profiles_down(switch) {
+            state += &format!(", SIP down ({profiles})");
+        }
+        if switch["is_drained"] == true {
+            state += ", drained";
+        }
         table.row([
             text(&switch["name"]),
-            text(&switch["state"]) + if switch["is_drained"] == true { ", drained" } else { "" },
+            state,
             text(&switch["fence"]),
             text(&switch["address"]),
             text(&switch["zone"]),
@@ -99,6 +110,11 @@ pub(super) async fn switches(client: &Client, json: bool) -> Result<(), Error> {
         ]);
     }
     print(&table.render())
+}
+
+fn profiles_down(switch: &Value) -> Option<String> {
+    let names: Vec<_> = list(&switch["profiles_down"]).map(text).collect();
+    (!names.is_empty()).then(|| names.join(", "))
 }
 
 /// `fipple calls`
@@ -157,10 +173,10 @@ pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
         return print_json(&status);
     }
     let local = &status["node"];
-    let ready = if status["ready"] == true {
-        "yes".to_owned()
-    } else {
-        format!("no: {}", text(&status["reason"]))
+    let ready = match (status["ready"] == true, status["healthy"] == true) {
+        (true, true) => "yes".to_owned(),
+        (true, false) => "yes for REST, but CALLS MAY FAIL: see `critical` below".to_owned(),
+        (false, _) => format!("no: {}", text(&status["reason"])),
     };
     let expires_at_ms = local["certificate_expires_at_ms"].as_u64().unwrap_or_default();
     let mut lines = vec![
@@ -199,6 +215,12 @@ pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
     if let Some(count @ 1..) = status["notices"].as_u64() {
         lines.push(format!("notices      {count}. To read them, run `fipple notices`"));
     }
+    for problem in list(&status["problems"]).take(PROBLEMS_SHOWN) {
+        let label = if problem["is_critical"] == true { "critical" } else { "notice" };
+        // Titles can quote a customer's server, and a terminal obeys control characters.
+        let title = text(&problem["title"]).replace(char::is_control, " ");
+        lines.push(format!("{label:<13}{title}"));
+    }
     let documents = &status["documents"];
     if documents["format"].as_u64() < documents["newest"].as_u64() {
         lines.push(match list(&documents["behind"]).next() {
@@ -229,9 +251,12 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
         serde_json::from_slice::<Value>(&readiness.body).unwrap_or_default()["message"].take();
     let mut warnings = warnings(&members, local, client.now_ms());
     warnings.extend(list(&others).map(|warning| text(&warning["message"])));
+    let problems = problems(&switches, &notices);
     Ok(json!({
         "ready": readiness.status == 200,
         "reason": reason,
+        "healthy": readiness.status == 200 && !problems.iter().any(|problem| problem.is_critical),
+        "problems": problems,
         "node": local,
         "members": count(&members, "state", "alive"),
         "members_enrolled": list(&members).count(),
@@ -243,6 +268,27 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
         "warnings": warnings,
         "notices": list(&notices).count(),
     }))
+}
+
+#[derive(Serialize)]
+struct Problem {
+    is_critical: bool,
+    title: String,
+}
+
+/// The open notices, the most urgent first. A SIP outage is listed before it has become a notice.
+fn problems(switches: &Value, notices: &Value) -> Vec<Problem> {
+    let outages = list(switches).filter_map(|switch| {
+        let (name, profiles) = (text(&switch["name"]), profiles_down(switch)?);
+        let is_new = !list(notices).any(|notice| notice["key"] == format!("sip_down/{name}"));
+        let title = format!("SIP profiles are down on switch {name}: {profiles}");
+        is_new.then_some(Problem { is_critical: true, title })
+    });
+    let notices = list(notices).map(|notice| Problem {
+        is_critical: notice["severity"] == "critical",
+        title: text(&notice["title"]),
+    });
+    outages.chain(notices).collect()
 }
 
 /// How many nodes keep each recording.

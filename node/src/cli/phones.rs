@@ -307,6 +307,7 @@ pub(super) async fn phones(
                 "switch": now("switch"),
                 "address": now("address"),
                 "enabled": phone["enabled"],
+                "reason": phone["reason"],
                 "problem": problem(phone, &refused, client.now_ms()),
             })
         }));
@@ -323,6 +324,7 @@ pub(super) async fn phones(
         let state = match (phone["enabled"] == true, phone["switch"].is_string()) {
             (false, _) => "disabled",
             (true, true) => "registered",
+            (true, false) if phone["reason"] == "unreachable" => "unreachable",
             (true, false) => "not registered",
         };
         let cell = |field: &str| or_dash(phone[field].as_str());
@@ -358,6 +360,8 @@ fn problem(state: &Value, refused: &Value, now_ms: u64) -> Option<String> {
         "refused" => format!("wrong password or username {}{from}", when()),
         "logged_out" => format!("logged out {}", when()),
         "silent" => format!("stopped answering {}: check its power and network", when()),
+        "unreachable" => format!("stopped answering pings {}: check its power and network", when()),
+        "sip_down" => format!("SIP is down on {}: see `fipple notices`", text(state, "switch")),
         "switch_unreachable" => format!("no node reaches its switch {}", text(state, "switch")),
         "never_registered" => {
             let is_it = |login: &&Value| {

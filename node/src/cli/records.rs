@@ -348,6 +348,10 @@ fn table_of<'a>(records: impl Iterator<Item = &'a Value>, timezone: &str) -> Str
     ]);
     let seconds = |value: &Value| format!("{} s", text(value));
     for record in records {
+        let [result, cause] = match record["ack_timeout"] == true {
+            true => ["dropped", "no ACK"].map(str::to_owned),
+            false => ["disposition", "hangup_cause"].map(|field| text(&record[field])),
+        };
         table.row([
             match (timezone, record["ended_at_ms"].as_u64().unwrap_or_default()) {
                 ("UTC", at_ms) => time_text(at_ms),
@@ -356,10 +360,10 @@ fn table_of<'a>(records: impl Iterator<Item = &'a Value>, timezone: &str) -> Str
             // With --follow, each part of the table is aligned by itself.
             format!("{:<20}", person(record, "caller")),
             format!("{:<20}", person(record, "callee")),
-            format!("{:<9}", text(&record["disposition"])),
+            format!("{:<9}", result),
             format!("{:<7}", seconds(&record["ringing_seconds"])),
             format!("{:<7}", seconds(&record["billing_seconds"])),
-            format!("{:<17}", text(&record["hangup_cause"])),
+            format!("{:<17}", cause),
             format!("{:<7}", text(&record["hung_up_by"])),
             format!("{:<9}", or_dash(record["sound"].as_str()).replace('_', " ")),
             text(&record["switch"]),

@@ -116,7 +116,7 @@ impl Directory {
         Ok(commands)
     }
 
-    async fn may_register(&self, account: &str, device: &str) -> Result<bool, Error> {
+    pub(crate) async fn may_register(&self, account: &str, device: &str) -> Result<bool, Error> {
         match self.find(account, device).await {
             // Another node knows.
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(true),

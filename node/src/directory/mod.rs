@@ -13,6 +13,7 @@ mod browsers;
 mod changes;
 mod copies;
 mod emergency;
+mod guessing;
 mod locations;
 mod offline;
 mod phone;
@@ -34,6 +35,7 @@ use crate::Error;
 use crate::documents::{Documents, database_of};
 use answer::{User, document, domain};
 use book::Book;
+use guessing::Guard;
 use phone::{Phone, is_name, name_of_device};
 use request::Request;
 
@@ -44,10 +46,9 @@ pub(crate) use answer::NOT_FOUND;
 #[cfg(feature = "console")]
 pub(crate) use browsers::{BrowserLogin, is_web_name};
 pub(crate) use changes::{log_out, read_configuration};
+pub(crate) use guessing::{LoginSettings, Suspects};
 pub(crate) use locations::{Addresses, Locations};
-pub(crate) use phone::device_of_registration;
-#[cfg(feature = "stewards")]
-pub(crate) use phone::registered_name;
+pub(crate) use phone::{device_of_registration, registered_name};
 pub(crate) use request::FETCH_MAX_BYTES;
 
 /// The variable of a phone's calls with the emergency numbers that the dialplan sends straight to
@@ -63,6 +64,7 @@ pub(crate) struct Directory {
     seen: Arc<std::sync::Mutex<service::Seen>>,
     /// Changes when the first phone of an account registers with a switch.
     newly_seen: watch::Sender<()>,
+    pub(crate) guard: Arc<Guard>,
 }
 
 /// A device with everything that it inherits settings from.
@@ -91,6 +93,10 @@ struct Entry {
 }
 
 impl Entry {
+    fn a1_hash(&self) -> &str {
+        self.parameters.iter().find(|(name, _)| *name == "a1-hash").map_or("", |(_, hash)| hash)
+    }
+
     fn user<'a>(&'a self, name: &'a str, is_cacheable: bool) -> User<'a> {
         User { name, is_cacheable, parameters: &self.parameters, variables: &self.variables }
     }
@@ -110,7 +116,7 @@ impl Found {
         let (user, realm) = self.login()?;
         let mut addresses = vec![format!("{user}@{realm}")];
         if self.device_fields.get("mwi_unsolicited_updates") != Some(&Value::Bool(false)) {
-            addresses.extend(phone::registered_name(&self.account, &self.device));
+            addresses.extend(registered_name(&self.account, &self.device));
         }
         Some(Subscriber { account: self.account.clone(), owner, addresses })
     }
@@ -125,8 +131,8 @@ impl Found {
 impl Directory {
     /// The phones in these documents.
     pub(crate) fn new(documents: Documents, addresses: Addresses) -> Self {
-        let (book, seen, newly_seen) = Default::default();
-        Self { documents, addresses, book, seen, newly_seen }
+        let (book, seen, newly_seen, guard) = Default::default();
+        Self { documents, addresses, book, seen, newly_seen, guard }
     }
 
     /// Answers a form that mod_xml_curl of a switch has sent. None if this node cannot answer it:
@@ -147,6 +153,11 @@ impl Directory {
         let empty = || Some(document(&domain(realm, std::iter::empty())));
         // An empty realm keeps the switch from asking the next node for a user that does not exist.
         let Some(user) = user.filter(|user| is_name(user)) else { return Ok(empty()) };
+        let admit = |device: Option<(&Found, &Entry)>| {
+            request.attempt.as_ref().is_none_or(|attempt| {
+                self.guard.admit(switch, attempt, &format!("{user}@{realm}"), device)
+            })
+        };
         let devices = self.book.lock().await.devices(&self.documents, &account, user).await?;
         let Some(found) = self.choose(&account, devices, user).await? else {
             #[cfg(feature = "console")]
@@ -159,13 +170,22 @@ impl Directory {
             // no browsers.
             let is_partial = self.documents.keeps_part(&database_of(&account))
                 || !cfg!(feature = "console") && user.contains('.');
-            return Ok(empty().filter(|_| !is_partial));
+            if is_partial {
+                return Ok(None);
+            }
+            admit(None);
+            return Ok(empty());
         };
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
-        // A cache entry under another spelling would never be flushed.
-        let is_cacheable = found.login() == Some((user, realm)) && !is_ambiguous;
         let elsewhere = self.addresses.elsewhere(switch, &found.device_fields);
         let entry = self.entry(&found, (user, realm), elsewhere).await?;
+        if !admit(entry.as_ref().map(|entry| (&found, entry))) {
+            // After "not found", the switch would check the password against its own copy.
+            return Ok(empty());
+        }
+        // A cache entry under another spelling would never be flushed.
+        let is_cacheable =
+            found.login() == Some((user, realm)) && !is_ambiguous && !self.guard.is_watched(&found);
         let users = entry.iter().map(|entry| entry.user(user, is_cacheable));
         Ok(Some(document(&domain(realm, users))))
     }

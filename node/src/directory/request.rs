@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use super::guessing::Attempt;
+
 /// The largest form that is read, in bytes. A registration takes about 1,200 bytes and the phone's
 /// own `X-` headers. A call to a phone also takes the variables of the call.
 pub(crate) const FETCH_MAX_BYTES: usize = 64 * 1024;
@@ -15,12 +17,14 @@ pub(super) struct Request<'a> {
     pub(super) user: Option<Cow<'a, str>>,
     /// The SIP profile in which somebody logs in.
     pub(super) profile: Option<Cow<'a, str>>,
+    /// The credentials, if somebody logs in.
+    pub(super) attempt: Option<Attempt<'a>>,
 }
 
 impl<'a> Request<'a> {
     /// Reads a form; none if it asks for something that fipple does not serve.
     pub(super) fn read(form: &'a [u8]) -> Option<Self> {
-        let form = str::from_utf8(form).ok().filter(|form| form.len() <= FETCH_MAX_BYTES)?;
+        let form = str::from_utf8(form).ok()?;
         // The realm is among the first fields and the user among the last. In between is what a
         // phone has sent, or the variables of a call.
         let fields = || form.split('&').filter_map(|field| field.split_once('='));
@@ -32,14 +36,20 @@ impl<'a> Request<'a> {
         };
         let is_directory = field("section")? == "directory" && field("tag_name")? == "domain";
         let realm = field("key_value").filter(|realm| is_directory && !realm.is_empty())?;
+        if form.len() > FETCH_MAX_BYTES {
+            // Without an answer the switch would use its own copy, so padding a request with
+            // headers would evade the limits on password guessing.
+            let nobody = Self { realm, user: None, profile: None, attempt: None };
+            return (field("action")? == "sip_auth").then_some(nobody);
+        }
         // Users can also be searched by other attributes, which fipple's phones do not have.
         let user = last("user").filter(|_| last("key").is_none_or(|key| key == "id"));
-        Some(Self { realm, user, profile: field("sip_profile") })
+        Some(Self { realm, user, profile: field("sip_profile"), attempt: Attempt::read(form) })
     }
 }
 
 /// Undoes the URL encoding. The switch encodes a space as `%20`, and leaves `+` alone.
-fn decoded(value: &str) -> Cow<'_, str> {
+pub(super) fn decoded(value: &str) -> Cow<'_, str> {
     if !value.contains('%') {
         return Cow::Borrowed(value);
     }
@@ -112,6 +122,7 @@ mod tests {
             "x".repeat(FETCH_MAX_BYTES)
         );
         assert_eq!(read(&long), None);
+        assert_eq!(read(&format!("action=sip_auth&{long}&user=101")), Some(("a".into(), None)));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Keeps an attached switch up to date about its phones.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::sync::MutexGuard;
 use std::time::Duration;
 
@@ -30,9 +31,23 @@ struct Registrations {
     rows: Vec<Registration>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 struct Registration {
     reg_user: String,
+    network_ip: String,
+    network_port: String,
+}
+
+impl Registration {
+    async fn list(api: &SwitchApi) -> Result<Vec<Self>, Refusal> {
+        let list = api.run("show registrations as json").await?;
+        Ok(serde_json::from_str::<Registrations>(&list).unwrap_or_default().rows)
+    }
+
+    fn source(&self) -> Option<SocketAddr> {
+        Some(SocketAddr::new(self.network_ip.parse().ok()?, self.network_port.parse().ok()?))
+    }
 }
 
 /// The accounts that have phones on each switch.
@@ -50,9 +65,9 @@ impl SwitchService for Directory {
     }
 
     fn event(&self, switch: &str, event: Event<'_>) {
-        if let Some(name) = event.get("from-user") {
-            self.note(switch, &name.text());
-        }
+        let [reg_user, network_ip, network_port] = ["from-user", "network-ip", "network-port"]
+            .map(|name| event.get(name).map(|value| value.text().into_owned()).unwrap_or_default());
+        self.note(switch, &Registration { reg_user, network_ip, network_port });
     }
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
@@ -99,8 +114,11 @@ impl Directory {
     }
 
     /// Notes that a phone has registered with a switch.
-    fn note(&self, switch: &str, name: &str) {
-        let Some((account, _)) = device_of_registration(name) else { return };
+    fn note(&self, switch: &str, registration: &Registration) {
+        let Some((account, _)) = device_of_registration(&registration.reg_user) else { return };
+        if let Some(source) = registration.source() {
+            self.guard.trust(&registration.reg_user, source);
+        }
         let mut seen = self.seen();
         if !seen.get(switch).is_some_and(|accounts| accounts.contains(account)) {
             seen.entry(switch.to_owned()).or_default().insert(account.to_owned());
@@ -119,9 +137,7 @@ impl Directory {
 
     /// The names under which a switch keeps its registrations.
     pub(crate) async fn registrations(api: &SwitchApi) -> Result<Vec<String>, Refusal> {
-        let list = api.run("show registrations as json").await?;
-        let list: Registrations = serde_json::from_str(&list).unwrap_or_default();
-        Ok(list.rows.into_iter().map(|row| row.reg_user).collect())
+        Ok(Registration::list(api).await?.into_iter().map(|row| row.reg_user).collect())
     }
 
     /// Tells the switch what has changed.
@@ -135,15 +151,16 @@ impl Directory {
         copies.outdate(stale.accounts);
         let mut registered = Vec::new();
         if stale.check_registrations {
-            registered = Self::registrations(api).await?;
-            registered.iter().for_each(|name| self.note(switch, name));
+            registered = Registration::list(api).await?;
+            registered.iter().for_each(|row| self.note(switch, row));
             // The nodes that the switch asks may be down, and then it has nothing but its copies.
             self.copy_first(switch, api, copies).await?;
         }
         for command in &stale.commands {
             api.run(command).await?;
         }
-        for command in self.logouts(registered.iter().map(String::as_str)).await? {
+        let names: Vec<_> = registered.into_iter().map(|row| row.reg_user).collect();
+        for command in self.logouts(names.iter().map(String::as_str)).await? {
             api.run(&command).await?;
         }
         Ok(())

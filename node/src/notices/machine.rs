@@ -51,6 +51,7 @@ impl Notices {
             );
             found.push(lost.of_account(&account));
         }
+        found.extend(self.about_guessing());
         if self.cluster.is_copied() {
             let copied = Notice::new(
                 "copied",

@@ -2,13 +2,15 @@
 //!
 //! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
 //! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
-//! `sound`, `probes` and `fraud`. `board` decides when a finding becomes a notice. The log keeps
-//! it, so every node can list it, and `telling` sends the event, the webhook and the email.
+//! `sound`, `sip`, `dropped_calls`, `probes` and `fraud`. `board` decides when a finding becomes a
+//! notice. The log keeps it, so every node can list it, and `telling` sends the event, the webhook
+//! and the email.
 
 mod board;
 mod deliveries;
 #[cfg(feature = "server")]
 mod documents;
+mod dropped_calls;
 #[cfg(feature = "stewards")]
 mod fraud;
 #[cfg(feature = "console")]
@@ -20,6 +22,7 @@ mod members;
 mod notice;
 #[cfg(feature = "stewards")]
 mod probes;
+mod sip;
 mod sound;
 mod telling;
 pub(crate) mod warnings;
@@ -35,8 +38,10 @@ use crate::Error;
 use crate::accounts::Accounts;
 use crate::calls::Calls;
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
+use crate::directory::Directory;
 use crate::documents::{ACCOUNT_DATABASE, Documents, database_of};
 use crate::events::Events;
+use crate::health::Health;
 use crate::log::{Entry, Kind, Log, Search};
 use crate::net::Host;
 use crate::records::Records;
@@ -64,6 +69,8 @@ pub(crate) struct Notices {
     pub(crate) log: Log,
     pub(crate) events: Events,
     pub(crate) announcer: Announcer,
+    pub(crate) directory: Directory,
+    pub(crate) health: Health,
     #[cfg(feature = "stewards")]
     pub(crate) stewards: crate::stewards::Stewards,
     #[cfg(feature = "stewards")]
@@ -168,6 +175,7 @@ impl Notices {
             findings.extend(self.about_certificate());
             #[cfg(feature = "stewards")]
             findings.extend(self.about_fraud(&mut watch.alarmed).await?);
+            findings.extend(self.about_sip().await);
             findings.extend(watch.thorough.iter().cloned());
         }
         let now_ms = self.log.now_ms();
@@ -190,6 +198,8 @@ impl Notices {
         let mut findings = self.about_accounts().await?;
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_sound().await?);
+        findings.extend(self.about_dropped_calls().await?);
+        findings.extend(self.about_phones().await);
         #[cfg(feature = "stewards")]
         findings.extend(self.about_probes().await?);
         Ok(findings)

@@ -73,6 +73,10 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         source: (*source).to_owned(),
         ..Record::default()
     };
+    record.ack_timeout = record.answered_at_ms.is_some() && is_ack_timeout(text);
+    if record.ack_timeout {
+        record.hung_up_by = "system".to_owned();
+    }
     record.unattended = record.answered_at_ms.is_some()
         && !is_outbound
         && !record.carrier.is_empty()
@@ -122,6 +126,14 @@ fn hung_up_by(text: impl Fn(&str) -> String, is_outbound: bool) -> &'static str 
         Some("send") => "system",
         _ => "",
     }
+}
+
+/// No variable names an ACK timeout. The SIP stack sends the BYE by itself, and so mod_sofia ends
+/// the leg with cause 31, without a SIP status, and without having sent or received a BYE.
+fn is_ack_timeout(text: impl Fn(&str) -> String) -> bool {
+    text("sip_term_cause") == "31"
+        && text("sip_term_status").is_empty()
+        && text("sip_hangup_disposition").is_empty()
 }
 
 /// How many packets of sound are enough to judge a leg: those of a second.

@@ -65,6 +65,9 @@ pub(crate) struct Record {
     pub(crate) hangup_cause: String,
     /// What became of it: `answered`, `busy`, `no_answer`, `canceled` or `failed`.
     pub(crate) disposition: String,
+    /// Whether the switch dropped the leg because its 200 OK was never acknowledged.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) ack_timeout: bool,
     /// Whether a caller from outside reached only a menu, a queue or a mailbox.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) unattended: bool,

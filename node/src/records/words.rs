@@ -2,7 +2,7 @@
 //!
 //! `n` precedes a number, `r` the end of one in reverse, `d` a device, `w` a part of a name, `i`
 //! the ID of a call or leg. `x` is the word of unanswered calls, and `b` of legs with bad sound.
-//! `m` precedes each account that pays for or sells a call.
+//! `m` precedes each account that pays for or sells a call. `a` marks an ACK timeout.
 
 use super::record::Record;
 use crate::log::Term;
@@ -62,6 +62,9 @@ pub(crate) fn of_call(line: &str) -> Vec<String> {
     if record.sounds_bad() {
         words.push("b".to_owned());
     }
+    if record.ack_timeout {
+        words.push("a".to_owned());
+    }
     if record.is_charged() {
         words.push(format!("m{}", record.seller));
         words.extend((record.account != record.seller).then(|| format!("m{}", record.account)));
@@ -99,6 +102,11 @@ pub(crate) fn missed() -> Vec<Term> {
 /// Finds legs whose sound had gaps.
 pub(crate) fn bad_sound() -> Vec<Term> {
     vec![Term::whole("b")]
+}
+
+/// Finds legs that were dropped for lack of an ACK.
+pub(crate) fn ack_timeout() -> Vec<Term> {
+    vec![Term::whole("a")]
 }
 
 /// Finds the calls from and to a number, however it is written. Of long numbers the last digits

@@ -66,6 +66,9 @@ impl<'a> Party<'a> {
     fn own_end(&self) -> Option<Moment> {
         let Record { direction, hung_up_by, hangup_cause, .. } = self.leg;
         let own = if direction == "outbound" { "callee" } else { "caller" };
+        if self.leg.ack_timeout {
+            return Some(self.end("cut_off", wording::ack_timeout(&self.name)));
+        }
         if hung_up_by == own {
             return Some(self.end("hangs_up", format!("{} hangs up", self.name)));
         }

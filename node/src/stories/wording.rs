@@ -92,6 +92,11 @@ pub(super) fn cut_off(cause: &str, party: &str) -> Option<String> {
     })
 }
 
+/// The switch's 200 OK is never acknowledged.
+pub(super) fn ack_timeout(party: &str) -> String {
+    format!("The switch drops the call because no ACK arrives from {party}: check the NAT settings")
+}
+
 /// The switch hangs up on the caller.
 pub(super) fn ended(cause: &str) -> String {
     match cause {

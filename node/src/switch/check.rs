@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use super::connection::{Connection, EventSink, Traffic};
 use super::detection::{has_module, has_snippet, missing_script};
 use super::phone_check::phones;
+use super::version::{SECURE_VERSION, insecure_version};
 use super::{Fallback, SwitchConfig, mend};
 use crate::net::Host;
 use crate::switch::SHIPPED_PASSWORD;
@@ -29,9 +30,6 @@ pub const SWITCH_SESSIONS_PER_SECOND_SHIPPED: u64 = 30;
 /// FreeSWITCH's default limit on concurrent channels: 500 calls of two legs. That suits two cores
 /// (`docs/sizing.md`).
 pub const SWITCH_SESSIONS_MAX_SHIPPED: u64 = 1_000;
-
-/// The first FreeSWITCH without some thirty known security faults.
-const SWITCH_SECURE_VERSION: [u32; 3] = [1, 11, 2];
 
 /// The event that tests a subscription.
 const TRIAL: &str = "fipple::check";
@@ -294,15 +292,10 @@ async fn delay(
 
 /// Whether the switch lacks fixes of known faults, which the answer to `status` tells.
 fn version(status: &str) -> Option<Finding> {
-    let (_, rest) = status.split_once("(Version ")?;
-    let text: String = rest.chars().take_while(|c| c.is_ascii_digit() || *c == '.').collect();
-    let numbers: Vec<u32> = text.split('.').filter_map(|part| part.parse().ok()).collect();
-    let is_old = numbers.len() == 3 && numbers[..] < SWITCH_SECURE_VERSION[..];
-    is_old.then(|| {
+    insecure_version(status).map(|text| {
         let detail = format!(
             "{text} has known security faults: with a REFER, the other side can set variables of a \
-             call, such as who pays. They are fixed in {}",
-            SWITCH_SECURE_VERSION.map(|number| number.to_string()).join(".")
+             call, such as who pays. They are fixed in {SECURE_VERSION}"
         );
         let mend = [
             "apt install --only-upgrade freeswitch   # on the switch's machine, while no call is up"

@@ -38,6 +38,7 @@ mod step_check;
 pub(crate) mod stored;
 pub(crate) mod takeover;
 pub(crate) mod variables;
+pub(crate) mod version;
 
 pub use check::{Finding, Verdict, check};
 pub(crate) use config::SHIPPED_PASSWORD;

@@ -20,6 +20,8 @@ pub(super) struct Leg {
     pub(super) ended_at_ms: Option<u64>,
     /// How this party sounded to the others.
     sound: Option<&'static str>,
+    /// Whether the switch dropped it for lack of an ACK.
+    ack_timeout: bool,
     /// What the switch runs on a leg that is up.
     application: Option<String>,
     #[serde(skip)]
@@ -64,6 +66,7 @@ impl From<Record> for Leg {
             answered_at_ms: record.answered_at_ms,
             ended_at_ms: Some(record.ended_at_ms),
             sound,
+            ack_timeout: record.ack_timeout,
             call: record.call,
             other: record.other_leg,
             is_outbound,

@@ -1,0 +1,84 @@
+//! Runs the checks on each attached switch, and stores their report there.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_protocol::NodeId;
+use fipple_protocol::esl::Event;
+use fipple_protocol::peer::Refusal;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use super::{Report, address, phones, profiles};
+use crate::net::{Clock, Locked};
+use crate::switch::service::{SwitchApi, SwitchService};
+
+/// The pause after the switch has failed to reply.
+const RETRY_PAUSE: Duration = Duration::from_secs(10);
+
+pub(crate) struct Monitor {
+    node: NodeId,
+    clock: Arc<dyn Clock>,
+    /// By switch.
+    changes: Mutex<BTreeMap<String, phones::Changes>>,
+}
+
+impl Monitor {
+    pub(crate) fn new(node: NodeId, clock: Arc<dyn Clock>) -> Self {
+        Self { node, clock, changes: Mutex::default() }
+    }
+
+    async fn publish(
+        &self,
+        api: &SwitchApi,
+        mut reports: watch::Receiver<Report>,
+    ) -> Result<(), Refusal> {
+        let mut stored = None;
+        loop {
+            let report = reports.borrow_and_update().clone();
+            if stored.as_ref() != Some(&report) {
+                api.run(&report.store_command(self.node)).await?;
+                stored = Some(report);
+            }
+            if reports.changed().await.is_err() {
+                return Ok(());
+            }
+        }
+    }
+}
+
+#[async_trait]
+impl SwitchService for Monitor {
+    fn subclasses(&self) -> &'static [&'static str] {
+        &phones::SUBCLASSES
+    }
+
+    fn event(&self, switch: &str, event: Event<'_>) {
+        phones::note(self.changes.locked().entry(switch.to_owned()).or_default(), event);
+    }
+
+    async fn serve(&self, switch: &str, api: SwitchApi) {
+        let (report, mut reports) = watch::channel(Report::default());
+        let take_changes = || self.changes.locked().remove(switch).unwrap_or_default();
+        let others = async {
+            // The empty report would pass for a healthy switch, so the profiles come first.
+            let _never_closed = reports.changed().await;
+            tokio::join!(
+                retry(switch, || self.publish(&api, report.subscribe())),
+                retry(switch, || phones::watch(&api, &*self.clock, &report, take_changes)),
+                retry(switch, || address::watch(&api, &report)),
+                profiles::revive(switch, &api, report.subscribe()),
+            );
+        };
+        tokio::join!(retry(switch, || profiles::watch(&api, &report)), others);
+    }
+}
+
+async fn retry<Work: Future<Output = Result<(), Refusal>>>(switch: &str, work: impl Fn() -> Work) {
+    while let Err(error) = work().await {
+        tracing::debug!(switch, %error, "cannot check the state of SIP, retrying");
+        sleep(RETRY_PAUSE).await;
+    }
+}

@@ -1,0 +1,95 @@
+"""What is broken shows as broken, and as healthy again once it is fixed."""
+
+import socket
+import time
+
+import pytest
+
+from lab import notices
+from lab.calls import call
+from lab.internet import Router
+from lab.office import Office
+from waiting import wait_for
+
+
+@pytest.fixture(scope="module")
+def router(internet):
+    return Router(internet, "router", 30, "192.168.10")
+
+
+@pytest.fixture(scope="module")
+def office(kind, router):
+    return Office(kind(router.host("pbx", 5)))
+
+
+@pytest.fixture(scope="module")
+def desks(office, router):
+    return [office.phone(router, office.pbx.host.ip) for _ in range(2)]
+
+
+def reason(pbx, phone):
+    """Why `fipple phones` does not show a phone as registered."""
+    time.sleep(2)
+    rows = pbx.json("phones")
+    return next(row["reason"] for row in rows if row["username"] == phone.login["username"])
+
+
+def drop(host, packets):
+    chain = f"chain out {{ type filter hook output priority 0; {packets} drop; }}"
+    host.sh(f"nft 'table ip fault {{ {chain}; }}'")
+
+
+def repair(host):
+    host.sh("nft delete table ip fault")
+
+
+def test_a_call_without_an_ack_shows_as_dropped(office, desks):
+    pbx, (caller, callee) = office.pbx, desks
+    drop(caller.host, f"udp dport 5060 @th,64,32 0x{b'ACK '.hex()}")
+    caller.do("dial", callee.extension)
+    wait_for("the call is answered", callee.is_talking)
+    wait_for("the call drops", callee.is_idle, 45)
+    repair(caller.host)
+    wait_for("the record says so", lambda: "no ACK" in pbx.fipple("records"), 30)
+    [leg] = [leg for leg in pbx.rest("GET", "records") if leg.get("ack_timeout")]
+    assert "no ACK arrives" in pbx.rest("GET", f"calls/{leg['uuid']}/story")["summary"]
+    notices.raised(pbx, "ack_timeout")
+    call(caller, callee)
+    notices.cleared(pbx, "ack_timeout")
+    assert pbx.fipple("records").count("dropped") == 1
+
+
+def test_a_phone_that_stops_answering_shows_as_unreachable(office, desks):
+    pbx, (gone, other) = office.pbx, desks
+    drop(gone.host, "udp dport 5060")
+    wait_for("it is unreachable", lambda: reason(pbx, gone) == "unreachable", 150)
+    title = notices.raised(pbx, "phones_unreachable")["title"]
+    assert title.count("(Office)") == 1
+    assert reason(pbx, other) is None
+    repair(gone.host)
+    wait_for("it is back", lambda: reason(pbx, gone) is None, 150)
+    notices.cleared(pbx, "phones_unreachable")
+
+
+def test_a_profile_that_cannot_start_is_reported_until_it_runs(office, desks):
+    pbx = office.pbx
+    pbx.api("sofia profile internal stop")
+    with pbx.host.inside():
+        squatter = socket.socket(type=socket.SOCK_DGRAM)
+    with squatter:
+        port = (pbx.host.ip, 5060)
+        wait_for("the port is free", lambda: "{}:{}".format(*port) not in pbx.host.sh("ss -lun"))
+        squatter.bind(port)
+        assert notices.raised(pbx, "sip_down")["severity"] == "critical"
+        assert "SIP down (internal" in pbx.fipple("switches")
+        assert reason(pbx, desks[0]) is not None
+    notices.cleared(pbx, "sip_down")
+    call(*(desk.start(pbx.host.ip) for desk in desks), seconds=5)
+
+
+def test_mod_sofia_is_loaded_again(office, desks):
+    pbx = office.pbx
+    assert "+OK" in pbx.api("unload mod_sofia")
+    wait_for("SIP is back", lambda: "BIND-URL" in pbx.api("sofia status profile internal"), 90)
+    wait_for("the switch shows it", lambda: "SIP down" not in pbx.fipple("switches"))
+    call(*(desk.start(pbx.host.ip) for desk in desks), seconds=5)
