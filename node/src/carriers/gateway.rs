@@ -27,7 +27,8 @@ const REGISTER_SECONDS: u32 = 120;
 
 /// How often the switch asks a carrier for a sign of life, in seconds. A call to a carrier that is
 /// down waits for 32 seconds until the next gateway is tried, unless the switch knows it before.
-const PING_SECONDS: u32 = 30;
+/// The pings also keep the NAT mapping open, which many routers drop after 30 seconds.
+const PING_SECONDS: u32 = 20;
 
 /// How many requests for a sign of life in a row may fail until no more calls go there. Each is
 /// repeated for half a minute.
@@ -349,7 +350,7 @@ mod tests {
             ("register", "false"),
             ("auth-username", "4930123"),
             ("password", "x"),
-            ("ping", "30"),
+            ("ping", "20"),
         ];
         for one in expected {
             assert!(params(&probe.xml).contains(&one), "{one:?} {}", probe.xml);
@@ -365,7 +366,7 @@ mod tests {
             let value = |wanted: &str| {
                 params.iter().find(|(name, _)| *name == wanted).map(|(_, value)| *value)
             };
-            assert_eq!((value("ping"), value("ping-min")), (Some("30"), least));
+            assert_eq!((value("ping"), value("ping-min")), (Some("20"), least));
             assert_eq!(found.probe, None);
         }
     }
@@ -413,7 +414,7 @@ mod tests {
             let params = params(&xml);
             assert!(params.contains(&("register", "false")), "{params:?}");
             assert!(params.contains(&("caller-id-in-from", "true")), "{params:?}");
-            assert!(params.contains(&("ping", "30")), "{params:?}");
+            assert!(params.contains(&("ping", "20")), "{params:?}");
         }
         for (server, addresses) in [
             ("192.0.2.10", json!(null)),

@@ -286,7 +286,8 @@ where
                 "updated the gateways of carriers"
             );
         }
-        self.files = Some(files);
+        // A profile that was down starts the refused gateways from the files later.
+        self.files = self.refused.is_empty().then_some(files);
         self.done = Some(changes);
         Ok(())
     }
@@ -320,6 +321,7 @@ where
         for name in self.gateways_there().await? {
             let mark = self.mark(&name).await?;
             if !mark.is_empty() {
+                self.refused.remove(&name);
                 self.running.insert(name, mark);
             }
         }

@@ -36,6 +36,8 @@ pub(crate) struct Warning {
 /// The gateways of a switch, as far as they matter.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Gateways {
+    /// Whether `fipple up` runs the switch.
+    is_managed: bool,
     /// Those for emergency calls, in the order in which they are tried. None on a switch without
     /// phones.
     emergency: Vec<String>,
@@ -205,7 +207,8 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
                 .unwrap_or_default(),
         )
     };
-    let mut found = Gateways::default();
+    let is_managed = ask("global_getvar fipple_managed".to_owned()).await? == "true";
+    let mut found = Gateways { is_managed, ..Gateways::default() };
     for variable in EMERGENCY_GATEWAYS {
         let name = ask(format!("global_getvar {variable}")).await?;
         found.emergency.extend(Some(name).filter(|name| !name.is_empty()));
@@ -239,7 +242,7 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
         return warnings;
     }
     for (switch, gateways) in switches {
-        let Some(Gateways { emergency, states, .. }) = gateways else {
+        let Some(Gateways { is_managed, emergency, states, .. }) = gateways else {
             warnings.push(warning(format!(
                 "{switch} does not answer in time, so nobody knows whether emergency calls work \
                  there: check its load"
@@ -251,9 +254,10 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
             continue;
         }
         if let Some(why) = emergency_problem(emergency, states) {
+            let verb = if *is_managed { "set" } else { "install" };
             warnings.push(warning(format!(
                 "emergency calls fail on {switch}: {why}. To use another gateway, run there:  \
-                 fipple switch install --emergency-gateway NAME"
+                 fipple switch {verb} --emergency-gateway NAME"
             )));
         }
         let silent =
