@@ -18,9 +18,10 @@ use super::output::print;
 use crate::Error;
 use crate::config::{Config, Settings, SwitchSettings};
 use crate::net::Host;
+use crate::switch::files::SCRIPTS;
 use crate::switch::{Folders, SwitchConfig};
 use disk::{Disk, read};
-use files::{DIALPLAN, FLOWS, Present, SCRIPTS};
+use files::{DIALPLAN, FLOWS, Present};
 use phones::Choices;
 use stock::choosable_flow;
 

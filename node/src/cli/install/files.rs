@@ -1,7 +1,7 @@
 //! The files that `fipple switch install` writes. `deploy/freeswitch/README.md` describes them.
 
 use crate::packed::{Packed, packed};
-pub(super) use crate::switch::files::SCRIPTS;
+use crate::switch::files::{FRAGMENTS, SITE};
 
 /// What happens to a file that is already there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,9 +25,6 @@ pub(super) const DIALPLAN: [(&str, Present, Packed); 2] = [
     (FLOWS, Present::Keep, packed!("fipple.xml")),
 ];
 
-/// The name of the file with the settings of the site, relative to the configuration directory.
-pub(super) const SITE: &str = "dialplan/fipple/site.xml";
-
 /// The name of the file with the global variables.
 pub(super) const VARS: &str = "vars.xml";
 
@@ -38,16 +35,11 @@ pub(super) const NODES: &str = "autoload_configs/xml_curl.conf.xml";
 pub(super) const PROXIES: &str = "sip_profiles/fipple/proxies.xml";
 
 /// What phones need. The files are relative to the configuration directory.
-pub(super) const PHONES: [(&str, Present, Packed); 11] = [
-    (SITE, Present::Keep, packed!("site.xml")),
-    ("dialplan/fipple/carrier_call.xml", Present::Replace, packed!("carrier_call.xml")),
-    ("dialplan/fipple_phones.xml", Present::Replace, packed!("phones.xml")),
-    ("dialplan/public/00_fipple_carriers.xml", Present::Replace, packed!("carriers.xml")),
-    ("chatplan/fipple.xml", Present::Replace, packed!("chatplan.xml")),
-    ("sip_profiles/external/fipple.xml", Present::Replace, packed!("gateways.xml")),
-    ("directory/fipple_phones.xml", Present::Replace, packed!("directory.xml")),
-    ("sip_profiles/fipple/internal.xml", Present::Replace, packed!("profile.xml")),
-    ("sip_profiles/fipple/external.xml", Present::Replace, packed!("external.xml")),
-    ("autoload_configs/json_cdr.conf.xml", Present::Save, packed!("json_cdr.conf.xml")),
-    (NODES, Present::Save, packed!("xml_curl.conf.xml")),
-];
+pub(super) fn for_phones() -> impl Iterator<Item = (&'static str, Present, Packed)> {
+    let own = [
+        (SITE, Present::Keep, packed!("site.xml")),
+        ("autoload_configs/json_cdr.conf.xml", Present::Save, packed!("json_cdr.conf.xml")),
+        (NODES, Present::Save, packed!("xml_curl.conf.xml")),
+    ];
+    own.into_iter().chain(FRAGMENTS.map(|(name, file)| (name, Present::Replace, file)))
+}

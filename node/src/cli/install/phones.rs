@@ -4,13 +4,14 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use super::disk::{Disk, read};
-use super::files::{DIALPLAN, FLOWS, NODES, PHONES, PROXIES, Present, SCRIPTS, SITE, VARS};
+use super::files::{DIALPLAN, FLOWS, NODES, PROXIES, Present, VARS, for_phones};
 use super::marks::{undo, without_comments};
 use super::samples;
 use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, without_tuned};
 use crate::Error;
 use crate::net::Random;
 use crate::switch::Folders;
+use crate::switch::files::{SCRIPTS, SITE};
 
 /// The node on the switch's machine, as it is in the template.
 const LOCAL_NODE: &str = "http://127.0.0.1:8000";
@@ -47,7 +48,7 @@ pub(super) fn install(
     let flows = conf.join("dialplan").join(FLOWS);
     disk.change(&flows, |text| Some(choosable_flow(text)))?;
     let event_socket = conf.join("autoload_configs/event_socket.conf.xml");
-    for (name, present, file) in PHONES {
+    for (name, present, file) in for_phones() {
         let (path, text) = (conf.join(name), &file.text());
         let before = read(&path)?.filter(|_| present == Present::Save).unwrap_or_default();
         if name == NODES && choices.nodes.is_empty() && before.contains("fipple") {
@@ -100,7 +101,7 @@ pub(super) fn remove(folders: &Folders) -> Result<Vec<String>, Error> {
     for (name, present, file) in DIALPLAN {
         disk.remove(&conf.join("dialplan").join(name), present, &file.text())?;
     }
-    for (name, present, file) in PHONES {
+    for (name, present, file) in for_phones() {
         disk.remove(&conf.join(name), present, &file.text())?;
     }
     disk.remove(&conf.join(PROXIES), Present::Replace, "")?;

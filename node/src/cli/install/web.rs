@@ -10,10 +10,10 @@ use crate::Error;
 use crate::api::check_certificate;
 use crate::config::TlsSettings;
 use crate::packed::packed;
+use crate::switch::files::VISITS;
 
-/// The files, relative to the configuration directory.
+/// The SIP profile, relative to the configuration directory.
 const PROFILE: &str = "sip_profiles/fipple_visitors.xml";
-const DIALPLAN: &str = "dialplan/fipple/visits.xml";
 
 /// The name as it is in the template.
 const EXAMPLE_NAME: &str = "sip.example.com";
@@ -70,7 +70,7 @@ pub(super) fn install(conf: &Path, web: &Checked) -> Result<Vec<String>, Error> 
         Some("none") => disk.report.extend(remove(conf)?),
         Some(name) => {
             let profile = packed!("visitors.xml").text().replace(EXAMPLE_NAME, name);
-            disk.put(&conf.join(DIALPLAN), Present::Replace, &packed!("visits.xml").text(), None)?;
+            disk.put(&conf.join(VISITS.0), Present::Replace, &VISITS.1.text(), None)?;
             disk.put(&conf.join(PROFILE), Present::Replace, &profile, None)?;
             disk.report.push(format!("Browsers connect to {name} on TCP ports 7443 and 7444."));
             if web.pem.is_none() && known.is_none() {
@@ -86,7 +86,7 @@ pub(super) fn install(conf: &Path, web: &Checked) -> Result<Vec<String>, Error> 
 /// The certificate stays.
 pub(super) fn remove(conf: &Path) -> Result<Vec<String>, Error> {
     let mut disk = Disk::default();
-    for name in [PROFILE, DIALPLAN] {
+    for name in [PROFILE, VISITS.0] {
         disk.remove(&conf.join(name), Present::Replace, "")?;
     }
     Ok(disk.report)
