@@ -1,12 +1,17 @@
 """Each test file gets a lab of its own for each kind of PBX. Its tests share it, in their order."""
 
 import shutil
+import signal
 
 import pytest
 
 from lab.hosts import Lab
 from lab.internet import Internet
 from lab.pbx import Managed, Stock
+
+# Namespaces and their processes would outlive a run that is terminated.
+for number in (signal.SIGINT, signal.SIGTERM):
+    signal.signal(number, signal.default_int_handler)
 
 
 @pytest.fixture(scope="module", params=[Managed, Stock], ids=["managed", "stock"])

@@ -54,7 +54,16 @@ def test_a_webrtc_offer_comes_from_a_mobile_network(office, internet, ada):
 
 def test_phones_use_ipv6(office, internet):
     home = Router(internet, "dual", 25, "192.168.1", ipv6=True)
-    call(*(office.phone(home, f"[{office.pbx.host.ip6}]") for _ in range(2)))
+    caller, callee = (office.phone(home, f"[{office.pbx.host.ip6}]") for _ in range(2))
+    call(caller, callee)
+    assert "Messages-Waiting: no" in callee.log
+    device = callee.login["id"]
+    office.rest("POST", f"devices/{device}/sync")
+    wait_for("the phone is told to resync", lambda: "Event: check-sync" in callee.log)
+    listing = "sofia status profile internal-ipv6 reg"
+    assert device in office.pbx.api(listing)
+    office.rest("PATCH", f"devices/{device}", {"enabled": False})
+    wait_for("a disabled phone is logged out", lambda: device not in office.pbx.api(listing), 10)
 
 
 def test_a_phone_without_rport_gets_answers(office, internet):

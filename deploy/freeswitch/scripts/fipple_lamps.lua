@@ -14,13 +14,20 @@ local VERSION = "fipple_lamps 1"
 
 local USAGE = "-USAGE: fipple_lamps.lua (<new>/<saved> <user>[@<domain>])... | show | watched\n"
 
-local function tell(new, saved, address)
+-- Each SIP profile for phones has its own registrations and subscriptions.
+local function profiles()
+  -- `sofia status profile` would count all its registrations.
+  local reply = freeswitch.API():execute("sofia", "profile internal-ipv6 gwlist") or ""
+  return { "internal", not reply:find("^Invalid Profile") and "internal-ipv6" or nil }
+end
+
+local function tell(profile, new, saved, address)
   local event = freeswitch.Event("MESSAGE_WAITING")
   event:addHeader("MWI-Messages-Waiting", tonumber(new) > 0 and "yes" or "no")
   event:addHeader("MWI-Message-Account", address)
   event:addHeader("MWI-Voice-Message", new .. "/" .. saved .. " (0/0)")
   -- Without this, the switch looks for a profile with the name of the domain first.
-  event:addHeader("Sofia-Profile", "internal")
+  event:addHeader("Sofia-Profile", profile)
   event:fire()
 end
 
@@ -44,17 +51,19 @@ local function show(state, address)
 end
 
 local function watched(domain)
-  local database = freeswitch.Dbh("sofia_reg_internal")
-  if not database:connected() then
-    return "-ERR cannot read the subscriptions of the profile internal\n"
-  end
   local lines = { "+OK\n" }
-  database:query("select sub_to_user, event, call_id, sip_user, expires from sip_subscriptions"
-    .. " where sub_to_host = '" .. domain .. "'", function(row)
-    local values = { row.sub_to_user, row.event, row.call_id, row.sip_user, row.expires }
-    lines[#lines + 1] = table.concat(values, "|") .. "\n"
-  end)
-  database:release()
+  for _, profile in ipairs(profiles()) do
+    local database = freeswitch.Dbh("sofia_reg_" .. profile)
+    if not database:connected() then
+      return "-ERR cannot read the subscriptions of the profile " .. profile .. "\n"
+    end
+    database:query("select sub_to_user, event, call_id, sip_user, expires from sip_subscriptions"
+      .. " where sub_to_host = '" .. domain .. "'", function(row)
+      local values = { row.sub_to_user, row.event, row.call_id, row.sip_user, row.expires }
+      lines[#lines + 1] = table.concat(values, "|") .. "\n"
+    end)
+    database:release()
+  end
   return table.concat(lines)
 end
 
@@ -81,9 +90,11 @@ local function answer()
     return USAGE
   end
   local domain = freeswitch.API():execute("global_getvar", "domain")
-  for _, one in ipairs(news) do
-    local address = one[3]
-    tell(one[1], one[2], address:find("@", 1, true) and address or address .. "@" .. domain)
+  for _, profile in ipairs(profiles()) do
+    for _, one in ipairs(news) do
+      local address = one[3]:find("@", 1, true) and one[3] or one[3] .. "@" .. domain
+      tell(profile, one[1], one[2], address)
+    end
   end
   return "+OK\n"
 end

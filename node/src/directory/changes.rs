@@ -14,8 +14,8 @@ use super::phone::{is_name, registered_name};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 
-/// The SIP profile in which phones register. `fipple switch install` prepares it.
-const PROFILE: &str = "internal";
+/// The SIP profiles in which phones register. A switch without the second one refuses its commands.
+const PROFILES: [&str; 2] = ["internal", "internal-ipv6"];
 
 /// When a phone is looked up again a second time. An answer that was on its way during the change
 /// reaches the switch's cache later, at most after the timeout of two seconds in
@@ -203,14 +203,19 @@ impl Directory {
 }
 
 /// Tells a phone to read its configuration again, if it can have registered.
-pub(crate) fn read_configuration(account: &str, device: &str) -> Option<String> {
-    let name = registered_name(account, device)?;
-    Some(format!("expand sofia profile {PROFILE} check_sync {name}@${{domain}}"))
+pub(crate) fn read_configuration(account: &str, device: &str) -> Vec<String> {
+    in_each_profile("check_sync", account, device)
 }
 
-/// Removes the registrations of a device, if it can have any. The switch itself fills in its
-/// domain.
-pub(crate) fn log_out(account: &str, device: &str) -> Option<String> {
-    let name = registered_name(account, device)?;
-    Some(format!("expand sofia profile {PROFILE} flush_inbound_reg {name}@${{domain}}"))
+/// Removes the registrations of a device, if it can have any.
+pub(crate) fn log_out(account: &str, device: &str) -> Vec<String> {
+    in_each_profile("flush_inbound_reg", account, device)
+}
+
+/// The switch itself fills in its domain.
+fn in_each_profile(action: &str, account: &str, device: &str) -> Vec<String> {
+    let Some(name) = registered_name(account, device) else { return Vec::new() };
+    PROFILES
+        .map(|profile| format!("expand sofia profile {profile} {action} {name}@${{domain}}"))
+        .into()
 }

@@ -176,11 +176,12 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
 
     lab.patch("a0", "ada", json!({ "enabled": false })).await;
     let log_out = |device: &str, account: &str| {
-        format!("expand sofia profile internal flush_inbound_reg {device}*{account}@${{domain}}")
+        let flush = format!("flush_inbound_reg {device}*{account}@${{domain}}");
+        ["internal", "internal-ipv6"].map(|name| format!("expand sofia profile {name} {flush}"))
     };
     let commands = next().await.commands;
-    assert_eq!(commands.len(), 5, "{commands:?}");
-    assert_eq!(commands[3..], [log_out("phone101", "a0"), log_out("phone102", "a0")]);
+    assert_eq!(commands.len(), 7, "{commands:?}");
+    assert_eq!(commands[3..], [log_out("phone101", "a0"), log_out("phone102", "a0")].concat());
     assert_eq!(next().await.commands, commands[..3]);
 
     lab.create("a0", "flow", json!({ "pvt_type": "callflow" })).await;
@@ -188,12 +189,13 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
     // Without a login it never had a registration.
     lab.create("a1", "lobby", json!({ "pvt_type": "device", "enabled": false })).await;
     let commands = next().await.commands;
-    assert_eq!(commands, ["xml_flush_cache id 102 other.example", &log_out("phone102", "a1")]);
+    assert_eq!(commands[0], "xml_flush_cache id 102 other.example");
+    assert_eq!(commands[1..], log_out("phone102", "a1"));
     assert_eq!(next().await.commands.len(), 1);
 
     let registered = ["phone101*a0", "phone101*a1", "gone*a1", "1000", "x y*a1", "new*unknown"];
     let logouts = lab.logouts(registered.into_iter()).await.unwrap();
-    assert_eq!(logouts, [log_out("phone101", "a0"), log_out("gone", "a1")]);
+    assert_eq!(logouts, [log_out("phone101", "a0"), log_out("gone", "a1")].concat());
 }
 
 #[tokio::test]
@@ -222,7 +224,7 @@ async fn only_a_deleted_account_loses_its_copy() {
     lab.edit("a0", "a0", Edit::Delete).await;
     assert_eq!(lab.offline_copy("a0").await.unwrap().unwrap(), ["lua fipple_phones.lua end a0 0"]);
     let logouts = lab.logouts(["phone101*a0"].into_iter()).await.unwrap();
-    assert_eq!(logouts.len(), 1);
+    assert_eq!(logouts.len(), 2);
 }
 
 #[tokio::test(start_paused = true)]

@@ -149,7 +149,7 @@ async fn remove(request: AccountRequest) -> Result<Response, Failure> {
     if let Some(wanted) = wanted.filter(|_| found.is_empty()) {
         return Err(Rejection::Unknown(format!("registration of {wanted:?}")).into());
     }
-    for command in found.iter().filter_map(|id| log_out(request.account(), id)) {
+    for command in found.iter().flat_map(|id| log_out(request.account(), id)) {
         ask_attached(&request.state, &command).await?;
     }
     Ok(Success::ok(&json!({}))?.into_response())
@@ -160,8 +160,13 @@ async fn sync(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("devices")?);
     request.state.accounts.read(request.rights()?, place).await?;
     let unable = || Rejection::Unknown(format!("phone {:?} that can register", place.id));
-    let command = read_configuration(place.account, place.id).ok_or_else(unable)?;
-    ask_attached(&request.state, &command).await?;
+    let commands = read_configuration(place.account, place.id);
+    if commands.is_empty() {
+        return Err(unable().into());
+    }
+    for command in commands {
+        ask_attached(&request.state, &command).await?;
+    }
     Ok(Success::ok(&json!({}))?.into_response())
 }
 
