@@ -77,7 +77,11 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
     let languages = lines(languages, |name| {
         format!(r#"<language name="{name}"><phrases><macros/></phrases></language>"#)
     });
-    let networks = plan.subnet.iter().chain(&settings.local_networks);
+    // The neighbors of a public address can be NAT routers, and mod_sofia detects no NAT in a local
+    // network.
+    let is_behind_nat = plan.public.is_some_and(|public| plan.core.address != public);
+    let subnet = plan.subnet.iter().filter(|_| is_behind_nat || plan.core.address.is_loopback());
+    let networks = subnet.chain(&settings.local_networks);
     let core = params(&[
         ("switchname", &machine.name),
         ("loglevel", &settings.log_level),
