@@ -57,6 +57,7 @@ fn write(path: &Path, text: &str, model: Option<&Path>) -> Result<(), Error> {
 }
 
 /// Whether there was a file to rename, and none in its way.
+#[expect(clippy::disallowed_methods, reason = "the files are the switch's, not a node's")]
 fn rename_if_free(from: &Path, to: &Path) -> Result<bool, Error> {
     let is_possible = from.exists() && !to.exists();
     if is_possible {
