@@ -16,8 +16,9 @@ remove_container() {
 }
 trap remove_container EXIT
 
-rm -rf "$root"/etc/systemd/system/* "$root"/lib/systemd/system/*.wants \
-    "$root"/lib/systemd/system-generators "$root"/etc/{fstab,resolv.conf}
+# In a chroot, so that no symbolic link can lead out of the overlay.
+chroot "$root" sh -c 'rm -rf /etc/systemd/system/* /lib/systemd/system/*.wants \
+    /lib/systemd/system-generators /etc/fstab /etc/resolv.conf'
 systemctl --quiet --root "$root" add-wants sysinit.target systemd-journald.service
 
 # Runs as PID 1 of the new namespaces. The kernel's settings, modules and clock are out of reach.
