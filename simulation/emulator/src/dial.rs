@@ -125,7 +125,7 @@ impl Switch {
     fn caller_of(&self, variables: &[(String, String)], purpose: &DialPurpose) -> (String, String) {
         let originator = match purpose {
             DialPurpose::Bridge { originator } => self.channels.get(originator),
-            DialPurpose::Originate { .. } => None,
+            DialPurpose::Originate { .. } | DialPurpose::Fifo { .. } => None,
         };
         let profile = originator.and_then(|channel| channel.profile.as_ref());
         let effective =
@@ -153,7 +153,7 @@ impl Switch {
         let (name, number) = self.caller_of(given, purpose);
         let originator = match purpose {
             DialPurpose::Bridge { originator } => self.channels.get(originator),
-            DialPurpose::Originate { .. } => None,
+            DialPurpose::Originate { .. } | DialPurpose::Fifo { .. } => None,
         };
         let originator = originator.and_then(|channel| channel.profile.clone());
         let Some(channel) = self.channels.get_mut(uuid) else { return };

@@ -28,6 +28,7 @@ mod disk;
 mod disorder;
 mod event;
 mod expansion;
+mod fifo;
 mod fire;
 mod freeze;
 mod hash;

@@ -279,6 +279,7 @@ impl Switch {
         self.hash = Default::default();
         self.limits = Default::default();
         self.conferences = Default::default();
+        self.agents.restart();
         self.schedule = Default::default();
         self.scripts = Default::default();
         self.config.globals.clone_from(&self.configured_globals);

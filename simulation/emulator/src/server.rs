@@ -14,7 +14,7 @@ use crate::config::{Config, InboundCall};
 use crate::error::Error;
 use crate::far_end::{Act, Step};
 use crate::hearing::Heard;
-use crate::ledger::Ledger;
+use crate::ledger::{CallRecord, Ledger};
 use crate::login::{Reply, RequestId};
 use crate::registrar::Phone;
 use crate::switch::{ConnectId, ConnectionId, Counts, Input, Output, Switch};
@@ -47,6 +47,7 @@ enum Request {
     CallerHangup(String, oneshot::Sender<Result<(), Error>>),
     CallerDtmf(String, String, oneshot::Sender<Result<(), Error>>),
     Ledger(oneshot::Sender<Ledger>),
+    Record(String, oneshot::Sender<Option<CallRecord>>),
     Counts(oneshot::Sender<Counts>),
     Register(Box<Phone>, oneshot::Sender<Result<(), Error>>),
     LogIn(Box<Phone>, Option<Box<InboundCall>>, oneshot::Sender<Reply>),
@@ -132,6 +133,11 @@ impl SwitchHandle {
     /// A copy of what really happened to every call.
     pub async fn ledger(&self) -> Result<Ledger, Error> {
         self.ask(Request::Ledger).await
+    }
+
+    /// One leg's entry in the ledger, without the cost of copying all of them.
+    pub async fn record(&self, uuid: &str) -> Result<Option<CallRecord>, Error> {
+        self.ask(|reply| Request::Record(uuid.to_owned(), reply)).await
     }
 
     /// Numbers about the switch.
@@ -311,6 +317,9 @@ impl Server {
             }
             Request::Ledger(reply) => {
                 let _ = reply.send(self.switch.ledger().clone());
+            }
+            Request::Record(uuid, reply) => {
+                let _ = reply.send(self.switch.ledger().call(&uuid).cloned());
             }
             Request::Counts(reply) => {
                 let _ = reply.send(self.switch.counts());

@@ -16,6 +16,7 @@ mod dumps;
 mod endless;
 mod extension;
 mod fence;
+mod fifo;
 mod flow;
 mod habits;
 mod hostile;

@@ -296,6 +296,7 @@ impl Switch {
             }
         });
         self.digits_for_dialled(&uuid);
+        self.digits_for_fifo(&uuid, digits);
         self.make_runnable(&uuid);
         true
     }

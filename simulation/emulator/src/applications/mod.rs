@@ -376,7 +376,7 @@ impl Switch {
                 None
             }
             Doing::Fifo { name } => {
-                self.leave_fifo(uuid, &name);
+                self.leave_fifo(uuid, &name, frame.until.is_some_and(|until| until <= self.now));
                 None
             }
             Doing::Valet(place) => match self.go_on_valet(uuid, place) {

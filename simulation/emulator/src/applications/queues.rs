@@ -22,7 +22,7 @@ pub(crate) struct Place {
 }
 
 impl Switch {
-    /// `fifo <name> in`: waits for a consumer. `out` finds nobody here: no consumer was recorded.
+    /// `fifo <name> in`: waits for an agent. `out` finds nobody here: no consumer was recorded.
     pub(super) fn start_fifo(&mut self, uuid: &Uuid, argument: &str) -> Started {
         let mut words = argument.split_ascii_whitespace();
         match (words.next(), words.next()) {
@@ -42,17 +42,39 @@ impl Switch {
                 self.set_variable(uuid, "fifo_push_timestamp", pushed.as_str());
                 self.set_variable(uuid, "fifo_status", "WAITING");
                 self.set_variable(uuid, "fifo_timestamp", pushed);
-                Started::Runs(Doing::Fifo { name: name.to_owned() }, None)
+                self.wake_fifo();
+                let orbit = self.variable(uuid, "fifo_orbit_exten");
+                let seconds =
+                    orbit.and_then(|orbit| orbit.strip_prefix("_continue_:")?.parse().ok());
+                let until = seconds.map(|seconds| self.now + Duration::from_secs(seconds));
+                Started::Runs(Doing::Fifo { name: name.to_owned() }, until)
             }
             _ => Started::Done(None),
         }
     }
 
-    pub(super) fn leave_fifo(&mut self, uuid: &Uuid, name: &str) {
+    pub(super) fn leave_fifo(&mut self, uuid: &Uuid, name: &str, timed_out: bool) {
+        self.stop_ringing_agents(uuid);
+        let (status, action) =
+            if timed_out { ("TIMEOUT", "timeout") } else { ("ABORTED", "abort") };
         let left = Date::from_unix_micros(self.wall_micros()).local();
-        self.set_variable(uuid, "fifo_status", "ABORTED");
+        self.set_variable(uuid, "fifo_status", status);
         self.set_variable(uuid, "fifo_timestamp", left);
-        self.tell_fifo(uuid, "2866", &[("FIFO-Name", name), ("FIFO-Action", "abort")]);
+        self.tell_fifo(uuid, "2866", &[("FIFO-Name", name), ("FIFO-Action", action)]);
+    }
+
+    /// `fifo_caller_exit_key` takes a caller out of the queue.
+    pub(crate) fn digits_for_fifo(&mut self, uuid: &Uuid, digits: &str) {
+        self.modify(uuid, |channel| {
+            let keys = channel.value_of("fifo_caller_exit_key").unwrap_or_default();
+            if digits.chars().any(|digit| keys.contains(digit))
+                && let Some(frame) = channel.stack.last_mut()
+                && matches!(frame.doing, Doing::Fifo { .. })
+            {
+                frame.interrupted = true;
+                channel.digits.clear();
+            }
+        });
     }
 
     fn tell_fifo(&mut self, uuid: &str, line: &'static str, after: &[(&str, &str)]) {
