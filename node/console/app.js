@@ -1,5 +1,7 @@
 // Decides what the window shows: the login, the first run, or a page in the frame.
 import { useChanges } from "./changes.js";
+import { Demo } from "./demo/bar.js";
+import { isDemo } from "./demo/mode.js";
 import { follow } from "./events.js";
 import { CallButtons } from "./pages/call-buttons.js";
 import { Calls } from "./pages/calls.js";
@@ -96,5 +98,6 @@ document.documentElement.lang = language;
 /** @param {Error} error */
 const failed = (error) => html`
   <p class="refused" role="alert">${t`This part of the page has failed: ${error.message}`}</p>`;
-render(html`<${App} />`, document.body, failed);
+const app = html`<${App} />`;
+render(isDemo ? html`<${Demo}>${app}</${Demo}>` : app, document.body, failed);
 keepSession();

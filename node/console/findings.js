@@ -106,7 +106,8 @@ export function findingsOf({ notices, people, states, numbers, switches, greetin
       button: { text: t`Choose what happens`, href: "/numbers" },
     });
   }
-  for (const { id, name } of greetings.filter(({ sound, path }) => !sound && !path)) {
+  const unrecorded = greetings.filter(({ sound, path }) => !sound && !path);
+  for (const { id, name } of unrecorded.filter(({ media_source }) => media_source !== "tts")) {
     found.push({
       key: id,
       tone: "warn",

@@ -310,7 +310,7 @@ pub(super) enum Command {
     /// Write the man pages to a directory
     #[cfg(feature = "manual")]
     Manual(super::manual::Manual),
-    /// Watch a cluster keep its calls when a node dies: real nodes, emulated switches
+    /// Open a live office, and watch its calls survive a node: real nodes, emulated switches
     #[cfg(feature = "demo")]
     Demo(crate::demo::DemoArguments),
 }

@@ -8,9 +8,10 @@ use fipple_emulator::Time;
 use fipple_emulator::ledger::{CallRecord, Execution};
 
 use super::figures::{Durations, milliseconds};
-use super::nodes::{Node, Nodes};
+use super::nodes::Nodes;
 use super::observe::ClusterView;
 use super::traffic::Traffic;
+use crate::Error;
 
 /// The calls that a killed node owned.
 pub(super) struct Orphans {
@@ -144,16 +145,21 @@ fn wait_after(record: &CallRecord, killed_at: Time) -> Option<Duration> {
     Some(Duration::from_micros(next.started.micros_since(due.unwrap_or(killed_at).max(killed_at))))
 }
 
-/// Kills the node that owns the most calls.
-pub(super) fn kill_busiest(nodes: &mut Nodes, view: &ClusterView, traffic: &mut Traffic) {
-    let owned_by = |node: &Node| view.owned_by(&node.name).len();
-    let Some(victim) =
-        nodes.all.iter_mut().filter(|node| !node.killed).max_by_key(|node| owned_by(node))
-    else {
-        return;
-    };
-    victim.kill();
-    traffic.orphan(victim.name.clone(), view.owned_by(&victim.name).iter().cloned());
+/// Kills the node with this name, or else the one that owns the most test calls.
+pub(super) async fn kill(
+    name: Option<&str>,
+    nodes: &mut Nodes,
+    traffic: &mut Traffic,
+) -> Result<(), Error> {
+    let view = ClusterView::of(nodes).await?;
+    let calls_of =
+        |node: &&str| view.owned_by(node).iter().filter(|uuid| traffic.has(uuid)).count();
+    let busiest = nodes.alive().map(|node| node.name.as_str()).max_by_key(calls_of);
+    let Some(victim) = name.or(busiest).map(str::to_owned) else { return Ok(()) };
+    nodes.kill(&victim)?;
+    let calls = view.owned_by(&victim).iter().cloned();
+    traffic.orphan(victim, calls);
+    Ok(())
 }
 
 #[cfg(test)]

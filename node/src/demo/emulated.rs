@@ -1,17 +1,26 @@
 //! The emulated switches, which the process of the demo serves on loopback.
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
 
 use fipple_emulator::dialplan::{Action, Dialplan};
-use fipple_emulator::{Config, Counts, InboundCall, Ledger, SwitchHandle, Time, serve};
+use fipple_emulator::ledger::CallRecord;
+use fipple_emulator::{
+    Binding, Config, Connecting, Connector, Counts, InboundCall, Stream, SwitchHandle, Time,
+    serve_with,
+};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::Error;
 use crate::net::{Host, Listener};
 
-/// The flow of all calls, and the number that they dial.
+/// The flow of the test calls, and the number that they dial.
 const FLOW: &str = "welcome";
+
+/// How long a directory lookup may take. The usual 2 s are short for a debug build on a busy
+/// machine, and the switch has no second address to try.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An emulated switch, which stops when this is dropped.
 pub(super) struct EmulatedSwitch {
@@ -19,20 +28,25 @@ pub(super) struct EmulatedSwitch {
     pub(super) name: String,
     /// Its Event Socket.
     pub(super) address: SocketAddr,
-    handle: SwitchHandle,
+    pub(super) handle: SwitchHandle,
     started_at: Instant,
     _tasks: JoinSet<()>,
 }
 
 impl EmulatedSwitch {
-    /// Starts one on a port that the system chooses.
-    pub(super) async fn start(host: &Host, number: u8) -> Result<Self, Error> {
+    /// Starts one on a port that the system chooses. It looks phones up at `directory`.
+    pub(super) async fn start(
+        host: &Host,
+        number: u8,
+        directory: SocketAddr,
+    ) -> Result<Self, Error> {
         let name = format!("switch-{number}");
+        let binding = Binding::new(directory.to_string(), &name, Config::default().password);
         let config = Config {
             switch_name: name.clone(),
             wall_clock_at_start_micros: host.clock.unix_ms() * 1000,
             dialplan: dialplan(),
-            ..Config::default()
+            ..Config::with_phones(vec![Binding { timeout: LOOKUP_TIMEOUT, ..binding }])
         };
         let listen = || Error::io(format!("open a port for the emulated {name}"));
         let listener =
@@ -42,7 +56,8 @@ impl EmulatedSwitch {
         // Each switch needs a seed of its own, so that no two switches or demos use the same UUIDs.
         let mut seed = [0; 8];
         host.random.fill(&mut seed).map_err(Error::io("get random numbers"))?;
-        let (handle, switch) = serve(config, u64::from_le_bytes(seed));
+        let (handle, switch) =
+            serve_with(config, u64::from_le_bytes(seed), connector(host, directory));
         let mut tasks = JoinSet::new();
         tasks.spawn(switch);
         tasks.spawn(accept(listener, handle.clone()));
@@ -55,9 +70,9 @@ impl EmulatedSwitch {
         uuid.map(|uuid| uuid.to_string()).map_err(|error| self.failed(&error))
     }
 
-    /// The switch's own record of every call.
-    pub(super) async fn ledger(&self) -> Result<Ledger, Error> {
-        self.handle.ledger().await.map_err(|error| self.failed(&error))
+    /// The switch's own record of a call.
+    pub(super) async fn record(&self, uuid: &str) -> Result<Option<CallRecord>, Error> {
+        self.handle.record(uuid).await.map_err(|error| self.failed(&error))
     }
 
     /// The statistics of the switch.
@@ -70,12 +85,26 @@ impl EmulatedSwitch {
         Time::default() + self.started_at.elapsed()
     }
 
-    fn failed(&self, error: &fipple_emulator::Error) -> Error {
+    pub(super) fn failed(&self, error: &fipple_emulator::Error) -> Error {
         Error::Demo(format!("the emulated {} failed: {error}", self.name))
     }
 }
 
-/// Sets the flow of every call, and parks it.
+/// Lets the switch connect to its directory, and nowhere else.
+fn connector(host: &Host, directory: SocketAddr) -> impl Connector + use<> {
+    let network = host.network.clone();
+    move |address: String| -> Connecting {
+        let network = network.clone();
+        Box::pin(async move {
+            if address != directory.to_string() {
+                return Err(std::io::ErrorKind::ConnectionRefused.into());
+            }
+            Ok(Box::new(network.connect_tcp(directory).await?) as Box<dyn Stream>)
+        })
+    }
+}
+
+/// Sets the flow of every test call, and parks it.
 fn dialplan() -> Dialplan {
     let mut dialplan = Dialplan::park_everything();
     for extension in &mut dialplan.extensions {

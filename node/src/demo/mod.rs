@@ -1,11 +1,15 @@
 //! `fipple demo`: a cluster of real node processes on this machine. This process serves emulated
-//! switches on loopback, sends calls through them, and kills a node.
+//! switches on loopback, sends calls through them, and kills a node. It also runs an office on the
+//! first switch, and prints a link to its console.
 
+mod callers;
 mod chaos;
+mod console;
 mod emulated;
 pub(crate) mod figures;
 pub(crate) mod nodes;
 mod observe;
+mod office;
 mod screen;
 pub(crate) mod show;
 pub(crate) mod traffic;
@@ -37,7 +41,7 @@ pub struct DemoArguments {
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     duration: Option<Duration>,
     /// Do not kill a node. Otherwise the demo kills the one that owns the most calls, halfway
-    /// through or after 15 s
+    /// through or after 15 s, unless you have killed one in the console
     #[arg(long)]
     no_chaos: bool,
 }

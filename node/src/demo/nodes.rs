@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use serde::Serialize;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use crate::Error;
@@ -26,7 +28,32 @@ const START_POLL: Duration = Duration::from_millis(50);
 pub(super) struct Nodes {
     directory: PathBuf,
     program: PathBuf,
+    /// The values of `--switch`.
+    switches: Vec<String>,
+    statuses: watch::Sender<Vec<NodeStatus>>,
     pub(super) all: Vec<Node>,
+    /// How many times a node has been killed.
+    pub(super) kills: usize,
+}
+
+/// What the demo has last done to a node.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum NodeState {
+    Running,
+    Killed,
+    Restarting,
+}
+
+/// What the console knows of a node.
+#[derive(Clone, Serialize)]
+pub(super) struct NodeStatus {
+    name: String,
+    pub(super) state: NodeState,
+    #[serde(skip)]
+    pub(super) api: SocketAddr,
+    #[serde(skip)]
+    pub(super) started_at: Instant,
 }
 
 /// One node process.
@@ -35,10 +62,10 @@ pub(super) struct Node {
     pub(super) name: String,
     /// Its REST.
     pub(super) client: Client,
-    /// Whether the demo has killed it.
-    pub(super) killed: bool,
+    pub(super) state: NodeState,
+    started_at: Instant,
     log: PathBuf,
-    child: Child,
+    process: Process,
 }
 
 impl Nodes {
@@ -51,7 +78,8 @@ impl Nodes {
             .map_err(Error::io(format!("create {}", directory.display())))?;
         let program =
             std::env::current_exe().map_err(Error::io("find the file of this program"))?;
-        Ok(Self { directory, program, all: Vec::new() })
+        let statuses = watch::Sender::default();
+        Ok(Self { directory, program, switches: Vec::new(), statuses, all: Vec::new(), kills: 0 })
     }
 
     /// This machine, for what runs in the process of the demo.
@@ -61,68 +89,115 @@ impl Nodes {
     }
 
     /// Creates a cluster and starts its first node.
-    pub(super) async fn start_first(&mut self, switches: &[String]) -> Result<(), Error> {
-        let data = self.data_directory(1);
+    pub(super) async fn start_first(&mut self, switches: Vec<String>) -> Result<(), Error> {
+        self.switches = switches;
+        let data = self.directory.join("node-1");
         self.finish(["init", "--name", "node-1", "--cluster-name", "demo"], &data)?;
         let token = self.token_file();
         self.finish(
             ["token", "create", "--uses", "100", "--out", &token.to_string_lossy()],
             &data,
         )?;
-        self.start(1, switches, &[]).await
+        let node = self.spawn("node-1".into(), &[])?.wait().await?;
+        self.add(node);
+        Ok(())
     }
 
     /// Starts another node, which joins the first.
-    pub(super) async fn start_next(
-        &mut self,
-        switches: &[String],
-        seed: &str,
-    ) -> Result<(), Error> {
+    pub(super) async fn start_next(&mut self, seed: &str) -> Result<(), Error> {
         let token = self.token_file();
-        let join = ["--seed", seed, "--token-file", &token.to_string_lossy()].map(str::to_owned);
-        self.start(self.all.len() + 1, switches, &join).await
+        let join = ["--seed", seed, "--token-file", &token.to_string_lossy()];
+        let node = self.spawn(format!("node-{}", self.all.len() + 1), &join)?.wait().await?;
+        self.add(node);
+        Ok(())
     }
 
-    async fn start(
-        &mut self,
-        number: usize,
-        switches: &[String],
-        join: &[String],
-    ) -> Result<(), Error> {
-        let name = format!("node-{number}");
-        let data = self.data_directory(number);
+    /// Starts a killed node again, with its data. [`Nodes::add`] takes it back once it answers.
+    pub(super) async fn restart(&mut self, name: &str) -> Result<Starting, Error> {
+        let index = self.position(name)?;
+        if self.all[index].state != NodeState::Killed {
+            return Err(Error::Demo(format!("{name} is already running")));
+        }
+        // The addresses that it remembers are stale if the others have been restarted too.
+        let other = self.alive().next().ok_or(Error::Demo("no node is running".into()))?;
+        let starting = self.spawn(name.to_owned(), &["--seed", &seed_address(other).await?])?;
+        self.all[index].state = NodeState::Restarting;
+        self.publish();
+        Ok(starting)
+    }
+
+    /// Kills a node (SIGKILL), so that it cannot tell anyone.
+    pub(super) fn kill(&mut self, name: &str) -> Result<(), Error> {
+        let index = self.position(name)?;
+        if self.all[index].state != NodeState::Running {
+            return Err(Error::Demo(format!("{name} is not running")));
+        }
+        if self.alive().count() == 1 {
+            return Err(Error::Demo(format!("{name} is the last node, and the console needs one")));
+        }
+        self.all[index].process.kill();
+        self.all[index].state = NodeState::Killed;
+        self.kills += 1;
+        self.publish();
+        Ok(())
+    }
+
+    /// Adds a node that has started, in place of its earlier process if it had one.
+    pub(super) fn add(&mut self, node: Node) {
+        match self.position(&node.name) {
+            Ok(index) => self.all[index] = node,
+            Err(_) => self.all.push(node),
+        }
+        self.publish();
+    }
+
+    /// Follows the states of the nodes.
+    pub(super) fn watch(&self) -> watch::Receiver<Vec<NodeStatus>> {
+        self.statuses.subscribe()
+    }
+
+    fn publish(&self) {
+        let statuses = self.all.iter().map(|node| NodeStatus {
+            name: node.name.clone(),
+            state: node.state,
+            api: node.client.address().0,
+            started_at: node.started_at,
+        });
+        self.statuses.send_replace(statuses.collect());
+    }
+
+    fn position(&self, name: &str) -> Result<usize, Error> {
+        let found = self.all.iter().position(|node| node.name == name);
+        found.ok_or_else(|| Error::Demo(format!("there is no node {name:?}")))
+    }
+
+    /// The first node's REST, with time for writes to a busy disk.
+    pub(super) fn setup_client(&self) -> Result<Client, Error> {
+        Client::open(&self.directory.join("node-1"))
+    }
+
+    fn spawn(&self, name: String, join: &[&str]) -> Result<Starting, Error> {
+        let data = self.directory.join(&name);
         let log = self.directory.join(format!("{name}.log"));
-        let log_file = create(&log)?;
+        let log_file = append_to(&log)?;
         let mut command = self.command(&data);
         command
             .args(["node", "--name", &name, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0"])
             .args(join);
-        command.args(switches.iter().flat_map(|switch| ["--switch", switch]));
+        command.args(self.switches.iter().flat_map(|switch| ["--switch", switch]));
         command.stdout(Stdio::null()).stderr(Stdio::from(log_file));
-        let child = command.spawn().map_err(Error::io(format!("start {name}")))?;
-        let mut starting = Starting { name, data, log, child: Some(child) };
-        let client = starting.wait().await?;
-        let Starting { name, log, child, .. } = &mut starting;
-        if let Some(child) = child.take() {
-            self.all.push(Node {
-                name: std::mem::take(name),
-                client,
-                killed: false,
-                log: std::mem::take(log),
-                child,
-            });
-        }
-        Ok(())
+        let process = Process(command.spawn().map_err(Error::io(format!("start {name}")))?);
+        Ok(Starting { name, data, log, process })
     }
 
-    /// The nodes that have not been killed.
+    /// The nodes that are running.
     pub(super) fn alive(&self) -> impl Iterator<Item = &Node> {
-        self.all.iter().filter(|node| !node.killed)
+        self.all.iter().filter(|node| node.state == NodeState::Running)
     }
 
     /// Ends all processes at once.
     pub(super) fn kill_all(&mut self) {
-        self.all.iter_mut().for_each(Node::kill);
+        self.all.iter_mut().for_each(|node| node.process.kill());
     }
 
     /// Removes every trace, logs included.
@@ -144,10 +219,6 @@ impl Nodes {
             ));
         }
         text
-    }
-
-    fn data_directory(&self, number: usize) -> PathBuf {
-        self.directory.join(format!("node-{number}"))
     }
 
     fn token_file(&self) -> PathBuf {
@@ -187,52 +258,41 @@ impl Nodes {
     }
 }
 
-impl Drop for Nodes {
-    fn drop(&mut self) {
-        self.kill_all();
-    }
-}
-
 impl Node {
     /// The process's id.
     pub(super) fn pid(&self) -> u32 {
-        self.child.id()
-    }
-
-    /// Kills the process (SIGKILL), so that it cannot tell anyone.
-    pub(super) fn kill(&mut self) {
-        self.killed = true;
-        end(&mut self.child);
+        self.process.0.id()
     }
 
     /// The exit status, if the process has ended.
     pub(super) fn ended(&mut self) -> Option<String> {
-        self.child.try_wait().ok().flatten().map(|status| status.to_string())
+        self.process.ended()
     }
 }
 
-/// A process that does not answer yet. It is killed if this is dropped.
-struct Starting {
+/// A node that does not answer yet.
+pub(super) struct Starting {
     name: String,
     data: PathBuf,
     log: PathBuf,
-    child: Option<Child>,
+    process: Process,
 }
 
 impl Starting {
     /// Waits until REST answers.
-    async fn wait(&mut self) -> Result<Client, Error> {
+    pub(super) async fn wait(mut self) -> Result<Node, Error> {
         let give_up_at = Instant::now() + DEMO_START_TIMEOUT;
         loop {
-            let ended = self.child.as_mut().and_then(|child| child.try_wait().ok().flatten());
-            if let Some(status) = ended {
+            if let Some(status) = self.process.ended() {
                 return Err(self.failed(&format!("stopped while starting ({status})")));
             }
             if let Ok(client) =
                 Client::open(&self.data).map(|client| client.with_timeout(DEMO_POLL_TIMEOUT))
                 && client.get("/health").await.is_ok()
             {
-                return Ok(client);
+                let Self { name, log, process, .. } = self;
+                let (state, started_at) = (NodeState::Running, Instant::now());
+                return Ok(Node { name, client, state, started_at, log, process });
             }
             if Instant::now() > give_up_at {
                 return Err(self
@@ -247,21 +307,31 @@ impl Starting {
     }
 }
 
-impl Drop for Starting {
-    fn drop(&mut self) {
-        self.child.as_mut().into_iter().for_each(end);
+/// A process that is killed when this is dropped.
+struct Process(Child);
+
+impl Process {
+    /// It may already have ended.
+    fn kill(&mut self) {
+        let _ended = self.0.kill();
+        let _reaped = self.0.wait();
+    }
+
+    fn ended(&mut self) -> Option<String> {
+        self.0.try_wait().ok().flatten().map(|status| status.to_string())
     }
 }
 
-/// Kills a process. It may already have ended.
-fn end(child: &mut Child) {
-    let _ended = child.kill();
-    let _reaped = child.wait();
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.kill();
+    }
 }
 
 #[expect(clippy::disallowed_methods, reason = "the demo always runs on a real machine")]
-fn create(path: &Path) -> Result<fs::File, Error> {
-    fs::File::create(path).map_err(Error::io(format!("write {}", path.display())))
+fn append_to(path: &Path) -> Result<fs::File, Error> {
+    let file = fs::File::options().create(true).append(true).open(path);
+    file.map_err(Error::io(format!("write {}", path.display())))
 }
 
 #[expect(clippy::disallowed_methods, reason = "the demo always runs on a real machine")]

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::DemoArguments;
 use super::figures::milliseconds;
-use super::nodes::Nodes;
+use super::nodes::{NodeState, Nodes};
 use super::observe::ClusterView;
 use super::traffic::Traffic;
 use crate::Error;
@@ -24,8 +24,8 @@ pub(super) struct Screen {
     /// Height of the last table.
     lines: usize,
     last_events: u64,
-    /// Whether a line has shown the end of the takeover.
-    takeover_shown: bool,
+    /// The number of the last kill whose takeover a line has shown to its end.
+    kills_shown: usize,
 }
 
 /// Everything that a table shows.
@@ -48,7 +48,7 @@ impl Screen {
             redraws: !json && io::stdout().is_terminal(),
             lines: 0,
             last_events: 0,
-            takeover_shown: false,
+            kills_shown: 0,
         }
     }
 
@@ -65,10 +65,13 @@ impl Screen {
         self.last_events = events;
         if !self.redraws {
             let mut text = format!("{}\n", line(moment, events_a_second));
-            if let Some(orphans) = moment.traffic.orphans.as_ref().filter(|_| !self.takeover_shown)
+            if let Some(orphans) = &moment.traffic.orphans
+                && self.kills_shown < moment.nodes.kills
             {
                 text.push_str(&format!("        {orphans}\n"));
-                self.takeover_shown = orphans.is_settled();
+                if orphans.is_settled() {
+                    self.kills_shown = moment.nodes.kills;
+                }
             }
             return self.write(&text);
         }
@@ -152,9 +155,10 @@ fn picture(moment: &Moment<'_>, events_a_second: u64) -> String {
 fn node_table(nodes: &Nodes, view: Option<&ClusterView>) -> String {
     let mut table = Table::new(["NODE", "PID", "STATE", "CALLS OWNED", "ATTACHED TO"]);
     for node in &nodes.all {
-        let state = match view.and_then(|view| view.members.get(&node.name)) {
-            _ if node.killed => "killed".to_owned(),
-            state => or_dash(state),
+        let state = match node.state {
+            NodeState::Running => or_dash(view.and_then(|view| view.members.get(&node.name))),
+            NodeState::Killed => "killed".to_owned(),
+            NodeState::Restarting => "restarting".to_owned(),
         };
         let owned = view.map(|view| view.owned_by(&node.name).len());
         let attached = view

@@ -1,8 +1,10 @@
-//! Places the calls, and follows each one in the records of its switch.
+//! Places the test calls, and follows each one in the records of its switch.
 
 use std::collections::BTreeMap;
 
-use fipple_emulator::{Counts, Ledger};
+use fipple_emulator::Counts;
+use fipple_emulator::ledger::CallRecord;
+use futures_util::future::try_join_all;
 
 use super::chaos::Orphans;
 use super::emulated::EmulatedSwitch;
@@ -13,7 +15,8 @@ use crate::Error;
 /// Failed calls that the summary describes; others are only counted.
 pub const DEMO_FAULTS_MAX: usize = 10;
 
-/// All calls of the demo.
+/// The test calls, which decide the verdict. The office's calls are not among them, because the
+/// visitor can change what happens to those.
 pub(super) struct Traffic {
     pub(super) switches: Vec<EmulatedSwitch>,
     /// The calls that have not ended: uuid, and which switch has it.
@@ -29,7 +32,7 @@ pub(super) struct Traffic {
     pub(super) steps_repeated: usize,
     /// From parked to answered.
     pub(super) time_to_answer: Durations,
-    /// The calls of the node that was killed.
+    /// The calls of the node that was killed last.
     pub(super) orphans: Option<Orphans>,
 }
 
@@ -64,11 +67,17 @@ impl Traffic {
         self.under_way.len()
     }
 
+    /// Whether this is a test call that has not ended.
+    pub(super) fn has(&self, uuid: &str) -> bool {
+        self.under_way.contains_key(uuid)
+    }
+
     /// Looks at every active call, and judges those that have ended.
     pub(super) async fn follow(&mut self) -> Result<(), Error> {
-        let ledgers = self.ledgers().await?;
-        for (uuid, index) in std::mem::take(&mut self.under_way) {
-            let Some(record) = ledgers[index].call(&uuid) else {
+        let records = self.records().await?;
+        for ((uuid, index), record) in std::mem::take(&mut self.under_way).into_iter().zip(&records)
+        {
+            let Some(record) = record else {
                 self.note_fault(&uuid, "the switch has no record of it".into());
                 continue;
             };
@@ -95,12 +104,10 @@ impl Traffic {
         Ok(())
     }
 
-    async fn ledgers(&self) -> Result<Vec<Ledger>, Error> {
-        let mut ledgers = Vec::new();
-        for switch in &self.switches {
-            ledgers.push(switch.ledger().await?);
-        }
-        Ok(ledgers)
+    /// The records of the active calls, in their order.
+    async fn records(&self) -> Result<Vec<Option<CallRecord>>, Error> {
+        let all = self.under_way.iter().map(|(uuid, index)| self.switches[*index].record(uuid));
+        try_join_all(all).await
     }
 
     /// The switches' own numbers, in their order.
@@ -126,9 +133,9 @@ impl Traffic {
         if let Some(orphans) = &mut self.orphans {
             orphans.give_up();
         }
-        let ledgers = self.ledgers().await?;
-        for (uuid, index) in std::mem::take(&mut self.under_way) {
-            let done = ledgers[index].call(&uuid).map(|record| {
+        let records = self.records().await?;
+        for (uuid, record) in std::mem::take(&mut self.under_way).into_keys().zip(records) {
+            let done = record.map(|record| {
                 let ran = record.executions.iter().map(|run| run.application.as_str());
                 ran.collect::<Vec<_>>().join(", ")
             });
