@@ -76,6 +76,9 @@ class Telco:
         if given["response"] != md5(f"{first}:{given['nonce']}:{second}"):
             return request.answer("403 Forbidden")
         contact = request.header("Contact")
+        if request.header("Expires") == "0" or ";expires=0" in contact:
+            self.contacts.pop(username, None)
+            return request.answer("200 OK")
         self.contacts[username] = re.search(r"<([^>]*)>", contact)[1]
         return request.answer("200 OK", f"Contact: {contact};expires=600\r\n")
 
