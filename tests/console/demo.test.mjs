@@ -84,7 +84,10 @@ async function tryRefusedRequests({ lab, open, step }, page) {
       assert.equal(response.status(), 401);
     }
     await other.close();
-    const { data } = await page.evaluate(async () => (await fetch("/demo/status")).json());
+    const { data } = await page.evaluate(async () => {
+      const options = { cache: "no-store", signal: AbortSignal.timeout(30_000) };
+      return (await fetch("/demo/status", options)).json();
+    });
     assert.deepEqual([data.call, data.nodes[0].state], [null, "running"]);
   });
 
