@@ -54,6 +54,8 @@ interface PhoneSettings {
   password: string;
   realm: string;
   server: string | null;
+  local_server?: string | null;
+  public_server?: string | null;
   link: string | null;
   qr_svg: string | null;
 }

@@ -5,12 +5,12 @@ import socket
 import ssl
 
 import pytest
-from waiting import wait_for
 
 from lab.calls import call, connected, talk
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
+from waiting import wait_for
 
 SECURE_PORTS = [5061, 7443, 7444]
 

@@ -6,7 +6,6 @@ import signal
 import socket
 
 import pytest
-from waiting import wait_for
 
 from lab import freeswitch
 from lab.calls import call, connected, talk
@@ -14,6 +13,7 @@ from lab.hosts import run
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
+from waiting import wait_for
 
 
 @pytest.fixture(scope="module")
@@ -127,7 +127,8 @@ def test_a_call_outlives_node_keeper_and_upgrade(office, desks):
 
 
 @pytest.mark.parametrize(
-    ("name", "how"), [("switch", signal.SIGKILL), ("node", signal.SIGKILL), ("node", signal.SIGSTOP)]
+    ("name", "how"),
+    [("switch", signal.SIGKILL), ("node", signal.SIGKILL), ("node", signal.SIGSTOP)],
 )
 def test_the_keeper_restarts_what_dies_or_hangs(office, desks, name, how):
     pid = up(office.pbx)[name]

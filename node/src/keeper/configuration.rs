@@ -1,7 +1,7 @@
 //! Generates a switch's whole configuration from a plan.
 //!
 //! It includes the same fragments as `fipple switch install` writes, so both kinds of switch share
-//! one dialplan. Values need no escaping: `managed::fields` and `check_path` accept only plain ones.
+//! one dialplan. Values need no escaping: `managed::fields` and `check_path` allow only plain ones.
 
 use std::fmt::Display;
 

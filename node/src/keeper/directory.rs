@@ -48,7 +48,9 @@ pub(super) async fn serve(keeper: &Keeper<'_>, problem: &ProblemSlot) -> Infalli
             biased;
             Some(_) = lookups.next() => {}
             accepted = listener.accept() => match accepted {
-                Ok((stream, _)) if lookups.len() < LOOKUPS_MAX => lookups.push(relay(keeper, stream)),
+                Ok((stream, _)) if lookups.len() < LOOKUPS_MAX => {
+                    lookups.push(relay(keeper, stream));
+                }
                 Ok(_) => {}
                 // Out of file descriptors.
                 Err(_) => sleep(ROUND / 10).await,

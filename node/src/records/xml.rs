@@ -1,9 +1,9 @@
 //! Reads the files of mod_xml_cdr into the shape that mod_json_cdr writes.
 //!
 //! They are often not well-formed: variable names become element names, whatever is in them, and
-//! FreeSWITCH stops escaping a text at `<!`, which any caller can put in a name. An XML parser would
-//! let callers void their own CDRs. But each element has its own line, which `fipple_records.lua`
-//! ends with a tab.
+//! FreeSWITCH stops escaping a text at `<!`, which any caller can put in a name. An XML parser
+//! would let callers void their own CDRs. But each element has its own line, which
+//! `fipple_records.lua` ends with a tab.
 
 use serde_json::{Map, Value, json};
 
@@ -17,7 +17,7 @@ const DEPTH_MAX: usize = 16;
 pub(super) fn parse(content: &str) -> Parsed {
     let (mut variables, mut applications) = (Map::new(), Vec::new());
     let (mut profile, mut originator, mut path) = (Map::new(), Map::new(), Vec::new());
-    // These come after the variables, and only the values of variables are safely encoded.
+    // The variables come first and are safely encoded. A caller could forge a later block.
     let mut has_variables = false;
     for line in content.split('\t').filter_map(|line| line.trim().strip_prefix('<')) {
         let Some((tag, rest)) = line.split_once('>').filter(|_| !line.starts_with('?')) else {

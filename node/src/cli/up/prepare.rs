@@ -142,8 +142,8 @@ fn choose_name(up: &Up, known: Option<&Machine>, config: &Config) -> Result<Stri
         Some(known) => Ok(known.name.clone()),
         None if config.switches.iter().any(|switch| switch.name == name) => {
             Err(Error::Usage(format!(
-                "the node already has a switch named {name}. Remove it from {CONFIG_FILE} to replace \
-             it, or give the new one another --name"
+                "the node already has a switch named {name}. Remove it from {CONFIG_FILE} to \
+                 replace it, or give the new one another --name"
             )))
         }
         None => Ok(name),
