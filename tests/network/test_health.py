@@ -35,7 +35,7 @@ def reason(pbx, phone):
 
 
 def drop(host, packets):
-    chain = f"chain out {{ type filter hook output priority 0; {packets} drop; }}"
+    chain = f"chain inbound {{ type filter hook input priority 0; {packets} drop; }}"
     host.sh(f"nft 'table ip fault {{ {chain}; }}'")
 
 
@@ -45,11 +45,13 @@ def repair(host):
 
 def test_a_call_without_an_ack_shows_as_dropped(office, desks):
     pbx, (caller, callee) = office.pbx, desks
-    drop(caller.host, f"udp dport 5060 @th,64,32 0x{b'ACK '.hex()}")
+    # The ACK of the 200 names the switch's address. That of the 407 names the realm, and must pass.
+    start = f"ACK sip:{callee.extension}@{pbx.host.ip}".encode()[:16]
+    drop(pbx.host, f"udp dport 5060 @th,64,128 0x{start.hex()}")
     caller.do("dial", callee.extension)
     wait_for("the call is answered", callee.is_talking)
     wait_for("the call drops", callee.is_idle, 45)
-    repair(caller.host)
+    repair(pbx.host)
     wait_for("the record says so", lambda: "no ACK" in pbx.fipple("records"), 30)
     [leg] = [leg for leg in pbx.rest("GET", "records") if leg.get("ack_timeout")]
     assert "no ACK arrives" in pbx.rest("GET", f"calls/{leg['uuid']}/story")["summary"]
@@ -61,12 +63,12 @@ def test_a_call_without_an_ack_shows_as_dropped(office, desks):
 
 def test_a_phone_that_stops_answering_shows_as_unreachable(office, desks):
     pbx, (gone, other) = office.pbx, desks
-    drop(gone.host, "udp dport 5060")
+    drop(pbx.host, f"ip saddr {gone.host.ip}")
     wait_for("it is unreachable", lambda: reason(pbx, gone) == "unreachable", 150)
     title = notices.raised(pbx, "phones_unreachable")["title"]
     assert title.count("(Office)") == 1
     assert reason(pbx, other) is None
-    repair(gone.host)
+    repair(pbx.host)
     wait_for("it is back", lambda: reason(pbx, gone) is None, 150)
     notices.cleared(pbx, "phones_unreachable")
 

@@ -184,3 +184,23 @@ fn correct_clock(record: &mut Record, now_ms: u64) {
     }
     record.ended_at_ms = now_ms;
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_ack_timeout_is_told_from_a_peer_that_hangs_up_with_the_same_cause() {
+        let is_dropped = |disposition: &str| {
+            let variables = json!({
+                "answer_uepoch": "1800000000000000",
+                "sip_term_cause": "31",
+                "sip_hangup_disposition": disposition,
+            });
+            read("leg", &(json!({ "variables": variables }), source::SWITCH), "fs1", 0).ack_timeout
+        };
+        assert_eq!(["", "recv_bye", "send_bye"].map(is_dropped), [true, false, false]);
+    }
+}
