@@ -1,6 +1,5 @@
 //! `receive_fax`: receives a fax, for a user and for email addresses.
 
-use super::answer::answer;
 use super::{Module, Nature, Refers};
 use crate::engine::{Application, Move, Node, Turn, flag, object, text, texts};
 use crate::sound::folder;
@@ -12,6 +11,10 @@ pub const FAX: &str = "fipple_fax";
 
 /// The most addresses. They travel with every event of the call.
 const ADDRESSES_MAX: usize = 10;
+
+/// Fax tones survive only G.711, so it wins over the caller's preference. The others are for
+/// callers without it, which can still switch to T.38.
+const CODECS: &str = "PCMA,PCMU,G729,G722,OPUS,GSM";
 
 pub(super) struct ReceiveFax;
 
@@ -32,8 +35,13 @@ impl Module for ReceiveFax {
         let path = folder(turn).filter(|_| is_plain(&turn.facts.call, "-"));
         let Some(folder) = path.map(|path| format!("{path}/faxes")) else { return Move::next() };
         match turn.memory {
-            "" | "answered" => answer(turn, "answered")
-                .unwrap_or_else(|| Move::run(Application::new("mkdir", folder), "ready")),
+            "" if !turn.facts.is_answered => {
+                let answer = Application::new("answer", "")
+                    .with("absolute_codec_string", CODECS)
+                    .with("rtp_codec_negotiation", "greedy");
+                Move::run(answer, "answered")
+            }
+            "" | "answered" => Move::run(Application::new("mkdir", folder), "ready"),
             "ready" => {
                 let path = format!("{folder}/{}.tif", turn.facts.call);
                 let owner = Some(text(turn.data, "owner_id")).filter(|id| is_plain(id, "-_."));
