@@ -96,7 +96,12 @@ impl<'a> Party<'a> {
             }
             None if CALLED_OFF.contains(&hangup_cause.as_str()) => {}
             None => {
-                moments.push(self.end("no_answer", wording::not_taken(hangup_cause, name)));
+                let mut end = self.end("no_answer", wording::not_taken(hangup_cause, name));
+                // It comes before the step that it leads to, even within one millisecond.
+                if end.at_ms > *created_at_ms && steps.iter().any(|it| it.at_ms == end.at_ms) {
+                    end.at_ms -= 1;
+                }
+                moments.push(end);
             }
         }
         let steps = steps.iter().filter(|step| step.kind == "step").map(|step| step.at_ms);
