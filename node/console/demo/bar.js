@@ -160,7 +160,7 @@ function InCall({ call, send }) {
 function NodeCard({ name, state, ownsCall, isLast, send }) {
   const isRunning = state === "running";
   const [tone, text] = {
-    running: ["good", name === session.node ? t`serves this page` : t`running`],
+    running: ["good", name === session?.node ? t`serves this page` : t`running`],
     killed: ["bad", t`killed`],
     restarting: ["warn", t`restarting`],
   }[state];

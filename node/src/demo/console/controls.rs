@@ -156,7 +156,7 @@ async fn status(State(controls): Shared) -> Result<Response, Refusal> {
         None => None,
     };
     let status = Status { nodes: controls.proxy.nodes.borrow().clone(), call };
-    Ok(Json(json!({ "data": status })).into_response())
+    Ok(([(CACHE_CONTROL, "no-store")], Json(json!({ "data": status }))).into_response())
 }
 
 /// `POST /demo/call`
