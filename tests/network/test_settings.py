@@ -87,6 +87,7 @@ def test_a_mistyped_emergency_gateway_is_refused(office, mobile):
     before = office.pbx.json("switch show")["settings"]
     assert "no gateway tleco" in office.pbx.sh("! fipple switch set --emergency-gateway tleco")
     assert office.pbx.json("switch show")["settings"] == before
+    assert office.pbx.json("switch set --emergency-gateway Telco")["settings"] == before
 
 
 def test_a_restart_waits_for_calls_and_refuses_no_emergency_call(office, desks, mobile):

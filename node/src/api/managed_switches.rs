@@ -14,6 +14,7 @@ use super::route::Content::{Data, List};
 use super::route::{Route, account_route};
 use super::state::ApiState;
 use crate::Error;
+use crate::carriers::Carriers;
 use crate::managed::report::ManagedSwitch;
 use crate::managed::settings::{Invalid, Settings};
 use crate::managed::{LocalSwitch, document};
@@ -69,35 +70,54 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let switch = read(&request.state, name(&request)).await?;
-    let (state, changes, old) = (&request.state, request.fields()?, &switch.settings);
+    let (state, mut changes, old) = (&request.state, request.fields()?, &switch.settings);
     let new = old.with(&changes).map_err(Error::from)?;
     for (field, old, new) in [
         ("emergency_gateway", &old.emergency_gateway, new.emergency_gateway),
         ("second_emergency_gateway", &old.second_emergency_gateway, new.second_emergency_gateway),
     ] {
-        if let Some(gateway) = new.filter(|new| Some(new) != old.as_ref())
-            && lacks_gateway(state, &switch.name, &gateway).await
-        {
-            let why = format!("the switch has no gateway {gateway}: `fipple carriers` lists them");
-            return Err(Error::from(Invalid { field: field.into(), why }).into());
+        if let Some(name) = new.filter(|new| Some(new) != old.as_ref()) {
+            changes.insert(field.into(), gateway(state, &switch.name, field, name).await?.into());
         }
     }
     document::change(&state.documents, &switch.name, changes).await?;
     get(request).await
 }
 
-/// A typo must not replace a working emergency route. False if the switch cannot be asked.
-async fn lacks_gateway(state: &ApiState, switch: &str, gateway: &str) -> bool {
+/// The gateway with this name, or else that of the carrier with this name. A typo must not replace
+/// a working emergency route.
+async fn gateway(
+    state: &ApiState,
+    switch: &str,
+    field: &str,
+    name: String,
+) -> Result<String, Error> {
     /// A carrier that was just added takes a second or two to reach the switch.
     const ATTEMPTS: usize = 4;
+    let invalid = |why| Err(Invalid { field: field.into(), why }.into());
+    let of_carriers = Carriers::new(state.documents.clone()).gateways_of(&name).await?;
+    let gateway = match &of_carriers[..] {
+        _ if has_gateway(state, switch, &name).await == Some(true) => return Ok(name),
+        [] => &name,
+        [gateway] => gateway,
+        all => {
+            return invalid(format!("several carriers are named {name}: use {}", all.join(" or ")));
+        }
+    };
     for _ in 0..ATTEMPTS {
-        let (switch, command) = (switch.to_owned(), format!("sofia status gateway {gateway}"));
-        let answer =
-            state.ask_calls(|calls| async move { calls.switch_api(&switch, &command).await });
-        if !answer.await.is_ok_and(|answer| answer.starts_with("Invalid Gateway")) {
-            return false;
+        if has_gateway(state, switch, gateway).await != Some(false) {
+            return Ok(gateway.clone());
         }
         sleep(Duration::from_secs(1)).await;
     }
-    true
+    invalid(format!(
+        "the switch has no gateway {name}. Name a carrier that `fipple carriers` lists"
+    ))
+}
+
+/// None if the switch cannot be asked.
+async fn has_gateway(state: &ApiState, switch: &str, gateway: &str) -> Option<bool> {
+    let (switch, command) = (switch.to_owned(), format!("sofia status gateway {gateway}"));
+    let answer = state.ask_calls(|calls| async move { calls.switch_api(&switch, &command).await });
+    Some(!answer.await.ok()?.starts_with("Invalid Gateway"))
 }

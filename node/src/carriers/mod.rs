@@ -39,6 +39,18 @@ impl Carriers {
         Self { documents, book: Arc::default() }
     }
 
+    /// The first gateway of each carrier with this name, in which hyphens stand for spaces.
+    #[cfg(managed)]
+    pub(crate) async fn gateways_of(&self, name: &str) -> Result<Vec<String>, Error> {
+        let mut book = self.book.lock().await;
+        book.refresh(&self.documents).await?;
+        let named = book.carriers().filter_map(|((account, carrier), fields)| {
+            let is_it = fields?.get("name")?.as_str()?.replace(' ', "-").eq_ignore_ascii_case(name);
+            is_it.then(|| fipple_callflow::gateway_name(account, carrier, 0))
+        });
+        Ok(named.collect())
+    }
+
     /// The accounts to which a carrier may deliver calls, beside the accounts below them. `carrier`
     /// is what the switch says: a gateway or an address. None if the carrier belongs to the
     /// operator, and delivers calls to all accounts.

@@ -68,7 +68,7 @@ pub(crate) const FIELDS: [Field; 21] = fields! {
     rtp_end_port, "rtp-end-port", port, "The last RTP port";
     codecs, "codecs", codecs, "The codecs in order of preference: OPUS, G722, PCMU, PCMA, GSM";
     emergency_gateway, "emergency-gateway", gateway,
-        "The gateway for emergency calls, as `fipple carriers` lists it";
+        "The gateway for emergency calls, or the name of its carrier";
     second_emergency_gateway, "second-emergency-gateway", gateway,
         "The gateway for emergency calls that the first one does not take";
     emergency_numbers, "emergency-numbers", emergency_numbers,
@@ -184,6 +184,7 @@ fn codecs(text: &str) -> Parsed<Vec<String>> {
 
 fn gateway(text: &str) -> Parsed<Option<String>> {
     optional(text, |text| {
+        let text = &*text.replace(' ', "-");
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
         let is_name = (1..=GATEWAY_MAX_BYTES).contains(&text.len()) && text.bytes().all(is_plain);
         is_name.then(|| text.into()).ok_or(format!("{text:?} is not the name of a gateway"))
