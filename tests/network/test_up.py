@@ -149,6 +149,22 @@ def test_sip_comes_back_after_a_command_of_the_operator(office, desks, command):
     assert pbx.json("switch show")["status"]["problems"] == []
 
 
+def test_a_pulled_cable_is_critical(office, router):
+    router.sh("ip link set port5 down")
+    wait_for("status says so", lambda: "critical     Switch" in office.pbx.fipple("status"), 10)
+    router.sh("ip link set port5 up")
+    wait_for("it clears", lambda: not office.pbx.json("switch show")["status"]["problems"])
+
+
+def test_a_typo_in_an_operators_file_does_not_keep_the_switch_down(office, desks):
+    pbx = office.pbx
+    pbx.sh("echo '<param>' >data/switch/conf/sip_profiles/internal.d/typo.xml")
+    assert "internal.d/typo.xml" in pbx.fipple("switch set --log-level notice")
+    pbx.power_off()
+    assert "typo.xml.invalid" in pbx.fipple("up")
+    call(*desks)
+
+
 def test_a_dead_keeper_is_reported_and_calls_work(office, desks):
     os.kill(up(office.pbx)["keeper"], signal.SIGKILL)
     call(*desks)

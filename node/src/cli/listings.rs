@@ -251,7 +251,8 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
         serde_json::from_slice::<Value>(&readiness.body).unwrap_or_default()["message"].take();
     let mut warnings = warnings(&members, local, client.now_ms());
     warnings.extend(list(&others).map(|warning| text(&warning["message"])));
-    let problems = problems(&switches, &notices);
+    let managed = client.get("/v2/cluster/managed_switches").await.unwrap_or_default();
+    let problems = problems(&switches, &managed, &notices);
     Ok(json!({
         "ready": readiness.status == 200,
         "reason": reason,
@@ -276,19 +277,28 @@ struct Problem {
     title: String,
 }
 
-/// The open notices, the most urgent first. A SIP outage is listed before it has become a notice.
-fn problems(switches: &Value, notices: &Value) -> Vec<Problem> {
+/// The open notices, and faults of switches that are no notices yet. Critical ones come first.
+fn problems(switches: &Value, managed: &Value, notices: &Value) -> Vec<Problem> {
     let outages = list(switches).filter_map(|switch| {
         let (name, profiles) = (text(&switch["name"]), profiles_down(switch)?);
         let is_new = !list(notices).any(|notice| notice["key"] == format!("sip_down/{name}"));
         let title = format!("SIP profiles are down on switch {name}: {profiles}");
         is_new.then_some(Problem { is_critical: true, title })
     });
+    let reported = list(managed).flat_map(|switch| {
+        list(&switch["status"]["problems"]).map(move |problem| Problem {
+            is_critical: problem["is_critical"] == true,
+            title: format!("Switch {}: {}", text(&switch["name"]), text(&problem["title"])),
+        })
+    });
+    let reported = reported.filter(|it| !list(notices).any(|notice| notice["title"] == *it.title));
     let notices = list(notices).map(|notice| Problem {
         is_critical: notice["severity"] == "critical",
         title: text(&notice["title"]),
     });
-    outages.chain(notices).collect()
+    let mut all: Vec<_> = outages.chain(reported).chain(notices).collect();
+    all.sort_by_key(|problem| !problem.is_critical);
+    all
 }
 
 /// How many nodes keep each recording.

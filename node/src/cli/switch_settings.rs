@@ -152,6 +152,10 @@ pub(super) async fn set(
     } else {
         print(&format!("Saved. {}", describe(&switch)))
     }?;
+    let server = |it: &Settings| (it.address.clone(), it.sip_port, it.tls_port);
+    if !json && server(&settings) != server(&switch.settings) {
+        print("\nPhones that use the previous address or port have to be set up again.")?;
+    }
     verdict(&switch)
 }
 
@@ -180,7 +184,7 @@ pub(super) fn verdict(switch: &ManagedSwitch) -> Result<(), Error> {
 }
 
 /// Where the switch listens, and what is wrong with it.
-pub(super) fn describe(ManagedSwitch { name, settings, status, .. }: &ManagedSwitch) -> String {
+pub(super) fn describe(ManagedSwitch { name, status, .. }: &ManagedSwitch) -> String {
     let Some(status) = status else {
         return format!(
             "Switch {name} is on another machine. `fipple notices` lists its problems."
@@ -204,9 +208,8 @@ pub(super) fn describe(ManagedSwitch { name, settings, status, .. }: &ManagedSwi
             lines.extend(socket.map(|socket| format!("  {who:16}{socket} ({how})")));
         }
     }
-    if status.version.is_some() {
-        let Settings { rtp_start_port, rtp_end_port, .. } = settings;
-        lines.push(format!("  RTP             {rtp_start_port}-{rtp_end_port} (UDP)"));
+    if let Some((first, last)) = status.rtp_ports.filter(|_| status.version.is_some()) {
+        lines.push(format!("  RTP             {first}-{last} (UDP)"));
     }
     lines.extend(status.public_address.map(|address| format!("  public address  {address}")));
     for problem in &status.problems {

@@ -35,7 +35,16 @@ impl Interfaces {
         ip.is_loopback() || self.subnet(ip).is_some()
     }
 
-    pub(super) fn subnet(&self, ip: IpAddr) -> Option<IpNet> {
+    /// The IPv4 networks that the machine is attached to.
+    pub(super) fn subnets(&self) -> Vec<IpNet> {
+        /// RFC 6598. Mesh VPNs give each peer a /32 from it.
+        const SHARED: IpNet = IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(100, 64, 0, 0)), 10);
+        let own = self.addresses.iter().map(|own| own.ip).filter(IpAddr::is_ipv4);
+        own.filter_map(|ip| if SHARED.contains(&ip) { Some(SHARED) } else { self.subnet(ip) })
+            .collect()
+    }
+
+    fn subnet(&self, ip: IpAddr) -> Option<IpNet> {
         let own = self.addresses.iter().find(|own| own.ip == ip)?;
         IpNet::new(ip, own.prefix_length).ok().map(|subnet| subnet.trunc())
     }
@@ -71,7 +80,12 @@ impl Interfaces {
             && ipv6.is_none()
             && self.best(true, Some(ipv4)).is_none()
         {
-            problems.push(Problem::no_network());
+            // A switch that had an address had phones.
+            problems.push(Problem { is_critical: !ipv4.is_loopback(), ..Problem::no_network() });
+        }
+        if !ipv4.is_loopback() && self.addresses.iter().any(|own| own.ip == ipv4 && !own.is_stable)
+        {
+            problems.push(Problem::link_down(ipv4));
         }
         Addresses { ipv4, ipv6 }
     }
@@ -127,7 +141,7 @@ mod tests {
         for (machine, in_use, expected, problems) in [
             ("127.0.0.1 172.17.0.1 *10.0.0.5", "", "10.0.0.5", 0),
             ("172.17.0.1 *10.0.0.5", "172.17.0.1", "10.0.0.5", 0),
-            ("172.17.0.1 ~10.0.0.5", "10.0.0.5", "10.0.0.5", 0),
+            ("172.17.0.1 ~10.0.0.5", "10.0.0.5", "10.0.0.5", 1),
             ("~172.17.0.1 10.0.0.5", "", "10.0.0.5", 0),
             ("*10.0.0.6", "10.0.0.5", "10.0.0.6", 0),
             ("127.0.0.1", "10.0.0.5", "10.0.0.5", 1),

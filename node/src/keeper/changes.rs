@@ -175,7 +175,7 @@ impl<'a> Changes<'a> {
             control.compile_scripts(folder).await?;
         }
         configuration::write(folder, machine, &new)?;
-        control.reload_xml().await?;
+        control.reload_xml(self.keeper.folder).await?;
         control.run(&format!("fsctl loglevel {}", new.settings.log_level)).await?;
         control.run(&format!("fsctl max_sessions {}", new.settings.max_sessions)).await?;
         for listener in up {
@@ -224,7 +224,7 @@ impl<'a> Changes<'a> {
         let Some(running) = &self.applied else { return Ok(()) };
         let others: Vec<_> = up.iter().copied().filter(|listener| *listener != old).collect();
         let new = wanted.clone().without_restart(running, &others);
-        control.reload_xml().await?;
+        control.reload_xml(self.keeper.folder).await?;
         configuration::write(folder, machine, &new)?;
         if !control.run(&format!("sofia profile {name} restart")).await?.contains("restarting") {
             // mod_sofia refuses during a profile's first ten seconds.
@@ -239,7 +239,7 @@ impl<'a> Changes<'a> {
 
     async fn restart_switch(&self, control: &Control, reason: &str) -> Result<(), Error> {
         // With malformed XML it would not come back.
-        control.reload_xml().await?;
+        control.reload_xml(self.keeper.folder).await?;
         tracing::info!("restarting FreeSWITCH: {reason}");
         self.keeper.folder.stop(Process::Switch).await.map(drop)
     }

@@ -6,6 +6,7 @@
 use std::fmt::Display;
 
 use super::installation::PROMPTS;
+use super::overrides;
 use super::plan::Plan;
 use crate::Error;
 use crate::emergency;
@@ -15,15 +16,11 @@ use crate::managed::settings::{Choice, PhoneAddress};
 use crate::packed::packed;
 use crate::switch::files::{FRAGMENTS, SCRIPTS, SITE, VISITS};
 
-/// Where operators add overrides for the SIP profiles.
-const OVERRIDE_FOLDERS: [&str; 2] =
-    ["conf/sip_profiles/internal.d", "conf/sip_profiles/external.d"];
-
 /// What callers on hold hear if no music is installed.
 const HOLD_TONE: &str = "tone_stream://%(200,3800,440);loops=-1";
 
 pub(super) fn write(folder: &Folder, machine: &Machine, plan: &Plan) -> Result<(), Error> {
-    OVERRIDE_FOLDERS.iter().try_for_each(|name| folder.create(name).map(drop))?;
+    overrides::FOLDERS.iter().try_for_each(|name| folder.create(name).map(drop))?;
     let pem = plan.certificate.as_ref().map_or("", |certificate| &certificate.pem);
     for name in ["certs/tls.pem", "certs/wss.pem"] {
         folder.put(name, pem)?;
@@ -80,8 +77,8 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
     // The neighbors of a public address can be NAT routers, and mod_sofia detects no NAT in a local
     // network.
     let is_behind_nat = plan.public.is_some_and(|public| plan.core.address != public);
-    let subnet = plan.subnet.iter().filter(|_| is_behind_nat || plan.core.address.is_loopback());
-    let networks = subnet.chain(&settings.local_networks);
+    let subnets = plan.subnets.iter().filter(|_| is_behind_nat || plan.core.address.is_loopback());
+    let networks = subnets.chain(&settings.local_networks);
     let core = params(&[
         ("switchname", &machine.name),
         ("loglevel", &settings.log_level),

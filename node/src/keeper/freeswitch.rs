@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 use super::installation::Installation;
+use super::overrides;
 use crate::Error;
 use crate::managed::folder::{Folder, Machine};
 use crate::managed::report::{Listener, Profile};
@@ -119,14 +120,11 @@ impl Control {
 
     /// # Errors
     /// If the XML is malformed, which only a file of the operator's can be.
-    pub(super) async fn reload_xml(&self) -> Result<(), Error> {
+    pub(super) async fn reload_xml(&self, folder: &Folder) -> Result<(), Error> {
         let answer = self.run("reloadxml").await?;
         if !answer.contains("[Success]") {
             let detail = answer.trim_start_matches("+OK").trim().to_owned();
-            return Err(Error::Damaged {
-                file: "an XML file in the switch's conf folder".into(),
-                detail,
-            });
+            return Err(overrides::blame(folder, detail));
         }
         self.run("reloadacl").await.map(drop)
     }

@@ -15,6 +15,7 @@ pub(crate) mod freeswitch;
 pub(crate) mod installation;
 mod node;
 mod node_api;
+mod overrides;
 mod packages;
 pub(crate) mod plan;
 pub(crate) mod ports;

@@ -21,7 +21,7 @@ pub(super) struct Plan {
     pub(super) listeners: Vec<Listener>,
     /// This and the rest change during calls.
     pub(super) settings: Settings,
-    pub(super) subnet: Option<IpNet>,
+    pub(super) subnets: Vec<IpNet>,
     pub(super) public: Option<Ipv4Addr>,
     pub(super) certificate: Option<Certificate>,
 }
@@ -103,7 +103,7 @@ mod tests {
                 },
                 listeners: listeners(&settings, addresses, has_tls),
                 settings,
-                subnet: None,
+                subnets: Vec::new(),
                 public: Some([203, 0, 113, 7].into()),
                 certificate: has_tls
                     .then(|| Certificate { name: "pbx.test".into(), pem: "PEM".into() }),

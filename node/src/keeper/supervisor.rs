@@ -11,7 +11,7 @@ use super::freeswitch::{self, CONSOLE_LOG, Control};
 use super::installation::Installation;
 use super::plan::{self, Core, Plan};
 use super::public::{Lookup, Public};
-use super::{Keeper, configuration, ports};
+use super::{Keeper, configuration, overrides, ports};
 use crate::Error;
 use crate::managed::folder::{Desired, Process};
 use crate::managed::problem::Problem;
@@ -26,9 +26,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(180);
 /// switch does not restart in the middle of a package upgrade.
 const EXAMINE_INTERVAL: Duration = Duration::from_secs(30);
 
-/// After this many failed starts, the core database is set aside: a power failure can corrupt it.
-/// It holds nothing that lasts.
-const STARTS_WITH_OLD_DATABASE: u32 = 2;
+/// The first start, and one after each repair. A failure is reported once these are used up.
+const ATTEMPTS_WITH_REPAIRS: u32 = 3;
 
 pub(super) struct Supervisor<'a> {
     keeper: &'a Keeper<'a>,
@@ -79,16 +78,15 @@ impl<'a> Supervisor<'a> {
             let started = self.start(&desired, status).await;
             started.map(|()| false).map_err(|error| Problem::not_running(error, &logs))
         };
-        let failure = self.child.failure.as_ref().map(|exit| {
-            let said = last_line(&logs, CONSOLE_LOG, |line| {
-                line.starts_with("Cannot ") || line.contains("error while loading")
-            });
-            Problem::not_running(said.as_ref().unwrap_or(exit), &logs)
-        });
+        let failure =
+            self.child.failure.as_ref().filter(|_| self.child.attempts > ATTEMPTS_WITH_REPAIRS);
+        let failure = failure
+            .map(|exit| Problem::not_running(self.last_words().as_ref().unwrap_or(exit), &logs));
         let is_done = outcome == Ok(true) && !public.is_pending;
         let failure = outcome.err().or(failure);
         report.settings = (is_done || failure.is_some()).then_some(desired.settings);
-        status.problems.extend(failure);
+        status.problems.extend(failure.into_iter().chain(overrides::problems(folder)));
+        status.rtp_ports = self.changes.applied.as_ref().map(|plan| plan.core.rtp_ports);
         if let Some(installation) = &self.installation {
             status.problems.extend(installation.problems());
             report.installation = installation.fingerprint();
@@ -96,6 +94,27 @@ impl<'a> Supervisor<'a> {
         if let Err(error) = rotate(&logs, CONSOLE_LOG) {
             tracing::debug!(%error, "cannot rotate FreeSWITCH's console log");
         }
+    }
+
+    /// Why FreeSWITCH says it cannot start.
+    fn last_words(&self) -> Option<String> {
+        last_line(&self.keeper.folder.path().join("log"), CONSOLE_LOG, |line| {
+            line.starts_with("Cannot ") || line.contains("error while loading")
+        })
+    }
+
+    /// Removes the usual causes of a failed start, one for each attempt.
+    fn repair(&self) -> Result<(), Error> {
+        let folder = self.keeper.folder;
+        match self.child.attempts {
+            1 if self.last_words().is_some_and(|it| it.contains("near line")) => {
+                overrides::set_aside(folder)?
+            }
+            // A power failure can corrupt it, and it holds nothing that lasts. There may be none.
+            2 => drop(folder.create("db")?.rename("core.db", "core.db.old")),
+            _ => {}
+        }
+        Ok(())
     }
 
     /// `current` is where the switch is configured to listen, and `status` has what it holds.
@@ -118,7 +137,7 @@ impl<'a> Supervisor<'a> {
                 rtp_ports: (settings.rtp_start_port, settings.rtp_end_port),
             },
             listeners: ports::available(&self.keeper.host, listeners, profiles, problems).await,
-            subnet: interfaces.subnet(addresses.ipv4),
+            subnets: interfaces.subnets(),
             public: *public_address,
             settings,
             certificate,
@@ -134,10 +153,7 @@ impl<'a> Supervisor<'a> {
         if !self.child.may_start() {
             return Ok(());
         }
-        if self.child.attempts == STARTS_WITH_OLD_DATABASE {
-            // There may be none.
-            let _ = folder.create("db")?.rename("core.db", "core.db.old");
-        }
+        self.repair()?;
         let written = configuration::write(folder, machine, &plan);
         let written = written.and(configuration::write_scripts(folder));
         // On a full disk, the previous configuration is better than no phones.

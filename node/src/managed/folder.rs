@@ -134,6 +134,12 @@ impl Folder {
         written.map_err(Error::io(format!("write {}", self.0.join(name).display())))
     }
 
+    /// The names in one of its directories.
+    pub(crate) fn names(&self, directory: &str) -> impl Iterator<Item = String> + use<> {
+        let entries = self.0.join(directory).read_dir().into_iter().flatten().flatten();
+        entries.filter_map(|entry| entry.file_name().into_string().ok())
+    }
+
     /// Creates a directory in the folder, unless it exists.
     pub(crate) fn create(&self, name: &str) -> Result<DataDirectory, Error> {
         let path = self.0.join(name);

@@ -116,6 +116,23 @@ impl Problem {
         problem.critical()
     }
 
+    pub(crate) fn link_down(address: IpAddr) -> Self {
+        Self {
+            title: format!("The network link for {address} is down"),
+            remedy: "Check the machine's cable and its port on the network switch.".into(),
+            ..Self::address_missing(address)
+        }
+    }
+
+    pub(crate) fn file_set_aside(path: &Path) -> Self {
+        Self::new(
+            format!("file/{}", path.file_name().unwrap_or_default().display()),
+            format!("A malformed XML file was renamed to {}", path.display()),
+            "FreeSWITCH could not start with it, and now runs without it.",
+            "Fix it and rename it back, or delete it.",
+        )
+    }
+
     pub(crate) fn no_network() -> Self {
         Self::new(
             "network",

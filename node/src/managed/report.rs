@@ -60,6 +60,8 @@ pub(crate) struct Status {
     /// FreeSWITCH's version; none while it does not respond.
     pub(crate) version: Option<String>,
     pub(crate) public_address: Option<Ipv4Addr>,
+    /// The first and last RTP port in use.
+    pub(crate) rtp_ports: Option<(u16, u16)>,
     /// The SIP profiles that are running.
     pub(crate) profiles: Vec<Listener>,
     pub(crate) problems: Vec<Problem>,
