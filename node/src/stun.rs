@@ -19,6 +19,9 @@ use crate::net::Host;
 /// The server in FreeSWITCH's stock configuration.
 pub(crate) const DEFAULT_SERVER: &str = "stun.freeswitch.org";
 
+/// Asks a switch for its operator's choice of a server.
+pub(crate) const SERVER_QUESTION: &str = "global_getvar fipple_stun_server";
+
 const DEFAULT_PORT: u16 = 3478;
 
 /// The limit for the DNS lookup and all retransmissions. Commands wait for it when the uplink is
@@ -30,6 +33,12 @@ const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// All that a server of RFC 3489 sends.
 const MAPPED_ADDRESS: AttributeType = AttributeType::new(0x0001);
+
+/// The server to use after this answer; none if the operator has turned STUN off.
+pub(crate) fn chosen_server(answer: &str) -> Option<&str> {
+    let chosen = Some(answer.trim()).filter(|name| !name.is_empty() && !name.starts_with("-ERR"));
+    Some(chosen.unwrap_or(DEFAULT_SERVER)).filter(|name| *name != "none")
+}
 
 /// The address that `server` sees our packets come from. `server` is `HOST` or `HOST:PORT`.
 ///

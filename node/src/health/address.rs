@@ -10,9 +10,8 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::setup::global;
 use super::{Report, StaleAddress};
-use crate::stun::DEFAULT_SERVER;
+use crate::stun;
 use crate::switch::service::SwitchApi;
 
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -32,10 +31,10 @@ pub(super) async fn watch(api: &SwitchApi, report: &watch::Sender<Report>) -> Re
 async fn check(api: &SwitchApi, last: Option<Ipv4Addr>) -> Result<Option<StaleAddress>, Refusal> {
     let status = api.run("sofia status profile external").await?;
     let Some((local, advertised)) = nat_addresses(&status) else { return Ok(None) };
-    let server = global(api, "fipple_stun_server").await?;
-    let server = server.as_deref().unwrap_or(DEFAULT_SERVER);
+    let server = api.run(stun::SERVER_QUESTION).await?;
+    let Some(server) = stun::chosen_server(&server) else { return Ok(None) };
     let trunks = api.run("sofia profile external gwlist up").await?;
-    if server == "none" || trunks.trim().is_empty() || trunks.starts_with('-') {
+    if trunks.trim().is_empty() || trunks.starts_with('-') {
         return Ok(None);
     }
     // The switch sends the request, because this node may be on another network.

@@ -137,6 +137,7 @@ fn variables(plan: &Plan) -> String {
         ("external_sip_ip", &external),
         ("external_rtp_ip", &external),
         ("fipple_phone_host", &phone_host),
+        ("fipple_stun_server", &settings.stun_server),
         ("fipple_web_name", &web.map_or("", |certificate| &certificate.name)),
         ("internal_sip_port", &phones.map_or(settings.sip_port, |it| it.sip_port)),
         ("external_sip_port", &trunks.map_or(settings.trunk_port, |it| it.sip_port)),

@@ -49,9 +49,11 @@ pub(super) async fn network(
     }
     let Some(addresses) = addresses.filter(|it| !it.own.is_loopback()) else { return Ok(findings) };
     let mut seen = None;
-    if addresses.public != addresses.own {
+    let server = connection.api(stun::SERVER_QUESTION).await?;
+    if let Some(server) = stun::chosen_server(&server).filter(|_| addresses.public != addresses.own)
+    {
         // The switch asks, because this machine may be behind another router.
-        let question = format!("stun {} {}", stun::DEFAULT_SERVER, addresses.own);
+        let question = format!("stun {server} {}", addresses.own);
         let answer = connection.background(&question, STUN_TIMEOUT).await.unwrap_or_default();
         seen = answer.trim().parse().ok().map(|mapped: SocketAddrV4| *mapped.ip());
     }
@@ -90,7 +92,7 @@ fn judge(addresses: &Addresses, seen: Option<Ipv4Addr>, is_chosen: bool) -> Find
             format!("none: carriers and phones on the internet cannot send audio to {own}"),
         ),
         None if public != own => {
-            lacking(Verdict::Advice, format!("{public}, unconfirmed: STUN does not answer"))
+            lacking(Verdict::Advice, format!("{public}, not confirmed by STUN"))
         }
         _ => Finding::ok(subject, public.to_string()),
     }
