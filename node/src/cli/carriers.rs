@@ -252,6 +252,18 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
     };
     let id = segment(text(carrier, "id"));
     let removed = client.send_for_data(Method::DELETE, &format!("{path}/{id}")).await?;
+    let prefix = format!("{}-{id}-", text(&account, "id"));
+    // Routers and older nodes have no such route.
+    for switch in list(&client.get("/v2/cluster/managed_switches").await.unwrap_or_default()) {
+        let gateways = ["emergency_gateway", "second_emergency_gateway"];
+        if gateways.iter().any(|name| text(&switch["settings"], name).starts_with(&prefix)) {
+            eprintln!(
+                "warning: switch {0} sent emergency calls through this carrier. Choose another \
+                 one:  fipple switch set {0} --emergency-gateway CARRIER",
+                text(switch, "name")
+            );
+        }
+    }
     if json { print_json(&removed) } else { print(&format!("removed carrier {wanted}")) }
 }
 
