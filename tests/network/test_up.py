@@ -162,7 +162,7 @@ def test_a_typo_in_an_operators_file_does_not_keep_the_switch_down(office, desks
     assert "internal.d/typo.xml" in pbx.fipple("switch set --log-level notice")
     pbx.power_off()
     assert "typo.xml.invalid" in pbx.fipple("up")
-    call(*desks)
+    call(*(desk.start(pbx.host.ip) for desk in desks))
 
 
 def test_a_dead_keeper_is_reported_and_calls_work(office, desks):

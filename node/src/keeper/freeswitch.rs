@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 use super::installation::Installation;
-use super::overrides;
+use super::{databases, overrides};
 use crate::Error;
 use crate::managed::folder::{Folder, Machine};
 use crate::managed::report::{Listener, Profile};
@@ -22,7 +22,7 @@ use crate::terminal::pinned;
 pub(super) const CONSOLE_LOG: &str = "console.log";
 
 /// Each has a flag of this name. Without it, FreeSWITCH would use the installation's folder.
-const FOLDERS: &str = "conf log run db scripts temp storage cache certs recordings htdocs grammar";
+const FOLDERS: &str = "conf log run scripts temp storage cache certs recordings htdocs grammar";
 
 /// The limit for a command that reads the configuration, or stops a profile. Those take seconds.
 const JOB_TIMEOUT: Duration = Duration::from_secs(30);
@@ -30,12 +30,19 @@ const JOB_TIMEOUT: Duration = Duration::from_secs(30);
 /// The limit for a TLS handshake on the same machine.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 
-pub(super) fn command(folder: &Folder, installation: &Installation) -> Result<Command, Error> {
+pub(super) fn command(
+    folder: &Folder,
+    machine: &Machine,
+    installation: &Installation,
+) -> Result<Command, Error> {
     let mut command = Command::new(&installation.binary);
     // No fork, no console, no UPnP, and no clock calibration, which takes up to a minute.
     command.args(["-nf", "-nc", "-nonat", "-nocal"]).current_dir(folder.path());
     command.arg("-base").arg(folder.path()).arg("-mod").arg(&installation.module_folder);
     command.arg("-sounds").arg(&installation.sounds);
+    let databases = databases::folder(folder, machine);
+    databases.create("")?;
+    command.arg("-db").arg(databases.path());
     for name in FOLDERS.split(' ') {
         folder.create(name)?;
         command.arg(format!("-{name}")).arg(folder.path().join(name));

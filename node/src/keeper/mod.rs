@@ -10,6 +10,7 @@ pub(crate) mod addresses;
 mod changes;
 mod child;
 mod configuration;
+mod databases;
 mod directory;
 pub(crate) mod freeswitch;
 pub(crate) mod installation;

@@ -11,7 +11,7 @@ use super::freeswitch::{self, CONSOLE_LOG, Control};
 use super::installation::Installation;
 use super::plan::{self, Core, Plan};
 use super::public::{Lookup, Public};
-use super::{Keeper, configuration, overrides, ports};
+use super::{Keeper, configuration, databases, overrides, ports};
 use crate::Error;
 use crate::managed::folder::{Desired, Process};
 use crate::managed::problem::Problem;
@@ -105,13 +105,15 @@ impl<'a> Supervisor<'a> {
 
     /// Removes the usual causes of a failed start, one for each attempt.
     fn repair(&self) -> Result<(), Error> {
-        let folder = self.keeper.folder;
+        let Keeper { folder, machine, .. } = self.keeper;
         match self.child.attempts {
             1 if self.last_words().is_some_and(|it| it.contains("near line")) => {
                 overrides::set_aside(folder)?
             }
             // A power failure can corrupt it, and it holds nothing that lasts. There may be none.
-            2 => drop(folder.create("db")?.rename("core.db", "core.db.old")),
+            2 => drop(
+                databases::folder(folder, machine).create("")?.rename("core.db", "core.db.old"),
+            ),
             _ => {}
         }
         Ok(())
@@ -162,7 +164,7 @@ impl<'a> Supervisor<'a> {
             self.changes.save(plan.clone());
         }
         self.is_port_taken = ports::is_tcp_busy(host, machine.event_socket).await;
-        self.child.start(&mut freeswitch::command(folder, &plan.core.installation)?);
+        self.child.start(&mut freeswitch::command(folder, machine, &plan.core.installation)?);
         self.heard = Instant::now();
         self.changes.switch_started();
         Ok(())

@@ -104,7 +104,8 @@ fn disk(node: &str, Room { free_bytes, total_bytes }: Room) -> Option<Notice> {
     let notice = Notice::new(
         "disk",
         format!("The disk of node {node} has {percent} % free ({} MB)", free_bytes / 1_000_000),
-        "When it is full, the node takes no changes, call records or voicemail. Calls go on.",
+        "When it is full, the node takes no changes, CDRs or voicemail. A switch with its \
+         databases on that disk refuses new calls.",
         "Make room on the disk with its data directory, or lower `record_days`.",
     );
     match percent {

@@ -51,8 +51,9 @@ class Host:
     def __init__(self, lab, name):
         self.lab, self.name, self.namespace = lab, name, f"{lab.folder.name}-{name}"
         self.folder = lab.folder / name
-        self.folder.mkdir()
-        os.chown(self.folder, NOBODY, NOBODY)
+        for folder in (self.folder, self.folder / "shm"):
+            folder.mkdir()
+            os.chown(folder, NOBODY, NOBODY)
         self.environment = {"PATH": os.environ["PATH"], "HOME": self.folder}
         self.children = []
         run("ip", "netns", "add", self.namespace)
@@ -61,11 +62,13 @@ class Host:
 
     def command(self, script, root=True):
         """The command line that runs a shell script here."""
-        resolver = f'mount --bind {self.lab.folder}/resolv.conf /etc/resolv.conf && exec "$@"'
+        mounts = f"""mount --bind {self.lab.folder}/resolv.conf /etc/resolv.conf
+            mount --bind {self.folder}/shm /dev/shm
+            exec "$@" """
         variables = [f"{name}={value}" for name, value in self.environment.items()]
         user = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
         return [
-            *("ip", "netns", "exec", self.namespace, "sh", "-c", resolver, "-"),
+            *("ip", "netns", "exec", self.namespace, "sh", "-ec", mounts, "-"),
             *("env", "-i", "-C", str(self.folder), *variables),
             *([] if root else user),
             *("sh", "-ec", script),
@@ -88,7 +91,7 @@ class Host:
         return child
 
     def power_off(self):
-        """Kills every process in this namespace."""
+        """Kills every process in this namespace, and empties its shared memory."""
 
         def kill_all():
             pids = run("ip", "netns", "pids", self.namespace).stdout.split()
@@ -101,6 +104,7 @@ class Host:
         for child in self.children:
             child.kill()
             child.wait()
+        run("find", self.folder / "shm", "-mindepth", "1", "-delete")
 
     @contextlib.contextmanager
     def inside(self):

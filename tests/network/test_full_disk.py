@@ -1,0 +1,32 @@
+"""A managed switch whose disk has filled up."""
+
+from pathlib import Path
+
+import pytest
+
+from lab.calls import connected, talk
+from lab.hosts import NOBODY, run
+from lab.internet import Router
+from lab.office import Office
+from lab.pbx import Managed
+
+
+@pytest.fixture(scope="module")
+def kind():
+    return Managed
+
+
+@pytest.mark.skipif(Path("/run/systemd/seats").exists(), reason="logind: see docs/switch.md")
+def test_phones_register_and_call_including_911(internet, request):
+    router = Router(internet, "router", 30, "192.168.10")
+    pbx = Managed(router.host("pbx", 5))
+    pbx.data.mkdir()
+    run("mount", "-t", "tmpfs", "-o", f"size=100m,mode=700,uid={NOBODY}", "tmpfs", pbx.data)
+    request.addfinalizer(lambda: run("umount", "--lazy", pbx.data))
+    office = Office(pbx)
+    mobile, desks = office.connect_carrier(internet), [office.person(router) for _ in range(3)]
+
+    assert "No space left" in pbx.sh("cat /dev/zero >data/filler", check=False)
+    ada, ben, cleo = (desk.start(pbx.host.ip) for desk in desks)
+    with connected(ada, "911", mobile), connected(ben, cleo.extension, cleo):
+        talk((ada, mobile), (ben, cleo))
