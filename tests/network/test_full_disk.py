@@ -1,11 +1,9 @@
 """A managed switch whose disk has filled up."""
 
-from pathlib import Path
-
 import pytest
 
 from lab.calls import connected, talk
-from lab.hosts import NOBODY, run
+from lab.hosts import USER, run
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
@@ -16,12 +14,11 @@ def kind():
     return Managed
 
 
-@pytest.mark.skipif(Path("/run/systemd/seats").exists(), reason="logind: see docs/switch.md")
 def test_phones_register_and_call_including_911(internet, request):
     router = Router(internet, "router", 30, "192.168.10")
     pbx = Managed(router.host("pbx", 5))
     pbx.data.mkdir()
-    run("mount", "-t", "tmpfs", "-o", f"size=100m,mode=700,uid={NOBODY}", "tmpfs", pbx.data)
+    run("mount", "-t", "tmpfs", "-o", f"size=100m,mode=700,uid={USER}", "tmpfs", pbx.data)
     request.addfinalizer(lambda: run("umount", "--lazy", pbx.data))
     office = Office(pbx)
     mobile, desks = office.connect_carrier(internet), [office.person(router) for _ in range(3)]

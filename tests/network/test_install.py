@@ -5,6 +5,7 @@ import pytest
 from lab import freeswitch
 from lab.internet import Router
 from lab.pbx import Stock
+from stock_switch import stock_configuration
 
 
 @pytest.fixture(scope="module")
@@ -74,7 +75,7 @@ def test_remove_restores_everything_but_the_sample_password(pbx):
     pbx.fipple("switch install --remove")
     edit(pbx.conf / "vars.xml", password, "1234")
     (pbx.conf / "vars.xml.before-fipple").unlink()
-    now, stock = files(pbx.conf), files(freeswitch.stock_configuration())
+    now, stock = files(pbx.conf), files(stock_configuration(freeswitch.BINARY))
     changed = [name for name in now | stock if now.get(name) != stock.get(name)]
     assert changed == ["autoload_configs/event_socket.conf.xml"], "only the operator edited it"
 

@@ -6,20 +6,10 @@ from pathlib import Path
 
 from waiting import wait_for
 
-from .hosts import NOBODY, run
+from .hosts import USER, run
 
 BINARY = Path(os.environ["LAB_FREESWITCH"]).resolve()
 FOLDERS = ["conf", "certs", "log", "db", "run", "scripts", "storage", "recordings", "cache", "temp"]
-
-
-def stock_configuration():
-    """The `vanilla` configuration of Debian's packages or of a source build."""
-    places = ["share/freeswitch/conf/vanilla", "conf", "etc/freeswitch"]
-    folders = [os.environ.get("FREESWITCH_STOCK"), *(BINARY.parents[1] / one for one in places)]
-    for folder in map(Path, filter(None, folders)):
-        if (folder / "freeswitch.xml").exists() and not any(folder.rglob("*fipple*")):
-            return folder
-    raise AssertionError("set FREESWITCH_STOCK to an untouched copy of conf/vanilla")
 
 
 def prepare(host):
@@ -28,7 +18,7 @@ def prepare(host):
         (host.folder / name).mkdir(exist_ok=True)
     for name in ["wss.pem", "dtls-srtp.pem"]:
         shutil.copy(Path(os.environ["LAB_CACHE"], "rsa.pem"), host.folder / "certs" / name)
-    run("chown", "-R", f"{NOBODY}:{NOBODY}", host.folder)
+    run("chown", "-R", f"{USER}:{USER}", host.folder)
 
 
 def start(host):

@@ -11,7 +11,9 @@ from pathlib import Path
 from waiting import wait_for
 
 DNS_SERVER = "203.0.113.1"
-NOBODY = 65534
+
+# `daemon`: an unprivileged system user, like that of the package.
+USER = 1
 
 
 def run(*command, check=True):
@@ -53,7 +55,7 @@ class Host:
         self.folder = lab.folder / name
         for folder in (self.folder, self.folder / "shm"):
             folder.mkdir()
-            os.chown(folder, NOBODY, NOBODY)
+            os.chown(folder, USER, USER)
         self.environment = {"PATH": os.environ["PATH"], "HOME": self.folder}
         self.children = []
         run("ip", "netns", "add", self.namespace)
@@ -66,7 +68,7 @@ class Host:
             mount --bind {self.folder}/shm /dev/shm
             exec "$@" """
         variables = [f"{name}={value}" for name, value in self.environment.items()]
-        user = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+        user = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]
         return [
             *("ip", "netns", "exec", self.namespace, "sh", "-ec", mounts, "-"),
             *("env", "-i", "-C", str(self.folder), *variables),

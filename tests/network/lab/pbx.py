@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 
+from stock_switch import stock_configuration
 from waiting import wait_for
 
 from . import freeswitch, manual
@@ -87,7 +88,7 @@ class Stock(Pbx):
     def install(self):
         """Returns what the commands printed."""
         self.conf, self.log = self.host.folder / "conf", self.host.folder / "log/freeswitch.log"
-        shutil.copytree(freeswitch.stock_configuration(), self.conf)
+        shutil.copytree(stock_configuration(freeswitch.BINARY), self.conf)
         self.data.mkdir(mode=0o700)
         freeswitch.prepare(self.host)
         script = "\n".join(manual.commands("freeswitch.md", "## Phones on your own FreeSWITCH"))
