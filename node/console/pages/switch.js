@@ -6,7 +6,7 @@ import { refresh, useAnswer } from "../store.js";
 import { html, useRef } from "../ui.js";
 import { t, told } from "../words.js";
 
-const PATH = "/v2/cluster/managed_switches";
+const PATH = "/v2/managed_switches";
 
 /** A setting's name, label and hint, and its options if it is a choice.
  * @typedef {[string, string, string?, [string, string][]?]} Setting */

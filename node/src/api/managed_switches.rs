@@ -1,4 +1,4 @@
-//! `/v2/cluster/managed_switches`: the settings and status of the switches that `fipple up` runs.
+//! `/v2/managed_switches`: the settings and status of the switches that `fipple up` runs.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::managed::settings::{Invalid, Settings};
 use crate::managed::{LocalSwitch, document};
 
 pub(super) fn routes() -> Vec<Route> {
-    let (all, one) = ("/v2/cluster/managed_switches", "/v2/cluster/managed_switches/{name}");
+    let (all, one) = ("/v2/managed_switches", "/v2/managed_switches/{name}");
     vec![
         account_route(Method::GET, all, Operator, list, "List the switches that fipple runs")
             .returns(List("ManagedSwitch")),

@@ -254,7 +254,7 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
     let removed = client.send_for_data(Method::DELETE, &format!("{path}/{id}")).await?;
     let prefix = format!("{}-{id}-", text(&account, "id"));
     // Routers and older nodes have no such route.
-    for switch in list(&client.get("/v2/cluster/managed_switches").await.unwrap_or_default()) {
+    for switch in list(&client.get("/v2/managed_switches").await.unwrap_or_default()) {
         let gateways = ["emergency_gateway", "second_emergency_gateway"];
         if gateways.iter().any(|name| text(&switch["settings"], name).starts_with(&prefix)) {
             eprintln!(

@@ -251,7 +251,7 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
         serde_json::from_slice::<Value>(&readiness.body).unwrap_or_default()["message"].take();
     let mut warnings = warnings(&members, local, client.now_ms());
     warnings.extend(list(&others).map(|warning| text(&warning["message"])));
-    let managed = client.get("/v2/cluster/managed_switches").await.unwrap_or_default();
+    let managed = client.get("/v2/managed_switches").await.unwrap_or_default();
     let problems = problems(&switches, &managed, &notices);
     Ok(json!({
         "ready": readiness.status == 200,

@@ -25,7 +25,7 @@ Examples:
 Lists are separated by commas, and `default` resets a setting. Changes to local addresses, ports and
 TLS wait until no call is up. All others apply at once.";
 
-const ALL: &str = "/v2/cluster/managed_switches";
+const ALL: &str = "/v2/managed_switches";
 
 /// How long a command waits for the keeper: as long as that waits for FreeSWITCH to start.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(180);
