@@ -43,6 +43,10 @@ pub(crate) const ADDRESSES: &str = "pvt_addresses";
 /// The variable of a gateway that says which settings it has.
 pub(super) const MARK: &str = "fipple_settings";
 
+/// What the mark has in place of the real timers. Nodes of all releases must compute the same mark,
+/// or each takeover during an upgrade would restart the gateways, the emergency one too.
+const TIMERS_IN_MARK: [(&str, &str); 2] = [("expire-seconds", "600"), ("ping", "30")];
+
 /// A gateway that a switch has to have.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Gateway {
@@ -271,13 +275,16 @@ fn written(
     settings: impl Iterator<Item = (&'static str, String)>,
     (sealed, secret): (&Value, &str),
 ) -> Gateway {
-    let mut params = String::new();
+    let (mut params, mut marked) = (String::new(), String::new());
     for (name, value) in settings {
-        // Writing to a string cannot fail.
-        let _ = writeln!(params, "<param name=\"{name}\" value=\"{}\"/>", attribute(&value));
+        let line =
+            |value: &str| format!("<param name=\"{name}\" value=\"{}\"/>\n", attribute(value));
+        let fixed = TIMERS_IN_MARK.iter().find(|(timer, _)| *timer == name);
+        params += &line(&value);
+        marked += &line(fixed.map_or(value.as_str(), |(_, fixed)| *fixed));
     }
     // The mark is no secret, so it depends on the password only as the document has it: encrypted.
-    let marked = format!("{params}{sealed}");
+    let marked = format!("{marked}{sealed}");
     let mark = digest(&SHA256, marked.as_bytes());
     let mark = to_hex(&mark.as_ref()[..8]);
     let xml = format!(
