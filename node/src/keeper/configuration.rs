@@ -266,7 +266,8 @@ mod tests {
             let is_set = all.contains(&format!("cmd=\"set\" data=\"{name}="));
             assert!(is_set || name.ends_with("_dir") || name.is_empty(), "{name}");
         }
-        assert!(!all.contains("stun"));
+        // These make FreeSWITCH look up an address while it reads its configuration.
+        assert!(!["stun-set", "stun:", "\"host:", "=host:"].iter().any(|it| all.contains(it)));
     }
 
     #[test]
