@@ -62,6 +62,8 @@ def switches(fipple, folder, count=1, kind=None, **options):
             switch = kind(fipple, folder / name, nodes, **options)
             stack.callback(switch.stop)
             switch.start()
+            # It can be in shared memory.
+            stack.callback(shutil.rmtree, switch.ask("global_getvar db_dir"), ignore_errors=True)
             started.append(switch)
         yield started
 

@@ -7,14 +7,14 @@
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use super::is_systemd_running;
 use crate::managed::folder::{Folder, Machine};
 use crate::net::DataDirectory;
 use crate::net::process::user_id;
 
 const SHARED_MEMORY: &str = "/dev/shm";
 
-/// Exists if systemd-logind runs. At logout it empties the shared memory of all but system users.
-const LOGIND: &str = "/run/systemd/seats";
+/// systemd empties the shared memory of any other user when they log out.
 const SYSTEM_USER_MAX: u32 = 999;
 
 pub(super) fn folder(switch: &Folder, machine: &Machine) -> Folder {
@@ -23,7 +23,7 @@ pub(super) fn folder(switch: &Folder, machine: &Machine) -> Folder {
 
 fn in_memory(switch: &Folder, machine: &Machine) -> Option<PathBuf> {
     let memory = Path::new(SHARED_MEMORY);
-    if !memory.is_dir() || user_id() > SYSTEM_USER_MAX && Path::new(LOGIND).exists() {
+    if !memory.is_dir() || user_id() > SYSTEM_USER_MAX && is_systemd_running() {
         return None;
     }
     // The password tells a new installation from an earlier one in the same place.

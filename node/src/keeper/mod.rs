@@ -73,6 +73,11 @@ pub(crate) async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infa
     })
 }
 
+/// As sd_booted(3).
+pub(crate) fn is_systemd_running() -> bool {
+    Path::new("/run/systemd/system").exists()
+}
+
 /// What the keeper's tasks share.
 struct Keeper<'a> {
     host: Host,

@@ -14,8 +14,8 @@ use super::prepare::Prepared;
 use super::{POLL, failed};
 use crate::Error;
 use crate::error::has_unit;
-use crate::keeper::LOG_FILE;
 use crate::keeper::installation::stamp;
+use crate::keeper::{LOG_FILE, is_systemd_running};
 use crate::managed::folder::{Folder, Process};
 use crate::managed::problem::Problem;
 use crate::managed::report::Report;
@@ -54,7 +54,7 @@ impl Processes {
     pub(super) fn new(data_dir: &Path, is_foreground: bool) -> Self {
         let folder = Folder::of_node(data_dir);
         let is_packaged = has_unit(data_dir, KEEPER_UNIT)
-            && Path::new("/run/systemd/system").exists()
+            && is_systemd_running()
             && (!folder.path().exists()
                 || folder.path() == Folder::at(UNIT_FOLDER.as_ref()).path());
         let mode = match (is_foreground, is_packaged) {
