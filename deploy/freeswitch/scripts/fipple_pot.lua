@@ -65,11 +65,11 @@ local function with_numbers(record, names, words, first)
   return record
 end
 
--- Not %d, which has 32 bits in Lua 5.1 on a 32-bit machine.
+-- Not %d, which has 32 bits in Lua 5.1 on a 32-bit machine. Adding 0 turns -0 into 0.
 local function numbers_of(record, names)
   local words = {}
   for index, name in ipairs(names) do
-    words[index] = string.format("%.0f", record[name])
+    words[index] = string.format("%.0f", record[name] + 0)
   end
   return table.concat(words, " ")
 end
@@ -112,11 +112,11 @@ function Pot.read(text)
 end
 
 function Pot:text()
-  local derived = string.format(" %.0f %.0f", self:held(), self.need)
+  local derived = string.format(" %.0f %.0f", self:held() + 0, self.need + 0)
   local lines = {}
   for _, kind in ipairs({ "taken", "given" }) do
     for switch, total in pairs(self[kind]) do
-      lines[#lines + 1] = string.format("%s %s %.0f", kind, switch, total)
+      lines[#lines + 1] = string.format("%s %s %.0f", kind, switch, total + 0)
     end
   end
   table.sort(lines)
