@@ -82,6 +82,8 @@ async function tryRefusedRequests({ lab, open, step }, page) {
         press(other, "Send"),
       ]);
       assert.equal(response.status(), 401);
+      // Chromium ignores a request to close a page that is still navigating.
+      await other.waitForURL(action, { waitUntil: "networkidle" });
     }
     await other.close();
     const { data } = await page.evaluate(async () => {
