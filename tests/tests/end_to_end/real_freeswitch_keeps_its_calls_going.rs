@@ -52,6 +52,7 @@ struct Bench {
 struct Call {
     ran: Vec<(u32, String)>,
     cause: Option<String>,
+    owner: Option<String>,
 }
 
 struct Armed {
@@ -61,9 +62,10 @@ struct Armed {
 }
 
 fn moments() -> Vec<(u32, Moment)> {
-    let mut moments = Vec::new();
+    // The later steps travel with the first, so nothing is sent for them.
+    let mut moments = vec![(1, Moment::Sent)];
     for (step, runs_ms) in (1..).zip([0, 200, 200, 500, 400, 200, 0]) {
-        moments.extend([(step, Moment::Sent), (step, Moment::Started)]);
+        moments.push((step, Moment::Started));
         if runs_ms > 0 {
             moments.extend([(step, Moment::Running(runs_ms)), (step, Moment::Completed)]);
         }
@@ -82,18 +84,21 @@ impl Bench {
         let Some(Armed { trap, ids, killers }) = armed.as_ref() else { return true };
         let text = String::from_utf8_lossy(bytes);
         let (call, after) = match (trap.moment, way) {
-            (Moment::Sent | Moment::Started, Way::ToSwitch) => {
-                (sent(&text, trap.step), Duration::ZERO)
-            }
-            (Moment::Running(ms), Way::ToSwitch) => {
-                (sent(&text, trap.step), Duration::from_millis(ms))
+            (Moment::Sent, Way::ToSwitch) => (sent(&text, trap.step), Duration::ZERO),
+            (Moment::Started, Way::ToNode) => (started(&text, trap.step), Duration::ZERO),
+            (Moment::Running(ms), Way::ToNode) => {
+                (started(&text, trap.step), Duration::from_millis(ms))
             }
             (Moment::Completed, Way::ToNode) => (completed(&text, trap.step), Duration::ZERO),
             _ => return true,
         };
         let Some(call) = call else { return true };
-        let owner =
-            self.connect().api(&format!("uuid_getvar {call} fipple_owner")).unwrap_or_default();
+        // After its last step, the channel cannot be asked any more.
+        let calls = self.calls.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = calls.get(&call).and_then(|call| call.owner.clone());
+        drop(calls);
+        let asked = self.connect().api(&format!("uuid_getvar {call} fipple_owner")).ok();
+        let owner = asked.filter(|answer| !answer.starts_with("-ERR")).or(last).unwrap_or_default();
         let Some(owner) = ids.iter().position(|id| owner.contains(id)) else { return true };
         if owner == attached {
             return true;
@@ -105,8 +110,7 @@ impl Bench {
         };
         // What a node had written before it died arrives; what it was about to write does not, and
         // what it was to read neither.
-        let passes = !killed.contains(&attached)
-            || matches!(trap.moment, Moment::Started | Moment::Running(_));
+        let passes = !killed.contains(&attached) || matches!(trap.moment, Moment::Running(_));
         let victims: Vec<Killer> = killed.iter().map(|index| killers[*index].clone()).collect();
         let (report, sprung) = (self.sprung.clone(), Sprung { call, killed });
         *armed = None;
@@ -159,7 +163,9 @@ impl Bench {
                 let Some(step) = step_of(&uuid, application, header("Application-UUID")) else {
                     continue;
                 };
-                calls.entry(uuid.clone()).or_default().ran.push((step, application.to_owned()));
+                let call = calls.entry(uuid.clone()).or_default();
+                call.ran.push((step, application.to_owned()));
+                call.owner = event.get("variable_fipple_owner").cloned();
                 if application == "play_and_get_digits" {
                     scope.spawn(move || {
                         sleep(PRESSED_AFTER);
@@ -173,7 +179,7 @@ impl Bench {
     fn faults(&self, call: &str) -> Vec<String> {
         let expected: Vec<_> = (1..).zip(APPLICATIONS.map(str::to_owned)).collect();
         let calls = self.calls.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(Call { ran, cause }) = calls.get(call) else {
+        let Some(Call { ran, cause, .. }) = calls.get(call) else {
             return vec!["nothing ran on it".to_owned()];
         };
         let mut faults = Vec::new();
@@ -193,12 +199,23 @@ fn sent(text: &str, step: u32) -> Option<String> {
     uuids.filter_map(call_and_step).find(|(_, sent)| *sent == step).map(|(call, _)| call.to_owned())
 }
 
+fn header<'a>(event: &'a str, name: &str) -> Option<&'a str> {
+    event.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
+}
+
+/// The call for which these events report the start of `step`.
+fn started(text: &str, step: u32) -> Option<String> {
+    text.split("\n\n").find_map(|event| {
+        header(event, "Event-Subclass").filter(|name| *name == "fipple%3A%3Abegun")?;
+        header(event, "Application-UUID")?.strip_suffix(&format!("-{step}")).map(str::to_owned)
+    })
+}
+
 /// The call for which these events report the end of `step`, either in the step script's own event
 /// or in the switch's CHANNEL_EXECUTE_COMPLETE.
 fn completed(text: &str, step: u32) -> Option<String> {
     for event in text.split("\n\n") {
-        let header =
-            |name: &str| event.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "));
+        let header = |name: &str| header(event, name);
         if header("Event-Subclass") == Some("fipple%3A%3Astep") && header("Result") == Some("done")
         {
             if header("Step") == Some(&step.to_string()) {
