@@ -10,6 +10,7 @@ pub mod api;
 mod attached;
 pub mod calls;
 mod carriers;
+mod catalog;
 mod changes;
 pub mod cli;
 pub mod config;

@@ -17,6 +17,8 @@ use crate::api::{
 };
 use crate::calls::{Calls, CallsConfig};
 use crate::carriers::Carriers;
+use crate::catalog::stored::Announced;
+use crate::catalog::{Catalog, Sip};
 use crate::changes::Changes;
 use crate::cluster::{
     Cluster, ClusterConfig, Exclusion, Handler, Identity, Scrape, Standing, Watchdog,
@@ -79,8 +81,11 @@ pub struct Node {
 }
 
 /// What `fipple node` gives a node beside its configuration.
+#[derive(Default)]
 pub(crate) struct Surroundings {
     pub(crate) log: RecentLog,
+    /// Which of the configured switches has a keeper on this machine.
+    pub(crate) managed_switch: Option<String>,
     #[cfg(managed)]
     pub(crate) local_switch: Option<crate::managed::LocalSwitch>,
 }
@@ -101,16 +106,7 @@ impl Node {
     /// # Errors
     /// As for [`Node::start`].
     pub async fn start_with_log(host: Host, config: Config, log: RecentLog) -> Result<Self, Error> {
-        Self::start_with(
-            host,
-            config,
-            Surroundings {
-                log,
-                #[cfg(managed)]
-                local_switch: None,
-            },
-        )
-        .await
+        Self::start_with(host, config, Surroundings { log, ..Surroundings::default() }).await
     }
 
     pub(crate) async fn start_with(
@@ -119,6 +115,7 @@ impl Node {
         surroundings: Surroundings,
     ) -> Result<Self, Error> {
         host.bugs().admit();
+        let own_switches = own_switches(&config, surroundings.managed_switch.as_deref());
         let log = surroundings.log;
         let missing = || Error::NotInitialised { directory: "the data directory".into() };
         let identity = Identity::load(&host)?.ok_or_else(missing)?;
@@ -138,6 +135,7 @@ impl Node {
         )?;
         let documents = Documents::open(&host, &identity)?;
         documents.keep(config.keep);
+        let catalog = Catalog::new(documents.clone(), own_switches);
         let carriers = Carriers::new(documents.clone());
         calls.add_service(Arc::new(carriers.clone()));
         let sounds = Sounds::new(host.clone(), documents.clone());
@@ -246,6 +244,8 @@ impl Node {
         let (leaving, leaving_receiver) = watch::channel(false);
         let chores =
             Chores { host: &host, leaving: &leaving_receiver, watchdog: cluster.watchdog() };
+        chores
+            .start("catalog", (catalog.clone(), cluster.clone()), |(it, cluster)| it.run(cluster));
         chores.start("events", (events.clone(), cluster.clone()), |(events, cluster)| async move {
             events.run(cluster).await;
         });
@@ -262,9 +262,11 @@ impl Node {
         chores.start("https", https.clone(), Https::run);
         #[cfg(managed)]
         if let Some(local) = surroundings.local_switch.clone() {
-            let parts = (local, documents.clone(), https.clone(), host.clone());
-            chores.start("managed switch", parts, |(local, documents, https, host)| {
-                local.run(documents, https, move || PublishedApi::read(&host).ok()?.map(Into::into))
+            let parts = (local, documents.clone(), catalog.clone(), https.clone(), host.clone());
+            chores.start("managed switch", parts, |(local, documents, catalog, https, host)| {
+                local.run(documents, catalog, https, move || {
+                    PublishedApi::read(&host).ok()?.map(Into::into)
+                })
             });
         }
         #[cfg(feature = "stewards")]
@@ -318,6 +320,7 @@ impl Node {
             cluster: cluster.clone(),
             calls: calls.clone(),
             documents: documents.clone(),
+            catalog: catalog.clone(),
             accounts: Accounts::new(host.clone(), documents.clone(), id),
             records: records.clone(),
             log: log.clone(),
@@ -454,6 +457,21 @@ impl Node {
         self.documents.shutdown();
         self.cluster.shutdown().await;
     }
+}
+
+/// The switches in a node's settings, as it announces them.
+fn own_switches(config: &Config, managed: Option<&str>) -> Vec<Announced> {
+    let announced = config.switches.iter().map(|switch| Announced {
+        name: switch.name.clone(),
+        zone: switch.zone.clone(),
+        is_managed: managed == Some(&switch.name),
+        sip: Sip {
+            trunks: config.sip_addresses.get(&switch.name).copied(),
+            phones: config.phone_addresses.get(&switch.name).copied(),
+            ..Sip::default()
+        },
+    });
+    announced.collect()
 }
 
 /// Hands what other nodes send to the room that it concerns.

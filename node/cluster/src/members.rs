@@ -187,7 +187,7 @@ pub struct SwitchFact {
     /// The switch's zone.
     #[n(1)]
     pub zone: String,
-    /// Where this node reaches it, `host:port`.
+    /// Where this node reaches it, `host:port` or [`Self::THROUGH_KEEPER`].
     #[n(2)]
     pub address: String,
     /// The state of the node's link to it.
@@ -210,6 +210,16 @@ pub struct SwitchFact {
     /// node's clock.
     #[n(7)]
     pub restarted_at_ms: Option<u64>,
+}
+
+impl SwitchFact {
+    /// The address of a switch that the node reaches through its keeper.
+    pub const THROUGH_KEEPER: &str = "keeper";
+
+    /// Whether it is the managed switch of another machine.
+    pub fn is_through_keeper(&self) -> bool {
+        self.address == Self::THROUGH_KEEPER
+    }
 }
 
 /// Decodes an enum in a node's facts. A variant from a later version becomes none, because facts

@@ -245,6 +245,7 @@ impl Api {
             proxies,
             metrics_key,
             phones,
+            catalog: notices.catalog.clone(),
             phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,

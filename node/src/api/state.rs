@@ -17,6 +17,7 @@ use super::phones::Phones;
 use super::places::Places;
 use crate::accounts::Accounts;
 use crate::calls::Calls;
+use crate::catalog::Catalog;
 use crate::cluster::{Cluster, Role};
 use crate::documents::Documents;
 use crate::events::Events;
@@ -33,6 +34,7 @@ pub(super) struct ApiState {
     pub(super) cluster: Cluster,
     pub(super) calls: Calls,
     pub(super) documents: Documents,
+    pub(super) catalog: Catalog,
     pub(super) accounts: Accounts,
     pub(super) admin_key: AdminKey,
     pub(super) registry: Registry,

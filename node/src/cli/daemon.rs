@@ -71,10 +71,12 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
             Config::load(settings.clone(), config.as_deref(), data_dir)?
         }
     };
-    let surroundings = Surroundings {
-        log,
-        #[cfg(managed)]
-        local_switch: crate::managed::LocalSwitch::open(data_dir)?,
+    let surroundings = Surroundings { log, ..Surroundings::default() };
+    #[cfg(managed)]
+    let surroundings = {
+        let local_switch = crate::managed::LocalSwitch::open(data_dir)?;
+        let managed_switch = local_switch.as_ref().map(|local| local.name.clone());
+        Surroundings { managed_switch, local_switch, ..surroundings }
     };
     let node = Node::start_with(host, loaded.clone(), surroundings)
         .await

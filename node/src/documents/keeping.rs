@@ -310,7 +310,7 @@ impl Documents {
             return Ok(());
         }
         if is_edge {
-            return self.tell_kept(own, &wanted).await;
+            return self.tell_kept(&wanted).await;
         }
         let (mut given_up, mut stale) = (Vec::new(), Vec::new());
         let mut page = self.databases(None, usize::MAX).await?;
@@ -335,18 +335,13 @@ impl Documents {
             }
         }
         self.discard(stale).await?;
-        self.tell_kept(own, &wanted).await?;
+        self.tell_kept(&wanted).await?;
         self.discard(given_up).await
     }
 
     /// Writes what this node keeps into the document about it.
-    async fn tell_kept(&self, own: NodeId, wanted: &Kept) -> Result<(), Error> {
-        let fields = Map::from_iter([(KEEPS_FIELD.to_owned(), wanted.to_field())]);
-        let edit = match self.get(CLUSTER_DATABASE, &document_of(own)).await? {
-            Some(_) => Edit::Patch(fields),
-            None => Edit::Create(fields),
-        };
-        self.write_sealed(Write::new(CLUSTER_DATABASE, document_of(own), edit)).await.map(drop)
+    async fn tell_kept(&self, wanted: &Kept) -> Result<(), Error> {
+        self.set_own_field(KEEPS_FIELD, wanted.to_field()).await
     }
 
     async fn discard(&self, databases: Vec<String>) -> Result<(), Error> {

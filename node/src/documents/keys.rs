@@ -207,9 +207,7 @@ impl Documents {
         if published.as_ref().is_none_or(|entry| {
             entry.fields().get(MEMBER_KEY) != Some(&Value::from(public.as_str()))
         }) {
-            let fields = Map::from_iter([(MEMBER_KEY.to_owned(), Value::from(public))]);
-            let edit = if published.is_some() { Edit::Patch(fields) } else { Edit::Create(fields) };
-            self.write_sealed(Write::new(CLUSTER_DATABASE, document_of(own), edit)).await?;
+            self.set_own_field(MEMBER_KEY, public.into()).await?;
         }
         let (scope, members) = (self.scope(cluster), cluster.members().borrow().clone());
         let writes = self

@@ -12,7 +12,6 @@ use crate::Error;
 use crate::emergency;
 use crate::managed::folder::{Folder, Machine};
 use crate::managed::report::{Listener, Profile};
-use crate::managed::settings::{Choice, PhoneAddress};
 use crate::packed::packed;
 use crate::switch::files::{FRAGMENTS, SCRIPTS, SITE, VISITS};
 
@@ -119,12 +118,7 @@ fn variables(plan: &Plan) -> String {
     let public = plan.public.map_or(core.address, Into::into);
     // With `autonat:`, peers in the local networks get the local address.
     let external = format!("autonat:{public}");
-    let phone_host = match (&settings.phone_address, &settings.public_address) {
-        (PhoneAddress::Fixed(host), _)
-        | (PhoneAddress::Auto | PhoneAddress::Public, Choice::Fixed(host)) => host.clone(),
-        (PhoneAddress::Public, _) => public.to_string(),
-        _ => core.address.to_string(),
-    };
+    let phone_host = settings.phone_host(core.address, public);
     let [phones, trunks] = [Profile::Phones, Profile::Trunks].map(|it| plan.listener(it));
     let tls_port = phones.and_then(|phones| phones.tls_port);
     let web = plan.certificate.as_ref().filter(|_| phones.is_some_and(|it| it.wss_port.is_some()));
@@ -244,7 +238,7 @@ fn time_zones() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::managed::settings::Settings;
+    use crate::managed::settings::{Choice, PhoneAddress, Settings};
 
     fn generated(settings: Settings, has_tls: bool) -> String {
         let machine = serde_json::json!({

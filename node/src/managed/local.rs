@@ -14,6 +14,7 @@ use super::problem::Problem;
 use super::report::{Report, Status};
 use super::settings::Settings;
 use crate::Error;
+use crate::catalog::Catalog;
 use crate::documents::Documents;
 use crate::https::Https;
 use crate::net::process::Lock;
@@ -60,12 +61,16 @@ impl LocalSwitch {
     pub(crate) async fn run(
         self,
         documents: Documents,
+        catalog: Catalog,
         https: Https,
         api: impl Fn() -> Option<NodeApi>,
     ) {
         loop {
             let synced = self.sync(&documents, &https, api()).await;
             self.problem.send_replace(synced.err().map(Problem::not_applied));
+            if let Some(sip) = Report::current(&self.folder).and_then(|report| report.sip()) {
+                catalog.announce(&self.name, &sip);
+            }
             sleep(SYNC_INTERVAL).await;
         }
     }

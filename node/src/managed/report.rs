@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::folder::{File, Folder, Process};
 use super::problem::Problem;
 use super::settings::Settings;
+use crate::catalog::Sip;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -32,6 +33,20 @@ impl Report {
         let keeper = folder.pid(Process::Keeper).ok()??.cast_unsigned();
         let report = folder.read::<Self>().ok().flatten();
         Some(report.filter(|report| report.keeper_pid == keeper).unwrap_or_default())
+    }
+
+    /// Where the switch takes SIP; none unless it does.
+    pub(super) fn sip(&self) -> Option<Sip> {
+        let running = |profile| self.status.profiles.iter().find(|it| it.profile == profile);
+        let (phones, trunks) = (running(Profile::Phones)?, running(Profile::Trunks)?);
+        let (local, public) = (phones.address, self.status.public_address.map(IpAddr::from));
+        Some(Sip {
+            trunks: Some((trunks.address, trunks.sip_port).into()),
+            phones: Some((local, phones.sip_port).into()),
+            public,
+            phone_host: Some(self.settings.as_ref()?.phone_host(local, public.unwrap_or(local))),
+            tls_port: phones.tls_port,
+        })
     }
 }
 

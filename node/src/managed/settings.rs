@@ -1,6 +1,6 @@
 //! The settings of a managed switch. `fields` describes and parses each one.
 
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
@@ -125,6 +125,16 @@ impl Settings {
                 Err(Invalid { field, .. }) if chosen.remove(&field).is_some() => {}
                 checked => return checked.unwrap_or_default(),
             }
+        }
+    }
+
+    /// The host that phones are told to use, for a switch with these addresses.
+    pub(crate) fn phone_host(&self, local: IpAddr, public: IpAddr) -> String {
+        match (&self.phone_address, &self.public_address) {
+            (PhoneAddress::Fixed(host), _)
+            | (PhoneAddress::Auto | PhoneAddress::Public, Choice::Fixed(host)) => host.clone(),
+            (PhoneAddress::Public, _) => public.to_string(),
+            _ => local.to_string(),
         }
     }
 

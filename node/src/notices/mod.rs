@@ -37,6 +37,7 @@ use tokio::time::sleep;
 use crate::Error;
 use crate::accounts::Accounts;
 use crate::calls::Calls;
+use crate::catalog::Catalog;
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
 use crate::directory::Directory;
 use crate::documents::{ACCOUNT_DATABASE, Documents, database_of};
@@ -64,6 +65,7 @@ pub(crate) struct Notices {
     pub(crate) cluster: Cluster,
     pub(crate) calls: Calls,
     pub(crate) documents: Documents,
+    pub(crate) catalog: Catalog,
     pub(crate) accounts: Accounts,
     pub(crate) records: Records,
     pub(crate) log: Log,

@@ -1,0 +1,104 @@
+//! The cluster's switches at one moment, whether they are up or not.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+
+use fipple_protocol::NodeId;
+use serde::{Deserialize, Serialize};
+
+/// How a switch came to the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Origin {
+    /// `fipple up` runs it on this member's machine.
+    Managed(NodeId),
+    /// `fipple switch add`.
+    Added,
+    /// `[[switch]]` or `--switch`, on some nodes.
+    Configured,
+}
+
+/// Where a switch takes SIP, as far as that is known.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Sip {
+    /// The profile for trunks and other switches.
+    pub(crate) trunks: Option<SocketAddr>,
+    /// The profile for phones.
+    pub(crate) phones: Option<SocketAddr>,
+    /// Its address on the internet.
+    pub(crate) public: Option<IpAddr>,
+    /// The host that phones are told to use.
+    pub(crate) phone_host: Option<String>,
+    pub(crate) tls_port: Option<u16>,
+}
+
+/// One of the cluster's switches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Listed {
+    pub(crate) name: String,
+    pub(crate) zone: String,
+    pub(crate) origin: Origin,
+    /// The edge that it belongs to, unless a full member vouches for it. Such a switch is trusted
+    /// no more than that edge, whichever node is attached.
+    pub(crate) edge: Option<NodeId>,
+    /// When it or its member joined, in Unix milliseconds; 0 for a configured one.
+    pub(crate) since_ms: u64,
+    pub(crate) sip: Sip,
+}
+
+impl Listed {
+    /// The member on whose machine a managed switch runs.
+    pub(crate) fn home(&self) -> Option<NodeId> {
+        match self.origin {
+            Origin::Managed(home) => Some(home),
+            Origin::Added | Origin::Configured => None,
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Switches {
+    by_name: BTreeMap<String, Listed>,
+    /// Managed switches that are left out, because another switch has their name.
+    pub(crate) namesakes: Vec<Listed>,
+}
+
+impl Switches {
+    /// Settles several claims to one name: full members before edges, then by seniority. Of equal
+    /// claims, the first that has addresses supplies them.
+    pub(crate) fn of(mut claims: Vec<Listed>) -> Self {
+        // `fipple switch add` may name a switch that some nodes have in their settings.
+        claims.sort_by_key(|it| (it.edge.is_some(), it.origin != Origin::Added, it.since_ms));
+        let mut all = Self::default();
+        for claim in claims {
+            match all.by_name.get_mut(&claim.name) {
+                None => drop(all.by_name.insert(claim.name.clone(), claim)),
+                Some(_) if claim.home().is_some() => all.namesakes.push(claim),
+                Some(first) if claim.edge.is_none() || claim.zone == first.zone => {
+                    if first.home().is_none() {
+                        first.since_ms = first.since_ms.min(claim.since_ms);
+                        if first.sip == Sip::default() {
+                            first.sip = claim.sip;
+                        }
+                    }
+                }
+                Some(_) => {}
+            }
+        }
+        all
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<&Listed> {
+        self.by_name.get(name)
+    }
+
+    /// All of them, by name.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Listed> {
+        self.by_name.values()
+    }
+
+    /// The managed switch on a member's machine.
+    pub(crate) fn managed_by(&self, home: NodeId) -> Option<&Listed> {
+        self.iter().find(|switch| switch.home() == Some(home))
+    }
+}
