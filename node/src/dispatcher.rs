@@ -3,20 +3,12 @@
 //! Each proxy fetches it from any node and keeps it in a file: see `deploy/proxy`. So a proxy can
 //! start while all nodes are down, and needs no port on which it takes orders.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-use fipple_crdt::{Edit, Write};
 use serde::Deserialize;
-use serde_json::json;
 
-use crate::Error;
 use crate::cluster::{MemberState, Members, SwitchLink};
-use crate::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX};
-
-/// The `pvt_type` of the document that says that a switch is drained, and what its ID begins with.
-const DRAINED: &str = "drained_switch";
-pub(crate) const DRAINED_PREFIX: &str = "drained.";
 
 /// The set of the switches that get phones, and the set of all. The proxy turns to the second when
 /// none of the first responds: its list may be old, and any switch can carry an emergency call.
@@ -34,31 +26,6 @@ const OPENSIPS_COLUMNS: &str = "id(int,auto) setid(int) destination(string) sock
 pub(crate) enum Format {
     Kamailio,
     Opensips,
-}
-
-/// The names of the switches that get no new phones and calls.
-///
-/// # Errors
-/// If the documents cannot be read.
-pub(crate) async fn drained_switches(documents: &Documents) -> Result<BTreeSet<String>, Error> {
-    let found = documents.find_all(CLUSTER_DATABASE, TYPE_INDEX, DRAINED).await?;
-    let names = found.iter().filter_map(|entry| entry.document.strip_prefix(DRAINED_PREFIX));
-    Ok(names.map(str::to_owned).collect())
-}
-
-/// Drains a switch, or ends that. Repeating it changes nothing.
-///
-/// # Errors
-/// If the document cannot be written.
-pub(crate) async fn drain(documents: &Documents, switch: &str, drains: bool) -> Result<(), Error> {
-    let id = format!("{DRAINED_PREFIX}{switch}");
-    if drains {
-        return documents.put(CLUSTER_DATABASE, &id, json!({ TYPE_INDEX: DRAINED })).await;
-    }
-    match documents.write(Write::new(CLUSTER_DATABASE, id, Edit::Delete)).await {
-        Err(Error::Documents(fipple_crdt::Error::NotFound { .. })) => Ok(()),
-        written => written.map(drop),
-    }
 }
 
 /// Whether a living node is attached to a switch, or is about to be.

@@ -16,8 +16,8 @@ use super::route::Content::{self, List};
 use super::route::{Route, route};
 use super::state::ApiState;
 use crate::calls::Calls;
+use crate::catalog::choices::drained_switches;
 use crate::cluster::{Member, MemberState, Members, SwitchLink, SwitchTrouble};
-use crate::dispatcher::drained_switches;
 use crate::switch::Fence;
 
 pub(super) fn routes() -> Vec<Route> {

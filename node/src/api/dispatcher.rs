@@ -16,7 +16,8 @@ use super::refusal::conflict;
 use super::route::Content::{Data, Other};
 use super::route::{Route, route};
 use super::state::ApiState;
-use crate::dispatcher::{self, Format, drained_switches, is_alive};
+use crate::catalog::choices::{self, drained_switches};
+use crate::dispatcher::{self, Format, is_alive};
 use crate::health::Report;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -77,7 +78,7 @@ async fn drain(
         let message = format!("There is no switch {name:?}.");
         return Err(Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message));
     }
-    dispatcher::drain(&state.documents, &name, true).await?;
+    choices::drain(&state.documents, &name, true).await?;
     Success::ok(&json!({ "name": name, "is_drained": true }))
 }
 
@@ -87,6 +88,6 @@ async fn resume(
     Names(name): Names<String>,
     _: NoKey,
 ) -> Result<Success, Failure> {
-    dispatcher::drain(&state.documents, &name, false).await?;
+    choices::drain(&state.documents, &name, false).await?;
     Success::ok(&json!({ "name": name, "is_drained": false }))
 }

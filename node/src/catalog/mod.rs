@@ -3,7 +3,9 @@
 //! The list is `stored` in documents, so it includes machines that are down or cut off. Which node
 //! controls a switch at the moment is in the members' facts instead.
 
+pub(crate) mod choices;
 mod claims;
+pub(crate) mod preference;
 pub(crate) mod stored;
 mod switches;
 
@@ -84,7 +86,9 @@ impl Catalog {
             }
             let claims =
                 claims::all(cluster.local(), &stored, &members.borrow(), &registry.borrow());
-            let all = Arc::new(Switches::of(claims));
+            let mut all = Switches::of(claims);
+            all.choices.clone_from(&stored.choices);
+            let all = Arc::new(all);
             self.all.send_if_modified(|known| std::mem::replace(known, all) != *known);
             sleep(UPDATE_PAUSE).await;
             tokio::select! {

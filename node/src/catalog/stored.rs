@@ -6,6 +6,7 @@ use fipple_protocol::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::choices::Choices;
 use super::switches::Sip;
 use crate::Error;
 use crate::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX, document_of};
@@ -47,11 +48,12 @@ pub(crate) struct Added {
 pub(super) struct Stored {
     pub(super) announced: BTreeMap<NodeId, Vec<Announced>>,
     pub(super) added: BTreeMap<String, Added>,
+    pub(super) choices: Choices,
 }
 
 impl Stored {
     pub(super) async fn read(documents: &Documents, members: Vec<NodeId>) -> Result<Self, Error> {
-        let mut stored = Self::default();
+        let mut stored = Self { choices: Choices::read(documents).await?, ..Self::default() };
         for member in members {
             let entry = documents.get(CLUSTER_DATABASE, &document_of(member)).await?;
             let field = entry.and_then(|entry| entry.fields().remove(FIELD)).unwrap_or_default();

@@ -6,6 +6,8 @@ use std::net::{IpAddr, SocketAddr};
 use fipple_protocol::NodeId;
 use serde::{Deserialize, Serialize};
 
+use super::choices::Choices;
+
 /// How a switch came to the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Origin {
@@ -61,6 +63,7 @@ pub(crate) struct Switches {
     by_name: BTreeMap<String, Listed>,
     /// Managed switches that are left out, because another switch has their name.
     pub(crate) namesakes: Vec<Listed>,
+    pub(crate) choices: Choices,
 }
 
 impl Switches {

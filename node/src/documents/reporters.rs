@@ -1,6 +1,8 @@
 //! Which members are trusted to report on an account. Edges run at customer sites, and can be
 //! stolen.
 
+use std::collections::BTreeSet;
+
 use fipple_protocol::NodeId;
 
 use super::Documents;
@@ -17,6 +19,11 @@ impl Documents {
             || is_own_switch(&cluster.members().borrow(), member, switch)
             || account.is_empty() && switch.is_empty()
             || self.scope(&cluster).keeps(member, &database_of(account))
+    }
+
+    /// The zones that need a database.
+    pub(crate) fn zones_needing(&self, database: &str) -> BTreeSet<String> {
+        self.inner.said().zones.get(database).cloned().unwrap_or_default()
     }
 
     /// Whether a zone has members or databases, which an edge that joins it would get at. Members

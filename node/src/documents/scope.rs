@@ -133,7 +133,7 @@ fn texts(list: &Value) -> BTreeSet<String> {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Said {
     /// The zones that need each database.
-    zones: BTreeMap<String, BTreeSet<String>>,
+    pub(super) zones: BTreeMap<String, BTreeSet<String>>,
     /// Other zones that needed it recently. Their full members keep sharing their changes, because
     /// no other member may have them yet.
     pub(super) former_zones: BTreeMap<String, BTreeSet<String>>,

@@ -11,7 +11,7 @@ use super::metrics::Known;
 use super::result::{DAY_MS, Measured, Verdict};
 use super::{ID_PREFIX, Path, ProbeResult, Probes, Stored};
 use crate::Error;
-use crate::dispatcher::{DRAINED_PREFIX, drained_switches};
+use crate::catalog::choices::{DRAINED_PREFIX, drained_switches};
 use crate::hex::to_hex;
 
 /// The name of the work for which one node is chosen.

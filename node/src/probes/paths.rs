@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::Probes;
 use super::definition::{EVERY_SWITCH, Stored};
 use crate::Error;
-use crate::dispatcher::drained_switches;
+use crate::catalog::choices::drained_switches;
 
 /// A way that calls take, with a history of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]

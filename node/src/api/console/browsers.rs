@@ -12,8 +12,8 @@ use crate::api::route::Access::{AccountUser, Open};
 use crate::api::route::Content::Data;
 use crate::api::route::{Route, account_route};
 use crate::api::switches::ask_all;
+use crate::catalog::choices::drained_switches;
 use crate::directory::{BrowserLogin, is_web_name};
-use crate::dispatcher::drained_switches;
 
 /// Where a switch takes the WebSockets of phones, and of visitors: see `deploy/freeswitch`.
 const PHONE_PORT: u16 = 7443;
