@@ -226,6 +226,7 @@ impl Api {
         metrics.register(&mut registry);
         let routes = routes::all();
         let state = Arc::new(ApiState {
+            catalog: notices.catalog.clone(),
             host: host.clone(),
             accounts: notices.accounts.clone(),
             #[cfg(feature = "console")]
@@ -245,7 +246,6 @@ impl Api {
             proxies,
             metrics_key,
             phones,
-            catalog: notices.catalog.clone(),
             phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,

@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::MutexGuard;
 
-use fipple_crdt::{Edit, Part, Selection, Store, SyncMessage, Write};
+use fipple_crdt::{Part, Selection, Store, SyncMessage};
 use fipple_protocol::NodeId;
-use serde_json::Map;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::replication::{self, Message};
 use super::scope::{Extent, KEEPS_FIELD, Scope};
 use super::trust::MemberVerifier;
-use super::{CLUSTER_DATABASE, Documents, Inner, Kept, document_of};
+use super::{CLUSTER_DATABASE, Documents, Inner, Kept};
 use crate::Error;
 use crate::cluster::{Cluster, Role, Standing};
 use crate::net::Locked;
