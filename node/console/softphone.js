@@ -67,13 +67,18 @@ export function switchOff() {
   leave();
 }
 
-function leave() {
-  turn++;
-  softphone.call?.hangUp();
+function unregister() {
   const left = connection;
   left?.ask(registration, { method: "REGISTER", headers: ["Expires: 0"] }).then(() => left.close());
   connection = undefined;
-  set({ isOn: false, isReady: false, problem: "", call: undefined });
+  set({ isReady: false });
+}
+
+function leave() {
+  turn++;
+  softphone.call?.hangUp();
+  unregister();
+  set({ isOn: false, problem: "", call: undefined });
 }
 
 /** @param {number} own */
@@ -83,7 +88,7 @@ async function keepRegistered(own) {
   const isWanted = () => turn === own;
   while (isWanted()) {
     try {
-      if (Date.now() > loggedInAt + RENEWS_MS) {
+      if (login?.lacks_primary || Date.now() > loggedInAt + RENEWS_MS) {
         const path = `/v2/accounts/${session.account_id}/users/${session.owner_id}/browser_phone`;
         // The old one lasts for hours, and the phone works on while the node is down.
         login = await ask("POST", path, {}).catch((refusal) => {
@@ -96,6 +101,7 @@ async function keepRegistered(own) {
       await register(login);
       if (isWanted()) set({ isReady: true, problem: "" });
       await Promise.race([pause(REGISTERS_EVERY_MS), connection?.closed]);
+      if ((await connection?.canFailBack()) && isWanted() && !isBusy()) unregister();
     } catch (error) {
       loggedInAt = 0;
       if (isWanted()) set({ isReady: false, problem: error.message });

@@ -15,7 +15,7 @@ interface Account {
   name: string;
   timezone?: string;
   caller_id?: { external?: { number?: string } };
-  provision?: { registrar?: string; url?: string };
+  provision?: { registrar?: string; backup_registrar?: string; srv_domain?: string; url?: string };
   realm?: string;
   language?: string;
   music_on_hold?: { media_id?: string };
@@ -28,6 +28,7 @@ interface Person {
   email: string;
   extension: string;
   numbers: string[];
+  zone: string;
   voicemail: boolean;
   may_call: "inside" | "national" | "everywhere";
   is_admin: boolean;
@@ -56,8 +57,29 @@ interface PhoneSettings {
   server: string | null;
   local_server?: string | null;
   public_server?: string | null;
+  backup_server?: string | null;
+  local_backup_server?: string | null;
+  public_backup_server?: string | null;
+  srv_domain?: string | null;
+  expiry_seconds?: number;
   link: string | null;
   qr_svg: string | null;
+}
+
+interface AccountSwitches {
+  /** The main zone comes first. */
+  zones: ZoneServers[];
+  default_zone: string | null;
+}
+
+interface ZoneServers {
+  zone: string;
+  primary: { address: string; switch: string | null } | null;
+  backup: ZoneServers["primary"];
+  expiry_seconds: number;
+  outdated_phones: string[];
+  domain: string;
+  dns_records: string[];
 }
 
 interface PhoneState {
@@ -165,6 +187,7 @@ interface Sound {
 /** What a browser logs in with at a switch. */
 interface BrowserLogin {
   websockets: string[];
+  lacks_primary?: boolean;
   realm: string;
   username: string;
   password: string;

@@ -22,7 +22,7 @@ export function Office() {
       language: values.language || null,
       music_on_hold: { media_id: values.music || null },
       caller_id: { external: { number: number.replace(/\(0\)|[^+\d]/g, "") || null } },
-      provision: { registrar: registrar.trim() || null },
+      provision: { registrar: registrar.trim() || null, backup_registrar: values.backup || null },
     });
     if (limits)
       await ask("PATCH", below("limits"), { resource_consuming_calls: calls ? +calls : null });
@@ -55,6 +55,9 @@ export function Office() {
             initial=${account.provision?.registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
             hint=${t`New phones connect to it.
               Only needed if the switch is behind a NAT or a proxy.`} />
+          <${Field} name="backup" label=${t`Backup proxy`}
+            initial=${account.provision?.backup_registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
+            hint=${t`Phones get this address instead of the backup switch’s.`} />
           ${
             limits &&
             html`

@@ -7,6 +7,7 @@ import { nameOf, usePhoneStates } from "../lists.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Confirm, Panel, Waiting } from "../parts/layers.js";
+import { PhoneZoneField } from "../parts/phone-servers.js";
 import { PhoneSetup, Ring } from "../parts/phone-setup.js";
 import { below } from "../session.js";
 import { refresh, useAnswer } from "../store.js";
@@ -92,6 +93,7 @@ function PersonForm({ person, save, beside }) {
         html`
         <${Field} name="phone" type="checkbox" label=${t`Set up a phone`} initial=${true} />`
       }
+      <${PhoneZoneField} person=${person} />
       <${Field} name="voicemail" type="checkbox" initial=${person?.voicemail ?? true}
         label=${t`A mailbox takes unanswered calls`} />
       <div class="pair">

@@ -6,6 +6,7 @@ import { usePhoneStates } from "../lists.js";
 import { Collection } from "../parts/collection.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
+import { PhoneServers, PhonesWithoutBackup } from "../parts/phone-servers.js";
 import { account, below, openAccount, session } from "../session.js";
 import { isSoftphone } from "../softphone.js";
 import { useData } from "../store.js";
@@ -32,8 +33,9 @@ export function Phones({ id }) {
     <${Collection} path="/phones" id=${id} title=${t`Phones`} documents=${phones} rowOf=${rowOf}
       about=${t`To add a phone, open its person.`}
       empty=${t`Each person gets an extension and a phone.`}
-      Details=${PhoneDetails} below=${html`<${DeskPhones} />`}>
+      Details=${PhoneDetails} below=${html`<${DeskPhones} /><${PhoneServers} />`}>
       <${NewPhones} phones=${phones} states=${states} /><${RefusedLogins} />
+      <${PhonesWithoutBackup} />
     </${Collection}>`;
 }
 
@@ -98,7 +100,8 @@ function DeskPhones() {
   const submit = async (/** @type {Record<string, string>} */ { url, registrar }) => {
     const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
     const secret = bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("");
-    await ask("PATCH", `/v2/accounts/${account.id}`, { provision: { url, registrar, secret } });
+    const provision = { url, registrar: registrar || null, secret };
+    await ask("PATCH", `/v2/accounts/${account.id}`, { provision });
     setAddress(`${url.replace(/\/+$/, "")}/provision/${account.id}/${secret}/`);
     await openAccount(account.id);
   };
@@ -114,7 +117,8 @@ function DeskPhones() {
             label=${t`HTTPS address of the nodes`}
             initial=${url ?? session.https_url ?? ""} required
             hint=${!session.https_url && t`An operator sets it up on the page HTTPS.`} />
-          <${Field} name="registrar" label=${t`Address of the switch`} initial=${registrar} required
+          <${Field} name="registrar" label=${t`Address of the switch`} initial=${registrar}
+            hint=${t`Leave it empty to use the primary and backup switch.`}
             pattern=${"[\\w.:\\[\\]\\-]+"} />
         </div>
         <div role="status">${

@@ -23,9 +23,16 @@ export function PhoneSetup({ phone, pin }) {
     [t`Password`, t`shown only this once`, phone.password],
     [t`Domain`, t`or SIP server, or realm`, phone.realm],
     [t`Outbound proxy`, t`with the transport UDP`, phone.server],
-    ...(phone.local_server ? [[t`Local proxy`, t`on the switch’s LAN`, phone.local_server]] : []),
-    ...(phone.public_server ? [[t`Remote proxy`, t`over the internet`, phone.public_server]] : []),
-    ...(pin ? [[t`Mailbox PIN`, t`for calls from other phones`, pin]] : []),
+    ...[
+      [t`Local proxy`, t`on the switch’s LAN`, phone.local_server],
+      [t`Remote proxy`, t`over the internet`, phone.public_server],
+      [t`Backup proxy`, t`or secondary outbound proxy`, phone.backup_server],
+      [t`Local backup proxy`, t`on the switch’s LAN`, phone.local_backup_server],
+      [t`Remote backup proxy`, t`over the internet`, phone.public_backup_server],
+      [t`SRV domain`, t`instead of both proxies`, phone.srv_domain],
+      [t`Registration expiry`, t`in seconds`, phone.backup_server && `${phone.expiry_seconds}`],
+      [t`Mailbox PIN`, t`for calls from other phones`, pin],
+    ].filter(([, , value]) => value),
   ];
   const code = phone.qr_svg && `data:image/svg+xml,${encodeURIComponent(phone.qr_svg)}`;
   return html`
@@ -39,6 +46,11 @@ export function PhoneSetup({ phone, pin }) {
             ${t`In the app Linphone, choose “Scan QR code”. On a computer, let Linphone fetch its
               configuration from this link. Both work for 15 minutes.`}
             <${Copy} text=${phone.link} />
+            ${
+              phone.backup_server &&
+              !phone.srv_domain &&
+              t`Linphone finds the backup only through DNS records: see the Phones page.`
+            }
           </figcaption>
         </figure>`
       }

@@ -35,13 +35,14 @@ export class Connection {
   static async open(/** @type {BrowserLogin} */ login) {
     for (const url of login.websockets) {
       const socket = await connect(url);
-      if (socket) return new Connection(socket, login);
+      if (socket) return new Connection(socket, login, url);
     }
     return undefined;
   }
 
-  /** @param {WebSocket} socket @param {BrowserLogin} login */
-  constructor(socket, login) {
+  /** @param {WebSocket} socket @param {BrowserLogin} login @param {string} url */
+  constructor(socket, login, url) {
+    this.url = url;
     this.#socket = socket;
     this.login = login;
     socket.binaryType = "arraybuffer";
@@ -51,6 +52,14 @@ export class Connection {
     /** Resolves when the connection has ended. */
     this.closed = new Promise((resolve) => socket.addEventListener("close", resolve));
     this.closed.then(() => this.#waiting.forEach((waiting) => waiting(NO_ANSWER)));
+  }
+
+  /** Whether this is not the first switch, and that one accepts connections again. */
+  async canFailBack() {
+    const [primary] = this.login.websockets;
+    const socket = this.url === primary ? undefined : await connect(primary);
+    socket?.close();
+    return Boolean(socket);
   }
 
   close() {

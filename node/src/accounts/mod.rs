@@ -82,7 +82,7 @@ pub use validation::Problems;
 const PRIVATE: &str = "pvt_";
 
 /// The Gregorian time of 1970. Kazoo's documents count seconds from the year 0.
-const GREGORIAN_S: u64 = 62_167_219_200;
+pub(crate) const GREGORIAN_S: u64 = 62_167_219_200;
 
 /// The accounts on this node. Cloning is cheap: clones share the same accounts.
 #[derive(Clone)]

@@ -8,6 +8,7 @@
 //! Files import each other in one direction only, from `mod` down to `outcome`.
 
 mod account_request;
+mod account_switches;
 mod accounts;
 mod admin_key;
 mod admission;
@@ -59,6 +60,7 @@ mod notices;
 mod openapi;
 mod outcome;
 mod path;
+mod phone_servers;
 mod phone_states;
 mod phones;
 pub(crate) mod places;

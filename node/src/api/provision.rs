@@ -8,13 +8,12 @@ use axum::http::header::{CONTENT_TYPE, USER_AGENT};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 
+use super::phone_servers;
 use super::route::Content::Other;
 use super::route::{Route, route};
 use super::server::Peer;
 use super::state::ApiState;
-use super::switches::ask_all;
-use crate::Error;
-use crate::provisioning::{FileRequest, Security};
+use crate::provisioning::FileRequest;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -29,15 +28,6 @@ pub(super) fn routes() -> Vec<Route> {
         .returns(Other)
         .errors(&[403, 404, 503]),
     ]
-}
-
-/// What the switches let phones encrypt.
-pub(super) async fn supported_security(state: &ApiState) -> Result<Security, Error> {
-    let answers = ask_all(state, Security::QUESTION).await.into_values();
-    let answers: Vec<_> = answers.map(|it| it.and_then(Result::ok).unwrap_or_default()).collect();
-    Security::supported(&answers).ok_or_else(|| {
-        Error::Usage("no switch reports whether it has TLS: try again when one is running".into())
-    })
 }
 
 /// `GET /provision/{account}/{key}/{file}`
@@ -55,7 +45,8 @@ async fn file(
     let agent = headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let address = peer.address.ip().to_string();
     let request = FileRequest { account: &account, key: &key, file: &name, agent, address };
-    match state.phones.provisioning.file(&request, supported_security(&state)).await {
+    let transport = |placement| phone_servers::transport(&state, &account, placement);
+    match state.phones.provisioning.file(&request, transport).await {
         Ok(Some(file)) => ([(CONTENT_TYPE, file.content_type)], file.text).into_response(),
         // A wrong guess reveals nothing.
         Ok(None) => StatusCode::NOT_FOUND.into_response(),

@@ -26,6 +26,7 @@ pub(super) fn all() -> Vec<Route> {
         super::conflicts::routes(),
         super::backup::routes(),
         super::accounts::routes(),
+        super::account_switches::routes(),
         super::feed::routes(),
         super::star_codes::routes(),
         super::history::routes(),

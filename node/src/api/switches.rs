@@ -14,11 +14,21 @@ pub(super) type Answers = BTreeMap<String, Option<Result<String, Failure>>>;
 
 /// Runs a command on all switches at the same time.
 pub(super) async fn ask_all(state: &ApiState, command: &str) -> Answers {
+    ask_some(state, command, |_| true).await
+}
+
+/// The same for the switches whose names pass a test.
+pub(super) async fn ask_some(
+    state: &ApiState,
+    command: &str,
+    is_asked: impl Fn(&str) -> bool,
+) -> Answers {
     let members = state.cluster.members().borrow().clone();
     let mut switches: BTreeMap<String, bool> = BTreeMap::new();
     for switch in members.all.values().flat_map(|member| &member.switches) {
         *switches.entry(switch.name.clone()).or_default() |= switch.link == SwitchLink::Attached;
     }
+    switches.retain(|name, _| is_asked(name));
     let command = command.to_owned();
     let run = |calls: Calls| async move {
         join_all(switches.into_iter().map(async |(switch, is_attached)| {

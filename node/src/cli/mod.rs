@@ -1,6 +1,7 @@
 //! The command line: `fipple` and its commands.
 
 mod account_file;
+mod account_switches;
 mod accounts;
 #[cfg(feature = "streams")]
 mod agent;

@@ -85,6 +85,10 @@ pub(super) struct Settings {
     /// Whether he may change everything in the account
     #[arg(long, value_name = "true|false")]
     admin: Option<bool>,
+    /// The zone whose switches the phones use [default for a new person: an edge's own, or the
+    /// account's main zone]
+    #[arg(long)]
+    zone: Option<String>,
 }
 
 impl Settings {
@@ -95,7 +99,7 @@ impl Settings {
         let numbers =
             self.number.map(|all| Vec::from_iter(all.into_iter().filter(|n| n != "none")));
         // The node treats null like a field that is left out.
-        Ok(json!({
+        let mut request = json!({
             "first_name": names.map(|(first, _)| first),
             "last_name": names.map(|(_, last)| last),
             "extension": self.extension,
@@ -106,7 +110,12 @@ impl Settings {
             "username": self.login,
             "password": password.transpose()?,
             "is_admin": self.admin,
-        }))
+        });
+        // A node of an earlier release would refuse the field.
+        if let Some(zone) = self.zone {
+            request["zone"] = zone.into();
+        }
+        Ok(request)
     }
 }
 
@@ -191,18 +200,24 @@ fn person_lines(person: &Value) -> String {
 }
 
 fn phone_lines(phone: &Value) -> String {
-    let server = phone["server"].as_str().unwrap_or("the address of the switch");
-    let [username, password, realm] =
-        ["username", "password", "realm"].map(|name| text(phone, name));
-    let others = [("local_server", "on the switch's LAN"), ("public_server", "over the internet")];
-    let other = |(key, place)| Some(format!(" ({place}: {})", phone[key].as_str()?));
-    let other = others.into_iter().find_map(other).unwrap_or_default();
-    let link = phone["link"].as_str().map(|link| format!("\nOr let Linphone fetch it:  {link}"));
-    format!(
-        "Enter this on the phone:\n  username        {username}\n  password        {password}\n  \
-         domain          {realm}\n  outbound proxy  {server}{other}{}",
-        link.unwrap_or_default()
-    )
+    let field = |name: &str| phone[name].as_str().map(str::to_owned);
+    let server = |name: &str| {
+        let others = [("local", "on the switch's LAN"), ("public", "over the internet")];
+        let other = |(side, at)| Some(format!(" ({at}: {})", field(&format!("{side}_{name}"))?));
+        Some(field(name)? + &others.into_iter().find_map(other).unwrap_or_default())
+    };
+    let rows = [
+        ("username", field("username")),
+        ("password", field("password")),
+        ("domain", field("realm")),
+        ("outbound proxy", server("server").or(Some("the address of the switch".to_owned()))),
+        ("backup proxy", server("backup_server")),
+        ("or by DNS SRV", field("srv_domain")),
+        ("expiry", field("backup_server").map(|_| format!("{} seconds", phone["expiry_seconds"]))),
+    ];
+    let rows = rows.into_iter().filter_map(|(name, it)| Some(format!("\n  {name:16}{}", it?)));
+    let link = field("link").map(|link| format!("\nOr let Linphone fetch it:  {link}"));
+    format!("Enter this on the phone:{}", rows.chain(link).collect::<String>())
 }
 
 fn removal_lines(removed: &Value) -> String {

@@ -5,6 +5,7 @@ use fipple_callflow::number::{country_of, normalized};
 use fipple_callflow::system_timezone;
 use serde_json::{Value, json};
 
+use super::account_switches;
 use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};
@@ -59,6 +60,11 @@ pub(super) enum Account {
     /// Let desk phones fetch their configuration
     #[command(after_help = super::provision::EXAMPLES)]
     Provision(super::provision::Site),
+    /// Show or choose the primary and backup server of the phones
+    #[command(after_help = account_switches::HELP)]
+    Switches(account_switches::Switches),
+    /// Print DNS SRV records for the primary and backup server
+    Dns(account_switches::Dns),
 }
 
 const LIMIT_EXAMPLES: &str = "\
@@ -112,6 +118,9 @@ pub(super) struct Add {
     /// Its MAC address, so that it can fetch its configuration: see `fipple account provision`
     #[arg(long, value_name = "MAC", value_parser = super::provision::mac)]
     mac: Option<String>,
+    /// The zone whose switches it uses [default: an edge's own, or the account's main zone]
+    #[arg(long)]
+    zone: Option<String>,
 }
 
 pub(super) async fn account(
@@ -128,6 +137,8 @@ pub(super) async fn account(
         Account::Example(wanted) => return super::example::add(client, wanted, json).await,
         #[cfg(feature = "webhooks")]
         Account::Allow(wanted) => return super::allow::run(client, wanted, json).await,
+        Account::Switches(wanted) => return account_switches::switches(client, wanted, json).await,
+        Account::Dns(wanted) => return account_switches::dns(client, wanted, json).await,
         Account::Provision(site) => return super::provision::site(client, host, site, json).await,
     };
     let timezone = timezone.unwrap_or_else(system_timezone);
@@ -172,7 +183,7 @@ pub(super) async fn phone(
     command: Phone,
     json: bool,
 ) -> Result<(), Error> {
-    let Add { account, extension, name, number, mac } = match command {
+    let Add { account, extension, name, number, mac, zone } = match command {
         Phone::Add(add) => add,
         Phone::Provision(again) => return super::provision::again(client, again, json).await,
         Phone::Remove { account, phone } => return remove(client, &account, &phone, json).await,
@@ -202,6 +213,10 @@ pub(super) async fn phone(
     if let Some(mac) = mac {
         device["mac_address"] = mac.into();
     }
+    let (zone, servers) = account_switches::place_phone(client, &path, zone).await?;
+    if let Some(zone) = zone {
+        device["zone"] = zone.into();
+    }
     let device = client.put(&format!("{path}/devices"), device).await?;
     let ring = json!({ "module": "device", "data": { "id": device["id"] }, "children": {} });
     let numbers: Vec<_> = std::iter::once(&extension).chain(&number).collect();
@@ -217,14 +232,19 @@ pub(super) async fn phone(
         "username": extension,
         "password": password,
         "realm": account["realm"],
+        "server": servers["primary"]["address"],
+        "backup_server": servers["backup"]["address"],
     });
     if json {
         return print_json(&shown);
     }
+    let server = shown["server"].as_str().unwrap_or("the address of the switch");
+    let backup = shown["backup_server"].as_str().map_or_else(String::new, |backup| {
+        format!("backup     {backup}\nexpiry     {} seconds\n", servers["expiry_seconds"])
+    });
     print(&format!(
-        "username   {extension}\npassword   {password}\nrealm      {}\nregistrar  the address of \
-         the \
-         switch, as outbound proxy\n",
+        "username   {extension}\npassword   {password}\nrealm      {}\nregistrar  {server}, as \
+         outbound proxy\n{backup}",
         text(&shown, "realm")
     ))
 }

@@ -20,7 +20,7 @@ Prints an address. Enter it as DHCP option 66, or as the provisioning server on 
 the command again replaces the address. Phones that are set up already do not need it.
 
 Examples:
-  fipple account provision Office --url https://fipple.example:8000 --registrar 192.0.2.10
+  fipple account provision Office --url https://fipple.example:8000
   fipple phone add Office 101 --mac 80:5e:c0:12:34:56";
 
 /// The arguments of `fipple account provision`.
@@ -31,9 +31,9 @@ pub(super) struct Site {
     /// The HTTPS address of a node, as phones reach it
     #[arg(long)]
     url: String,
-    /// The switch where the phones register
+    /// Where the phones register, such as a proxy [default: see `fipple account switches`]
     #[arg(long, value_name = "HOST[:PORT]")]
-    registrar: String,
+    registrar: Option<String>,
 }
 
 /// The arguments of `fipple phone provision`.
@@ -72,7 +72,10 @@ pub(super) async fn site(
     let mut key = [0; KEY_BYTES];
     host.random.fill(&mut key).map_err(Error::io("generate a key"))?;
     let key = to_hex(&key);
-    let settings = json!({ "url": url, "registrar": registrar, "secret": key });
+    let mut settings = json!({ "url": url, "secret": key });
+    if let Some(registrar) = registrar {
+        settings["registrar"] = registrar.into();
+    }
     let path = format!("/v2/accounts/{}", segment(id));
     client.patch(&path, json!({ "provision": settings })).await?;
     let address = format!("{}/provision/{id}/{key}/", url.trim_end_matches('/'));

@@ -26,6 +26,11 @@ impl Documents {
         self.inner.said().zones.get(database).cloned().unwrap_or_default()
     }
 
+    /// Whether a member keeps all of a database, whether it is up or not.
+    pub(crate) fn is_kept_by(&self, member: NodeId, database: &str) -> bool {
+        self.cluster().is_none_or(|cluster| self.scope(&cluster).keeps_all(member, database))
+    }
+
     /// Whether a zone has members or databases, which an edge that joins it would get at. Members
     /// do not count in the default zone, so that edges can join a cluster that has no zones.
     pub(crate) fn is_zone_in_use(&self, zone: &str) -> bool {

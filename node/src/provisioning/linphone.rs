@@ -6,7 +6,7 @@
 use ring::hmac;
 
 use super::brands::escaped;
-use super::transport::{EXPIRY_SECONDS, Security, host_and_port};
+use super::transport::Transport;
 use crate::accounts::people::PhoneLogin;
 use crate::hex::{from_hex, to_hex};
 
@@ -38,15 +38,19 @@ pub(crate) fn is_valid(key: &str, login: &PhoneLogin, now_s: u64) -> bool {
     now_s < expires_s && hmac::verify(&key, text.as_bytes(), &code).is_ok()
 }
 
-/// The file. It replaces the first account in the app.
-pub(crate) fn configuration(login: &PhoneLogin, security: Option<Security>) -> String {
-    let PhoneLogin { name, username, password, realm, server, .. } = login;
-    let (name, server) = (name.replace(['"', '\\'], ""), server.as_ref().unwrap_or(realm));
+/// The file. It replaces the first account in the app, which finds a backup only by SRV.
+pub(crate) fn configuration(login: &PhoneLogin, transport: &Transport) -> String {
+    let PhoneLogin { name, username, password, realm, .. } = login;
+    let (name, Transport { servers, security }) = (name.replace(['"', '\\'], ""), transport);
     let identity = format!("\"{name}\" <sip:{username}@{realm}>");
-    let proxy = match (security, host_and_port(server, security)) {
-        (Some(Security::Tls(_)), (host, port)) => format!("<sip:{host}:{port};transport=tls>"),
-        _ => format!("<sip:{server};transport=udp>"),
+    let server = match (&servers.srv_domain, &servers.primary) {
+        (Some(domain), _) => domain.clone(),
+        (None, Some(_)) if transport.has_tls() => transport.proxies().0.to_string(),
+        (None, Some(primary)) => primary.address.clone(),
+        (None, None) => realm.clone(),
     };
+    let protocol = if transport.has_tls() { "tls" } else { "udp" };
+    let proxy = format!("<sip:{server};transport={protocol}>");
     let mut sip = vec![("default_proxy", "0")];
     if let Some(security) = security {
         let (kind, is_mandatory) = if security.has_srtp() { ("srtp", "1") } else { ("none", "0") };
@@ -66,7 +70,7 @@ pub(crate) fn configuration(login: &PhoneLogin, security: Option<Security>) -> S
                 ("reg_identity", &identity),
                 ("reg_proxy", &proxy),
                 ("reg_route", &proxy),
-                ("reg_expires", &EXPIRY_SECONDS.to_string()),
+                ("reg_expires", &servers.expiry_seconds().to_string()),
                 ("reg_sendregister", "1"),
             ],
         ),
@@ -87,13 +91,25 @@ pub(crate) fn configuration(login: &PhoneLogin, security: Option<Security>) -> S
 
 #[cfg(test)]
 mod tests {
+    use super::super::Security;
+    use super::super::servers::Servers;
     use super::*;
 
     fn login(password: &str) -> PhoneLogin {
         let [id, name, username, password, realm] =
             ["desk.1", "Ada \"A\" <L> & Co", "101", password, "acme.example"].map(str::to_owned);
-        let server = Some("192.0.2.1:5060".into());
-        PhoneLogin { id, name, username, password, realm, server, enforces_security: None }
+        PhoneLogin { id, name, username, password, realm }
+    }
+
+    fn file(srv_domain: Option<&str>, security: Option<Security>) -> String {
+        let servers = Servers::at("192.0.2.1:5060", Some("192.0.2.2"), srv_domain);
+        configuration(&login("secret"), &Transport { servers, security })
+    }
+
+    #[test]
+    fn published_srv_records_replace_the_address() {
+        assert!(file(None, None).contains("sip:192.0.2.1:5060;transport=udp"));
+        assert!(file(Some("pbx.test"), None).contains("sip:pbx.test;transport=udp"));
     }
 
     #[test]
@@ -109,13 +125,13 @@ mod tests {
 
     #[test]
     fn an_encrypting_phone_uses_the_tls_port() {
-        let text = configuration(&login("secret"), Some(Security::Tls(5061)));
+        let text = file(None, Some(Security::Tls(5061)));
         assert!(text.contains("sip:192.0.2.1:5061;transport=tls") && text.contains(">srtp<"));
     }
 
     #[test]
     fn a_name_cannot_break_the_file() {
-        let text = configuration(&login("secret"), None);
+        let text = file(None, None);
         let file = roxmltree::Document::parse(&text).unwrap();
         let identity = file.descendants().find(|one| one.attribute("name") == Some("reg_identity"));
         assert_eq!(identity.unwrap().text(), Some("\"Ada A <L> & Co\" <sip:101@acme.example>"));

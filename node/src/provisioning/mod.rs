@@ -6,10 +6,12 @@
 
 mod brands;
 mod clock;
+pub(crate) mod dns;
 #[cfg(feature = "console")]
 pub(crate) mod linphone;
 mod office;
 mod phone;
+pub(crate) mod servers;
 mod transport;
 mod waiting;
 
@@ -21,6 +23,7 @@ use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value, json};
 
 use crate::Error;
+use crate::catalog::preference::zone_of_phone;
 use crate::documents::{Documents, PerAccount, database_of};
 use crate::hex::to_hex;
 use crate::net::Host;
@@ -29,7 +32,7 @@ use clock::Clock;
 use office::Office;
 pub(crate) use phone::mac_address;
 use phone::{Phone, keys, mac_in};
-pub(crate) use transport::Security;
+pub(crate) use transport::{Security, Transport};
 
 /// How long a new phone can use the account's key, in milliseconds: phones restart a few times and
 /// fetch several files until they are set up.
@@ -69,6 +72,14 @@ pub(crate) struct FileRequest<'a> {
     pub(crate) address: String,
 }
 
+/// What decides about a phone's servers and transport.
+pub(crate) struct Placement {
+    /// The account's document.
+    pub(crate) account: Fields,
+    pub(crate) zone: Option<String>,
+    pub(crate) enforces_security: Option<bool>,
+}
+
 /// Whom a key belongs to.
 enum Holder {
     Account,
@@ -81,11 +92,11 @@ impl Provisioning {
     }
 
     /// The file that a phone asks for by its MAC address. None if there is no such file, or the key
-    /// is not the right one. `supported` asks the switches.
-    pub(crate) async fn file(
+    /// is not the right one. `transport` asks the switches.
+    pub(crate) async fn file<Found: Future<Output = Result<Transport, Error>>>(
         &self,
         request: &FileRequest<'_>,
-        supported: impl Future<Output = Result<Security, Error>>,
+        transport: impl FnOnce(Placement) -> Found,
     ) -> Result<Option<File>, Error> {
         let FileRequest { account, key, file, agent, .. } = *request;
         let (database, wanted) = (database_of(account), mac_in(file));
@@ -108,9 +119,32 @@ impl Provisioning {
         let Some(own_key) = own_key else { return Ok(brand.file(None, file)) };
         let phone = self.phone(request, &account_fields, &fields, &own_key).await?;
         let Some(mut phone) = phone else { return Ok(None) };
-        let is_enforced = transport::is_enforced(&fields);
-        phone.security = Security::choose(is_enforced, &phone.switch, supported).await?;
+        phone.transport = transport(self.place(&database, account_fields, &fields).await?).await?;
+        if phone.transport.servers.primary.is_none() {
+            return Err(Error::Usage("the address of the phone's switch is unknown".into()));
+        }
         Ok(brand.file(Some(&phone), file))
+    }
+
+    #[cfg(feature = "console")]
+    pub(crate) async fn placement(&self, account: &str, device: &str) -> Result<Placement, Error> {
+        let database = database_of(account);
+        let device = self.read(&database, device).await?.unwrap_or_default();
+        let account = self.read(&database, account).await?.unwrap_or_default();
+        self.place(&database, account, &device).await
+    }
+
+    async fn place(
+        &self,
+        database: &str,
+        account: Fields,
+        device: &Fields,
+    ) -> Result<Placement, Error> {
+        // Not the user of a hot desk, who may be visiting from another site.
+        let owner = device.get("owner_id").and_then(Value::as_str).unwrap_or_default();
+        let owner = self.read(database, owner).await?;
+        let zone = zone_of_phone(device, owner.as_ref()).map(str::to_owned);
+        Ok(Placement { account, zone, enforces_security: transport::is_enforced(device) })
     }
 
     /// The device that a phone with the account's key is, and its own key if it may learn that.
@@ -235,8 +269,7 @@ impl Provisioning {
             username,
             password,
             realm: realm.to_owned(),
-            switch: text(account_fields, ["provision", "registrar"]).unwrap_or_default(),
-            security: None,
+            transport: Transport::default(),
             url: format!("{}/provision/{account}/{key}/", base.trim_end_matches('/')),
             model: model.as_deref().unwrap_or(request.agent).to_ascii_uppercase(),
             language: language.to_ascii_lowercase(),

@@ -4,7 +4,7 @@ use fipple_callflow::{queue_name, room_name};
 use serde_json::{Map, Value};
 
 use super::clock::Clock;
-use super::transport::{Security, host_and_port};
+use super::transport::Transport;
 use crate::hex::mac;
 
 /// The highest number of a key. The largest phones have 60, or 160 with their modules.
@@ -18,10 +18,7 @@ pub(super) struct Phone {
     pub(super) username: String,
     pub(super) password: String,
     pub(super) realm: String,
-    /// The switch, as `HOST` or `HOST:PORT`.
-    pub(super) switch: String,
-    /// None if the phone keeps its own.
-    pub(super) security: Option<Security>,
+    pub(super) transport: Transport,
     /// Where it asks for its configuration from now on. It ends with a slash.
     pub(super) url: String,
     /// The account's star code for taking a call that rings elsewhere.
@@ -56,11 +53,6 @@ pub(super) enum Function {
 }
 
 impl Phone {
-    /// The host and the port of the switch.
-    pub(super) fn switch(&self) -> (&str, String) {
-        host_and_port(&self.switch, self.security)
-    }
-
     /// What a brand calls the phone's language, if it has that one.
     pub(super) fn language_in(&self, names: &[(&str, &'static str)]) -> Option<&'static str> {
         names.iter().find(|(code, _)| *code == self.language).map(|(_, name)| *name)

@@ -1,13 +1,66 @@
 //! How a provisioned phone reaches its switch.
 
+use std::fmt;
+
 use serde_json::{Map, Value};
 
-const SIP_PORT: &str = "5060";
-const TLS_PORT: u16 = 5061;
+use super::servers::{Server, Servers};
 
-/// How often a phone registers and refreshes its NAT mapping: see `deploy/freeswitch/profile.xml`.
-pub(super) const EXPIRY_SECONDS: u32 = 120;
+const SIP_PORT: u16 = 5060;
+pub(super) const TLS_PORT: u16 = 5061;
+
+/// How often a phone on the backup tries the primary. Phones accept no less.
+pub(super) const FAILBACK_SECONDS: u32 = 60;
+
+/// How often a phone refreshes its NAT mapping: see `deploy/freeswitch/profile.xml`.
 pub(super) const KEEPALIVE_SECONDS: u32 = 20;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Transport {
+    pub(crate) servers: Servers,
+    /// None if the phone keeps its own settings.
+    pub(crate) security: Option<Security>,
+}
+
+/// An outbound proxy. Without a port, phones look up the host's SRV records.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Proxy<'a> {
+    pub(super) host: &'a str,
+    pub(super) port: Option<u16>,
+}
+
+impl fmt::Display for Proxy<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.host)?;
+        self.port.map_or(Ok(()), |port| write!(f, ":{port}"))
+    }
+}
+
+impl Transport {
+    pub(super) fn has_tls(&self) -> bool {
+        self.security.is_some_and(Security::has_tls)
+    }
+
+    /// A desk phone's primary and backup. Addresses work while DNS is down, so SRV is only for TLS,
+    /// where both servers must go by the one name in the certificate.
+    pub(super) fn proxies(&self) -> (Proxy<'_>, Option<Proxy<'_>>) {
+        let Servers { primary, backup, srv_domain, .. } = &self.servers;
+        let [primary, backup] = [primary, backup].map(|it| it.as_ref().map(|it| self.proxy(it)));
+        match srv_domain {
+            Some(host) if self.has_tls() => (Proxy { host, port: None }, None),
+            _ => (primary.unwrap_or_default(), backup),
+        }
+    }
+
+    fn proxy<'a>(&self, server: &'a Server) -> Proxy<'a> {
+        let (host, port) = host_and_port(&server.address);
+        let port = match self.security {
+            Some(Security::Tls(usual)) => server.tls_port.unwrap_or(usual),
+            _ => port,
+        };
+        Proxy { host, port: Some(port) }
+    }
+}
 
 /// What a phone encrypts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +76,7 @@ impl Security {
     /// Asks a switch about its profile for phones.
     pub(crate) const QUESTION: &str = "sofia xmlstatus profile internal";
 
-    /// The most that all switches support, from their answers. None if there are switches, but no
+    /// The most that its switches support, from their answers. None if there are switches, but no
     /// profile runs: the phone should keep its settings and ask again later.
     pub(crate) fn supported(answers: &[String]) -> Option<Self> {
         let of_profile = |status: &String| {
@@ -69,15 +122,10 @@ pub(super) fn is_enforced(device: &Map<String, Value>) -> Option<bool> {
 }
 
 /// The host and the port for a registrar that is written as `HOST` or `HOST:PORT`.
-pub(super) fn host_and_port(registrar: &str, security: Option<Security>) -> (&str, String) {
-    let (host, port) = match registrar.rsplit_once(':') {
-        Some((host, port)) if !host.ends_with(':') && !port.ends_with(']') => (host, port),
-        _ => (registrar, SIP_PORT),
-    };
-    match security {
-        Some(Security::Tls(port)) => (host, port.to_string()),
-        _ => (host, port.to_owned()),
-    }
+pub(super) fn host_and_port(registrar: &str) -> (&str, u16) {
+    let parts = registrar.rsplit_once(':').filter(|(host, _)| !host.ends_with(':'));
+    let parsed = parts.and_then(|(host, port)| Some((host, port.parse().ok()?)));
+    parsed.unwrap_or((registrar, SIP_PORT))
 }
 
 #[cfg(test)]

@@ -49,9 +49,10 @@ class Phone:
         assert status == 200, f"{self.name} cannot register: {status}"
         return self
 
-    def register(self, server, transport="udp", **account):
+    def register(self, server, transport="udp", backup=None, **account):
         """Starts or restarts the phone, and returns the final status of its REGISTER.
 
+        With `backup`, it has a second line on that server: see `select_line`.
         `account` has further parameters of baresip, such as `mediaenc="srtp"`.
         """
         self.stop()
@@ -61,7 +62,6 @@ class Phone:
         config = CONFIG.format(address=address, folder=self.folder, mux=mux)
         (self.folder / "config").write_text(config)
         account = {
-            "outbound": f'"sip:{server};transport={transport}"',
             "auth_pass": self.login["password"],
             "regint": 3600,
             "answermode": "auto",
@@ -69,7 +69,11 @@ class Phone:
         } | account
         user = f"<sip:{self.login['username']}@{self.login['realm']};transport={transport}>"
         parameters = "".join(f";{name}={value}" for name, value in account.items())
-        (self.folder / "accounts").write_text(f"{user}{parameters}\n")
+        lines = [
+            f'{user};outbound="sip:{proxy};transport={transport}"{parameters}\n'
+            for proxy in filter(None, [server, backup])
+        ]
+        (self.folder / "accounts").write_text("".join(lines))
         self.process = self.host.start("phone", f"stdbuf -oL baresip -{family} -s -f {self.folder}")
         final = re.compile(r"SIP/2.0 (?!1|401)(\d+) .*\n(?:.+\n)*CSeq: \d+ REGISTER")
         return int(wait_for(f"{self.name} gets an answer", lambda: final.search(self.log))[1])
@@ -99,6 +103,20 @@ class Phone:
                 answer = json.loads(answers.read(int(size) + 1)[:-1], strict=False)
                 if answer.get("response"):
                     return answer.get("data", "")
+
+    def _lines(self):
+        return [line for line in self.do("reginfo").splitlines() if "sip:" in line]
+
+    def lines(self):
+        """Whether each line is registered, as far as the phone knows."""
+        return ["OK" in line for line in self._lines()]
+
+    def select_line(self):
+        """Selects the first registered line, like Snom's failover identity. Returns its index."""
+        first = next((index for index, is_up in enumerate(self.lines()) if is_up), 0)
+        if not self._lines()[first].startswith(">"):
+            self.do("uanext")
+        return first
 
     def reinvite(self):
         """Sends a new offer. Holding would do that too, but it ends baresip's recording."""

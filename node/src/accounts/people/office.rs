@@ -138,6 +138,7 @@ impl Person<'_> {
             "email": text_in(self.user, "email"),
             "extension": self.extension().unwrap_or_default(),
             "numbers": self.numbers().filter(|number| is_outside(number)).collect::<Vec<_>>(),
+            "zone": text_in(self.user, "zone"),
             "voicemail": self.has_voicemail(),
             "may_call": MayCall::of(self.user),
             "is_admin": text_in(self.user, "priv_level") == "admin",

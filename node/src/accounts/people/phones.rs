@@ -21,10 +21,6 @@ pub(crate) struct PhoneLogin {
     pub(crate) username: String,
     pub(crate) password: String,
     pub(crate) realm: String,
-    /// The address of the switch, if the account names one.
-    pub(crate) server: Option<String>,
-    #[serde(skip)]
-    pub(crate) enforces_security: Option<bool>,
 }
 
 impl Draft<'_> {
@@ -125,15 +121,12 @@ impl Accounts {
         }
         let password = self.documents().open_secret(&database_of(account), sealed).await?;
         let password = password.ok_or(Error::SecretsLocked)?;
-        let server = at(&fields, &["provision", "registrar"]).as_str();
         Ok(PhoneLogin {
             id: id.to_owned(),
             name: text_in(&device, "name").to_owned(),
             username: at(&device, &["sip", "username"]).as_str().unwrap_or_default().to_owned(),
             password: password.as_str().unwrap_or_default().to_owned(),
             realm: text_in(&fields, "realm").to_owned(),
-            enforces_security: at(&device, &["media", "encryption", "enforce_security"]).as_bool(),
-            server: server.filter(|server| !server.is_empty()).map(str::to_owned),
         })
     }
 }

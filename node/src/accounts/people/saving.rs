@@ -44,6 +44,8 @@ pub(crate) struct PersonChange {
     phone: Option<bool>,
     /// The MAC address of his new phone.
     mac_address: Option<String>,
+    /// The zone of the phones; empty for the main zone.
+    pub(crate) zone: Option<String>,
 }
 
 /// What has become of a person.
@@ -73,6 +75,17 @@ fn is_digits(text: &str, lengths: std::ops::RangeInclusive<usize>) -> bool {
 /// A person's name, as far as it fits into another document.
 pub(super) fn label(name: &str) -> String {
     name.chars().take(NAME_MAX).collect()
+}
+
+impl PersonChange {
+    pub(crate) fn check_zone(&self, has_switch: impl Fn(&str) -> bool) -> Result<(), Error> {
+        match self.zone.as_deref().map(str::trim) {
+            Some(zone) if !zone.is_empty() && !has_switch(zone) => {
+                Err(invalid("zone", "enum", format!("the account has no switch in {zone}")))
+            }
+            _ => Ok(()),
+        }
+    }
 }
 
 impl Accounts {
@@ -251,7 +264,8 @@ impl Saving<'_> {
         for (field, text) in [("first_name", first_name), ("last_name", last_name)] {
             text.iter().for_each(|text| user[field] = text.trim().into());
         }
-        for (field, text) in [("email", email), ("username", username)] {
+        for (field, text) in [("email", email), ("username", username), ("zone", &self.wanted.zone)]
+        {
             let filled = |text: &String| json!(Some(text.trim()).filter(|text| !text.is_empty()));
             text.iter().for_each(|text| user[field] = filled(text));
         }

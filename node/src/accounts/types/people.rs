@@ -9,7 +9,7 @@ use crate::accounts::field::{
     Field, Form, Kind, Preset, flag, formed, integer, list, map, object, text, text_of, word,
 };
 
-static USER_FIELDS: [Field; 21] = [
+static USER_FIELDS: [Field; 22] = [
     text_of("first_name", "The first name", 1, 128).required(),
     text_of("last_name", "The last name", 1, 128).required(),
     formed("username", "The name to log in with, unique in the account", 1, 256, Form::Username),
@@ -26,6 +26,7 @@ static USER_FIELDS: [Field; 21] = [
     TIMEZONE,
     LANGUAGE,
     text("presence_id", "The presence ID that lamps on other phones watch"),
+    text("zone", "The zone whose switches the user's phones are given"),
     flag("vm_to_email_enabled", "Whether to send voicemail by email"),
     CALL_RECORDING,
     METAFLOWS,
@@ -89,7 +90,7 @@ const CALL_FORWARD: Field = object(
         ),
     ],
 );
-static DEVICE_FIELDS: [Field; 21] = [
+static DEVICE_FIELDS: [Field; 22] = [
     name("The name"),
     object(
         "sip",
@@ -127,6 +128,7 @@ static DEVICE_FIELDS: [Field; 21] = [
     ),
     OWNER,
     ENABLED,
+    text("zone", "The zone whose switches the phone is given. Without it, its owner's"),
     formed("mac_address", "The MAC address", 0, 17, Form::Mac),
     object(
         "media",

@@ -2,7 +2,7 @@
 
 use super::shared::{
     ACCESS_LISTS, ANY_TEXT, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
-    ID, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
+    ID, INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
 };
 use super::{ACCOUNT, API_KEY, AUDIT, Naming, Type, WHITELABEL, kind};
 use crate::accounts::field::{
@@ -46,7 +46,15 @@ static ACCOUNT_FIELDS: [Field; 24] = [
         "Provisioning of the account's desk phones",
         &[
             text("url", "The HTTPS address where phones reach a node"),
-            text("registrar", "The switch where phones register, as HOST:PORT"),
+            text("registrar", "Where phones register instead of the primary switch, as HOST:PORT"),
+            text("backup_registrar", "The same for the backup switch"),
+            formed("srv_domain", "The domain with SRV records for both", 1, 253, Form::Realm),
+            integer(
+                "phones_updated_ms",
+                "When the phones that were set up by hand got the backup, in Unix milliseconds",
+                0,
+                INTEGER_MAX,
+            ),
             text("secret", "The key for new phones (write-only)"),
         ],
     ),

@@ -2,7 +2,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::accounts::{Rejection, Rights};
 use crate::api::account_request::AccountRequest;
@@ -12,7 +12,6 @@ use crate::api::route::Access::{AccountUser, Open};
 use crate::api::route::Content::Data;
 use crate::api::route::{Route, account_route};
 use crate::api::switches::ask_all;
-use crate::catalog::choices::drained_switches;
 use crate::directory::{BrowserLogin, is_web_name};
 
 /// Where a switch takes the WebSockets of phones, and of visitors: see `deploy/freeswitch`.
@@ -45,7 +44,9 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     if matches!(request.rights()?, Rights::Own(user) if user != place.id) {
         return Err(Rejection::Forbidden.into());
     }
-    let websockets = websockets(&request, PHONE_PORT).await?;
+    let user = state.accounts.stored(&Rights::All, place).await?;
+    let zone = user.get("zone").and_then(Value::as_str);
+    let websockets = websockets(&request, zone, PHONE_PORT).await?;
     let device = state.accounts.browser_device(place.account, place.id).await?;
     let login = state.phones.directory.browser_login(place.account, &device).await?;
     let message = "This phone is switched off. An admin can enable the device again.";
@@ -58,34 +59,41 @@ async fn begin_visit(request: AccountRequest) -> Result<Response, Failure> {
     state.accounts.stored(&Rights::All, place).await.map_err(|_| unknown())?;
     let random = state.accounts.new_id()?;
     let login = state.phones.directory.visit_login(place.account, place.id, &random[..16]).await?;
-    respond(&login.ok_or_else(unknown)?, &websockets(&request, VISITOR_PORT).await?)
+    respond(&login.ok_or_else(unknown)?, &websockets(&request, None, VISITOR_PORT).await?)
 }
 
-fn respond(login: &BrowserLogin, websockets: &[String]) -> Result<Response, Failure> {
+fn respond(login: &BrowserLogin, websockets: &WebSockets) -> Result<Response, Failure> {
     let mut login = json!(login);
-    login["websockets"] = websockets.into();
+    login["websockets"] = json!(websockets.urls);
+    login["lacks_primary"] = websockets.lacks_primary.into();
     Ok(Success::ok(&login)?.into_response())
 }
 
-/// Where a browser can connect. All browsers of an account try the switches in the same order, so
-/// that lamps work.
-async fn websockets(request: &AccountRequest, port: u16) -> Result<Vec<String>, Failure> {
-    let (state, account) = (&request.state, request.account());
-    let drained = drained_switches(&state.documents).await?;
-    let answers = ask_all(state, "global_getvar fipple_web_name").await.into_iter();
-    let named = answers.filter_map(|(switch, name)| Some((switch, name?.ok()?.trim().to_owned())));
-    let stewards = &state.notices.stewards;
-    let mut able: Vec<_> = named
-        .filter(|(_, name)| is_web_name(name) && !name.starts_with('-'))
-        .filter(|(switch, _)| stewards.may_serve(switch, account))
-        .collect();
-    able.sort_by_key(|(switch, _)| {
-        (drained.contains(switch), md5::compute(format!("{account} {switch}")).0)
-    });
-    if able.is_empty() {
+/// Where a browser can connect, in the order that the zone's other phones use.
+struct WebSockets {
+    urls: Vec<String>,
+    /// Whether the primary did not answer, so that the browser should ask again.
+    lacks_primary: bool,
+}
+
+async fn websockets(
+    request: &AccountRequest,
+    zone: Option<&str>,
+    port: u16,
+) -> Result<WebSockets, Failure> {
+    let answers = ask_all(&request.state, "global_getvar fipple_web_name").await;
+    let preference = request.state.catalog.preference(request.account());
+    let order = preference.order(zone).into_iter();
+    let names: Vec<_> =
+        order.map(|it| Some(answers.get(&it.name)?.as_ref()?.as_ref().ok()?.trim())).collect();
+    let able = names.iter().flatten().filter(|name| is_web_name(name) && !name.starts_with('-'));
+    let mut urls: Vec<_> = able.map(|name| format!("wss://{name}:{port}")).collect();
+    // Managed switches share the certificate's name.
+    urls.dedup();
+    if urls.is_empty() {
         let message = "No switch takes calls from browsers. Turn on HTTPS, or for a self-managed \
                        switch run `fipple switch install --web-name`.";
         return Err(Failure::new(StatusCode::CONFLICT, "no_web_switch", message));
     }
-    Ok(able.iter().map(|(_, name)| format!("wss://{name}:{port}")).collect())
+    Ok(WebSockets { urls, lacks_primary: names.first() == Some(&None) })
 }

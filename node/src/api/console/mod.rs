@@ -16,7 +16,6 @@ mod phone_setup;
 mod phones;
 mod queues;
 mod session;
-mod sip_server;
 mod webhooks;
 
 use std::collections::BTreeMap;

@@ -5,9 +5,10 @@ use axum::response::{IntoResponse, Response};
 
 use super::phone_setup;
 use crate::accounts::Rights;
-use crate::accounts::people::Saved;
+use crate::accounts::people::{PersonChange, Saved};
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::{Failure, Success};
+use crate::api::phone_servers::default_zone;
 use crate::api::route::Access::{AccountAdmin, AccountUser};
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
@@ -69,8 +70,13 @@ async fn save(request: AccountRequest) -> Result<Response, Failure> {
     to_the_end(async move {
         let (accounts, account) = (&request.state.accounts, request.account());
         let (requester, present) = (request.requester()?, part(&request, 3));
+        let mut wanted: PersonChange = request.data()?;
+        wanted.check_zone(|zone| request.state.catalog.preference(account).has_switch_in(zone))?;
+        if present.is_none() && wanted.zone.is_none() {
+            wanted.zone = default_zone(&request.state, account);
+        }
         let Saved { id, phone, pin } =
-            accounts.save_person(&requester, account, present, request.data()?).await?;
+            accounts.save_person(&requester, account, present, wanted).await?;
         let mut person = accounts.person(&Rights::All, account, &id).await?;
         if let Some(phone) = phone {
             person["phone"] = phone_setup::settings(&request, &phone).await?;

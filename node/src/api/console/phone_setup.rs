@@ -12,17 +12,15 @@ use qrcode::render::svg;
 use serde_json::{Value, json};
 
 use super::listener;
-use super::sip_server::SipServer;
 use crate::Error;
-use crate::accounts::people::PhoneLogin;
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
-use crate::api::provision::supported_security;
+use crate::api::phone_servers;
 use crate::api::route::Content::Other;
 use crate::api::route::{Route, route};
 use crate::api::server::Peer;
 use crate::api::state::ApiState;
-use crate::provisioning::{Security, linphone};
+use crate::provisioning::{Placement, linphone};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/provision/{account}/{key}/linphone.xml";
@@ -33,14 +31,6 @@ pub(super) fn routes() -> Vec<Route> {
             .returns(Other)
             .errors(&[404]),
     ]
-}
-
-/// Adds the address of a switch, if the account names none.
-async fn complete(state: &ApiState, mut login: PhoneLogin) -> PhoneLogin {
-    if login.server.is_none() {
-        login.server = SipServer::find(state).await.map(|server| server.preferred);
-    }
-    login
 }
 
 fn now_s(state: &ApiState) -> u64 {
@@ -58,13 +48,17 @@ pub(super) async fn settings(request: &AccountRequest, phone: &str) -> Result<Va
     let link = origin.map(|origin| format!("{origin}/provision/{account}/{key}/linphone.xml"));
     let code = link.as_ref().and_then(|link| QrCode::new(link).ok());
     let mut settings = json!(login);
-    if login.server.is_none()
-        && let Some(SipServer { preferred, local, public }) = SipServer::find(state).await
-    {
-        settings["server"] = preferred.into();
-        settings["local_server"] = local.into();
-        settings["public_server"] = public.into();
+    let Placement { account: fields, zone, .. } =
+        state.phones.provisioning.placement(account, phone).await?;
+    let servers = phone_servers::find(state, account, &fields, zone.as_deref()).await;
+    for (name, server) in [("server", &servers.primary), ("backup_server", &servers.backup)] {
+        let server = server.as_ref();
+        settings[name] = json!(server.map(|it| &it.address));
+        settings[format!("local_{name}")] = json!(server.map(|it| &it.local));
+        settings[format!("public_{name}")] = json!(server.map(|it| &it.public));
     }
+    settings["srv_domain"] = json!(servers.srv_domain);
+    settings["expiry_seconds"] = servers.expiry_seconds().into();
     settings["link"] = json!(link);
     settings["qr_svg"] = json!(code.map(|code| code.render::<svg::Color<'_>>().build()));
     Ok(settings)
@@ -86,9 +80,7 @@ async fn file(
         _ => return Err(unknown()),
     };
     let headers = [(CONTENT_TYPE, "application/xml"), (CACHE_CONTROL, "no-store")];
-    let login = complete(&state, login).await;
-    let (server, supported) =
-        (login.server.as_deref().unwrap_or_default(), supported_security(&state));
-    let security = Security::choose(login.enforces_security, server, supported).await?;
-    Ok((headers, linphone::configuration(&login, security)).into_response())
+    let placement = state.phones.provisioning.placement(&account, device).await?;
+    let transport = phone_servers::transport(&state, &account, placement).await?;
+    Ok((headers, linphone::configuration(&login, &transport)).into_response())
 }

@@ -1,7 +1,7 @@
 //! Grandstream: XML with numbered settings, the P-values.
 
 use super::super::phone::{Function, Key, Phone};
-use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS};
+use super::super::transport::KEEPALIVE_SECONDS;
 use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [&str; 9] = ["cs", "de", "en", "es", "fr", "it", "nl", "pl", "pt"];
@@ -38,7 +38,7 @@ pub(super) fn without_dhcp() -> String {
 }
 
 pub(super) fn configuration(phone: &Phone) -> String {
-    let (host, port) = phone.switch();
+    let (primary, backup) = phone.transport.proxies();
     // The phone wants the protocol and the address apart.
     let (scheme, url) = phone.url.split_once("://").unwrap_or(("https", &phone.url));
     let (protocol, book_protocol) = if scheme == "http" { ("1", "1") } else { ("2", "3") };
@@ -51,8 +51,8 @@ pub(super) fn configuration(phone: &Phone) -> String {
         (36, &phone.username),
         (34, &phone.password),
         (47, &phone.realm),
-        (48, &format!("{host}:{port}")),
-        (32, &(EXPIRY_SECONDS / 60).to_string()),
+        (48, &primary.to_string()),
+        (32, &(phone.transport.servers.expiry_seconds() / 60).to_string()),
         // NAT traversal by keep-alives. These phones always ask for rport.
         (52, "2"),
         (84, &KEEPALIVE_SECONDS.to_string()),
@@ -69,7 +69,13 @@ pub(super) fn configuration(phone: &Phone) -> String {
     ];
     let mut settings: Vec<_> = always.map(|(at, value)| (at, value.to_owned())).into();
     settings.extend(LANGUAGES.contains(&&*phone.language).then(|| (1362, phone.language.clone())));
-    if let Some(security) = phone.security {
+    if let Some(backup) = backup {
+        // "Backup Outbound Proxy" and "Prefer Primary Outbound Proxy".
+        settings.extend([(2333, backup.to_string()), (28_096, "1".to_owned())]);
+    }
+    // "DNS Mode": SRV.
+    settings.extend(primary.port.is_none().then(|| (103, "1".to_owned())));
+    if let Some(security) = phone.transport.security {
         let mode = |is_on| if is_on { "2" } else { "0" }.to_owned();
         settings.extend([(130, mode(security.has_tls())), (183, mode(security.has_srtp()))]);
     }

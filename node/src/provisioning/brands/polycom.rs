@@ -1,8 +1,9 @@
 //! Polycom: XML whose settings are attributes. A phone first asks which files it should get.
 
 use super::super::clock::{Clock, LAST_WEEK};
+use super::super::dns::{Record, records};
 use super::super::phone::{Function, Phone};
-use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS};
+use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS, Proxy, TLS_PORT, Transport};
 use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 /// What follows the MAC address in the name of the file with the settings.
@@ -10,6 +11,12 @@ pub(super) const SETTINGS: &str = "-fipple.cfg";
 
 /// The same for the telephone book.
 pub(super) const BOOK: &str = "-directory.xml";
+
+/// A name that no DNS server resolves (RFC 6761), so the phone turns to its static cache.
+const CACHED_DOMAIN: &str = "fipple.invalid";
+
+/// How long it uses the cache before it tries DNS again, which is slow while the uplink is down.
+const CACHE_SECONDS: u32 = 86_400;
 
 const LANGUAGES: [(&str, &str); 8] = [
     ("de", "German_Germany"),
@@ -38,7 +45,12 @@ pub(super) fn without_dhcp() -> String {
 }
 
 pub(super) fn configuration(phone: &Phone) -> String {
-    let (host, port) = phone.switch();
+    let cache = dns_cache(&phone.transport);
+    let proxy = match cache {
+        Some(_) => Proxy { host: CACHED_DOMAIN, port: None },
+        None => phone.transport.proxies().0,
+    };
+    let port = proxy.port.unwrap_or(0).to_string();
     let mut text = String::new();
     let mut set = |name: &str, value: &str| text += &format!("{name}=\"{}\"\n", escaped(value));
     for (name, value) in [
@@ -49,9 +61,9 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("reg.1.auth.password", &phone.password),
         ("reg.1.server.1.address", &phone.realm),
         ("reg.1.server.1.port", &port),
-        ("reg.1.outboundProxy.address", host),
+        ("reg.1.outboundProxy.address", proxy.host),
         ("reg.1.outboundProxy.port", &port),
-        ("reg.1.server.1.expires", &EXPIRY_SECONDS.to_string()),
+        ("reg.1.server.1.expires", &phone.transport.servers.expiry_seconds().to_string()),
         ("voIpProt.SIP.rport", "1"),
         ("nat.keepalive.interval", &KEEPALIVE_SECONDS.to_string()),
         ("msg.mwi.1.callBackMode", "contact"),
@@ -66,7 +78,20 @@ pub(super) fn configuration(phone: &Phone) -> String {
     ] {
         set(name, value);
     }
-    if let Some(security) = phone.security {
+    for (name, value) in cache.into_iter().flatten() {
+        set(&name, &value);
+    }
+    if proxy.port.is_none() {
+        for (name, value) in [
+            ("reRegisterOn", "1"),
+            ("failRegistrationOn", "1"),
+            ("failBack.mode", "duration"),
+            ("failBack.timeout", &FAILBACK_SECONDS.to_string()),
+        ] {
+            set(&format!("reg.1.outboundProxy.failOver.{name}"), value);
+        }
+    }
+    if let Some(security) = phone.transport.security {
         for name in ["reg.1.server.1.transport", "reg.1.outboundProxy.transport"] {
             set(name, if security.has_tls() { "TLS" } else { "DNSnaptr" });
         }
@@ -89,6 +114,36 @@ pub(super) fn configuration(phone: &Phone) -> String {
         set(&name("type"), "normal");
     }
     file(&text)
+}
+
+/// These phones have one outbound proxy, and fail over between its DNS records. None without a
+/// backup, with IPv6, which the cache cannot hold, and with TLS, which needs the real name.
+fn dns_cache(transport: &Transport) -> Option<Vec<(String, String)>> {
+    let (primary, backup) = transport.proxies();
+    if backup.is_none() || transport.has_tls() || primary.port == Some(TLS_PORT) {
+        return None;
+    }
+    let (mut services, mut addresses, mut settings) = (1_u8.., 1_u8.., Vec::new());
+    for record in records(CACHED_DOMAIN, &transport.servers) {
+        let (entry, mut parts) = match record {
+            Record::Service { name, .. } if name.starts_with("_sips") => continue,
+            Record::Service { name, priority, port, target } => {
+                let (priority, port) = (priority.to_string(), port.to_string());
+                let parts =
+                    [("name", name), ("priority", priority), ("port", port), ("target", target)];
+                (format!("SRV.{}", services.next()?), parts.to_vec())
+            }
+            Record::Address { address, .. } if address.is_ipv6() => return None,
+            Record::Address { name, address } => {
+                let parts = vec![("name", name), ("address", address.to_string())];
+                (format!("A.{}", addresses.next()?), parts)
+            }
+        };
+        parts.push(("ttl", CACHE_SECONDS.to_string()));
+        let named = |(part, value)| (format!("dns.cache.{entry}.{part}"), value);
+        settings.extend(parts.into_iter().map(named));
+    }
+    Some(settings)
 }
 
 fn clock(Clock { offset_s, summer }: Clock) -> Vec<(String, String)> {

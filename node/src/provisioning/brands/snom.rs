@@ -2,7 +2,7 @@
 
 use super::super::clock::{Change, Clock, Summer};
 use super::super::phone::{Function, Phone};
-use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS, Security};
+use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS, Proxy};
 use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [(&str, &str); 7] = [
@@ -19,8 +19,8 @@ fn setting(name: &str, value: &str) -> String {
     format!("<{name} perm=\"RW\">{}</{name}>\n", escaped(value))
 }
 
-fn of_login(name: &str, value: &str) -> String {
-    format!("<{name} idx=\"1\" perm=\"R\">{}</{name}>\n", escaped(value))
+fn of_identity(index: u8, name: &str, value: &str) -> String {
+    format!("<{name} idx=\"{index}\" perm=\"R\">{}</{name}>\n", escaped(value))
 }
 
 fn file(settings: &str, others: &str) -> String {
@@ -35,10 +35,9 @@ pub(super) fn without_dhcp() -> String {
     file("", "")
 }
 
-pub(super) fn configuration(phone: &Phone) -> String {
-    let (host, port) = phone.switch();
-    let transport =
-        if phone.security.is_some_and(Security::has_tls) { ";transport=tls" } else { "" };
+fn identity(phone: &Phone, index: u8, proxy: Proxy<'_>) -> String {
+    let transport = if phone.transport.has_tls() { ";transport=tls" } else { "" };
+    let set = |name: &str, value: &str| of_identity(index, name, value);
     let login = [
         ("user_active", "on"),
         ("user_realname", &phone.name),
@@ -47,16 +46,28 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("user_pname", &phone.username),
         ("user_pass", &phone.password),
         ("user_host", &phone.realm),
-        ("user_outbound", &format!("{host}:{port}{transport}")),
-        ("user_expiry", &EXPIRY_SECONDS.to_string()),
+        ("user_outbound", &format!("{proxy}{transport}")),
+        ("user_expiry", &phone.transport.servers.expiry_seconds().to_string()),
         ("keepalive_interval", &KEEPALIVE_SECONDS.to_string()),
         ("user_mailbox", MAILBOX),
     ]
-    .map(|(name, value)| of_login(name, value));
-    let mut settings = login.concat() + &setting("enable_rport_rfc3581", "on");
-    if let Some(security) = phone.security {
-        settings += &of_login("user_srtp", if security.has_srtp() { "on" } else { "off" });
-        settings += &of_login("user_savp", if security.has_srtp() { "mandatory" } else { "off" });
+    .map(|(name, value)| set(name, value));
+    let mut settings = login.concat();
+    if let Some(security) = phone.transport.security {
+        settings += &set("user_srtp", if security.has_srtp() { "on" } else { "off" });
+        settings += &set("user_savp", if security.has_srtp() { "mandatory" } else { "off" });
+    }
+    settings
+}
+
+pub(super) fn configuration(phone: &Phone) -> String {
+    let (primary, backup) = phone.transport.proxies();
+    let mut settings = identity(phone, 1, primary) + &setting("enable_rport_rfc3581", "on");
+    if let Some(backup) = backup {
+        // Both identities stay registered. The phone calls with the second while the first fails.
+        settings += &identity(phone, 2, backup);
+        settings += &of_identity(1, "user_failover_identity", "2");
+        settings += &setting("retry_after_failed_register", &FAILBACK_SECONDS.to_string());
     }
     // The phone fills in its MAC address.
     settings += &setting("setting_server", &format!("{}snom-{{mac}}.xml", phone.url));

@@ -4,7 +4,8 @@ use serde_json::json;
 
 use super::super::clock::Clock;
 use super::super::phone::{Function, Key};
-use super::super::transport::Security;
+use super::super::servers::Servers;
+use super::super::transport::{Security, Transport};
 use super::*;
 
 fn key(place: u32, function: Function) -> Key {
@@ -18,8 +19,7 @@ fn phone() -> Phone {
         username: "101".into(),
         password: "a&b<c".into(),
         realm: "office.example".into(),
-        switch: "192.0.2.10".into(),
-        security: None,
+        transport: Transport { servers: Servers::at("192.0.2.10", None, None), security: None },
         url: "https://fipple.example:8000/provision/a/d.k/".into(),
         model: String::new(),
         language: "de".into(),
@@ -27,6 +27,11 @@ fn phone() -> Phone {
         keys: vec![key(2, Function::Lamp)],
         book: vec![("Lee & Co".into(), "200".into())],
     }
+}
+
+fn secured(mut phone: Phone, security: Security) -> Phone {
+    phone.transport.security = Some(security);
+    phone
 }
 
 fn has(brand: Brand, phone: Option<&Phone>, name: &str, parts: &[&str]) -> String {
@@ -159,6 +164,32 @@ fn each_brand_keeps_its_nat_mapping_open() {
 }
 
 #[test]
+fn each_brand_fails_over_and_back_and_needs_dns_only_for_tls() {
+    let mut phone = phone();
+    phone.transport.servers = Servers::at("192.0.2.10", Some("192.0.2.11:5070"), Some("pbx.test"));
+    let plain: [&[&str]; 4] = [
+        &["2.address = 192.0.2.11\n", "2.port = 5070\n", "interval = 60\n", "expires = 60\n"],
+        &["<P48>192.0.2.10:5060<", "<P2333>192.0.2.11:5070<", "<P28096>1<", "<P32>1<"],
+        &["idx=\"2\" perm=\"R\">192.0.2.11:5070<", ">2</user_failover", ">60</user_expiry>"],
+        &[
+            "Proxy.address=\"fipple.invalid\"",
+            "SRV.3.name=\"_sip._udp.fipple.invalid\"",
+            "SRV.3.port=\"5070\"",
+            "A.2.address=\"192.0.2.11\"",
+            "failBack.timeout=\"60\"",
+        ],
+    ];
+    each_has(Some(&phone), plain);
+    let tls: [&[&str]; 4] = [
+        &["proxy.1.address = pbx.test\n", "proxy.1.port = 0\n", "register_on_enable = 1\n"],
+        &["<P48>pbx.test<", "<P103>1<"],
+        &[">pbx.test;transport=tls<"],
+        &["Proxy.address=\"pbx.test\"", "Proxy.port=\"0\"", "reRegisterOn=\"1\""],
+    ];
+    each_has(Some(&secured(phone, Security::Tls(5061))), tls);
+}
+
+#[test]
 fn each_brand_turns_encryption_on_and_off() {
     let on: [&[&str]; 4] = [
         &["proxy.1.port = 5061\n", "transport_type = 2\n", "srtp_encryption = 2\n"],
@@ -166,12 +197,12 @@ fn each_brand_turns_encryption_on_and_off() {
         &[">192.0.2.10:5061;transport=tls<", ">mandatory</user_savp>"],
         &["Proxy.port=\"5061\"", "Proxy.transport=\"TLS\"", "srtp.require=\"1\""],
     ];
-    each_has(Some(&Phone { security: Some(Security::Tls(5061)), ..phone() }), on);
+    each_has(Some(&secured(phone(), Security::Tls(5061))), on);
     let off: [&[&str]; 4] = [
         &["proxy.1.port = 5060\n", "transport_type = 0\n", "srtp_encryption = 0\n"],
         &["<P130>0<", "<P183>0<"],
         &[">192.0.2.10:5060<", ">off</user_savp>"],
         &["Proxy.transport=\"DNSnaptr\"", "srtp.require=\"0\""],
     ];
-    each_has(Some(&Phone { security: Some(Security::Plain), ..phone() }), off);
+    each_has(Some(&secured(phone(), Security::Plain)), off);
 }

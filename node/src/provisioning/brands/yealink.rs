@@ -2,7 +2,7 @@
 
 use super::super::clock::{Change, Clock, hours};
 use super::super::phone::{Function, Phone};
-use super::super::transport::{EXPIRY_SECONDS, KEEPALIVE_SECONDS};
+use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS};
 use super::{BOOK, FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [(&str, &str); 7] = [
@@ -24,7 +24,8 @@ pub(super) fn without_dhcp() -> String {
 }
 
 pub(super) fn configuration(phone: &Phone) -> String {
-    let (host, port) = phone.switch();
+    let (primary, backup) = phone.transport.proxies();
+    let port = primary.port.unwrap_or(0).to_string();
     let mut text = without_dhcp();
     let mut set = |name: &str, value: &str| text.push_str(&line(name, value));
     for (name, value) in [
@@ -37,9 +38,9 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("account.1.sip_server.1.address", &phone.realm),
         ("account.1.sip_server.1.port", &port),
         ("account.1.outbound_proxy_enable", "1"),
-        ("account.1.outbound_proxy.1.address", host),
+        ("account.1.outbound_proxy.1.address", primary.host),
         ("account.1.outbound_proxy.1.port", &port),
-        ("account.1.sip_server.1.expires", &EXPIRY_SECONDS.to_string()),
+        ("account.1.sip_server.1.expires", &phone.transport.servers.expiry_seconds().to_string()),
         ("account.1.nat.rport", "1"),
         ("account.1.nat.udp_update_enable", "1"),
         ("account.1.nat.udp_update_time", &KEEPALIVE_SECONDS.to_string()),
@@ -54,7 +55,24 @@ pub(super) fn configuration(phone: &Phone) -> String {
     ] {
         set(name, value);
     }
-    if let Some(security) = phone.security {
+    if let Some(backup) = backup {
+        set("account.1.outbound_proxy.2.address", backup.host);
+        set("account.1.outbound_proxy.2.port", &backup.port.unwrap_or(0).to_string());
+        set("account.1.outbound_proxy_fallback_interval", &FAILBACK_SECONDS.to_string());
+    }
+    if backup.is_some() || primary.port.is_none() {
+        // The proxies inherit these. Switches share neither registrations nor subscriptions.
+        for (name, value) in [
+            ("register_on_enable", "1"),
+            ("failback_subscribe.enable", "1"),
+            // After the timeout, so that not every call waits for a dead primary.
+            ("failback_mode", "3"),
+            ("failback_timeout", &FAILBACK_SECONDS.to_string()),
+        ] {
+            set(&format!("account.1.sip_server.1.{name}"), value);
+        }
+    }
+    if let Some(security) = phone.transport.security {
         set("account.1.sip_server.1.transport_type", if security.has_tls() { "2" } else { "0" });
         set("account.1.srtp_encryption", if security.has_srtp() { "2" } else { "0" });
     }

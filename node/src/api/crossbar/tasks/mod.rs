@@ -387,8 +387,9 @@ impl Run {
         let rights = rights.map_err(|error| Failure::from(error).message)?;
         #[cfg(feature = "console")]
         if text(task, "category") == PEOPLE {
-            let saved =
-                accounts.save_person(&self.requester, account, None, people::wanted(fields)?);
+            let mut wanted = people::wanted(fields)?;
+            wanted.zone = crate::api::phone_servers::default_zone(&self.state, account);
+            let saved = accounts.save_person(&self.requester, account, None, wanted);
             return Ok(saved.await.map_err(|error| Failure::from(error).message)?.id);
         }
         let kind = kind(text(task, "category")).map_err(|failure| failure.message)?;
