@@ -1,7 +1,10 @@
 """The internet, with DNS and STUN, and the NAT routers of sites."""
 
+import contextlib
 import sys
 from pathlib import Path
+
+from waiting import wait_for
 
 from .hosts import Host
 
@@ -37,15 +40,40 @@ class Gateway(Host):
             host.sh(f"ip addr add {host.ip6}/64 dev eth0; ip route add default via {self.lan6}::1")
         return host
 
+    @contextlib.contextmanager
+    def unplugged(self, host):
+        """Meanwhile the host is silent. Killing its processes would leave its kernel answering."""
+        port = f"port{host.ip.rpartition('.')[2]}"
+        self.sh(f"ip link set {port} nomaster")
+        try:
+            yield
+        finally:
+            self.sh(f"ip link set {port} master lan")
+
 
 class Internet(Gateway):
     def __init__(self, lab):
         super().__init__(lab, "internet", PUBLIC, f"{PUBLIC6}:0")
         self.sh("ip route add blackhole default; ip -6 route add blackhole default")
-        records = " ".join(f"--host-record={name},{PUBLIC}.{last}" for name, last in NAMES.items())
-        flags = "-d -C /dev/null --no-resolv --no-hosts --local=/#/ --local-ttl=30 --log-queries"
-        self.start("dns", f"dnsmasq {flags} {records}")
+        self.dns = None
+        self.publish("")
         self.start("stun", f"{sys.executable} {Path(__file__).with_name('stun.py')} {PUBLIC}.1")
+
+    def publish(self, zone_file):
+        """Serves its SRV and A records, besides `NAMES`."""
+        records = [f"--host-record={name},{PUBLIC}.{last}" for name, last in NAMES.items()]
+        for line in zone_file.splitlines():
+            match [word.rstrip(".") for word in line.split()]:
+                case [name, _, "IN", "SRV", priority, weight, port, target]:
+                    records.append(f"--srv-host={name},{target},{port},{priority},{weight}")
+                case [name, _, "IN", "A", address]:
+                    records.append(f"--host-record={name},{address}")
+        if self.dns:
+            self.dns.terminate()
+            self.dns.wait()
+        flags = "-d -C /dev/null --no-resolv --no-hosts --local=/#/ --local-ttl=30 --log-queries"
+        self.dns = self.start("dns", f"dnsmasq {flags} {' '.join(records)}")
+        wait_for("DNS starts", lambda: "started" in (self.folder / "dns.log").read_text())
 
 
 class Router(Gateway):
