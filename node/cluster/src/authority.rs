@@ -11,7 +11,7 @@ use rcgen::{
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
-use super::identity::node_id;
+use super::identity::{Identity, node_id};
 use super::registry::{PublicKey, Role};
 use super::time::Time;
 use super::tls::server_name;
@@ -94,6 +94,20 @@ pub(super) fn self_issued(host: &Host, key: &KeyPair) -> Result<CertificateDer<'
     Ok(params.self_signed(key).map_err(unusable("the new node's certificate"))?.into())
 }
 
+/// The certificates by which a node vouches for its keeper's key. They follow from the two keys,
+/// and never expire: the keeper needs them most when the node cannot renew them.
+pub(super) fn delegated(
+    node: &Identity,
+    keeper: &KeyPair,
+) -> Result<[CertificateDer<'static>; 2], Error> {
+    let failed = || unusable("the keeper's certificate");
+    let root = authority_params(&node.public_key());
+    let issuer = Issuer::from_params(&root, node.key_pair());
+    let params = CertificateParams::new(["keeper.fipple".to_owned()]).map_err(failed())?;
+    let leaf = params.signed_by(keeper, &issuer).map_err(failed())?;
+    Ok([leaf.into(), root.self_signed(node.key_pair()).map_err(failed())?.into()])
+}
+
 fn node_params(host: &Host, node: NodeId, role: Role) -> Result<CertificateParams, Error> {
     let mut serial = [0; 16];
     host.random.fill(&mut serial).map_err(Error::io("generate a serial number"))?;
@@ -135,6 +149,10 @@ impl PublicKeyData for NodeKey {
 pub(super) fn new_key(host: &Host) -> Result<KeyPair, Error> {
     let mut seed = [0; 32];
     host.random.fill(&mut seed).map_err(Error::io("generate a key"))?;
+    key_of_seed(seed)
+}
+
+pub(super) fn key_of_seed(seed: [u8; 32]) -> Result<KeyPair, Error> {
     // RFC 8410 section 7: an Ed25519 key in PKCS #8 is these bytes and the seed.
     let mut pkcs8 = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20".to_vec();
     pkcs8.extend(seed);

@@ -24,7 +24,7 @@ use super::requests::Requests;
 use super::streams::{Outgoing, ReadFailure, read, streams};
 use super::tls::wire_version;
 use crate::endpoint::QUIC_DATAGRAM_BUFFER_BYTES;
-use crate::facts::FACTS_SIGNED_MAX_BYTES;
+use crate::facts::{FACTS_ANNEX_MAX_BYTES, FACTS_SIGNED_MAX_BYTES};
 use crate::membership::MEMBERS;
 use crate::net::Locked;
 use crate::planted;
@@ -383,7 +383,9 @@ impl Connection {
             ControlMessage::Statements { digest, statements, unix_ms } => {
                 inbox.statements(Stated { by: self.peer, digest, statements, unix_ms });
             }
-            ControlMessage::Facts(facts) if facts.len() > FACTS_SIGNED_MAX_BYTES => {
+            ControlMessage::Facts(facts)
+                if facts.len() > FACTS_SIGNED_MAX_BYTES + FACTS_ANNEX_MAX_BYTES =>
+            {
                 self.malformed("the facts that it sent are too long");
             }
             ControlMessage::Facts(facts) => {

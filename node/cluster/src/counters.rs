@@ -79,6 +79,11 @@ impl<Labels: Clone + Ord, Metric: Clone + Default> Family<Labels, Metric> {
         metrics.entry(labels.clone()).or_default().clone()
     }
 
+    /// Removes the metrics of something that no longer exists.
+    pub fn remove(&self, is_gone: impl Fn(&Labels) -> bool) {
+        self.0.locked().retain(|labels, _| !is_gone(labels));
+    }
+
     /// The metrics of all labels.
     pub fn all(&self) -> Vec<Metric> {
         self.0.locked().values().cloned().collect()

@@ -1,6 +1,6 @@
 //! The QUIC endpoint: one UDP socket on which the node dials and is dialled.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_protocol::peer::WireVersions;
@@ -255,6 +255,21 @@ fn server_config(
     Ok(config)
 }
 
+/// A socket on a free port that can dial this address, and accepts nothing.
+pub(super) fn dialing_endpoint(host: &Host, to: SocketAddr) -> Result<quinn::Endpoint, Error> {
+    let any: IpAddr =
+        if to.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    let unusable = || Error::io("open a UDP socket");
+    let socket = host.network.bind_udp(SocketAddr::new(any, 0)).map_err(unusable())?;
+    let mut seed = [0; 32];
+    host.random.fill(&mut seed).map_err(Error::io("generate a random seed"))?;
+    let mut config = EndpointConfig::default();
+    config.rng_seed(Some(seed));
+    let endpoint =
+        quinn::Endpoint::new_with_abstract_socket(config, None, socket, Arc::new(TokioRuntime));
+    endpoint.map_err(unusable())
+}
+
 /// What is needed to dial, and speak one of these.
 pub(super) fn client_config(shown: &Shown, protocols: Vec<Vec<u8>>) -> Result<ClientConfig, Error> {
     let mut config =
@@ -273,7 +288,7 @@ pub(super) fn make_room(quic: &quinn::Connection) {
 }
 
 /// The limits for a peer that has proved nothing yet: see [`make_room`].
-fn transport_config() -> TransportConfig {
+pub(super) fn transport_config() -> TransportConfig {
     let mut config = TransportConfig::default();
     config
         .max_idle_timeout(IdleTimeout::try_from(QUIC_IDLE_TIMEOUT).ok())

@@ -2,6 +2,9 @@
 //!
 //! A node sends its facts to its peers, which pass them on to nodes it cannot reach. So the sender
 //! proves nothing: facts are valid only with the signature of the node they describe.
+//!
+//! Switches that do not fit into the signed facts follow them as an annex. Only the node itself
+//! sends that, so the connection authenticates it, and gossip stays small.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -14,7 +17,7 @@ use ring::signature::{ED25519, UnparsedPublicKey};
 
 use super::encode;
 use super::identity::{Identity, node_id};
-use super::{Load, SwitchFact};
+use super::{Load, SwitchFact, SwitchLink};
 use crate::Error;
 use crate::membership::MEMBERS;
 use crate::planted::{Bugs, Planted};
@@ -28,6 +31,9 @@ pub const FACTS_MAX_BYTES: usize = 896;
 
 /// The same as they travel, in bytes: with key, signature and their heads, which take 110.
 pub const FACTS_SIGNED_MAX_BYTES: usize = FACTS_MAX_BYTES + 128;
+
+/// The longest annex, in bytes: 100 switches with the longest names, or 400 with usual ones.
+pub const FACTS_ANNEX_MAX_BYTES: usize = 24 * 1024;
 
 /// The longest of a node's texts: its name, zone, version and addresses.
 pub const FACT_TEXT_MAX_BYTES: usize = 128;
@@ -107,6 +113,9 @@ pub(super) struct Facts {
     /// Where it carries the sound of streams, if it does.
     #[n(21)]
     pub(super) stream_address: Option<String>,
+    /// How many switches are left out here; none in a release without annexes and keepers.
+    #[n(22)]
+    pub(super) more_switches: Option<u32>,
 }
 
 /// Facts as they travel.
@@ -129,11 +138,20 @@ impl Facts {
         FactsAge { node, started_at_ms: self.started_at_ms, revision: self.revision }
     }
 
-    /// Signs the facts. Those about switches that do not fit are left out; how many is returned.
-    pub(super) fn sign(&self, identity: &Identity) -> Result<(Vec<u8>, usize), Error> {
+    /// Signs the facts. The switches that do not fit are returned for the annex.
+    pub(super) fn sign(&self, identity: &Identity) -> Result<(Vec<u8>, Vec<SwitchFact>), Error> {
         let mut facts = self.clone();
         let mut bytes = encode(&facts);
-        while bytes.len() > FACTS_MAX_BYTES && facts.switches.pop().is_some() {
+        if bytes.len() > FACTS_MAX_BYTES {
+            // Nodes that get no annex need to know above all who is attached.
+            facts.switches.sort_by_key(|switch| switch.link != SwitchLink::Attached);
+        }
+        let mut rest = facts.switches.split_off(fitting(&facts.switches, FACTS_MAX_BYTES));
+        while bytes.len() > FACTS_MAX_BYTES
+            && let Some(last) = facts.switches.pop()
+        {
+            rest.insert(0, last);
+            facts.more_switches = u32::try_from(rest.len()).ok();
             bytes = encode(&facts);
         }
         let signed = SignedFacts {
@@ -141,7 +159,15 @@ impl Facts {
             signature: identity.signing_key()?.sign(&[PURPOSE, &bytes].concat()).as_ref().to_vec(),
             facts: bytes,
         };
-        Ok((encode(&signed), self.switches.len() - facts.switches.len()))
+        Ok((encode(&signed), rest))
+    }
+
+    /// Adds the switches that the signed facts leave out.
+    fn add_switches(&mut self, mut others: Vec<SwitchFact>) {
+        others.retain(|other| self.switches.iter().all(|switch| switch.name != other.name));
+        others.truncate(self.more_switches.unwrap_or_default() as usize);
+        others.truncate(fitting(&others, FACTS_ANNEX_MAX_BYTES));
+        self.switches.extend(others);
     }
 
     /// Whether the texts have a bearable length and can be shown on a terminal, and the address is
@@ -149,17 +175,46 @@ impl Facts {
     fn is_sound(&self) -> bool {
         let own = [&self.name, &self.address, &self.zone, &self.version];
         let mut own = own.into_iter().chain(&self.api_address);
-        // How long all of these are together is bounded already.
-        let mut of_switches =
-            self.switches.iter().flat_map(|one| [&one.name, &one.zone, &one.address]);
-        let is_plain = |text: &String| !text.contains(char::is_control);
         let is_address = |text: &String| text.parse::<SocketAddr>().is_ok();
         own.all(|text| text.len() <= FACT_TEXT_MAX_BYTES && is_plain(text))
-            && of_switches.all(is_plain)
+            && are_plain(&self.switches)
             && self.relays.len() <= RELAYS
             && is_address(&self.address)
             && self.site_address.iter().chain(&self.stream_address).all(is_address)
     }
+}
+
+pub(super) fn is_plain(text: &str) -> bool {
+    !text.contains(char::is_control)
+}
+
+/// How long all their texts are together is bounded already.
+fn are_plain(switches: &[SwitchFact]) -> bool {
+    switches.iter().flat_map(|one| [&one.name, &one.zone, &one.address]).all(|text| is_plain(text))
+}
+
+/// How many of the first switches fit into so many bytes.
+fn fitting(switches: &[SwitchFact], max_bytes: usize) -> usize {
+    // The head of the list.
+    let mut bytes = 3;
+    let fits = |switch: &&SwitchFact| {
+        bytes += encode(switch).len();
+        bytes <= max_bytes
+    };
+    switches.iter().take_while(fits).count()
+}
+
+/// The annex with these switches, which is empty for none, and how many are left out even there.
+pub(super) fn annex(switches: &[SwitchFact]) -> (Vec<u8>, usize) {
+    let (listed, left_out) = switches.split_at(fitting(switches, FACTS_ANNEX_MAX_BYTES));
+    (if listed.is_empty() { Vec::new() } else { encode(&listed) }, left_out.len())
+}
+
+/// Splits a message into signed facts and their annex.
+pub(super) fn split_annex(message: &[u8]) -> (&[u8], &[u8]) {
+    let mut decoder = minicbor::Decoder::new(message);
+    let signed = decoder.skip().ok().and_then(|()| message.split_at_checked(decoder.position()));
+    signed.unwrap_or((message, &[]))
 }
 
 /// Refuses a setting that is too long to publish in the node's facts.
@@ -252,7 +307,13 @@ impl FactBook {
             claim.verify(&facts).map(|()| Some((node, facts)))
         });
         match verified {
-            Ok(Some((node, facts))) => {
+            Ok(Some((node, mut facts))) => {
+                // Until the annex arrives, the previous one is better than switches that vanish.
+                if let Some(known) = self.accepted.remove(&node)
+                    && known.started_at_ms == facts.started_at_ms
+                {
+                    facts.add_switches(known.switches);
+                }
                 self.accepted.insert(node, facts);
                 Heard::News(node)
             }
@@ -265,6 +326,16 @@ impl FactBook {
                 Heard::Refused(why)
             }
         }
+    }
+
+    /// Completes a peer's newest facts with the annex that it has sent. False if that is of no use.
+    pub(super) fn hear_annex(&mut self, peer: NodeId, signed: &[u8], annex: &[u8]) -> bool {
+        let Ok(more) = minicbor::decode::<Vec<SwitchFact>>(annex) else { return false };
+        let Ok((_, node, mut facts)) = SignedFacts::read(signed) else { return false };
+        facts.add_switches(more);
+        let known = self.accepted.get_mut(&peer).filter(|it| it.age(peer) == facts.age(node));
+        let known = known.filter(|_| are_plain(&facts.switches));
+        known.map(|known| known.switches = facts.switches).is_some()
     }
 
     /// All nodes whose facts are known.
@@ -313,6 +384,7 @@ mod tests {
             gives_tickets: Some(true),
             is_steward: Some(true),
             stream_address: None,
+            more_switches: Some(0),
         }
     }
 
@@ -345,7 +417,7 @@ mod tests {
     async fn signed_facts_are_believed_once() {
         let (_directory, node) = identity("facts-1");
         let (signed, left_out) = facts().sign(&node).unwrap();
-        assert_eq!(left_out, 0);
+        assert_eq!(left_out, []);
         let mut book = FactBook::default();
         assert_eq!(book.hear(&signed, |_| false), Heard::Nothing, "it may be let in later");
         assert_eq!(hear(&mut book, &signed), Heard::News(node.id()));
@@ -398,11 +470,25 @@ mod tests {
     async fn facts_stay_within_a_kilobyte_whatever_the_switches() {
         let (_directory, node) = identity("facts-5");
         let many = Facts { switches: (0..100).map(switch).collect(), ..facts() };
-        let (signed, left_out) = many.sign(&node).unwrap();
+        let (signed, rest) = many.sign(&node).unwrap();
+        let left_out = rest.len();
         assert!(signed.len() <= FACTS_SIGNED_MAX_BYTES && left_out > 50, "{} bytes", signed.len());
         let mut book = FactBook::default();
         hear(&mut book, &signed);
         assert_eq!(book.get(node.id()).unwrap().switches, many.switches[..100 - left_out]);
+
+        let message = [signed.clone(), annex(&rest).0].concat();
+        let (head, tail) = split_annex(&message);
+        assert_eq!(head, signed);
+        assert!(!book.hear_annex(NodeId::from_bytes([1; 16]), head, tail), "from another node");
+        assert!(book.hear_annex(node.id(), head, tail));
+        assert_eq!(book.get(node.id()).unwrap().switches, many.switches);
+
+        hear(&mut book, &Facts { revision: 2, ..many.clone() }.sign(&node).unwrap().0);
+        assert_eq!(book.get(node.id()).unwrap().switches, many.switches, "gossip was faster");
+        hear(&mut book, &Facts { revision: 3, ..facts() }.sign(&node).unwrap().0);
+        assert!(!book.hear_annex(node.id(), head, tail), "a late annex");
+        assert_eq!(book.get(node.id()).unwrap().switches, facts().switches);
     }
 
     #[test]

@@ -24,6 +24,7 @@ mod gossip;
 mod handshake;
 mod identity;
 mod inbox;
+pub mod keeper;
 pub mod limits;
 mod members;
 mod membership;
@@ -232,6 +233,8 @@ impl Cluster {
         )?;
         let address = endpoint.address()?;
         let bound = Some(address).filter(|_| !config.listen.ip().is_unspecified());
+        let local = || Some(SocketAddr::new(host.network.default_address()?, address.port()));
+        let bound = if role == Role::Edge { bound.or_else(local) } else { bound };
         let whereabouts = relay::whereabouts(identity.id(), role, advertised, bound);
         let own =
             own_facts(&config, whereabouts, started_at_ms, endpoint.certificate_expires_at_ms());
@@ -569,6 +572,7 @@ fn own_facts(
         gives_tickets: Some(true),
         is_steward: Some(config.is_steward),
         stream_address: config.stream_address.map(|address| address.to_string()),
+        more_switches: Some(0),
     }
 }
 

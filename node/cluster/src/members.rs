@@ -10,6 +10,7 @@ use fipple_protocol::ownership::Candidate;
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder, Encode};
 
+use super::facts::{FACT_TEXT_MAX_BYTES, is_plain};
 use super::registry::Role;
 use fipple_protocol::Fence;
 
@@ -99,11 +100,16 @@ pub struct Member {
     pub stream_address: Option<SocketAddr>,
     /// How busy it is.
     pub load: Load,
-    /// The switches it is configured for.
+    /// The switches that it serves, or stands by for.
     pub switches: Vec<SwitchFact>,
 }
 
 impl Member {
+    /// Whether a switch is one of its own. Standing by for another machine's does not count.
+    pub fn has_switch(&self, name: &str) -> bool {
+        self.switches.iter().any(|fact| fact.name == name && !fact.is_through_keeper())
+    }
+
     /// A living full member, for tests and examples to change.
     pub fn example(id: NodeId) -> Self {
         Self {
@@ -215,6 +221,12 @@ pub struct SwitchFact {
 impl SwitchFact {
     /// The address of a switch that the node reaches through its keeper.
     pub const THROUGH_KEEPER: &str = "keeper";
+
+    /// Whether a text can be a name, zone or address here. Peers refuse all of a node's facts over
+    /// one that cannot.
+    pub fn can_hold(text: &str) -> bool {
+        text.len() <= FACT_TEXT_MAX_BYTES && is_plain(text)
+    }
 
     /// Whether it is the managed switch of another machine.
     pub fn is_through_keeper(&self) -> bool {

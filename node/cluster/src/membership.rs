@@ -14,7 +14,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
 
 use super::allowance::{Allowance, Rate};
 use super::connection::Connection;
-use super::facts::{FactBook, Facts, Heard, digest_of_ages};
+use super::facts::{FactBook, Facts, Heard, annex, digest_of_ages, split_annex};
 use super::gossip::{Gossip, Outgoing};
 use super::identity::Identity;
 use super::inbox::Signal;
@@ -34,6 +34,9 @@ pub const FACTS_INTERVAL: Duration = Duration::from_secs(1);
 /// How many updates may be sent back to back: a starting node learns its address, finds its relays,
 /// and attaches to its switches, all within a second.
 pub const FACTS_BURST: u32 = 5;
+
+/// How often an annex is sent again. Comparisons do not notice that one was lost.
+const ANNEX_INTERVAL: Duration = Duration::from_secs(30);
 
 /// How long a member that went down is listed.
 pub const DOWN_MEMBER_MEMORY: Duration = Duration::from_secs(24 * 3600);
@@ -74,6 +77,8 @@ pub(super) struct Membership {
     is_address_hearsay: bool,
     /// The same, signed; none before the node knows where it is.
     signed: Option<Vec<u8>>,
+    /// The switches that do not fit into those, and when all peers were last sent them.
+    annex: (Vec<u8>, Instant),
     /// When the updates sent so far would have ended at one per [`FACTS_INTERVAL`].
     told_until: Instant,
     /// Whether the facts have changed since the last update.
@@ -115,6 +120,7 @@ impl Membership {
             is_address_hearsay: false,
             own: parts.own,
             signed: None,
+            annex: (Vec::new(), Instant::now()),
             told_until: Instant::now(),
             has_news: false,
             publication: parts.publication,
@@ -158,6 +164,8 @@ impl Membership {
                     self.keep_within_reach();
                     self.forget_the_long_gone();
                     self.tell_of_new_certificate();
+                    let (annex, sent) = &self.annex;
+                    self.has_news |= !annex.is_empty() && sent.elapsed() > ANNEX_INTERVAL;
                 }
                 Ok(()) = self.publication.changed() => self.publish(),
                 outgoing = self.gossip.next() => self.say(outgoing),
@@ -337,17 +345,26 @@ impl Membership {
     }
 
     /// Handles a member's facts, received from the peer `by`.
-    fn hear(&mut self, by: NodeId, facts: &[u8]) {
+    fn hear(&mut self, by: NodeId, message: &[u8]) {
+        let (facts, annex) = split_annex(message);
         let (local, trust) = (self.identity.id(), self.peers.trust());
         let belongs = |node| node != local && matches!(trust.standing(node), Standing::Enrolled(_));
         match self.book.hear(facts, belongs) {
-            Heard::News(node) => self.learn(node, facts),
+            Heard::News(node) => {
+                let was_known = self.peers.takes_annexes(node);
+                self.learn(node, facts);
+                // It has had this node's facts without their annex so far.
+                if !self.annex.0.is_empty() && !was_known && self.peers.takes_annexes(node) {
+                    self.tell([node]);
+                }
+            }
             Heard::Nothing => {}
             Heard::Refused(why) => {
                 self.metrics.facts_refused.inc();
                 self.peers.accuse(by, &format!("facts about a member, because {why}"));
             }
         }
+        self.members_changed |= self.book.hear_annex(by, facts, annex);
     }
 
     fn learn(&mut self, node: NodeId, signed: &[u8]) {
@@ -421,7 +438,11 @@ impl Membership {
     /// Tells these peers what this node says about itself.
     fn tell(&self, peers: impl IntoIterator<Item = NodeId>) {
         let Some(facts) = &self.signed else { return };
-        peers.into_iter().for_each(|peer| self.send_facts(peer, facts));
+        let whole = [&facts[..], &self.annex.0].concat();
+        for peer in peers {
+            // An earlier release ends the connection over a long message.
+            self.send_facts(peer, if self.peers.takes_annexes(peer) { &whole } else { facts });
+        }
     }
 
     fn send_facts(&self, peer: NodeId, signed: &[u8]) {
@@ -433,7 +454,9 @@ impl Membership {
 
     fn sign(&mut self) {
         match self.own.sign(&self.identity) {
-            Ok((facts, left_out)) => {
+            Ok((facts, rest)) => {
+                let (annex, left_out) = annex(&rest);
+                self.annex = (annex, Instant::now());
                 if left_out > 0 {
                     tracing::warn!(
                         left_out,

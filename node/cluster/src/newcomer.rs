@@ -1,17 +1,16 @@
 //! A node that joins: it finds the cluster by a token, and is let in.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
-use quinn::{EndpointConfig, TokioRuntime};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::authority::self_issued;
 use super::door::{self, Answer, Ask, Enrolment};
-use super::endpoint::client_config;
+use super::endpoint::{client_config, dialing_endpoint};
 use super::identity::{Identity, node_id};
 use super::registry::Role;
 use super::seeds;
@@ -248,17 +247,7 @@ impl Newcomer {
 
 /// An endpoint for one question. It can only dial.
 fn endpoint(host: &Host, identity: &Identity, to: SocketAddr) -> Result<quinn::Endpoint, Error> {
-    let any: IpAddr =
-        if to.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
-    let unusable = || Error::io("open a UDP socket");
-    let socket = host.network.bind_udp(SocketAddr::new(any, 0)).map_err(unusable())?;
-    let mut seed = [0; 32];
-    host.random.fill(&mut seed).map_err(Error::io("generate a random seed"))?;
-    let mut config = EndpointConfig::default();
-    config.rng_seed(Some(seed));
-    let endpoint =
-        quinn::Endpoint::new_with_abstract_socket(config, None, socket, Arc::new(TokioRuntime));
-    let mut endpoint = endpoint.map_err(unusable())?;
+    let mut endpoint = dialing_endpoint(host, to)?;
     let shown =
         Shown { chain: vec![self_issued(host, identity.key_pair())?], key: identity.private_key() };
     endpoint.set_default_client_config(client_config(&shown, vec![tls::DOOR.to_vec()])?);

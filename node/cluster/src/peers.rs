@@ -25,6 +25,7 @@ use super::strangers::{Admission, Strangers};
 use super::table::{Dial, Table};
 use super::tls::{self, Peer};
 use super::trust::{Distrust, Trust};
+use crate::keeper::Lobby;
 use crate::membership::MEMBERS;
 use crate::net::{Locked, Random};
 use std::time::Duration;
@@ -52,6 +53,7 @@ pub(super) struct Peers {
     trust: Arc<Trust>,
     random: Arc<dyn Random>,
     pub(super) inbox: Arc<Inbox>,
+    pub(super) lobby: Lobby,
     metrics: Arc<Metrics>,
     table: Mutex<Table>,
     strangers: Mutex<Strangers>,
@@ -87,6 +89,7 @@ impl Peers {
             random,
             inbox,
             metrics,
+            lobby: Lobby::default(),
             table: Mutex::default(),
             strangers: Mutex::default(),
             renewal: tokio::sync::Mutex::default(),
@@ -293,7 +296,7 @@ impl Peers {
         let (from, is_proved) = (incoming.remote_address(), incoming.remote_address_validated());
         let (ours, is_known) = {
             let table = self.lock();
-            (table.direct(), table.is_member_near(from))
+            (table.direct() + self.lobby.connected(), table.is_member_near(from))
         };
         // QUIC tracks refused connections for a while, so they count until it frees them.
         let crowd = self.endpoint.open_connections().saturating_sub(ours);
@@ -303,6 +306,7 @@ impl Peers {
     async fn shake_hands(self: Arc<Self>, connecting: quinn::Connecting, address: SocketAddr) {
         let refused = match timeout(QUIC_HANDSHAKE_TIMEOUT, connecting).await {
             Ok(Ok(quic)) if tls::is_at_the_door(&quic) => self.open_the_door(&quic).await.err(),
+            Ok(Ok(quic)) if tls::is_keeper(&quic) => self.admit_keeper(quic).err(),
             Ok(Ok(quic)) => self.up(quic, false).err(),
             Ok(Err(error)) => Some(error.to_string()),
             Err(_) => Some(format!("no answer within {QUIC_HANDSHAKE_TIMEOUT:?}")),
@@ -616,7 +620,7 @@ fn explain(error: &quinn::ConnectionError) -> String {
     format!("{error}{cause}")
 }
 
-fn refuse(quic: &quinn::Connection, code: Close, why: &str) -> String {
+pub(super) fn refuse(quic: &quinn::Connection, code: Close, why: &str) -> String {
     quic.close(code.code(), why.as_bytes());
     why.to_owned()
 }

@@ -4,6 +4,7 @@ mod belonging;
 mod certificates;
 mod clocks;
 mod impostors;
+mod keepers;
 mod relay;
 mod versions;
 mod wire;

@@ -88,7 +88,7 @@ pub(super) fn server_config(
     server.ignore_client_order = PREFERS_CHACHA20;
     // The first of these that the other speaks too is taken.
     server.alpn_protocols = members(versions);
-    server.alpn_protocols.push(DOOR.to_vec());
+    server.alpn_protocols.extend([DOOR, crate::keeper::PROTOCOL].map(<[u8]>::to_vec));
     // A resumed session skips the certificate, and with it whatever has become of its owner since.
     server.send_tls13_tickets = 0;
     QuicServerConfig::try_from(server).map_err(unusable)
@@ -249,6 +249,11 @@ pub(super) fn is_unspoken(error: &quinn::ConnectionError) -> bool {
 /// Whether the other end wants to speak at the door.
 pub(super) fn is_at_the_door(connection: &quinn::Connection) -> bool {
     Negotiated::of(connection).is_some_and(|negotiated| negotiated.protocol == DOOR)
+}
+
+/// Whether the other end is the keeper of a switch.
+pub(super) fn is_keeper(connection: &quinn::Connection) -> bool {
+    Negotiated::of(connection).is_some_and(|it| it.protocol == crate::keeper::PROTOCOL)
 }
 
 /// The issuer and validity of a certificate.

@@ -196,6 +196,15 @@ impl Trust {
         self.identity.id()
     }
 
+    pub(super) fn identity(&self) -> &Identity {
+        &self.identity
+    }
+
+    /// The cluster's first node.
+    pub(super) fn founder(&self) -> NodeId {
+        self.state().book.founder()
+    }
+
     /// The authority that this node issues certificates with, as tokens name it.
     pub(super) fn authority_id(&self) -> Result<NodeId, Error> {
         let state = self.state();

@@ -7,7 +7,7 @@
 //! pauses by itself.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -83,6 +83,11 @@ pub trait Network: Send + Sync {
     /// The addresses of `host:port`, where `host` is a name or an address. An unknown name is an
     /// error.
     async fn resolve(&self, host_and_port: &str) -> io::Result<Vec<SocketAddr>>;
+
+    /// This machine's address on the network of its default route, if it has one.
+    fn default_address(&self) -> Option<IpAddr> {
+        None
+    }
 
     /// How many sockets and files the node can have open; none if there is no limit.
     fn sockets_max(&self) -> Option<u64> {

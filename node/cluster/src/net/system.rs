@@ -105,6 +105,11 @@ impl Network for SystemNetwork {
         Ok(PlainUdpSocket::new(tokio::net::UdpSocket::from_std(socket)?))
     }
 
+    fn default_address(&self) -> Option<IpAddr> {
+        // An address for documentation (RFC 5737), which only a default route covers.
+        address_towards("198.51.100.1:9").ok()
+    }
+
     async fn listen_tcp(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>> {
         Ok(Box::new(SystemListener(TcpListener::bind(address).await?)))
     }

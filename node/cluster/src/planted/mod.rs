@@ -67,4 +67,6 @@ pub enum Planted {
     /// A node changes what others have signed about themselves before it passes it on, and believes
     /// such facts.
     ForgesFacts,
+    /// A standby keeps a managed switch although the switch's own node is back.
+    NeverHandsBack,
 }

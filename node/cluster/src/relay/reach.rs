@@ -13,11 +13,10 @@ use crate::facts::RELAYS;
 use crate::peers::Peers;
 use crate::registry::Role;
 
-/// Where others reach a node, and where those of its site do, if it listens at `bound` rather than
-/// everywhere.
+/// Where others reach a node, and where those of its site do, if its local address is `bound`.
 ///
-/// An edge without an advertised address is assumed to be behind a NAT. If it listens on a specific
-/// address, the other edges of its site reach it there, even when the site is cut off.
+/// An edge without an advertised address is assumed to be behind a NAT. The other edges of its site
+/// reach it at its local address, even when the site is cut off.
 pub(crate) fn whereabouts(
     node: NodeId,
     role: Role,
@@ -38,6 +37,8 @@ pub(crate) struct Reach {
     relays: Vec<NodeId>,
     /// Where it listens, if this node may be at the same site.
     at_site: Option<SocketAddr>,
+    /// Whether its release has annexes and keepers.
+    is_recent: bool,
 }
 
 impl Reach {
@@ -50,6 +51,7 @@ impl Reach {
         let at_site = theirs.site_address.as_ref().filter(|address| is_edge && is_near(address));
         Self {
             relays: theirs.relays.clone(),
+            is_recent: theirs.more_switches.is_some(),
             at_site: at_site.and_then(|address| address.parse().ok()),
         }
     }
@@ -59,6 +61,24 @@ impl Peers {
     /// Remembers how a member says that it is reached.
     pub(crate) fn learn_reach(&self, node: NodeId, reach: Reach) {
         self.lock().reach.insert(node, reach);
+    }
+
+    /// Whether a member is known to accept facts with an annex.
+    pub(crate) fn takes_annexes(&self, node: NodeId) -> bool {
+        self.lock().reach.get(&node).is_some_and(|reach| reach.is_recent)
+    }
+
+    /// Where a keeper can dial a member; none if it cannot, or the member's release has no keepers.
+    pub(crate) fn addresses_for_keepers(&self, node: NodeId) -> Option<Vec<SocketAddr>> {
+        let at_site = self.lock().reach.get(&node).filter(|reach| reach.is_recent)?.at_site;
+        let is_direct = |address: &SocketAddr| node_at(*address).is_none();
+        let stated = self.address_of(node).filter(is_direct);
+        // From outside its NAT, a member is not at the address that it states.
+        let in_use = stated.and(self.connection(node)).map(|it| it.address).filter(is_direct);
+        let all = [at_site, in_use, stated].into_iter().flatten();
+        let mut all: Vec<_> = all.map(|it| (it.ip().to_canonical(), it.port()).into()).collect();
+        all.dedup();
+        (!all.is_empty()).then_some(all)
     }
 
     /// The connection to a node that goes through no other. If there is none, a dial is started for

@@ -108,6 +108,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         gives_tickets: None,
         is_steward: None,
         stream_address: None,
+        more_switches: None,
     };
     vec![
         ("admission", admission),
