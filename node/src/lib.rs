@@ -65,6 +65,7 @@ mod sinks;
 #[cfg(feature = "stewards")]
 mod sms;
 mod sounds;
+mod standby;
 #[cfg(feature = "stewards")]
 mod stewards;
 mod stories;

@@ -30,7 +30,7 @@ use crate::credit::Credit;
 #[cfg(feature = "webhooks")]
 use crate::delivery::{Couriers, Deliveries};
 use crate::directory::{Absences, Addresses, Directory, Locations, Suspects};
-use crate::documents::{Documents, database_of};
+use crate::documents::{Documents, Kept, database_of};
 use crate::events::Events;
 #[cfg(feature = "fax")]
 use crate::faxes::Faxes;
@@ -55,6 +55,7 @@ use crate::routing::{Expiry, Router};
 #[cfg(feature = "stewards")]
 use crate::sms::{Inbox, Sms};
 use crate::sounds::Sounds;
+use crate::standby::Standby;
 #[cfg(feature = "stewards")]
 use crate::stewards::{Bells, Stewards};
 use crate::streams::SoundNodes;
@@ -109,6 +110,19 @@ impl Node {
         Self::start_with(host, config, Surroundings { log, ..Surroundings::default() }).await
     }
 
+    /// [`Node::start`], for a simulated machine that has a keeper for one of its switches.
+    ///
+    /// # Errors
+    /// As for [`Node::start`].
+    #[doc(hidden)]
+    pub async fn start_beside_keeper(
+        host: Host,
+        config: Config,
+        managed_switch: Option<String>,
+    ) -> Result<Self, Error> {
+        Self::start_with(host, config, Surroundings { managed_switch, ..Default::default() }).await
+    }
+
     pub(crate) async fn start_with(
         host: Host,
         config: Config,
@@ -124,16 +138,12 @@ impl Node {
         let admin_key = AdminKey::load_or_create(&host)?;
         let support = Support::new(shown(&config), secrets(&config, read_admin_key(&host)?), log);
         let name = config.name.unwrap_or_else(|| format!("node-{}", &id.to_string()[..8]));
-        let logins: Vec<_> = config
-            .switches
-            .iter()
-            .map(|switch| (switch.name.clone(), switch.password.clone()))
-            .collect();
         let calls = Calls::new(
             host.clone(),
             CallsConfig { switches: config.switches, flows: config.flows },
         )?;
         let documents = Documents::open(&host, &identity)?;
+        let only_zone = (config.keep != Kept::All).then(|| config.zone.clone());
         documents.keep(config.keep);
         let catalog = Catalog::new(documents.clone(), own_switches);
         let carriers = Carriers::new(documents.clone());
@@ -178,8 +188,7 @@ impl Node {
         let sound_nodes = SoundNodes::default();
         calls.add_service(Arc::new(sound_nodes.clone()));
         let provisioning = Provisioning::new(host.clone(), documents.clone());
-        let logins = logins.iter().map(|(name, key)| (&**name, &**key));
-        let phones = Phones::new(directory.clone(), provisioning, logins);
+        let phones = Phones::new(directory.clone(), provisioning, calls.clone());
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
         #[cfg(feature = "streams")]
         let port = match config.streams {
@@ -262,6 +271,9 @@ impl Node {
         chores.start("https", https.clone(), Https::run);
         #[cfg(managed)]
         if let Some(local) = surroundings.local_switch.clone() {
+            chores.start("keeper's pass", (local.clone(), cluster.clone()), |(local, cluster)| {
+                local.brief_keeper(cluster)
+            });
             let parts = (local, documents.clone(), catalog.clone(), https.clone(), host.clone());
             chores.start("managed switch", parts, |(local, documents, catalog, https, host)| {
                 local.run(documents, catalog, https, move || {
@@ -339,6 +351,16 @@ impl Node {
             #[cfg(managed)]
             local_switch: surroundings.local_switch,
         };
+        let standby = Standby {
+            cluster: cluster.clone(),
+            calls: calls.clone(),
+            documents: documents.clone(),
+            catalog: catalog.clone(),
+            directory: notices.directory.clone(),
+            health: notices.health.clone(),
+            only_zone,
+        };
+        chores.start("standby", standby, Standby::run);
         chores.start("notices", notices.clone(), Notices::run);
         #[cfg(feature = "webhooks")]
         {
@@ -465,6 +487,8 @@ fn own_switches(config: &Config, managed: Option<&str>) -> Vec<Announced> {
         name: switch.name.clone(),
         zone: switch.zone.clone(),
         is_managed: managed == Some(&switch.name),
+        since_ms: 0,
+        fallback: (managed == Some(&switch.name)).then(|| switch.fallback.clone()),
         sip: Sip {
             trunks: config.sip_addresses.get(&switch.name).copied(),
             phones: config.phone_addresses.get(&switch.name).copied(),

@@ -14,6 +14,7 @@ use super::route::Content::Other;
 use super::route::{Route, route};
 use super::state::ApiState;
 use crate::directory::{FETCH_MAX_BYTES, NOT_FOUND};
+use crate::standby::look_up;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -31,9 +32,6 @@ async fn fetch(State(state): State<Arc<ApiState>>, request: Request) -> Response
         let challenge = [(WWW_AUTHENTICATE, "Basic realm=\"fipple\"")];
         return (StatusCode::UNAUTHORIZED, challenge).into_response();
     };
-    if let Some(report) = state.notices.health.last_report(switch) {
-        state.phones.directory.guard.configure(switch, report.logins);
-    }
     // The start of an oversized form is enough to reject its login.
     let mut room = FETCH_MAX_BYTES + 1;
     let truncate = move |mut bytes: Bytes| {
@@ -43,7 +41,7 @@ async fn fetch(State(state): State<Arc<ApiState>>, request: Request) -> Response
     };
     let start = Body::from_stream(request.into_body().into_data_stream().map_ok(truncate));
     let answer = match body::read_up_to(FETCH_MAX_BYTES + 1, Request::new(start)).await {
-        Ok(form) => state.phones.directory.fetch(switch, &form).await,
+        Ok(form) => look_up(&state.phones.directory, &state.notices.health, &switch, &form).await,
         Err(_) => None,
     };
     let answer = answer.unwrap_or_else(|| NOT_FOUND.to_owned());

@@ -68,6 +68,10 @@ impl GateMetrics {
         registry.register("fipple_switch_state", help, self.states.clone());
     }
 
+    pub(crate) fn forget(&self, name: &str) {
+        self.states.remove(|label| label.switch == name);
+    }
+
     pub(crate) fn switch(&self, name: &str) -> GateCounters {
         let of = |family: &Family<KindLabel, Counter>, kind| {
             family.get_or_create(&KindLabel { switch: name.to_owned(), kind })

@@ -154,8 +154,7 @@ impl Leases {
 }
 
 async fn connect(switch: &Switch) -> Result<Connection, Loss> {
-    let traffic = switch.metrics.traffic.clone();
-    Connection::open(&switch.host, &switch.config, traffic, Box::new(|_| {})).await
+    switch.connect(Box::new(|_| {})).await
 }
 
 /// The nodes that may control calls: this one, the members that are not down, and call owners that

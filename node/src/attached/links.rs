@@ -45,14 +45,17 @@ impl Links {
             run: known.core_uuid.as_deref().map(run_of),
             restarted_at_ms: known.restarted_at_ms,
         };
-        let facts = {
-            let mut facts = self.facts.locked();
-            if facts.insert(config.name.clone(), fact.clone()) == Some(fact) {
-                return;
-            }
-            facts.values().cloned().collect()
-        };
-        self.peers.publish_switches(facts);
+        let mut facts = self.facts.locked();
+        if facts.insert(config.name.clone(), fact.clone()) != Some(fact) {
+            self.peers.publish_switches(facts.values().cloned().collect());
+        }
+    }
+
+    /// Stops reporting a switch.
+    pub(crate) fn remove(&self, name: &str) {
+        let mut facts = self.facts.locked();
+        facts.remove(name);
+        self.peers.publish_switches(facts.values().cloned().collect());
     }
 }
 

@@ -153,9 +153,7 @@ async fn attach(parts: &Parts) -> Result<(Arc<Attachment>, Connection, Leases), 
             hearing.event(event);
         }
     });
-    let events =
-        Connection::open(&switch.host, &switch.config, switch.metrics.traffic.clone(), sink)
-            .await?;
+    let events = switch.connect(sink).await?;
     let (wanted, services) = (EVENTS.iter(), switch.services.iter());
     let wanted: Vec<_> =
         wanted.chain(services.clone().flat_map(|service| service.events())).copied().collect();

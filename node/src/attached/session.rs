@@ -31,6 +31,10 @@ use crate::switch::loss::Loss;
 /// dropped; they are only hints.
 pub const GATE_HEARD_MAX: usize = 256;
 
+/// How long a switch's own node has to be back before a standby returns the gate. Each change of
+/// hands delays callers, and that node may be crashing over and over.
+const HANDBACK_DELAY: Duration = Duration::from_secs(10);
+
 /// Why a session ended.
 pub(super) enum End {
     /// The node stops.
@@ -68,6 +72,8 @@ pub(super) struct Session<'a> {
     /// Signals that the switch has refused this node as the holder of the gate.
     refused: Arc<Notify>,
     serving: Option<Serving>,
+    /// Since when the switch's own node has been ready, if that is another one.
+    home_ready_since: Option<Instant>,
     /// The first failure.
     loss: Option<Loss>,
 }
@@ -89,9 +95,7 @@ pub(super) async fn open(supervisor: &Supervisor) -> Result<Opened, Loss> {
     let sink = Box::new(move |event: Event<'_>| {
         hearing.hear(event);
     });
-    let connection =
-        Connection::open(&switch.host, &switch.config, switch.metrics.traffic.clone(), sink)
-            .await?;
+    let connection = switch.connect(sink).await?;
     connection.permit_until(None);
     connection.subscribe(&["SHUTDOWN"], &[GateMessage::SUBCLASS]).await?;
     let asked = connection.send_for_gate(Command::Api("global_getvar core_uuid"))?;
@@ -129,6 +133,7 @@ impl<'a> Session<'a> {
             releasing: false,
             refused: Arc::default(),
             serving: None,
+            home_ready_since: None,
             loss: None,
         })
     }
@@ -144,7 +149,10 @@ impl<'a> Session<'a> {
             if let Input::Reply(reply) = &input {
                 self.note_reply(*reply);
             }
-            let view = self.supervisor.members();
+            let mut view = self.supervisor.members();
+            if self.yields_to_home(&view) && view.intent == Intent::Serve {
+                view.intent = Intent::Leave;
+            }
             self.gate.set_slow(self.supervisor.switch.metrics.traffic.pace.is_slow());
             for effect in self.gate.handle(self.supervisor.now_ms(), &view, input) {
                 if effect == Effect::End {
@@ -156,6 +164,16 @@ impl<'a> Session<'a> {
                 self.connection.permit_until(Some(self.supervisor.instant(until_ms)));
             }
         }
+    }
+
+    /// Whether the node on the switch's machine should serve it instead of this one. Otherwise, the
+    /// death of either machine would disturb its calls.
+    fn yields_to_home(&mut self, view: &SwitchMembers<'_>) -> bool {
+        let since = self.home_ready_since.unwrap_or_else(Instant::now);
+        self.home_ready_since = view.is_home_ready().then_some(since);
+        self.home_ready_since.is_some()
+            && (self.serving.is_none() || since.elapsed() >= HANDBACK_DELAY)
+            && !self.supervisor.switch.host.bugs().has(Planted::NeverHandsBack)
     }
 
     /// Messages come before replies, because the switch sent them first. The attached node's work
@@ -261,6 +279,9 @@ impl<'a> Session<'a> {
                 format!("lost the gate: {} holds it now", name(holder, switch.peers.local()))
             }
             Why::Unread => "detached: could not read the gate for too long".to_owned(),
+            Why::LetGo if view.is_home_ready() => {
+                "detached: the node on the switch's machine is back".to_owned()
+            }
             Why::LetGo => "detached: this node is stopping or draining".to_owned(),
             Why::GaveUp => match &self.loss {
                 Some(loss) => format!("detached: {loss}"),
@@ -297,6 +318,10 @@ impl<'a> Session<'a> {
             Reply::Freed(freed) if std::mem::take(&mut self.releasing) => {
                 if freed {
                     switch.metrics.gate.released.inc();
+                }
+                // A question makes that node read the gate now, instead of within two seconds.
+                if let Some(holder) = self.supervisor.members().successor() {
+                    let _ = self.say(&GateMessage::Question { holder, nonce: 0 });
                 }
                 switch.note_gate("released the gate");
                 tracing::info!(switch = switch.config.name, freed, "released the gate");

@@ -43,13 +43,25 @@ pub(crate) fn has_successor(switch: &Switch) -> bool {
 }
 
 impl SwitchMembers<'_> {
-    /// The other nodes that reach the switch and are not leaving.
-    fn others(&self) -> impl Iterator<Item = Candidate> {
-        successors(self.switch, &self.members).map(|member| Candidate {
+    /// The other nodes that reach the switch, directly or through its keeper, and are not leaving.
+    fn others(&self, is_direct: bool) -> impl Iterator<Item = Candidate> {
+        let (name, others) = (&self.switch.config.name, successors(self.switch, &self.members));
+        others.filter(move |member| member.has_switch(name) == is_direct).map(|member| Candidate {
             node: member.id,
             weight: member.weight,
             in_zone: member.zone == self.switch.config.zone,
         })
+    }
+
+    /// The node that should take the gate after this one.
+    pub(super) fn successor(&self) -> Option<NodeId> {
+        let name = self.switch.config.name.as_bytes();
+        [true, false].into_iter().find_map(|direct| ownership::owner(name, self.others(direct)))
+    }
+
+    /// Whether this is another machine's managed switch, and the node there can serve it.
+    pub(super) fn is_home_ready(&self) -> bool {
+        self.switch.keeper.is_some() && self.others(true).next().is_some()
     }
 }
 
@@ -72,6 +84,11 @@ impl Cluster for SwitchMembers<'_> {
     }
 
     fn goes_first(&self) -> bool {
+        // After a start of the switch, its own node may need a moment longer to connect.
+        let home = self.switch.keeper.as_ref().map(|keeper| keeper.home());
+        if home.is_some_and(|home| self.members.is_alive(home)) {
+            return false;
+        }
         let local = self.switch.peers.local();
         let member = self.members.all.get(&local);
         let this = Candidate {
@@ -80,10 +97,10 @@ impl Cluster for SwitchMembers<'_> {
             in_zone: member.is_some_and(|member| member.zone == self.switch.config.zone),
         };
         let name = self.switch.config.name.as_bytes();
-        ownership::owner(name, self.others().chain([this])) == Some(local)
+        ownership::owner(name, self.others(home.is_none()).chain([this])) == Some(local)
     }
 
     fn has_successor(&self) -> bool {
-        self.others().next().is_some()
+        self.successor().is_some()
     }
 }

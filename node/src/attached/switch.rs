@@ -20,12 +20,15 @@ use super::reach::OwnerReach;
 use super::spare_cpu::SpareCpu;
 use super::table::{Change, Table};
 use super::trace::{Trace, What, Why, short};
+use crate::cluster::keeper::KeeperLink;
 use crate::net::{Host, Locked};
 use crate::switch::answers::Answers;
 use crate::switch::attachment::Attachment;
 use crate::switch::commands::SwitchFacts;
+use crate::switch::connection::{Connection, EventSink};
 use crate::switch::dump::ChannelDump;
 use crate::switch::fence::InEpoch;
+use crate::switch::loss::Loss;
 use crate::switch::service::Services;
 use crate::switch::{Fence, SwitchConfig};
 use fipple_protocol::limits::GATE_CHECK_MS;
@@ -35,9 +38,18 @@ use fipple_protocol::limits::GATE_CHECK_MS;
 /// need no pause, because they check the gate for every new owner.
 pub const EPOCH_RAISED_PAUSE_MS: u64 = 2 * GATE_CHECK_MS;
 
-/// One configured switch. While this node is attached, it has a table of channels and a connection.
+/// A switch, and how this node reaches it.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Route {
+    pub(crate) config: SwitchConfig,
+    /// Takes the place of its address and password.
+    pub(crate) keeper: Option<KeeperLink>,
+}
+
+/// One switch. While this node is attached, it has a table of channels and a connection.
 pub(crate) struct Switch {
     pub(crate) config: SwitchConfig,
+    pub(crate) keeper: Option<KeeperLink>,
     pub(crate) host: Host,
     pub(crate) metrics: SwitchMetrics,
     pub(crate) peers: Arc<dyn Peers>,
@@ -63,7 +75,7 @@ pub(crate) struct Switch {
 
 /// What a [`Switch`] is made of.
 pub(crate) struct SwitchParts {
-    pub(crate) config: SwitchConfig,
+    pub(crate) route: Route,
     pub(crate) host: Host,
     pub(crate) metrics: SwitchMetrics,
     pub(crate) peers: Arc<dyn Peers>,
@@ -74,10 +86,12 @@ pub(crate) struct SwitchParts {
 
 impl Switch {
     pub(crate) fn new(parts: SwitchParts) -> Self {
-        let SwitchParts { config, host, metrics, peers, trace, deaths, services } = parts;
+        let SwitchParts { route, host, metrics, peers, trace, deaths, services } = parts;
+        let Route { config, keeper } = route;
         let table = Mutex::new(Table::new(&config.name));
         Self {
             config,
+            keeper,
             host,
             metrics,
             peers,
@@ -93,6 +107,15 @@ impl Switch {
             spare_cpu: SpareCpu::default(),
             reach: OwnerReach::new(),
             deciders: None,
+        }
+    }
+
+    /// Opens one more connection to it.
+    pub(super) async fn connect(&self, sink: EventSink) -> Result<Connection, Loss> {
+        let (host, config, traffic) = (&self.host, &self.config, self.metrics.traffic.clone());
+        match &self.keeper {
+            Some(keeper) => Connection::through(keeper, host, config, traffic, sink).await,
+            None => Connection::open(host, config, traffic, sink).await,
         }
     }
 

@@ -47,7 +47,7 @@ impl Calls {
                 running.command_call(&call, channel, command, id).await
             }
             Request::CommandChannel { switch, channel, command, id } => {
-                let switch = running.switch(&switch)?;
+                let switch = &running.switch(&switch)?;
                 run_command(switch, from, &channel, &command, id).await.map(Response::Text)
             }
             Request::RunStep {
@@ -65,7 +65,7 @@ impl Calls {
                     (following.unwrap_or_default(), planned.unwrap_or_default());
                 let steps =
                     Steps { epoch, step, application, argument, extras, following, planned };
-                run_step(running.switch(&switch)?, from, &call, steps)
+                run_step(&*running.switch(&switch)?, from, &call, steps)
                     .await
                     .map(|()| Response::Done)
             }
@@ -74,13 +74,13 @@ impl Calls {
                 attachment.api(&command).await.map(Response::Text)
             }
             Request::CollectedDigits { switch, channel, id } => {
-                let switch = running.switch(&switch)?;
+                let switch = &running.switch(&switch)?;
                 let attachment = switch.attachment()?;
                 let digits = switch.outcomes.digits(id, &channel, &attachment).await?;
                 Ok(digits.map_or(Response::Done, Response::Text))
             }
             Request::Originate { switch, originate, uuid } => {
-                keyed::originate(running.switch(&switch)?, &originate, uuid)
+                keyed::originate(&*running.switch(&switch)?, &originate, uuid)
                     .await
                     .map(Response::Text)
             }
@@ -104,7 +104,7 @@ impl Calls {
                 Ok(Response::Trace(running.trace.of(&call, running.peers.local())))
             }
             Request::Snapshot { switch, call } => {
-                snapshot(running.switch(&switch)?, &call).await.map(Response::Snapshot)
+                snapshot(&*running.switch(&switch)?, &call).await.map(Response::Snapshot)
             }
         }
     }

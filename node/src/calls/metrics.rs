@@ -119,6 +119,14 @@ impl CallMetrics {
         self.events.all().iter().map(|events| events.get()).sum()
     }
 
+    /// Removes the gauges of a switch that this node no longer serves. They would raise alerts.
+    pub(crate) fn forget_switch(&self, name: &str) {
+        for gauges in [&self.attached, &self.channels] {
+            gauges.remove(|label| label.switch == name);
+        }
+        self.gates.forget(name);
+    }
+
     /// The metrics of one switch.
     pub(crate) fn switch(&self, name: &str) -> SwitchMetrics {
         let label = SwitchLabel { switch: name.to_owned() };

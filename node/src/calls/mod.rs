@@ -17,6 +17,7 @@ pub(crate) mod owned;
 pub(crate) mod recovered;
 pub(crate) mod route;
 mod scope;
+mod served;
 pub(crate) mod trace;
 
 use std::collections::BTreeMap;
@@ -26,19 +27,20 @@ use std::time::Duration;
 use fipple_protocol::NodeId;
 use fipple_protocol::call::Flow;
 use fipple_protocol::peer::Refusal;
+use futures_util::future::join_all;
 use tokio::runtime::Handle;
-use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use self::locations::Locations;
 use self::owned::{OwnedCalls, OwnerParts};
+use self::served::Served;
 use crate::Error;
 use crate::attached::deaths::Deaths;
 use crate::attached::peers::Peers;
 use crate::attached::standing::has_successor;
-use crate::attached::supervisor::{Intent, Links, Supervisor};
-use crate::attached::switch::{Switch, SwitchParts};
+use crate::attached::supervisor::{Intent, Links};
+use crate::attached::switch::{Route, Switch, SwitchParts};
 use crate::attached::trace::Trace;
 use crate::cluster::Cluster;
 use crate::net::{Host, Locked};
@@ -76,11 +78,10 @@ struct Inner {
     flows: BTreeMap<String, Arc<Flow>>,
     metrics: CallMetrics,
     locations: Mutex<Locations>,
-    intent: watch::Sender<Intent>,
     running: Mutex<Option<Arc<Running>>>,
     callflows: Mutex<Option<Arc<dyn Callflows>>>,
     services: Mutex<Vec<Arc<dyn SwitchService>>>,
-    /// One supervisor per switch, and the flows' timer.
+    /// The flows' timer, the death watch and the load reporter.
     tasks: Mutex<JoinSet<()>>,
     /// The thread that controls the calls.
     control: OnceLock<Handle>,
@@ -89,7 +90,7 @@ struct Inner {
 /// The state that exists once the cluster is known.
 struct Running {
     peers: Arc<dyn Peers>,
-    switches: BTreeMap<String, Arc<Switch>>,
+    switches: Served,
     owned: Arc<OwnedCalls>,
     trace: Arc<Trace>,
 }
@@ -107,7 +108,6 @@ impl Calls {
             flows,
             metrics: CallMetrics::default(),
             locations: Mutex::default(),
-            intent: watch::Sender::new(Intent::Serve),
             running: Mutex::default(),
             callflows: Mutex::default(),
             services: Mutex::new(vec![Arc::new(GatewayWatch::default())]),
@@ -147,7 +147,7 @@ impl Calls {
     /// The attached switches that are short of CPU time, each with the evidence.
     pub(crate) fn busy_switches(&self) -> Vec<(String, String)> {
         let Ok(running) = self.running() else { return Vec::new() };
-        let shortage = |switch: &Arc<Switch>| {
+        let shortage = |switch: Arc<Switch>| {
             let shortage = switch.spare_cpu.shortage(&switch.metrics.traffic.pace)?;
             Some((switch.config.name.clone(), shortage))
         };
@@ -171,29 +171,23 @@ impl Calls {
             services: services.clone(),
         });
         let owned = Arc::new(owned.with_bugs(inner.host.bugs()));
-        let links = Arc::new(Links::new(peers.clone()));
-        let (mut tasks, watchdog) = (inner.tasks.locked(), peers.watchdog());
-        let mut switches = BTreeMap::new();
-        for config in &inner.config.switches {
-            let metrics = inner.metrics.switch(&config.name);
-            let mut switch = Switch::new(SwitchParts {
-                config: config.clone(),
-                host: inner.host.clone(),
-                metrics,
-                peers: peers.clone(),
-                trace: trace.clone(),
-                deaths: deaths.clone(),
-                services: services.clone(),
-            });
-            if let Some(callflows) = inner.callflows.locked().clone() {
+        let (host, metrics) = (inner.host.clone(), inner.metrics.clone());
+        let callflows = inner.callflows.locked().clone();
+        let shared = (peers.clone(), trace.clone(), deaths.clone(), services);
+        let switches = Served::new(Links::new(peers.clone()), started, move |route| {
+            let (host, metrics) = (host.clone(), metrics.switch(&route.config.name));
+            let (peers, trace, deaths, services) = shared.clone();
+            let mut switch =
+                Switch::new(SwitchParts { route, host, metrics, peers, trace, deaths, services });
+            if let Some(callflows) = callflows.clone() {
                 switch.deciders = Some(Box::new(move |origin| callflows.deciders(origin)));
             }
-            let switch = Arc::new(switch);
-            switches.insert(config.name.clone(), switch.clone());
-            let supervisor =
-                Supervisor::new(switch, links.clone(), inner.intent.subscribe(), started);
-            tasks.spawn(crate::boxed(watchdog.clone().vital("switch", supervisor.run())));
+            switch
+        });
+        for config in &inner.config.switches {
+            switches.add(Route { config: config.clone(), keeper: None });
         }
+        let (mut tasks, watchdog) = (inner.tasks.locked(), peers.watchdog());
         tasks.spawn(crate::boxed(watchdog.clone().vital("call timers", owned.clone().keep_time())));
         tasks.spawn(crate::boxed(watchdog.clone().vital("takeover", deaths.watch(peers.clone()))));
         tasks.spawn(crate::boxed(
@@ -202,12 +196,31 @@ impl Calls {
         *inner.running.locked() = Some(Arc::new(Running { peers, switches, owned, trace }));
     }
 
+    /// Serves exactly these switches besides the configured ones, which take precedence.
+    pub(crate) async fn serve_also(&self, routes: Vec<Route>) {
+        let Ok(running) = self.running() else { return };
+        let mut former = running.switches.all();
+        former.retain(|switch| {
+            !self.inner.config.switches.contains(&switch.config)
+                && !routes.iter().any(|it| it.config == switch.config && it.keeper == switch.keeper)
+        });
+        join_all(former.iter().map(|switch| running.switches.remove(&switch.config.name))).await;
+        former.iter().for_each(|switch| self.inner.metrics.forget_switch(&switch.config.name));
+        routes.into_iter().for_each(|route| running.switches.add(route));
+    }
+
+    /// The Event Socket password of a switch that this node logs in to by itself.
+    pub(crate) fn password_of(&self, switch: &str) -> Option<String> {
+        let switch = self.running().ok()?.switches.get(switch)?;
+        switch.keeper.is_none().then(|| switch.config.password.clone())
+    }
+
     /// Hands calls and switches over to other nodes, if there are any, and waits a limited time for
     /// that. The node keeps serving any that no other node took.
     pub async fn drain(&self) {
         let Ok(running) = self.running() else { return };
         running.peers.publish_leaving(true);
-        self.inner.intent.send_replace(Intent::Leave);
+        running.switches.intend(Intent::Leave);
         let handed_over = async {
             while running.can_hand_over() {
                 sleep(Duration::from_millis(APPOINT_RETRY_MS)).await;
@@ -225,28 +238,16 @@ impl Calls {
     /// Takes work again after [`Calls::drain`].
     pub fn resume(&self) {
         let Ok(running) = self.running() else { return };
-        self.inner.intent.send_replace(Intent::Serve);
+        running.switches.intend(Intent::Serve);
         running.peers.publish_leaving(false);
     }
 
     /// Releases all switches, so that other nodes can attach at once, and ends all work.
     pub async fn shutdown(&self) {
-        self.inner.intent.send_replace(Intent::Stop);
-        let mut tasks = std::mem::take(&mut *self.inner.tasks.locked());
-        let supervisors = self.inner.config.switches.len();
-        let released = async {
-            // Waits for all tasks but the timer, the death watch and the load reporter, which never
-            // end by themselves.
-            for _ in 0..supervisors {
-                tasks.join_next().await;
-            }
-        };
-        if timeout(Duration::from_millis(SHUTDOWN_TIMEOUT_MS), released).await.is_err() {
-            tracing::warn!(
-                "could not release all switches in time: other nodes will attach to them with a \
-                 delay"
-            );
+        if let Ok(running) = self.running() {
+            running.switches.shut_down().await;
         }
+        let mut tasks = std::mem::take(&mut *self.inner.tasks.locked());
         tasks.shutdown().await;
         // The cluster holds a clone of this: let go of it.
         *self.inner.running.locked() = None;
@@ -260,8 +261,8 @@ impl Calls {
 }
 
 impl Running {
-    /// A switch that this node is configured for.
-    fn switch(&self, name: &str) -> Result<&Arc<Switch>, Refusal> {
+    /// A switch that this node serves.
+    fn switch(&self, name: &str) -> Result<Arc<Switch>, Refusal> {
         self.switches.get(name).ok_or_else(|| Refusal::UnknownSwitch { switch: name.to_owned() })
     }
 
@@ -270,12 +271,12 @@ impl Running {
         let members = self.peers.members().borrow().clone();
         let is_other = |node: &NodeId| *node != self.peers.local() && members.is_alive(*node);
         (self.owned.len() > 0 && members.all.keys().any(is_other))
-            || self.attached().any(|switch| has_successor(switch))
+            || self.attached().any(|switch| has_successor(&switch))
     }
 
     /// Switches that this node is attached to.
-    fn attached(&self) -> impl Iterator<Item = &Arc<Switch>> {
-        self.switches.values().filter(|switch| switch.is_attached())
+    fn attached(&self) -> impl Iterator<Item = Arc<Switch>> + use<> {
+        self.switches.all().into_iter().filter(|switch| switch.is_attached())
     }
 }
 

@@ -562,7 +562,7 @@ impl Running {
     fn switch_names(&self, members: &Members) -> BTreeSet<String> {
         let theirs =
             members.all.values().flat_map(|member| &member.switches).map(|fact| fact.name.clone());
-        theirs.chain(self.switches.keys().cloned()).collect()
+        theirs.chain(self.switches.all().iter().map(|switch| switch.config.name.clone())).collect()
     }
 
     /// The node attached to a switch. About itself, this node trusts its own state.

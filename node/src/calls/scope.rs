@@ -21,7 +21,7 @@ impl Running {
         }
         let members = self.peers.members().borrow().clone();
         let zone = members.all.get(&node).map(|member| member.zone.as_str());
-        zone.is_some() && self.zone_of(&members, switch) == zone
+        zone.is_some() && self.zone_of(&members, switch).as_deref() == zone
     }
 
     /// Refuses a request that names a switch, or a call on a switch, that the node may not access.
@@ -73,14 +73,14 @@ impl Running {
 
     /// The zone of a switch, from this node's configuration, or else from a member's report. Full
     /// members take precedence over edges.
-    fn zone_of<'a>(&'a self, members: &'a Members, switch: &str) -> Option<&'a str> {
+    fn zone_of(&self, members: &Members, switch: &str) -> Option<String> {
         if let Some(switch) = self.switches.get(switch) {
-            return Some(&switch.config.zone);
+            return Some(switch.config.zone.clone());
         }
         let said = members.all.values().filter_map(|member| {
             let fact = member.switches.iter().find(|fact| fact.name == switch)?;
             Some((member.role == Role::Edge, fact.zone.as_str()))
         });
-        said.min().map(|(_, zone)| zone)
+        said.min().map(|(_, zone)| zone.to_owned())
     }
 }

@@ -3,11 +3,10 @@
 use fipple_protocol::NodeId;
 
 use super::stored::{Announced, Stored};
-use super::switches::{Listed, Origin};
-use crate::cluster::{Members, Registry, Role};
+use super::switches::{Listed, Origin, Sip};
+use crate::cluster::{MemberState, Members, Registry, Role, SwitchFact};
 use crate::switch::commands::name as check_name;
 
-/// This node's own claims come first, so its settings override the addresses that others give.
 pub(super) fn all(
     local: NodeId,
     stored: &Stored,
@@ -23,40 +22,52 @@ pub(super) fn all(
         sip: added.sip.clone(),
     });
     let mut claims: Vec<_> = added.collect();
-    let mut announced: Vec<_> = stored.announced.iter().collect();
-    announced.sort_by_key(|(member, _)| **member != local);
-    for (member, switches) in announced {
+    for (member, switches) in &stored.announced {
         let claim = |switch: &Announced| claim(local, *member, switch.clone(), registry);
         claims.extend(switches.iter().filter_map(claim));
     }
-    // Nodes of an earlier release announce nothing.
     for member in members.all.values() {
-        let announced = stored.announced.get(&member.id).map_or(&[][..], Vec::as_slice);
-        let configured = member.switches.iter().filter(|fact| {
-            !fact.is_through_keeper()
-                && !stored.added.contains_key(&fact.name)
-                && announced.iter().all(|switch| switch.name != fact.name)
-        });
+        let since_ms = match stored.announced.contains_key(&member.id) {
+            // Nodes of an earlier release announce nothing.
+            false => 0,
+            // Its last facts may name a switch that has been removed since.
+            true if member.state == MemberState::Down => continue,
+            // The announcement is on its way, and must not displace a primary meanwhile.
+            true => u64::MAX,
+        };
+        let configured = member.switches.iter().filter(|fact| !fact.is_through_keeper());
         claims.extend(configured.filter_map(|fact| {
             let (name, zone) = (fact.name.clone(), fact.zone.clone());
-            claim(local, member.id, Announced { name, zone, ..Announced::default() }, registry)
+            claim(
+                local,
+                member.id,
+                Announced { name, zone, since_ms, ..Default::default() },
+                registry,
+            )
         }));
     }
-    claims.retain(|claim| check_name("name", &claim.name).is_ok());
+    // This node's settings override the addresses that others give, such as from outside a NAT.
+    let own = stored.announced.get(&local).into_iter().flatten();
+    for own in own.filter(|own| !own.is_managed && own.sip != Sip::default()) {
+        let same = claims.iter_mut().filter(|it| it.name == own.name && it.home().is_none());
+        same.for_each(|claim| claim.sip = own.sip.clone());
+    }
+    // Names go into commands for switches, and both go into the facts of the nodes that stand by.
+    let fits = SwitchFact::can_hold;
+    claims.retain(|it| check_name("name", &it.name).is_ok() && fits(&it.name) && fits(&it.zone));
     claims
 }
 
 /// None for a former member, and for another edge's claim outside its zone.
 fn claim(local: NodeId, member: NodeId, switch: Announced, registry: &Registry) -> Option<Listed> {
-    let (Announced { name, zone, is_managed, sip }, enrolled) = (switch, registry.member(member)?);
+    let (Announced { name, zone, is_managed, since_ms, sip, .. }, enrolled) =
+        (switch, registry.member(member)?);
     let edge = (enrolled.role == Role::Edge).then_some(member);
     let is_abroad = enrolled.zone.as_ref().is_some_and(|only| *only != zone);
     if edge.is_some() && is_abroad && member != local {
         return None;
     }
-    let (origin, since_ms) = match is_managed {
-        true => (Origin::Managed(member), enrolled.enrolled_at_ms),
-        false => (Origin::Configured, 0),
-    };
+    let origin = if is_managed { Origin::Managed(member) } else { Origin::Configured };
+    let since_ms = since_ms.max(enrolled.enrolled_at_ms);
     Some(Listed { name, zone, origin, edge, since_ms, sip })
 }

@@ -76,9 +76,7 @@ impl Catalog {
         let (mut own, mut changes) = (self.own.subscribe(), self.documents.changed());
         let (mut stored, mut count) = (Stored::default(), None);
         loop {
-            let (latest, changed) = self.documents.changed_since(count);
-            count = Some(latest);
-            if changed.is_none_or(|all| all.iter().any(|(name, _)| name == CLUSTER_DATABASE))
+            if self.documents.has_changed(CLUSTER_DATABASE, &mut count)
                 && let Err(error) = self.refresh(&cluster, &mut stored).await
             {
                 tracing::debug!(%error, "cannot update the list of switches");

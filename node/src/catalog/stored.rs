@@ -9,7 +9,9 @@ use serde_json::{Value, json};
 use super::choices::Choices;
 use super::switches::Sip;
 use crate::Error;
+use crate::cluster::SwitchFact;
 use crate::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX, document_of};
+use crate::switch::Fallback;
 
 /// The `pvt_type` of a switch from `fipple switch add`, and what its document's ID begins with.
 pub(crate) const ADDED: &str = "added_switch";
@@ -29,6 +31,10 @@ pub(crate) struct Announced {
     pub(crate) name: String,
     pub(crate) zone: String,
     pub(crate) is_managed: bool,
+    /// When it was first announced, in Unix milliseconds.
+    pub(crate) since_ms: u64,
+    /// For the nodes that stand by for a managed switch.
+    pub(crate) fallback: Option<Fallback>,
     pub(crate) sip: Sip,
 }
 
@@ -44,6 +50,39 @@ pub(crate) struct Added {
     pub(crate) added_at_ms: u64,
 }
 
+/// None if the member has never announced its switches.
+async fn announced_by(
+    documents: &Documents,
+    member: NodeId,
+) -> Result<Option<Vec<Announced>>, Error> {
+    let entry = documents.get(CLUSTER_DATABASE, &document_of(member)).await?;
+    let field = entry.and_then(|entry| entry.fields().remove(FIELD));
+    let announced = field.and_then(|field| serde_json::from_value::<Vec<_>>(field).ok());
+    Ok(announced.map(|all| all.into_iter().take(ANNOUNCED_MAX).collect()))
+}
+
+/// Where a member's managed switch sends calls that no node controls.
+pub(crate) async fn fallback(
+    documents: &Documents,
+    home: NodeId,
+) -> Result<Option<Fallback>, Error> {
+    let mut announced = announced_by(documents, home).await?.into_iter().flatten();
+    Ok(announced.find_map(|switch| switch.fallback).filter(|fallback| fallback.check().is_ok()))
+}
+
+/// The address and password of an added switch; none unless this node has the cluster's key.
+pub(crate) async fn login(
+    documents: &Documents,
+    switch: &str,
+) -> Result<Option<(String, String)>, Error> {
+    let entry = documents.get(CLUSTER_DATABASE, &format!("{ADDED_PREFIX}{switch}")).await?;
+    let fields = Value::Object(entry.map(|entry| entry.fields()).unwrap_or_default());
+    let password = documents.open_secret(CLUSTER_DATABASE, &fields["password"]).await?;
+    let address = fields["address"].as_str().filter(|address| SwitchFact::can_hold(address));
+    let login = address.zip(password.as_ref().and_then(Value::as_str));
+    Ok(login.map(|(address, password)| (address.to_owned(), password.to_owned())))
+}
+
 #[derive(Default)]
 pub(super) struct Stored {
     pub(super) announced: BTreeMap<NodeId, Vec<Announced>>,
@@ -55,11 +94,9 @@ impl Stored {
     pub(super) async fn read(documents: &Documents, members: Vec<NodeId>) -> Result<Self, Error> {
         let mut stored = Self { choices: Choices::read(documents).await?, ..Self::default() };
         for member in members {
-            let entry = documents.get(CLUSTER_DATABASE, &document_of(member)).await?;
-            let field = entry.and_then(|entry| entry.fields().remove(FIELD)).unwrap_or_default();
-            let mut announced: Vec<_> = serde_json::from_value(field).unwrap_or_default();
-            announced.truncate(ANNOUNCED_MAX);
-            stored.announced.insert(member, announced);
+            stored
+                .announced
+                .extend(announced_by(documents, member).await?.map(|all| (member, all)));
         }
         for entry in documents.find_all(CLUSTER_DATABASE, TYPE_INDEX, ADDED).await? {
             let name = entry.document.strip_prefix(ADDED_PREFIX).map(str::to_owned);
@@ -69,22 +106,29 @@ impl Stored {
         Ok(stored)
     }
 
-    /// Brings this node's document up to date. Addresses that are not known yet stay as they were.
+    /// Brings this node's document up to date. A managed switch keeps its addresses while down.
     pub(super) async fn announce(
         &mut self,
         documents: &Documents,
         node: NodeId,
         mut own: Vec<Announced>,
     ) -> Result<(), Error> {
-        let before = self.announced.remove(&node).unwrap_or_default();
-        for switch in own.iter_mut().filter(|switch| switch.sip == Sip::default()) {
-            let known = before.iter().find(|known| known.name == switch.name);
-            switch.sip = known.map(|known| known.sip.clone()).unwrap_or_default();
-        }
-        // The members' facts say the rest.
-        own.retain(|switch| switch.is_managed || switch.sip != Sip::default());
+        let (before, now_ms) = (self.announced.remove(&node), documents.now_ms());
         own.truncate(ANNOUNCED_MAX);
-        let change = (own != before).then(|| json!(own));
+        for switch in &mut own {
+            let known = before.iter().flatten().find(|known| known.name == switch.name);
+            switch.since_ms = match known {
+                Some(known) => known.since_ms,
+                // It is as old as its node, which may have just been upgraded.
+                None if before.is_none() && !switch.is_managed => 0,
+                None => now_ms.unwrap_or_default(),
+            };
+            if let Some(known) = known.filter(|_| switch.is_managed && switch.sip == Sip::default())
+            {
+                switch.sip = known.sip.clone();
+            }
+        }
+        let change = (before.as_ref() != Some(&own)).then(|| json!(own));
         self.announced.insert(node, own);
         match change {
             Some(switches) => documents.set_own_field(FIELD, switches).await,

@@ -43,7 +43,7 @@ pub(crate) struct Listed {
     /// The edge that it belongs to, unless a full member vouches for it. Such a switch is trusted
     /// no more than that edge, whichever node is attached.
     pub(crate) edge: Option<NodeId>,
-    /// When it or its member joined, in Unix milliseconds; 0 for a configured one.
+    /// When it came to the cluster, in Unix milliseconds.
     pub(crate) since_ms: u64,
     pub(crate) sip: Sip,
 }

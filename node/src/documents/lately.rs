@@ -42,6 +42,13 @@ impl Documents {
         let lately = self.inner.lately();
         (lately.count, count.and_then(|count| lately.since(count)))
     }
+
+    /// Whether a database may have changed since the last call with this `count`.
+    pub(crate) fn has_changed(&self, database: &str, count: &mut Option<u64>) -> bool {
+        let (latest, places) = self.changed_since(*count);
+        *count = Some(latest);
+        places.is_none_or(|places| places.iter().any(|(changed, _)| changed == database))
+    }
 }
 
 impl Inner {

@@ -46,6 +46,7 @@ impl Documents {
 fn is_own_switch(members: &Members, edge: NodeId, switch: &str) -> bool {
     let has = |member: &&Member| member.switches.iter().any(|fact| fact.name == switch);
     let Some(edge) = members.all.get(&edge).filter(has) else { return false };
-    let mut full = members.all.values().filter(has).filter(|one| one.role == Role::Full).peekable();
+    let own = members.all.values().filter(|member| member.has_switch(switch));
+    let mut full = own.filter(|one| one.role == Role::Full).peekable();
     full.peek().is_none() || full.any(|one| one.zone == edge.zone)
 }

@@ -5,6 +5,7 @@
 //! the phones.
 
 use std::convert::Infallible;
+use std::pin::pin;
 use std::time::Duration;
 
 use base64::Engine;
@@ -28,6 +29,9 @@ const LOOKUPS_MAX: usize = 512;
 
 /// The switch sends its request in one write, and closes as soon as it has the response.
 const IO_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long only the local node is asked. It needs milliseconds, unless it is frozen.
+const LOCAL_HEAD_START: Duration = Duration::from_millis(400);
 
 /// The switch's headers take about 130 bytes: three digits, and the colon after them.
 const HEADER_LENGTH_MAX_BYTES: u64 = 4;
@@ -92,19 +96,29 @@ async fn read_request(stream: &mut (impl AsyncBufRead + Unpin), password: &str) 
     stream.read_exact(&mut body).await.ok().map(|_| body)
 }
 
-/// The answer of the first node that knows the phone.
+/// The local node's answer. If that fails or is late, the standby nodes are asked as well.
 async fn ask_nodes(keeper: &Keeper<'_>, form: Vec<u8>) -> Option<String> {
-    let nodes = keeper.desired.borrow().as_ref()?.nodes.clone();
+    let mut local = pin!(ask_local(keeper, &form));
+    let early = timeout(LOCAL_HEAD_START, &mut local).await;
+    let others = async { timeout(node_api::TIMEOUT, keeper.uplink.ask(&form)).await.ok()? };
+    let answer = match early {
+        Ok(Some(answer)) => answer,
+        Ok(None) => others.await?,
+        Err(_) => tokio::select! {
+            biased;
+            Some(answer) = local => answer,
+            Some(answer) = others => answer,
+            else => return None,
+        },
+    };
+    String::from_utf8(answer).ok()
+}
+
+async fn ask_local(keeper: &Keeper<'_>, form: &[u8]) -> Option<Vec<u8>> {
+    let node = keeper.desired.borrow().as_ref()?.nodes.first()?.clone();
     let login = STANDARD.encode(format!("{}:{}", keeper.machine.name, keeper.machine.password));
-    for node in &nodes {
-        let request = Request::post("/fetch").header(AUTHORIZATION, format!("Basic {login}"));
-        if let Ok(answer) = node_api::send(&keeper.host, node, request, form.clone()).await
-            && answer != NOT_FOUND
-        {
-            return String::from_utf8(answer.into()).ok();
-        }
-    }
-    None
+    let request = Request::post("/fetch").header(AUTHORIZATION, format!("Basic {login}"));
+    node_api::send(&keeper.host, &node, request, form.to_vec()).await.ok().map(Into::into)
 }
 
 /// The module expands variables, backslashes and quotes before it parses the XML.

@@ -79,16 +79,21 @@ impl Running {
     }
 }
 
+/// How to reach the switch from its own machine.
+pub(super) fn login(machine: &Machine) -> SwitchConfig {
+    SwitchConfig {
+        name: machine.name.clone(),
+        zone: String::new(),
+        address: machine.event_socket.to_string(),
+        password: machine.password.clone(),
+        fallback: Fallback::default(),
+        fence: None,
+    }
+}
+
 impl Control {
     pub(crate) async fn open(host: &Host, machine: &Machine) -> Option<Self> {
-        let config = SwitchConfig {
-            name: machine.name.clone(),
-            zone: String::new(),
-            address: machine.event_socket.to_string(),
-            password: machine.password.clone(),
-            fallback: Fallback::default(),
-            fence: None,
-        };
+        let config = login(machine);
         Connection::open(host, &config, Traffic::default(), Box::new(|_| {})).await.ok().map(Self)
     }
 

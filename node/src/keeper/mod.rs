@@ -3,8 +3,8 @@
 //! It has no documents and no calls. Once a second it makes a `plan` from the settings, the
 //! `installation`, the machine's `addresses` and the `public` one. The `supervisor` brings
 //! `freeswitch` in line with it, through the generated `configuration`. The keeper also relays
-//! `directory` lookups, and without a service manager it restarts the `node`. Both other processes
-//! outlive it, and the next keeper adopts them.
+//! `directory` lookups, connects the nodes of other machines to the switch, and without a service
+//! manager it restarts the `node`. Both other processes outlive it, and the next keeper adopts them.
 
 pub(crate) mod addresses;
 mod changes;
@@ -25,16 +25,20 @@ mod supervisor;
 
 use std::convert::Infallible;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::Error;
+use crate::cluster::keeper::Uplink;
 use crate::managed::folder::{Desired, Folder, Machine, Process};
 use crate::managed::problem::Problem;
 use crate::managed::report::Report;
 use crate::net::Host;
+use crate::switch::tunnel;
 use supervisor::Supervisor;
 
 pub(crate) use node::LOG_FILE;
@@ -55,7 +59,11 @@ pub(crate) async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infa
     // This raises the limit on open files, which FreeSWITCH inherits.
     host.network.sockets_max();
     let binary = std::env::current_exe().map_err(Error::io("find the fipple binary"))?;
-    let keeper = Keeper { host, folder, machine, desired: watch::Sender::default() };
+    let host = Host { disk: Arc::new(folder.create("")?), ..host };
+    let (network, switch) = (host.clone(), freeswitch::login(&machine));
+    let connect = move |_, node| tunnel::serve(network.clone(), switch.clone(), node).boxed();
+    let (desired, uplink) = Default::default();
+    let keeper = Keeper { host, folder, machine, desired, uplink };
     let (lookup, node_problem, directory_problem) = Default::default();
     let node = async {
         match data_dir {
@@ -67,6 +75,7 @@ pub(crate) async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infa
     Ok(tokio::select! {
         biased;
         never = directory::serve(&keeper, &directory_problem) => never,
+        never = keeper.uplink.run(&keeper.host, connect) => never,
         never = node => never,
         never = public::follow(&keeper, &lookup) => never,
         never = Box::pin(keeper.keep(&binary, &lookup, problems)) => never,
@@ -85,6 +94,7 @@ struct Keeper<'a> {
     machine: Machine,
     /// None until the node has written it for the first time.
     desired: watch::Sender<Option<Desired>>,
+    uplink: Uplink,
 }
 
 /// Where a task reports what is wrong with its part.

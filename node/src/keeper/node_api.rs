@@ -17,7 +17,7 @@ use crate::terminal::client::reachable;
 use crate::terminal::pinned;
 
 /// A node needs milliseconds. A call waits for this, as with `xml_curl.conf.xml`.
-const TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The most that mod_xml_scgi accepts.
 const RESPONSE_MAX_BYTES: usize = 1 << 20;

@@ -47,7 +47,7 @@ impl File for Machine {
 pub(crate) struct Desired {
     pub(crate) settings: Settings,
     pub(crate) certificate: Option<Certificate>,
-    /// The nodes that get directory lookups, in order.
+    /// The local node, which gets directory lookups first.
     pub(crate) nodes: Vec<NodeApi>,
 }
 
@@ -126,11 +126,15 @@ impl Folder {
     /// Replaces a file atomically. One that has this text already is left alone, so a full disk
     /// does not keep the switch from starting.
     pub(crate) fn put(&self, name: &str, text: &str) -> Result<(), Error> {
-        if self.bytes(name).is_ok_and(|old| old.as_deref() == Some(text.as_bytes())) {
+        self.put_bytes(name, text.as_bytes())
+    }
+
+    pub(crate) fn put_bytes(&self, name: &str, bytes: &[u8]) -> Result<(), Error> {
+        if self.bytes(name).is_ok_and(|old| old.as_deref() == Some(bytes)) {
             return Ok(());
         }
         let (parent, file) = name.rsplit_once('/').unwrap_or(("", name));
-        let written = self.create(parent)?.replace_shared(file, text.as_bytes());
+        let written = self.create(parent)?.replace_shared(file, bytes);
         written.map_err(Error::io(format!("write {}", self.0.join(name).display())))
     }
 

@@ -15,6 +15,8 @@ use super::report::{Report, Status};
 use super::settings::Settings;
 use crate::Error;
 use crate::catalog::Catalog;
+use crate::cluster::Cluster;
+use crate::cluster::keeper::PASS_FILE;
 use crate::documents::Documents;
 use crate::https::Https;
 use crate::net::process::Lock;
@@ -49,6 +51,18 @@ impl LocalSwitch {
         let mut status = Report::current(&self.folder).map_or_else(absent, |report| report.status);
         status.problems.extend(self.problem.borrow().clone());
         status
+    }
+
+    /// Keeps the keeper's pass up to date, until it is canceled. If that fails, a notice says that
+    /// no node stands by.
+    pub(crate) async fn brief_keeper(self, cluster: Cluster) {
+        loop {
+            let pass = cluster.keeper_pass().map_err(Error::from);
+            if let Err(error) = pass.and_then(|pass| self.folder.put_bytes(PASS_FILE, &pass)) {
+                tracing::debug!(%error, "cannot give the keeper its pass");
+            }
+            sleep(SYNC_INTERVAL).await;
+        }
     }
 
     /// Whether these settings are still on their way into the switch.

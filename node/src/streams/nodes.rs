@@ -26,7 +26,8 @@ pub(crate) fn carriers_of(members: &Members, switch: &str) -> [Vec<SocketAddr>; 
     let own = |member: &Member| member.switches.iter().any(|fact| fact.name == switch);
     let facts = members.all.values().flat_map(|member| &member.switches);
     let zone = { facts }.find(|fact| fact.name == switch).map(|fact| &fact.zone);
-    let has_full_member = members.all.values().any(|one| one.role == Role::Full && own(one));
+    let has_full_member =
+        members.all.values().any(|one| one.role == Role::Full && one.has_switch(switch));
     let mut lists = [Vec::new(), Vec::new()];
     for member in members.all.values().filter(|member| member.state == MemberState::Alive) {
         // An edge names its switches itself.

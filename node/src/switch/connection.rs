@@ -23,6 +23,7 @@ use super::login::connect_and_log_in;
 use super::loss::Loss;
 use super::pace::{Pace, SWITCH_SLOW_MS};
 use crate::cluster::SwitchTrouble;
+use crate::cluster::keeper::KeeperLink;
 use crate::metrics::Counter;
 use crate::net::{BoxStream, Host, Locked};
 
@@ -113,6 +114,18 @@ impl Connection {
     ) -> Result<Self, Loss> {
         let (stream, decoder) = connect_and_log_in(host, config, &traffic.pace).await?;
         Ok(Self::over(stream, decoder, &config.name, host, traffic, sink))
+    }
+
+    /// The same through the switch's keeper.
+    pub(crate) async fn through(
+        keeper: &KeeperLink,
+        host: &Host,
+        config: &SwitchConfig,
+        traffic: Traffic,
+        sink: EventSink,
+    ) -> Result<Self, Loss> {
+        let stream = super::tunnel::open(keeper).await?;
+        Ok(Self::over(stream, Decoder::new(), &config.name, host, traffic, sink))
     }
 
     /// A connection over a stream that is logged in. The decoder holds what has come since.

@@ -1,6 +1,6 @@
 //! The fallback: where a switch sends calls that no node controls, and how soon.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::commands;
 
@@ -51,7 +51,7 @@ const _: () = assert!(FALLBACK_SECONDS_MIN <= FALLBACK_SECONDS_DEFAULT);
 /// The extension to which a switch sends calls that no node controls.
 ///
 /// Calls that are bridged or dialling go there when that ends.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Fallback {
     /// The extension.

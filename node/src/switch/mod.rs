@@ -4,7 +4,8 @@
 //! the `fence` that `detection` has found on the switch. `takeover` writes owners into calls while
 //! this node holds the gate (`held_gate`). `variables` and `dump` say what a channel tells about
 //! itself. `run` puts several steps into one run of the script, and `pace` sets the timeouts.
-//! `check` tests whether a switch is ready for fipple.
+//! `check` tests whether a switch is ready for fipple. A `tunnel` leads to another machine's
+//! managed switch.
 
 pub(crate) mod answers;
 pub(crate) mod attachment;
@@ -37,6 +38,8 @@ pub(crate) mod shown;
 mod step_check;
 pub(crate) mod stored;
 pub(crate) mod takeover;
+#[doc(hidden)]
+pub mod tunnel;
 pub(crate) mod variables;
 pub(crate) mod version;
 

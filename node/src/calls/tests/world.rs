@@ -211,6 +211,7 @@ impl World {
     pub(super) fn kill(self: &Arc<Self>, node: NodeId) {
         self.dead.locked().insert(node);
         let calls = self.nodes.locked().remove(&node).unwrap();
+        calls.running().iter().for_each(|running| running.switches.abort());
         drop(std::mem::take(&mut *calls.inner.tasks.locked()));
         let world = self.clone();
         tokio::spawn(async move {
