@@ -81,6 +81,12 @@ impl Faults {
             }
             Fault::FullDisk { place } => on_node(*place, |node| world.set_disk_full(node, true)),
             Fault::FlippedBits { place } => on_node(*place, |node| world.flip_bits(node)),
+            Fault::KillKeeper { place } => {
+                on_switch(*place, |it| world.set_keeper_killed(it, true))
+            }
+            Fault::PauseKeeper { place } => {
+                on_switch(*place, |it| world.set_keeper_paused(it, true))
+            }
             Fault::Partition { away } => partition(world, away, true),
             Fault::Split { some, others } => split(world, some, others, true),
             Fault::CutOneWay { from, to } => world.set_cut(*from, *to, true),
@@ -129,6 +135,12 @@ impl Faults {
             | Fault::FlippedBits { .. }
             | Fault::Recover { .. }
             | Fault::Destroy { .. } => {}
+            Fault::KillKeeper { place } => {
+                on_switch(*place, |it| world.set_keeper_killed(it, false))
+            }
+            Fault::PauseKeeper { place } => {
+                on_switch(*place, |it| world.set_keeper_paused(it, false))
+            }
             Fault::Partition { away } => partition(world, away, false),
             Fault::Split { some, others } => split(world, some, others, false),
             Fault::CutOneWay { from, to } => world.set_cut(*from, *to, false),
@@ -173,6 +185,12 @@ fn set_slowness(world: &mut World, place: Place, times: u32) {
 fn on_node(place: Place, act: impl FnOnce(usize)) {
     if let Place::Node(node) = place {
         act(node);
+    }
+}
+
+fn on_switch(place: Place, act: impl FnOnce(usize)) {
+    if let Place::Switch(switch) = place {
+        act(switch);
     }
 }
 

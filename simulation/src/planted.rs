@@ -42,6 +42,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         PlantedBug::ToggledTwice => world.plant(Planted::TogglesTwice),
         PlantedBug::ImpatientTakeover => world.plant(Planted::TakesOverImpatiently),
         PlantedBug::HastyAnswer => world.plant(Planted::AnswersHastily),
+        PlantedBug::KeptSwitch => world.plant(Planted::NeverHandsBack),
         PlantedBug::UnwatchedOwners => world.plant(Planted::IgnoresReach),
         PlantedBug::LostMessages => world.plant(Planted::LosesMessages),
         PlantedBug::HiddenGaps => world.plant(Planted::HidesGaps),

@@ -281,7 +281,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             habits: [office::habits(), prepaid::habits(), streams::habits()].concat(),
             destinations: destinations.clone(),
             default_playback: PROMPT,
-            ..Config::with_phones(bindings(number, &full_members))
+            ..Config::with_phones(bindings(scenario, number, &full_members))
         };
         if scenario.old_scripts.contains(&(number + 1)) {
             planted::make_older(&mut config.lua_scripts)?;
@@ -302,9 +302,11 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             fallback: Fallback::default(),
         });
     }
-    let config = NodeConfig { switches, flows: flows::configured(), ..NodeConfig::default() };
+    let config = NodeConfig { flows: flows::configured(), ..NodeConfig::default() };
     for number in 1..=scenario.nodes {
-        let mut config = config.clone();
+        let is_own = |switch: &usize| *switch == number || !scenario.managed.contains(switch);
+        let own = (1..=scenario.switches).filter(is_own).map(|it| switches[it - 1].clone());
+        let mut config = NodeConfig { switches: own.collect(), ..config.clone() };
         if scenario.edges.contains(&number) {
             world.add_edge(config)?;
         } else {
@@ -316,6 +318,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             world.add_node(config)?;
         }
     }
+    scenario.managed.iter().for_each(|it| world.add_keeper(it - 1, switches[it - 1].clone()));
     for clock in &scenario.clocks {
         world.set_clock_offset_ms(clock.node - 1, clock.offset_ms);
         world.set_clock_drift_ppm(clock.node - 1, clock.drift_ppm);
@@ -335,10 +338,14 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
 }
 
 /// The nodes that a switch asks about phones: one, and another for when it does not answer.
-fn bindings(switch: usize, full_members: &[usize]) -> Vec<Binding> {
+fn bindings(scenario: &Scenario, switch: usize, full_members: &[usize]) -> Vec<Binding> {
     let name = Place::Switch(switch).to_string();
+    let binding = |host: String| Binding::new(format!("{host}:{API_PORT}"), &name, "ClueCon");
+    if scenario.managed.contains(&(switch + 1)) {
+        return ["node", "keeper"].map(|host| binding(format!("{host}{}", switch + 1))).into();
+    }
     let nodes = full_members.iter().cycle().skip(switch).take(full_members.len().min(2));
-    nodes.map(|node| Binding::new(format!("node{node}:{API_PORT}"), &name, "ClueCon")).collect()
+    nodes.map(|node| binding(format!("node{node}"))).collect()
 }
 
 /// The faults of a scenario, as they come.

@@ -28,6 +28,7 @@ mod replicas_converge;
 mod rest_answers;
 mod somebody_pays;
 mod switches_get_answers;
+mod switches_return_home;
 mod takeover_in_order;
 mod webhooks_hear_of_calls;
 mod words;
@@ -105,6 +106,7 @@ fn all(node_ids: &[String]) -> Vec<Box<dyn Checker>> {
         Box::new(records_have_copies::RecordsHaveCopies),
         Box::new(indexes_are_complete::IndexesAreComplete),
         Box::new(switches_get_answers::SwitchesGetAnswers::default()),
+        Box::new(switches_return_home::SwitchesReturnHome::new(node_ids)),
     ]
 }
 

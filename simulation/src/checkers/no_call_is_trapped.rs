@@ -208,7 +208,8 @@ impl Checker for NoCallIsTrapped {
                 self.alone_since.remove(&number);
                 continue;
             };
-            if (0..world.node_count()).any(|node| self.is_able(node, number)) {
+            let is_able = |node| world.has_route(node, number) && self.is_able(node, number);
+            if (0..world.node_count()).any(is_able) {
                 self.alone_since.remove(&number);
             } else {
                 self.alone_since.entry(number).or_insert(now);

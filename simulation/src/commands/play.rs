@@ -20,6 +20,9 @@ pub(crate) struct PlayArguments {
     /// start from
     #[arg(long, value_name = "FILE")]
     scenario: Option<PathBuf>,
+    /// Give each switch a keeper, as `fipple up` does, and add faults of the keepers
+    #[arg(long)]
+    managed: bool,
     /// Plant a bug, to test that the checkers find it
     #[arg(long, value_name = "BUG")]
     plant: Option<PlantedBug>,
@@ -36,7 +39,13 @@ pub(crate) fn up_to(limit: usize) -> RangedU64ValueParser<usize> {
 impl PlayArguments {
     /// Plays the scenario in a file as it is.
     pub(crate) fn of_file(path: &Path) -> Self {
-        Self { nodes: None, switches: None, scenario: Some(path.to_owned()), plant: None }
+        Self {
+            nodes: None,
+            switches: None,
+            scenario: Some(path.to_owned()),
+            managed: false,
+            plant: None,
+        }
     }
 
     /// The scenario of a seed.
@@ -50,6 +59,9 @@ impl PlayArguments {
             }
             None => Scenario::swarm(seed, self.nodes, self.switches),
         };
+        if self.managed {
+            scenario = scenario.with_keepers(seed);
+        }
         scenario.planted = self.plant.or(scenario.planted);
         scenario.check()?;
         Ok(scenario)
@@ -78,6 +90,7 @@ impl PlayArguments {
         if let Some(bug) = self.plant.and_then(|bug| clap::ValueEnum::to_possible_value(&bug)) {
             add("--plant", bug.get_name().into());
         }
+        arguments.extend(self.managed.then(|| "--managed".into()));
         arguments
     }
 

@@ -5,6 +5,7 @@
 //! they run is drawn from the seed for each step.
 
 mod client;
+mod keeper_host;
 mod node_host;
 mod runtime;
 mod seen;
@@ -13,6 +14,7 @@ mod switch_host;
 mod tests;
 mod web_server;
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,6 +30,7 @@ use fipple_emulator::{Config as SwitchConfig, Reply, Switch, Time};
 use quinn::AsyncUdpSocket;
 
 use self::client::ClientHost;
+use self::keeper_host::KeeperHost;
 use self::node_host::NodeHost;
 use self::switch_host::SwitchHost;
 use crate::clock;
@@ -83,6 +86,8 @@ pub struct World {
     nodes: Vec<NodeHost>,
     node_addresses: Vec<IpAddr>,
     switches: Vec<SwitchSite>,
+    /// By the number of their switch.
+    keepers: BTreeMap<usize, KeeperHost>,
     client: ClientHost,
     client_id: HostId,
     /// Decides in which order machines run within a step.
@@ -130,6 +135,7 @@ impl World {
             nodes: Vec::new(),
             node_addresses: Vec::new(),
             switches: Vec::new(),
+            keepers: BTreeMap::new(),
             client,
             client_id,
             order: Stream::new(seed, "order"),
@@ -401,6 +407,7 @@ impl World {
         let Some(site) = self.switches.get_mut(switch) else { return };
         if let Some(host) = site.host.take() {
             self.fabric.switch_off(site.id);
+            self.keepers.entry(switch).and_modify(|keeper| keeper.has_power = false);
             site.killed = Some(host.without_calls(self.now));
         }
     }
@@ -419,7 +426,7 @@ impl World {
 
     /// Cuts the link from one machine to another, in this direction only, or heals one cut.
     pub fn set_cut(&mut self, from: Place, to: Place, cut: bool) {
-        if let (Some(from), Some(to)) = (self.host_id(from), self.host_id(to)) {
+        for (from, to) in self.links(from, to) {
             self.fabric.set_cut(from, to, cut);
         }
     }
@@ -433,7 +440,7 @@ impl World {
 
     /// Sets the link quality in one direction between two machines; `None` for the default.
     pub fn set_link(&mut self, from: Place, to: Place, quality: Option<LinkQuality>) {
-        if let (Some(from), Some(to)) = (self.host_id(from), self.host_id(to)) {
+        for (from, to) in self.links(from, to) {
             self.fabric.set_link(from, to, quality);
         }
     }
@@ -463,6 +470,15 @@ impl World {
     /// Makes the disks of all nodes acknowledge syncs without performing them.
     pub(crate) fn ignore_syncs(&self) {
         self.nodes.iter().for_each(NodeHost::ignore_syncs);
+    }
+
+    /// The links from one machine to another, with those of their keepers.
+    fn links(&self, from: Place, to: Place) -> Vec<(HostId, HostId)> {
+        let hosts = |place| {
+            let keeper = if let Place::Switch(of) = place { self.keepers.get(&of) } else { None };
+            self.host_id(place).into_iter().chain(keeper.map(|keeper| keeper.id))
+        };
+        hosts(from).flat_map(|from| hosts(to).map(move |to| (from, to))).collect()
     }
 
     fn host_id(&self, place: Place) -> Option<HostId> {
@@ -547,7 +563,10 @@ impl World {
             clock::set_world(self.now);
             match place {
                 Place::Node(node) => self.nodes[node].run(until),
-                Place::Switch(switch) => self.run_switch(switch, until, observer),
+                Place::Switch(switch) => {
+                    self.run_keeper(switch, until);
+                    self.run_switch(switch, until, observer);
+                }
                 Place::Client => self.client.run(until),
             }
         }
@@ -615,6 +634,7 @@ impl SwitchSite {
 impl Drop for World {
     fn drop(&mut self) {
         self.nodes.clear();
+        self.keepers.clear();
         release();
     }
 }

@@ -66,6 +66,9 @@ pub(super) struct NodeHost {
     pub(super) address: IpAddr,
     /// The node's own id, which is also what it calls itself at the switches.
     pub(super) node_id: String,
+    pub(super) is_edge: bool,
+    /// The switch whose keeper belongs to this node.
+    pub(super) managed_switch: Option<String>,
     seed: u64,
     fabric: Fabric,
     machine: Machine,
@@ -120,6 +123,8 @@ impl NodeHost {
             id,
             address,
             node_id: identity.id().to_string(),
+            is_edge: matches!(first, Some((_, Role::Edge))),
+            managed_switch: None,
             seed,
             fabric: fabric.clone(),
             machine,
@@ -170,13 +175,13 @@ impl NodeHost {
         let mut running =
             RuntimeHost::start(&self.fabric, self.id, &self.name, now, self.clock, libc)?;
         let host = Host { planted: self.planted, ..self.machine.host(&self.fabric, self.id) };
-        let config = self.config.clone();
+        let (config, managed_switch) = (self.config.clone(), self.managed_switch.clone());
         self.process = Arc::new(Mutex::new(Process::Starting));
         let process = self.process.clone();
         let planted = self.planted_in_documents;
         running.enter(|runtime| {
             runtime.spawn(async move {
-                let started = Node::start(host, config).await;
+                let started = Node::start_beside_keeper(host, config, managed_switch).await;
                 if let (Ok(node), Some(planted)) = (&started, planted) {
                     node.documents().plant(planted);
                 }

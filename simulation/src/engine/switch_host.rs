@@ -292,7 +292,8 @@ impl SwitchHost {
         let id = ConnectionId(self.last_connection);
         self.connections.insert(id, Socket { end, unwritten: VecDeque::new(), closing: false });
         self.ends.insert(end, id);
-        self.controllers.extend(peer.map(|peer| (id, peer.ip())));
+        let controller = self.fabric.lock().proxied.remove(&end).or(peer.map(|peer| peer.ip()));
+        self.controllers.extend(controller.map(|address| (id, address)));
         id
     }
 

@@ -33,7 +33,7 @@ use crate::trace::Trace;
 
 pub use links::LinkQuality;
 pub(crate) use packet::Arrived;
-pub(crate) use system::HostNetwork;
+pub(crate) use system::{HostNetwork, ProxyNetwork};
 pub(crate) use tcp::{ConnectionEnd, Readable};
 
 /// The first port assigned to a socket that asks for none: the start of RFC 6335's dynamic range.
@@ -57,6 +57,8 @@ pub(crate) struct State {
     links: Links,
     routers: Routers,
     tcp: Tcp,
+    /// For whom a proxy has connected, by the server's end.
+    pub(crate) proxied: BTreeMap<ConnectionEnd, IpAddr>,
     sequence: u64,
     trace: Trace,
     /// Functions that rewrite TCP data on its way from one machine to another.
@@ -104,6 +106,7 @@ impl Fabric {
             links: Links::new(seed),
             routers: Routers::default(),
             tcp: Tcp::default(),
+            proxied: BTreeMap::new(),
             sequence: 0,
             trace,
             rewriting: BTreeMap::new(),

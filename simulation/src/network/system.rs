@@ -2,7 +2,7 @@
 
 use std::future::poll_fn;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::task::Poll;
 
@@ -17,6 +17,16 @@ use super::{Fabric, HostId};
 pub(crate) struct HostNetwork {
     pub(crate) fabric: Fabric,
     pub(crate) host: HostId,
+}
+
+impl HostNetwork {
+    async fn connect_for(&self, client: Option<IpAddr>, to: SocketAddr) -> io::Result<BoxStream> {
+        let end = self.fabric.lock().connect(self.host, to)?;
+        self.fabric.lock().proxied.extend(client.map(|client| (end.peer(), client)));
+        let stream = TcpStream::new(self.fabric.clone(), end);
+        stream.established().await?;
+        Ok(Box::new(stream))
+    }
 }
 
 #[async_trait]
@@ -42,14 +52,36 @@ impl Network for HostNetwork {
     }
 
     async fn connect_tcp(&self, address: SocketAddr) -> io::Result<BoxStream> {
-        let end = self.fabric.lock().connect(self.host, address)?;
-        let stream = TcpStream::new(self.fabric.clone(), end);
-        stream.established().await?;
-        Ok(Box::new(stream))
+        self.connect_for(None, address).await
     }
 
     async fn resolve(&self, host_and_port: &str) -> io::Result<Vec<SocketAddr>> {
         self.fabric.lock().resolve(host_and_port).map(|address| vec![address])
+    }
+}
+
+/// The same for a proxy. Checkers hold its client responsible for what it sends to a switch.
+pub(crate) struct ProxyNetwork {
+    pub(crate) network: HostNetwork,
+    pub(crate) client: IpAddr,
+}
+
+#[async_trait]
+impl Network for ProxyNetwork {
+    fn bind_udp(&self, address: SocketAddr) -> io::Result<Arc<dyn quinn::AsyncUdpSocket>> {
+        self.network.bind_udp(address)
+    }
+
+    async fn listen_tcp(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>> {
+        self.network.listen_tcp(address).await
+    }
+
+    async fn connect_tcp(&self, address: SocketAddr) -> io::Result<BoxStream> {
+        self.network.connect_for(Some(self.client), address).await
+    }
+
+    async fn resolve(&self, host_and_port: &str) -> io::Result<Vec<SocketAddr>> {
+        self.network.resolve(host_and_port).await
     }
 }
 

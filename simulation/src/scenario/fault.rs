@@ -89,6 +89,16 @@ pub enum Fault {
         /// A node.
         place: Place,
     },
+    /// The keeper of a managed switch is killed, and started again.
+    KillKeeper {
+        /// A switch.
+        place: Place,
+    },
+    /// The keeper of a managed switch is frozen for a while.
+    PauseKeeper {
+        /// A switch.
+        place: Place,
+    },
     /// A group of machines is cut off from all others.
     Partition {
         /// The machines in the group.
@@ -183,6 +193,8 @@ impl Fault {
             Self::Crash { place, .. }
             | Self::PowerCut { place, .. }
             | Self::Destroy { place }
+            | Self::KillKeeper { place }
+            | Self::PauseKeeper { place }
             | Self::Recover { place }
             | Self::SlowSwitch { place, .. } => {
                 let what = format!("this kind of fault needs a switch, not {place}");
@@ -234,6 +246,8 @@ impl Fault {
             | Self::Crash { place, .. }
             | Self::PowerCut { place, .. }
             | Self::Destroy { place }
+            | Self::KillKeeper { place }
+            | Self::PauseKeeper { place }
             | Self::Recover { place }
             | Self::SlowSwitch { place, .. }
             | Self::SlowDisk { place, .. }
@@ -267,6 +281,8 @@ impl fmt::Display for Fault {
             Self::Recover { place } => write!(f, "{place} runs `sofia recover`"),
             Self::Stop { place } => write!(f, "{place} is stopped"),
             Self::Pause { place } => write!(f, "{place} freezes"),
+            Self::KillKeeper { place } => write!(f, "the keeper of {place} is killed"),
+            Self::PauseKeeper { place } => write!(f, "the keeper of {place} freezes"),
             Self::Partition { away } => write!(f, "a partition cuts off {}", list(away)),
             Self::Split { some, others } => {
                 write!(f, "{} cannot reach {}", list(some), list(others))

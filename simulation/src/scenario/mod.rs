@@ -2,6 +2,7 @@
 
 mod credit;
 mod fault;
+mod keepers;
 mod shapes;
 mod streams;
 mod swarm;
@@ -51,7 +52,8 @@ pub(crate) const DRIFT_MAX_PPM: u64 = 100_000;
 pub struct Scenario {
     /// The seed, if the command line has none.
     pub seed: Option<u64>,
-    /// The number of nodes: `node1` and so on. Each can attach to every switch.
+    /// The number of nodes: `node1` and so on. Each has all switches in its settings, except
+    /// the managed ones of others.
     pub nodes: usize,
     /// The numbers of the nodes that are edges, from 2. Each is behind a router that lets in only
     /// replies.
@@ -64,6 +66,10 @@ pub struct Scenario {
     pub far: Vec<usize>,
     /// The number of switches: `fs1` and so on.
     pub switches: usize,
+    /// The numbers of the managed switches. Each belongs to the node with the same number, and
+    /// other nodes reach it through its keeper.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub managed: Vec<usize>,
     /// The numbers of the switches, from 1, whose scripts are from the release before.
     pub old_scripts: Vec<usize>,
     /// How long faults can happen, in simulated seconds. Then all of them are repaired.
@@ -282,6 +288,8 @@ pub enum PlantedBug {
     SingleCarrier,
     /// The script on the switch reports text messages as delivered that it has not sent
     UnsentTexts,
+    /// A standby keeps a managed switch although the switch's own node is back
+    KeptSwitch,
 }
 
 impl Default for Scenario {
@@ -295,6 +303,7 @@ impl Default for Scenario {
             upgraded: Vec::new(),
             far: Vec::new(),
             switches: 2,
+            managed: Vec::new(),
             old_scripts: Vec::new(),
             disturbed_s: 60,
             quiet_s: 30,
@@ -402,6 +411,9 @@ impl Scenario {
         self.old_scripts.iter().try_for_each(|switch| {
             within("a switch in old_scripts", *switch as u64, 1..=self.switches as u64)
         })?;
+        self.managed.iter().try_for_each(|switch| {
+            within("a switch in managed", *switch as u64, 1..=self.switches.min(self.nodes) as u64)
+        })?;
         within("disturbed_s", self.disturbed_s, 0..=SECONDS_MAX)?;
         within("quiet_s", self.quiet_s, 0..=SECONDS_MAX)?;
         within(
@@ -452,6 +464,13 @@ impl Scenario {
 
     fn check_faults(&self) -> Result<(), String> {
         within("the number of faults", self.faults.len() as u64, 0..=FAULTS_MAX as u64)?;
+        for timed in &self.faults {
+            if let Fault::KillKeeper { place } | Fault::PauseKeeper { place } = timed.fault
+                && !self.managed.iter().any(|number| place == Place::Switch(number - 1))
+            {
+                return Err(format!("{place} has no keeper: only the switches in `managed` do"));
+            }
+        }
         let exists = |place: &Place| match place {
             Place::Node(node) => *node < self.nodes,
             Place::Switch(switch) => *switch < self.switches,

@@ -87,6 +87,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         upgraded: Vec::new(),
         far: Vec::new(),
         switches,
+        managed: Vec::new(),
         old_scripts,
         disturbed_s,
         quiet_s: QUIET_S,
