@@ -19,6 +19,7 @@ mod market;
 mod office;
 mod probes;
 
+mod a_hundred_switches_come_and_go;
 mod accounts_work_as_with_crossbar_and_stay_apart;
 mod boards_and_alerts_name_metrics_that_exist;
 mod callers_hear_their_own_language;
