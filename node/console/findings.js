@@ -15,6 +15,7 @@ export function connectionOf(state) {
     sip_down: t`SIP is down on its switch`,
     logged_out: t`The phone has logged out`,
     switch_unreachable: t`Its switch does not answer`,
+    username_conflict: t`Another phone has its username and gets its calls`,
     disabled: t`The phone is disabled`,
   };
   return reasons[state?.reason] ?? t`Not connected yet`;
@@ -37,6 +38,7 @@ const buttons = () => ({
   external_caller_id: { text: t`Enter the number`, href: "/office" },
   unlimited_calls: { text: t`Set a limit`, href: "/office" },
   conflicts: { text: t`Decide`, href: "/machines" },
+  username_conflict: { text: t`Show them`, href: "/phones" },
   phones_unreachable: { text: t`Show them`, href: "/phones" },
   ack_timeout: { text: t`All calls`, href: "/calls" },
   email: { text: t`Open Email`, href: "/email" },

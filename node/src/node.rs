@@ -144,11 +144,14 @@ impl Node {
         )?;
         let documents = Documents::open(&host, &identity)?;
         let only_zone = (config.keep != Kept::All).then(|| config.zone.clone());
+        if surroundings.managed_switch.is_some() {
+            config.keep.check_for_branch(&host, id)?;
+        }
         documents.keep(config.keep);
         let catalog = Catalog::new(documents.clone(), own_switches);
         let carriers = Carriers::new(documents.clone());
         calls.add_service(Arc::new(carriers.clone()));
-        let sounds = Sounds::new(host.clone(), documents.clone());
+        let sounds = Sounds::new(host.clone(), documents.clone(), catalog.clone());
         calls.add_service(Arc::new(sounds.clone()));
         let events = Events::new(&host, documents.clone());
         let log = Log::new(host.clone(), id, config.record_days, words::of_call);
@@ -175,7 +178,7 @@ impl Node {
         calls.add_service(Arc::new(locations.clone()));
         calls.add_service(Arc::new(LiveCalls::new(announcer.clone(), host.clock.clone())));
         calls.add_service(Arc::new(events.clone()));
-        let directory = Directory::new(documents.clone(), addresses.clone());
+        let directory = Directory::new(documents.clone(), addresses.clone(), catalog.clone());
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Lamps::new(documents.clone(), directory.clone())));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
@@ -339,6 +342,7 @@ impl Node {
             events: events.clone(),
             announcer,
             directory,
+            sounds: sounds.clone(),
             health: Health::new(cluster.clone(), calls.clone()),
             #[cfg(feature = "stewards")]
             stewards,

@@ -15,7 +15,7 @@
 --   API: lua fipple_sounds.lua take <name> <copy>
 --          Makes the file <recordings_dir>/fipple/<name> the copy <recordings_dir>/<copy>.
 --   API: lua fipple_sounds.lua clean
---          Deletes copies that nobody has played for a week. Nodes have the recordings.
+--          Deletes copies that nobody has played or looked for in a week. Nodes have the recordings.
 --   API: lua fipple_sounds.lua version
 
 local VERSION = "fipple_sounds 1"
@@ -117,8 +117,13 @@ end
 
 local function find(name)
   local path = folder() .. "/" .. name
-  -- Renaming something to its own name only fails if it does not exist.
-  return os.rename(path, path) and "+OK " .. path .. "\n" or "-ERR gone\n"
+  -- Reading keeps `clean` away from the file, and detects one that a power cut has left empty.
+  local file = io.open(path, "rb")
+  local first = file and file:read(1)
+  if file then
+    file:close()
+  end
+  return first and "+OK " .. path .. "\n" or "-ERR gone\n"
 end
 
 local function take(name, copy)

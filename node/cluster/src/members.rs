@@ -46,6 +46,11 @@ impl Members {
         self.all.get(&node).is_some_and(|member| member.call_format >= CALLFLOW_FORMAT)
     }
 
+    /// False at a site of edges that is cut off.
+    pub fn has_live_full_member(&self) -> bool {
+        self.all.values().any(|it| it.role == Role::Full && it.state != MemberState::Down)
+    }
+
     /// Whether this node may be given work or asked for anything.
     pub fn is_alive(&self, node: NodeId) -> bool {
         self.all.get(&node).is_some_and(|member| member.state == MemberState::Alive)

@@ -20,7 +20,10 @@ const saying = (message) => (/** @type {Refusal} */ refusal) => {
 };
 
 function Password() {
-  const wrong = t`The name, the password or the office is wrong.`;
+  const wrong = session.full_members
+    ? t`Operators cannot log in here, because an edge does not keep their passwords. If you work in
+      this office, check your name and password.`
+    : t`The name, the password or the office is wrong.`;
   const advice = session.full_members
     ? t`This node is an edge. Operators log in at ${list(session.full_members)}.`
     : t`Operators without a password run \`fipple console\` on the machine of a node.`;

@@ -42,6 +42,7 @@ mod validation;
 #[cfg(feature = "console")]
 pub(crate) mod visitors;
 pub(crate) mod webhook_login;
+pub(crate) mod zones;
 
 #[cfg(test)]
 mod login_tests;

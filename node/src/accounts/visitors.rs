@@ -6,7 +6,7 @@ use super::credentials::digests;
 use super::operators::OperatorSession;
 use super::rates::source;
 use super::sessions::judge;
-use super::{Accounts, Below, Query, Session, UserLogin};
+use super::{Accounts, Session, UserLogin};
 use crate::Error;
 
 /// What somebody sends to log in to the console.
@@ -20,6 +20,13 @@ pub(crate) struct PasswordLogin {
     account: String,
     /// The code of a link. With it, `name` becomes an operator with this password.
     code: Option<String>,
+}
+
+impl PasswordLogin {
+    /// Anybody can name another account to get more attempts, so operators have none.
+    pub(crate) fn may_be_operator(&self) -> bool {
+        self.account.trim().is_empty()
+    }
 }
 
 /// Who has logged in.
@@ -40,8 +47,7 @@ impl Accounts {
     ) -> Result<String, Error> {
         let accounts = self.accounts_meant(login.account.trim()).await?;
         let who = format!("login {} {}", accounts.first().map_or("", String::as_str), source(from));
-        // Anybody can name another account to get more attempts, so operators have none.
-        let may_be_operator = login.account.trim().is_empty();
+        let may_be_operator = login.may_be_operator();
         let attempt = self.attempt(&who).await?;
         let (name, password) = (login.name.trim(), &login.password);
         let token = async {
@@ -70,10 +76,7 @@ impl Accounts {
     /// The accounts with this name or realm. Without one, the only account that there is.
     async fn accounts_meant(&self, typed: &str) -> Result<Vec<String>, Error> {
         if typed.is_empty() {
-            let page = self.accounts(Below::Everything, &Query::first(1)).await;
-            let page = page.ok().filter(|page| page.next_start_key.is_none());
-            let only = page.and_then(|page| Some(page.entries.first()?["id"].as_str()?.to_owned()));
-            return Ok(Vec::from_iter(only));
+            return Ok(Vec::from_iter(self.only_account().await));
         }
         let typed = Some(typed.to_owned());
         let by_name = UserLogin { account_name: typed.clone(), ..UserLogin::default() };

@@ -17,6 +17,7 @@ use super::path::Names;
 use super::route::Content::{self, List};
 use super::route::{Route, route};
 use super::state::ApiState;
+use crate::accounts::zones::ZoneAccount;
 use crate::calls::Calls;
 use crate::cluster::{
     Exclusion, IssuedToken, MemberState, Role, Standing, Terms, issue_token, tokens, withdraw_token,
@@ -49,7 +50,7 @@ pub(super) fn routes() -> Vec<Route> {
             .describe("New nodes must use this node as their seed.")
             .takes("NewToken")
             .creates("Token")
-            .errors(&[409]),
+            .errors(&[404, 409]),
         route(Method::DELETE, "/v2/cluster/tokens/{id}", revoke_token, "Revoke a join token")
             .returns(Content::Data("RevokedToken"))
             .errors(&[400, 404]),
@@ -283,11 +284,18 @@ pub(super) struct NewToken {
     uses: u32,
     role: Role,
     zone: Option<String>,
+    accounts: Option<Vec<String>>,
 }
 
 impl Default for NewToken {
     fn default() -> Self {
-        Self { ttl_seconds: TOKEN_TTL_DEFAULT_SECONDS, uses: 1, role: Role::Full, zone: None }
+        Self {
+            ttl_seconds: TOKEN_TTL_DEFAULT_SECONDS,
+            uses: 1,
+            role: Role::Full,
+            zone: None,
+            accounts: None,
+        }
     }
 }
 
@@ -307,12 +315,23 @@ struct TokenEntry {
     /// Shown only once, when the token is created.
     #[serde(skip_serializing_if = "Option::is_none")]
     token: Option<String>,
+    /// What a new token's edges will serve.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accounts: Option<Vec<ZoneAccount>>,
 }
 
 impl TokenEntry {
     fn new(id: NodeId, terms: Terms, token: Option<String>) -> Self {
         let Terms { role, zone, uses, expires_at_ms } = terms;
-        Self { id: id.to_string(), role: role.word(), zone, uses, expires_at_ms, token }
+        Self {
+            id: id.to_string(),
+            role: role.word(),
+            zone,
+            uses,
+            expires_at_ms,
+            token,
+            accounts: None,
+        }
     }
 }
 
@@ -329,13 +348,15 @@ async fn create_token(
     _: NoKey,
     Data(new): Data<NewToken>,
 ) -> Result<Success, Failure> {
-    let NewToken { ttl_seconds, uses, role, zone } = new;
+    let NewToken { ttl_seconds, uses, role, zone, accounts } = new;
     let expires_at_ms =
         state.host.clock.unix_ms().saturating_add(ttl_seconds.saturating_mul(1_000));
     let terms = Terms { role, zone, uses, expires_at_ms };
     let token = issue_token(&state.host, terms.clone())?;
+    let accounts = super::zones::prepare(&state, &terms, accounts).await;
+    let accounts = accounts.inspect_err(|_| drop(withdraw_token(&state.host, token.id())))?;
     let entry = TokenEntry::new(token.id(), terms, Some(token.to_string()));
-    Ok(Success::ok(&entry)?.status(StatusCode::CREATED))
+    Ok(Success::ok(&TokenEntry { accounts, ..entry })?.status(StatusCode::CREATED))
 }
 
 /// `DELETE /v2/cluster/tokens/{id}`

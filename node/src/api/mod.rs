@@ -95,6 +95,7 @@ mod switches;
 mod tests;
 mod tls;
 mod transfer;
+mod zones;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};

@@ -48,7 +48,8 @@ const ERRORS: [(u16, &str, &str); 9] = [
         404,
         "Unknown",
         "There is no such thing: unknown_channel, unknown_call, unknown_switch, unknown_member, \
-         unknown_token, unknown_document; or this node does not keep it: database_elsewhere",
+         unknown_token, unknown_document, unknown_zone; or this node does not keep it: \
+         database_elsewhere",
     ),
     (408, "TooSlow", "The body took too long; nothing was done: body_too_slow"),
     (

@@ -21,11 +21,12 @@ use crate::accounts::{Below, Query, Rejection, Rights};
 use crate::directory::{
     UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
+use crate::documents::database_of;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/phones", list, "List the phones of all accounts")
-            .describe("Each also has `account_id`, `account`, `name` and `enabled`.")
+            .describe("Each also has `account_id`, `account`, `realm`, `name` and `enabled`.")
             .parameters(&["RecordAccount", "After"])
             .returns(List("DeviceStatus"))
             .errors(&[400, 404]),
@@ -132,7 +133,18 @@ impl Registrations {
             let address = last.map(|note| note.address.clone());
             PhoneState { device_id, registered: false, switch, address, absence }
         };
-        devices.iter().map(state_of).collect()
+        let mut states: Vec<_> = devices.iter().map(state_of).collect();
+        let database = database_of(account);
+        for (phone, device) in states.iter_mut().zip(devices.values()) {
+            let lost = state.documents.lost_values(&database, &phone.device_id).await;
+            if is_enabled(device)
+                && lost.iter().flatten().any(|(index, _)| *index == "sip_username")
+            {
+                phone.registered = false;
+                phone.absence = Some(Absence { reason: "username_conflict", since_ms: None });
+            }
+        }
+        states
     }
 }
 
@@ -161,6 +173,7 @@ pub(super) struct PhoneFilter {
 struct Phone {
     account_id: String,
     account: Value,
+    realm: Value,
     name: Value,
     username: Value,
     enabled: bool,
@@ -205,6 +218,7 @@ async fn phones_of(
     let phone = |(device, state): (&Map<String, Value>, PhoneState)| Phone {
         account_id: id.to_owned(),
         account: account["name"].clone(),
+        realm: account["realm"].clone(),
         name: device.get("name").cloned().unwrap_or_default(),
         username: device.get("sip").map(|sip| sip["username"].clone()).unwrap_or_default(),
         enabled: is_enabled(device),

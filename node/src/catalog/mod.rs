@@ -6,6 +6,7 @@
 pub(crate) mod choices;
 mod claims;
 pub(crate) mod preference;
+mod served;
 pub(crate) mod stored;
 mod switches;
 

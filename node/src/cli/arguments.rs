@@ -158,6 +158,11 @@ pub(super) enum Command {
         #[command(subcommand)]
         command: Option<Members>,
     },
+    /// List the zones, or change which accounts a branch serves
+    Zones {
+        #[command(subcommand)]
+        command: Option<super::zones::Zones>,
+    },
     /// Shut a node out of the cluster for good, for example after its machine was stolen
     #[command(after_help = REVOKE_HELP)]
     Revoke {
@@ -405,6 +410,10 @@ pub(super) enum Token {
         /// The only zone that the new nodes may be in [default: any]
         #[arg(long)]
         zone: Option<String>,
+        /// An account that the branch serves. Repeat it for more [default for a new zone of edges:
+        /// the cluster's only account]
+        #[arg(long, requires = "zone")]
+        account: Vec<String>,
         /// Write the token to this file, which only you can read, instead of printing it
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,

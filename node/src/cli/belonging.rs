@@ -18,16 +18,19 @@ use crate::net::{DataDirectory, Disk, Host};
 /// `fipple token`
 pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(), Error> {
     match token {
-        Token::Create { ttl, uses, role, zone, out } => {
-            let wanted = json!({
+        Token::Create { ttl, uses, role, zone, account, out } => {
+            let mut wanted = json!({
                 "ttl_seconds": ttl.as_secs(),
                 "uses": uses,
                 "role": role.word(),
                 "zone": zone,
             });
+            if !account.is_empty() {
+                wanted["accounts"] = json!(account);
+            }
             let token = match ask(data_dir, wanted).await {
                 // The node finds the token in its data directory when it starts.
-                Err(Error::NotRunning { .. }) => {
+                Err(Error::NotRunning { .. }) if account.is_empty() => {
                     let host = Host::system(data_dir)
                         .map_err(Error::io(format!("open {}", data_dir.display())))?;
                     let expires_at_ms = host.clock.unix_ms().saturating_add(ttl.as_millis() as u64);
@@ -40,6 +43,7 @@ pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(
             if json {
                 print_json(&token)
             } else {
+                super::zones::explain(&token);
                 hand_over(&text(&token["token"]), role, out.as_deref())
             }
         }

@@ -63,6 +63,7 @@ mod totals;
 mod trace;
 #[cfg(managed)]
 mod up;
+mod zones;
 
 use std::process::ExitCode;
 
@@ -195,6 +196,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Calls { command: Some(Calls::Story(wanted)) } => {
             story::tell(&client()?, wanted, json).await
         }
+        Command::Zones { command } => zones::run(&client()?, command, json).await,
         Command::Notices => notices::show(&client()?, json).await,
         Command::Docs(docs) => documents::run(client()?, docs, json).await,
         Command::Backup(wanted) => backup::back_up(&client()?, wanted, json).await,

@@ -345,6 +345,7 @@ pub(super) async fn phones(
             (false, _) => "disabled",
             (true, true) => "registered",
             (true, false) if phone["reason"] == "unreachable" => "unreachable",
+            (true, false) if phone["reason"] == "username_conflict" => "conflict",
             (true, false) => "not registered",
         };
         let cell = |field: &str| or_dash(phone[field].as_str());
@@ -378,6 +379,7 @@ fn problem(state: &Value, refused: &Value, now_ms: u64) -> Option<String> {
     };
     Some(match text(state, "reason") {
         "refused" => format!("wrong password or username {}{from}", when()),
+        "username_conflict" => "another phone has its username and gets its calls".to_owned(),
         "logged_out" => format!("logged out {}", when()),
         "silent" => format!("stopped answering {}: check its power and network", when()),
         "unreachable" => format!("stopped answering pings {}: check its power and network", when()),
@@ -388,6 +390,9 @@ fn problem(state: &Value, refused: &Value, now_ms: u64) -> Option<String> {
                 login["username"] == state["username"] && login["is_realm_known"] == false
             };
             match list(refused).find(is_it) {
+                Some(login) if login["realm"] == state["realm"] => {
+                    "its branch does not serve this account: see `fipple zones`".to_owned()
+                }
                 Some(login) => format!(
                     "a phone at {} has the wrong realm {}: enter that of the account",
                     text(login, "address"),

@@ -109,14 +109,14 @@ impl Absences {
         self.waiting().get_mut(switch)?.pop_front()
     }
 
-    async fn write(&self, api: &SwitchApi, note: Note) -> Result<(), Error> {
+    async fn write(&self, switch: &str, api: &SwitchApi, note: Note) -> Result<(), Error> {
         let Absence { reason, at_ms, address } = note.absence;
         let (account, device) = match note.phone {
             Ok(phone) => phone,
             Err((user, realm)) => match self.directory.device_with(&realm, &user).await? {
-                Some(phone) => phone,
-                None if is_name(&user) && is_name(&realm) => {
-                    let account = self.directory.account_of(&realm).await?;
+                Some(phone) if self.directory.may_serve(switch, &phone.0) => phone,
+                _ if is_name(&user) && is_name(&realm) => {
+                    let account = self.directory.account_at(switch, &realm).await?;
                     let slot = md5::compute(format!("{user}@{realm}"))[0] % UNKNOWN_LOGIN_SLOTS;
                     let (place, text) = (
                         realm_of_unknown_logins(account.as_deref()),
@@ -125,7 +125,7 @@ impl Absences {
                     api.run(&format!("hash insert/{place}/{slot}/{text}")).await?;
                     return Ok(());
                 }
-                None => return Ok(()),
+                _ => return Ok(()),
             },
         };
         let text = format!("{} {at_ms} {address}", reason.word());
@@ -177,7 +177,7 @@ impl SwitchService for Absences {
                 woken.await;
                 continue;
             };
-            if let Err(error) = self.write(&api, note).await {
+            if let Err(error) = self.write(switch, &api, note).await {
                 tracing::debug!(switch, %error, "cannot note why a phone is not registered");
             }
             sleep(PAUSE).await;

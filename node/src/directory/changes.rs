@@ -31,6 +31,7 @@ pub(super) const FLUSH_ALL: &str = "xml_flush_cache";
 
 /// Follows the documents for one attached switch.
 pub(crate) struct Follower {
+    switch: String,
     /// Up to which change the switch has been told; none at the start.
     count: Option<u64>,
     changed: watch::Receiver<u64>,
@@ -50,11 +51,17 @@ pub(crate) struct Stale {
     pub(crate) accounts: BTreeSet<String>,
 }
 
+impl Stale {
+    pub(super) fn everything() -> Self {
+        Self { commands: vec![FLUSH_ALL.into()], check_registrations: true, ..Self::default() }
+    }
+}
+
 impl Directory {
     /// Begins to follow the documents, when the node attaches to a switch.
-    pub(crate) fn follow(&self) -> Follower {
+    pub(crate) fn follow(&self, switch: &str) -> Follower {
         let changed = self.documents.changed();
-        Follower { count: None, changed, again: VecDeque::new() }
+        Follower { switch: switch.to_owned(), count: None, changed, again: VecDeque::new() }
     }
 
     /// Waits until the switch needs an update. Returns at once the first time: something may have
@@ -67,12 +74,8 @@ impl Directory {
             follower.changed.borrow_and_update();
             let (count, places) = self.documents.changed_since(follower.count);
             let stale = match places {
-                None => Stale {
-                    commands: vec![FLUSH_ALL.into()],
-                    check_registrations: true,
-                    ..Stale::default()
-                },
-                Some(places) => self.after(places).await?,
+                None => Stale::everything(),
+                Some(places) => self.after(&follower.switch, places).await?,
             };
             follower.count = Some(count);
             if !stale.commands.is_empty() {
@@ -103,12 +106,14 @@ impl Directory {
     /// `sofia::register` event. Those of other phones than fipple's are left alone.
     pub(crate) async fn logouts(
         &self,
+        switch: &str,
         registered: impl Iterator<Item = &str>,
     ) -> Result<Vec<String>, Error> {
         let mut commands = Vec::new();
         for name in registered {
             if let Some((account, device)) = super::device_of_registration(name)
-                && !self.may_register(account, device).await?
+                && (self.catalog.has_withdrawn(switch, account)
+                    || !self.may_register(account, device).await?)
             {
                 commands.extend(log_out(account, device));
             }
@@ -126,11 +131,15 @@ impl Directory {
         }
     }
 
-    async fn after(&self, places: Vec<(String, String)>) -> Result<Stale, Error> {
+    async fn after(&self, switch: &str, places: Vec<(String, String)>) -> Result<Stale, Error> {
         let (mut logins, mut logouts, mut is_all) = (BTreeSet::new(), Vec::new(), false);
         let mut accounts = BTreeSet::new();
         for (database, document) in places.into_iter().collect::<BTreeSet<_>>() {
             let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { continue };
+            // The commands would reveal the account's usernames.
+            if !self.may_serve(switch, account) {
+                continue;
+            }
             // The switch may still know what was there before.
             let kinds = self.documents.latest_texts(&database, &document, &[TYPE_INDEX]).await?;
             let devices = if kinds.contains("device") {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-use super::Directory;
+use super::{Directory, offline, shared_logins};
 use crate::Error;
 use crate::switch::service::SwitchApi;
 
@@ -30,11 +30,19 @@ const COPYING_FIRST: Duration = Duration::from_secs(2);
 /// the pause, calls would wait while thousands of accounts are copied.
 const PAUSE_FACTOR: u32 = 5;
 
+/// The pause before an account is tried again whose key is missing, as on a node that has just
+/// joined.
+const KEY_WAIT: Duration = Duration::from_secs(5);
+
 /// What the switch has copies of.
 pub(super) struct Copies {
     accounts: BTreeSet<String>,
     /// Of these, those to copy again in the next round.
     outdated: BTreeSet<String>,
+    /// Of these, those whose key this node lacks. They must not hold up the others.
+    locked: BTreeSet<String>,
+    /// The shared logins that it has; none until this node has written them.
+    shared_logins: Option<String>,
     /// Whether the switch still has to read some of them.
     is_unread: bool,
     /// When the round that is under way has begun.
@@ -50,6 +58,8 @@ impl Copies {
         Self {
             accounts: BTreeSet::new(),
             outdated: BTreeSet::new(),
+            locked: BTreeSet::new(),
+            shared_logins: None,
             is_unread: false,
             round: None,
             regular_round: Instant::now(),
@@ -85,14 +95,20 @@ impl Copies {
     fn begin_round(&mut self) {
         let (now, outdated) = (Instant::now(), take(&mut self.outdated));
         self.accounts.retain(|account| !outdated.contains(account));
+        let locked = take(&mut self.locked);
+        self.accounts.retain(|account| !locked.contains(account));
         self.round = Some(now);
-        self.regular_round = self.regular_round.max(now) + ROUND_INTERVAL;
+        if locked.is_empty() || !outdated.is_empty() {
+            self.regular_round = self.regular_round.max(now) + ROUND_INTERVAL;
+        }
     }
 
     fn end_round(&mut self) {
         (self.round, self.next_copy) = (None, None);
         if !self.outdated.is_empty() {
             self.plan_round();
+        } else if !self.locked.is_empty() {
+            self.next_copy = Some(Instant::now() + KEY_WAIT);
         }
     }
 
@@ -136,7 +152,27 @@ impl Directory {
             copies.next_copy = Some(Instant::now() + begun.elapsed() * PAUSE_FACTOR);
         } else {
             copies.read_by(api).await?;
+            self.copy_shared_logins(switch, api, copies).await?;
             copies.end_round();
+        }
+        Ok(())
+    }
+
+    /// Only the keeper of a managed switch reads them.
+    async fn copy_shared_logins(
+        &self,
+        switch: &str,
+        api: &SwitchApi,
+        copies: &mut Copies,
+    ) -> Result<(), Error> {
+        if self.catalog.now().get(switch).is_none_or(|switch| switch.home().is_none()) {
+            return Ok(());
+        }
+        let text = self.shared_logins(switch).await?;
+        if copies.shared_logins.as_ref() != Some(&text) {
+            let commands = offline::commands(shared_logins::COPY, &text);
+            let answer = store(switch, api, shared_logins::COPY, commands).await?;
+            copies.shared_logins = answer.starts_with("+OK").then_some(text);
         }
         Ok(())
     }
@@ -151,7 +187,14 @@ impl Directory {
         let Some(account) = self.account_without_copy(switch, &copies.accounts) else {
             return Ok(false);
         };
-        let commands = self.offline_copy(&account).await?.unwrap_or_else(|| {
+        let copy = self.offline_copy(switch, &account).await;
+        if matches!(copy, Err(Error::SecretsLocked)) {
+            tracing::warn!(switch, account, "cannot copy an account's phones without its key");
+            copies.accounts.insert(account.clone());
+            copies.locked.insert(account);
+            return Ok(true);
+        }
+        let commands = copy?.unwrap_or_else(|| {
             tracing::warn!(
                 switch,
                 account,
@@ -161,24 +204,35 @@ impl Directory {
             );
             Vec::new()
         });
-        let mut answer = String::new();
-        for command in commands {
-            answer = api.run(&command).await?;
-            if !answer.starts_with("+OK") {
-                tracing::warn!(
-                    switch,
-                    account,
-                    answer = answer.trim(),
-                    "the switch has no copy of the account's phones: they cannot register or call \
-                     911 while no node answers"
-                );
-                break;
-            }
-        }
+        let answer = store(switch, api, &account, commands).await?;
         copies.is_unread |= answer.starts_with("+OK") && !answer.contains("unchanged");
         copies.accounts.insert(account);
         Ok(true)
     }
+}
+
+/// Runs the commands until one fails, and returns the last answer.
+async fn store(
+    switch: &str,
+    api: &SwitchApi,
+    account: &str,
+    commands: Vec<String>,
+) -> Result<String, Error> {
+    let mut answer = String::new();
+    for command in commands {
+        answer = api.run(&command).await?;
+        if !answer.starts_with("+OK") {
+            tracing::warn!(
+                switch,
+                account,
+                answer = answer.trim(),
+                "the switch has no copy of the account's phones: they cannot register or call \
+                 911 while no node answers"
+            );
+            break;
+        }
+    }
+    Ok(answer)
 }
 
 #[cfg(test)]

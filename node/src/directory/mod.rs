@@ -20,6 +20,7 @@ mod phone;
 mod realms;
 mod request;
 mod service;
+pub(crate) mod shared_logins;
 #[cfg(test)]
 mod tests;
 mod tickets;
@@ -32,6 +33,7 @@ use serde_json::{Map, Value};
 use tokio::sync::{Mutex, watch};
 
 use crate::Error;
+use crate::catalog::Catalog;
 use crate::documents::{Documents, database_of};
 use answer::{User, document, domain};
 use book::Book;
@@ -60,6 +62,7 @@ const EMERGENCY_NUMBERS: &str = "fipple_emergency_numbers";
 pub(crate) struct Directory {
     documents: Documents,
     addresses: Addresses,
+    catalog: Catalog,
     book: Arc<Mutex<Book>>,
     seen: Arc<std::sync::Mutex<service::Seen>>,
     /// Changes when the first phone of an account registers with a switch.
@@ -130,9 +133,14 @@ impl Found {
 
 impl Directory {
     /// The phones in these documents.
-    pub(crate) fn new(documents: Documents, addresses: Addresses) -> Self {
+    pub(crate) fn new(documents: Documents, addresses: Addresses, catalog: Catalog) -> Self {
         let (book, seen, newly_seen, guard) = Default::default();
-        Self { documents, addresses, book, seen, newly_seen, guard }
+        Self { documents, addresses, catalog, book, seen, newly_seen, guard }
+    }
+
+    /// See [`Catalog::may_serve`].
+    pub(crate) fn may_serve(&self, switch: &str, account: &str) -> bool {
+        self.catalog.may_serve(switch, account)
     }
 
     /// Answers a form that mod_xml_curl of a switch has sent. None if this node cannot answer it:
@@ -149,7 +157,7 @@ impl Directory {
 
     async fn answer(&self, switch: &str, request: &Request<'_>) -> Result<Option<String>, Error> {
         let (realm, user) = (&*request.realm, request.user.as_deref());
-        let Some(account) = self.account_of(realm).await? else { return Ok(None) };
+        let Some(account) = self.account_at(switch, realm).await? else { return Ok(None) };
         let empty = || Some(document(&domain(realm, std::iter::empty())));
         // An empty realm keeps the switch from asking the next node for a user that does not exist.
         let Some(user) = user.filter(|user| is_name(user)) else { return Ok(empty()) };
@@ -159,7 +167,15 @@ impl Directory {
             })
         };
         let devices = self.book.lock().await.devices(&self.documents, &account, user).await?;
-        let Some(found) = self.choose(&account, devices, user).await? else {
+        let is_shared = devices.len() > 1;
+        let mut found = None;
+        if is_shared && let Some(attempt) = &request.attempt {
+            found = self.authenticated(&account, &devices, (user, realm), attempt).await?;
+        }
+        if found.is_none() {
+            found = self.choose(&account, devices, user).await?;
+        }
+        let Some(found) = found else {
             #[cfg(feature = "console")]
             if let found @ Some(_) =
                 self.browser_answer(&account, (user, realm), request.profile.as_deref()).await?
@@ -184,8 +200,10 @@ impl Directory {
             return Ok(empty());
         }
         // A cache entry under another spelling would never be flushed.
-        let is_cacheable =
-            found.login() == Some((user, realm)) && !is_ambiguous && !self.guard.is_watched(&found);
+        let is_cacheable = found.login() == Some((user, realm))
+            && !is_ambiguous
+            && !is_shared
+            && !self.guard.is_watched(&found);
         let users = entry.iter().map(|entry| entry.user(user, is_cacheable));
         Ok(Some(document(&domain(realm, users))))
     }
@@ -231,7 +249,7 @@ impl Directory {
     }
 
     /// The device with this login, after its account.
-    async fn device_with(
+    pub(crate) async fn device_with(
         &self,
         realm: &str,
         user: &str,
@@ -252,6 +270,11 @@ impl Directory {
         let Some(account) = self.account_of(realm).await? else { return Ok(None) };
         let devices = self.book.lock().await.devices(&self.documents, &account, user).await?;
         self.choose(&account, devices, user).await
+    }
+
+    /// The account that a realm belongs to, if the switch may serve it.
+    async fn account_at(&self, switch: &str, realm: &str) -> Result<Option<String>, Error> {
+        Ok(self.account_of(realm).await?.filter(|account| self.may_serve(switch, account)))
     }
 
     /// The account that a realm belongs to.

@@ -18,8 +18,15 @@ impl Directory {
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.
-    pub(crate) async fn offline_copy(&self, account: &str) -> Result<Option<Vec<String>>, Error> {
-        if !self.knows(account).await? {
+    pub(crate) async fn offline_copy(
+        &self,
+        switch: &str,
+        account: &str,
+    ) -> Result<Option<Vec<String>>, Error> {
+        if self.catalog.has_withdrawn(switch, account) {
+            return Ok(Some(commands(account, "")));
+        }
+        if !self.may_serve(switch, account) || !self.knows(account).await? {
             return Ok(None);
         }
         let mut entries = Vec::new();
@@ -27,11 +34,14 @@ impl Directory {
             let Some(found) = self.find(account, &device).await? else { continue };
             let Some((user, realm)) = found.login() else { continue };
             if let Some(entry) = self.entry(&found, (user, realm), None).await? {
-                entries.push((user.to_owned(), realm.to_owned(), entry));
+                let is_away = found.device_fields.get("pvt_switch").is_none_or(|it| it != switch);
+                entries.push((user.to_owned(), realm.to_owned(), entry, is_away));
             }
         }
-        let users = entries.iter().map(|(user, _, entry)| entry.user(user, false));
-        let text = entries.first().map(|(_, realm, _)| {
+        // Of two phones with one username, FreeSWITCH finds the first.
+        entries.sort_by_cached_key(|(user, .., is_away)| (user.to_ascii_lowercase(), *is_away));
+        let users = entries.iter().map(|(user, _, entry, _)| entry.user(user, false));
+        let text = entries.first().map(|(_, realm, ..)| {
             // FreeSWITCH ignores everything else in the line with this tag.
             format!("<include>\n{}</include>\n", domain(realm, users))
         });
@@ -46,7 +56,7 @@ impl Directory {
     }
 }
 
-fn commands(account: &str, text: &str) -> Vec<String> {
+pub(super) fn commands(account: &str, text: &str) -> Vec<String> {
     let parts = text.as_bytes().chunks(PART_BYTES).enumerate().map(|(number, part)| {
         format!("lua fipple_phones.lua add {account} {} {}", number * PART_BYTES, to_hex(part))
     });

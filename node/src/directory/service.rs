@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use fipple_protocol::esl::Event;
 use fipple_protocol::peer::Refusal;
 use serde::Deserialize;
+use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::changes::{FLUSH_ALL, Stale};
@@ -50,7 +51,7 @@ impl Registration {
     }
 }
 
-/// The accounts that have phones on each switch.
+/// The accounts that have phones on each switch, or are expected there.
 pub(super) type Seen = BTreeMap<String, BTreeSet<String>>;
 
 /// Whether a switch has answered with the value of a variable.
@@ -71,7 +72,38 @@ impl SwitchService for Directory {
     }
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
-        let (mut follower, mut copies) = (self.follow(), Copies::new());
+        let (sender, changes) = mpsc::channel(1);
+        tokio::select! {
+            biased;
+            () = self.keep_current(switch, api, changes) => {}
+            () = self.follow_served(switch, sender) => {}
+        }
+    }
+}
+
+impl Directory {
+    /// Reports the accounts that the switch has begun or ceased to serve.
+    async fn follow_served(&self, switch: &str, changes: mpsc::Sender<BTreeSet<String>>) {
+        let (mut served, mut known) = (self.catalog.served_by(switch), BTreeSet::new());
+        loop {
+            let mut accounts = served.next().await;
+            accounts.retain(|account| match served.contains(account) {
+                true => known.insert(account.clone()),
+                false => known.remove(account),
+            });
+            if !accounts.is_empty() && changes.send(accounts).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    async fn keep_current(
+        &self,
+        switch: &str,
+        api: SwitchApi,
+        mut served: mpsc::Receiver<BTreeSet<String>>,
+    ) {
+        let (mut follower, mut copies) = (self.follow(switch), Copies::new());
         let mut newly_seen = self.newly_seen.subscribe();
         let mut forgets_at = Instant::now() + FORGETS_AFTER;
         loop {
@@ -84,6 +116,9 @@ impl SwitchService for Directory {
                     _ = newly_seen.changed() => {
                         copies.plan_round();
                         Ok(())
+                    }
+                    Some(accounts) = served.recv() => {
+                        self.prepare_for(switch, &api, accounts, &mut copies).await
                     }
                     () = copies.due() => {
                         self.copy_next(switch, &api, &mut copies).await
@@ -101,16 +136,32 @@ impl SwitchService for Directory {
             if let Err(error) = told.await {
                 tracing::warn!(switch, %error, "cannot tell the switch which phones have changed");
                 // Updates for the switch may have been lost, so its whole cache is flushed.
-                follower = self.follow();
+                follower = self.follow(switch);
                 sleep(RETRY_PAUSE).await;
             }
         }
     }
-}
 
-impl Directory {
     fn seen(&self) -> MutexGuard<'_, Seen> {
         self.seen.locked()
+    }
+
+    /// Plans the copies of accounts that have come or gone.
+    async fn prepare_for(
+        &self,
+        switch: &str,
+        api: &SwitchApi,
+        accounts: BTreeSet<String>,
+        copies: &mut Copies,
+    ) -> Result<(), Error> {
+        let has_lost_any = accounts.iter().any(|it| self.catalog.has_withdrawn(switch, it));
+        self.seen().entry(switch.to_owned()).or_default().extend(accounts.iter().cloned());
+        copies.outdate(accounts);
+        copies.plan_round();
+        if has_lost_any {
+            self.tell(switch, api, Stale::everything(), copies).await?;
+        }
+        Ok(())
     }
 
     /// Notes that a phone has registered with a switch.
@@ -160,7 +211,7 @@ impl Directory {
             api.run(command).await?;
         }
         let names: Vec<_> = registered.into_iter().map(|row| row.reg_user).collect();
-        for command in self.logouts(names.iter().map(String::as_str)).await? {
+        for command in self.logouts(switch, names.iter().map(String::as_str)).await? {
             api.run(&command).await?;
         }
         Ok(())

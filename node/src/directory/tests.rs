@@ -4,6 +4,7 @@ use fipple_crdt::{Edit, Write};
 use serde_json::{Value, json};
 
 use super::*;
+use crate::catalog::stored::Announced;
 use crate::cluster::found;
 use crate::testing::TestDirectory;
 
@@ -28,7 +29,12 @@ impl Lab {
         let host = data.host();
         let identity = found(&host, "lab", "one").unwrap();
         let documents = Documents::open(&host, &identity).unwrap();
-        let lab = Self { directory: Directory::new(documents, Addresses::default()), _data: data };
+        let own = Announced { name: "fs1".to_owned(), ..Announced::default() };
+        let catalog = Catalog::new(documents.clone(), vec![own]);
+        let lab = Self {
+            directory: Directory::new(documents, Addresses::default(), catalog),
+            _data: data,
+        };
         for (number, realm) in realms.iter().enumerate() {
             let account = format!("a{number}");
             lab.create(&account, &account, json!({ "pvt_type": "account", "realm": realm })).await;
@@ -161,7 +167,7 @@ async fn of_two_devices_with_a_name_the_one_that_spells_it_so_is_meant() {
 #[tokio::test(start_paused = true)]
 async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
     let lab = Lab::new("directory-follow", &["acme.example", "other.example"]).await;
-    let mut follower = lab.follow();
+    let mut follower = lab.follow("fs1");
     let mut next = async || lab.next(&mut follower).await.unwrap();
     let first = next().await;
     assert_eq!((first.commands, first.check_registrations), (vec!["xml_flush_cache".into()], true));
@@ -194,7 +200,7 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
     assert_eq!(next().await.commands.len(), 1);
 
     let registered = ["phone101*a0", "phone101*a1", "gone*a1", "1000", "x y*a1", "new*unknown"];
-    let logouts = lab.logouts(registered.into_iter()).await.unwrap();
+    let logouts = lab.logouts("fs1", registered.into_iter()).await.unwrap();
     assert_eq!(logouts, [log_out("phone101", "a0"), log_out("gone", "a1")].concat());
 }
 
@@ -202,7 +208,7 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
 async fn the_switchs_own_copy_has_every_phone_that_may_register() {
     let lab = Lab::new("directory-offline", &["acme.example"]).await;
     lab.patch("a0", "phone102", json!({ "enabled": false })).await;
-    let commands = lab.offline_copy("a0").await.unwrap().unwrap();
+    let commands = lab.offline_copy("fs1", "a0").await.unwrap().unwrap();
     let [part, end] = &commands[..] else { panic!("{commands:?}") };
     let hex = part.strip_prefix("lua fipple_phones.lua add a0 0 ").unwrap();
     let bytes = hex.as_bytes().chunks(2);
@@ -220,10 +226,13 @@ async fn the_switchs_own_copy_has_every_phone_that_may_register() {
 #[tokio::test]
 async fn only_a_deleted_account_loses_its_copy() {
     let lab = Lab::new("directory-deleted", &["acme.example"]).await;
-    assert_eq!(lab.offline_copy("unknown").await.unwrap(), None);
+    assert_eq!(lab.offline_copy("fs1", "unknown").await.unwrap(), None);
     lab.edit("a0", "a0", Edit::Delete).await;
-    assert_eq!(lab.offline_copy("a0").await.unwrap().unwrap(), ["lua fipple_phones.lua end a0 0"]);
-    let logouts = lab.logouts(["phone101*a0"].into_iter()).await.unwrap();
+    assert_eq!(
+        lab.offline_copy("fs1", "a0").await.unwrap().unwrap(),
+        ["lua fipple_phones.lua end a0 0"]
+    );
+    let logouts = lab.logouts("fs1", ["phone101*a0"].into_iter()).await.unwrap();
     assert_eq!(logouts.len(), 2);
 }
 
@@ -239,7 +248,7 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     assert_eq!(numbers("acme.example").await.as_deref(), Some("100|101|102|108|112|911"));
     assert_eq!(numbers("other.example").await.as_deref(), Some("112|911"));
 
-    let mut follower = lab.follow();
+    let mut follower = lab.follow("fs1");
     let mut next = async || lab.next(&mut follower).await.unwrap();
     next().await;
     next().await;
@@ -256,10 +265,19 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     );
     assert_eq!(numbers("acme.example").await.as_deref(), Some("100|102|108|112|911"));
     assert_eq!(next().await.commands, flushes, "again, for answers on their way");
-    let copy = lab.offline_copy("a0").await.unwrap().unwrap().concat();
+    let copy = lab.offline_copy("fs1", "a0").await.unwrap().unwrap().concat();
     assert!(copy.contains(&crate::hex::to_hex(b"value=\"100|102|108|112|911\"")), "{copy}");
 
     lab.edit("a0", "desk", Edit::Delete).await;
     assert_eq!(next().await.commands, flushes);
     assert_eq!(numbers("acme.example").await.as_deref(), Some("100|101|102|108|112|911"));
+}
+
+#[tokio::test]
+async fn a_switch_learns_nothing_about_accounts_that_it_may_not_serve() {
+    let lab = Lab::new("directory-foreign", &["acme.example"]).await;
+    let form = b"section=directory&tag_name=domain&key_value=acme.example&user=101";
+    assert!(lab.fetch("fs1", form).await.unwrap().contains("a1-hash"));
+    assert_eq!(lab.fetch("other", form).await, None);
+    assert_eq!(lab.offline_copy("other", "a0").await.unwrap(), None);
 }

@@ -7,7 +7,29 @@ use super::Documents;
 use super::schema::SCHEMA;
 use crate::Error;
 
+/// The fewest digits of a node's ID in a generated name. People type it on a phone.
+#[cfg(feature = "console")]
+const SUFFIX_MIN: usize = 4;
+
 impl Documents {
+    /// What this node appends to the names that it generates, so that no other node can generate
+    /// the same during a partition. The cluster's first node appends nothing.
+    #[cfg(feature = "console")]
+    pub(crate) fn name_suffix(&self) -> String {
+        let Some(cluster) = self.cluster() else { return String::new() };
+        let (own, registry) = (cluster.local(), cluster.registry().borrow().clone());
+        if registry.member(own).is_some_and(|member| member.enrolled_by == own) {
+            return String::new();
+        }
+        let id = own.to_string();
+        let shared =
+            |other: String| id.bytes().zip(other.bytes()).take_while(|(a, b)| a == b).count();
+        let others = registry.members().filter(|(other, _)| *other != own);
+        let length =
+            others.map(|(other, _)| shared(other.to_string()) + 1).fold(SUFFIX_MIN, usize::max);
+        format!("-{}", &id[..length])
+    }
+
     /// The unique values of a document that do not work, because another one had them first. Each
     /// comes after the name of its index. A new conflict shows within a round of maintenance.
     pub(crate) async fn lost_values(

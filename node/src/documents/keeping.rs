@@ -11,10 +11,10 @@ use tokio::time::timeout;
 use super::replication::{self, Message};
 use super::scope::{Extent, KEEPS_FIELD, Scope};
 use super::trust::MemberVerifier;
-use super::{CLUSTER_DATABASE, Documents, Inner, Kept};
+use super::{ACCOUNT_DATABASE, CLUSTER_DATABASE, Documents, Inner, Kept};
 use crate::Error;
-use crate::cluster::{Cluster, Role, Standing};
-use crate::net::Locked;
+use crate::cluster::{Cluster, Role, Standing, read_registry};
+use crate::net::{Host, Locked};
 use std::time::Duration;
 
 /// How long a node that fetches a copy of a database waits for the next page: 256 KB over a slow
@@ -417,6 +417,20 @@ impl Inner {
 }
 
 impl Kept {
+    /// Refuses to keep only a part of an account on an edge that runs a switch.
+    pub(crate) fn check_for_branch(&self, host: &Host, node: NodeId) -> Result<(), Error> {
+        if let Self::Parts { parts, .. } = self
+            && let Some(database) = parts.keys().find(|it| it.starts_with(ACCOUNT_DATABASE))
+            && read_registry(host)?.standing(node) == Standing::Enrolled(Role::Edge)
+        {
+            let detail = format!(
+                "a branch needs all of {database} to serve its phones: remove this setting"
+            );
+            return Err(Error::Configuration { origin: "keep".into(), detail });
+        }
+        Ok(())
+    }
+
     /// Parses database names, or one of the words `all` and `zone`. A name may be followed by a
     /// space and the documents to keep: see [`Selection`].
     ///

@@ -35,6 +35,7 @@ mod session_salt;
 mod trust;
 pub(crate) mod voicemail;
 pub(crate) mod writing;
+mod zones;
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -67,6 +68,7 @@ pub(crate) use schema::{ACCOUNT_DATABASE, database_of};
 pub use schema::{CLUSTER_DATABASE, TYPE_INDEX};
 pub(crate) use schema::{MAIL_SERVER, NOTIFY_INDEX};
 pub(crate) use schema::{MAILBOX_INDEX, PAYMENT_DOCUMENT, SOUND_INDEX, UNCOLLECTED_INDEX};
+pub(crate) use scope::subject_of;
 pub use scope::{Kept, document_of};
 use scope::{Said, Scope};
 pub(crate) use secrets::newly_sealed;

@@ -15,7 +15,7 @@ use crate::planted::{Bugs, Planted};
 
 /// The name prefix of the documents in the cluster's database that list the zones that need a
 /// database.
-const ABOUT_DATABASE: &str = "database.";
+pub(super) const ABOUT_DATABASE: &str = "database.";
 
 /// The name prefix of the documents in the cluster's database that describe a member.
 pub(super) const MEMBER_DOCUMENT: &str = "member.";
@@ -42,7 +42,7 @@ fn member_of(document: &str) -> Option<NodeId> {
 }
 
 /// The database that a document of the cluster's is about, if it is about one.
-pub(super) fn subject_of(document: &str) -> Option<&str> {
+pub(crate) fn subject_of(document: &str) -> Option<&str> {
     document.strip_prefix(ABOUT_DATABASE)
 }
 

@@ -116,7 +116,8 @@ impl Health {
         }))
     }
 
-    async fn run(&self, switch: &str, command: String) -> Option<String> {
+    /// Runs a command on a switch; none if it does not reply.
+    pub(crate) async fn run(&self, switch: &str, command: String) -> Option<String> {
         let (calls, switch) = (self.calls.clone(), switch.to_owned());
         let work = async move { calls.switch_api(&switch, &command).await };
         timeout(REPLY_TIMEOUT, self.calls.on_control_thread(work)).await.ok()?.ok()

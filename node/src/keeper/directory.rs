@@ -67,7 +67,8 @@ async fn relay(keeper: &Keeper<'_>, stream: BoxStream) -> Option<()> {
     let mut stream = BufReader::new(stream);
     let request = read_request(&mut stream, &keeper.machine.password);
     let form = timeout(IO_TIMEOUT, request).await.ok()??;
-    let answer = ask_nodes(keeper, form).await;
+    let answer = ask_nodes(keeper, form.clone()).await;
+    let answer = answer.or_else(|| super::shared_logins::answer(keeper, &form));
     let respond = async {
         stream.write_all(escape(answer.as_deref().unwrap_or(NOT_FOUND)).as_bytes()).await?;
         stream.shutdown().await?;

@@ -21,6 +21,7 @@ mod packages;
 pub(crate) mod plan;
 pub(crate) mod ports;
 mod public;
+mod shared_logins;
 mod supervisor;
 
 use std::convert::Infallible;

@@ -90,12 +90,7 @@ impl Notices {
         found.extend(self.about_https_port(name));
         #[cfg(managed)]
         found.extend(self.about_local_switch());
-        let sign = |notice: Notice| Notice {
-            key: format!("{}/{id}", notice.key),
-            node: id.to_string(),
-            ..notice
-        };
-        found.into_iter().map(sign).collect()
+        found
     }
 }
 

@@ -7,6 +7,8 @@
 //! and the email.
 
 mod board;
+mod branches;
+mod collisions;
 mod deliveries;
 #[cfg(feature = "server")]
 mod documents;
@@ -46,6 +48,7 @@ use crate::health::Health;
 use crate::log::{Entry, Kind, Log, Search};
 use crate::net::Host;
 use crate::records::Records;
+use crate::sounds::Sounds;
 use crate::webhooks::Announcer;
 use board::{Board, RENEWAL_MS, Update};
 
@@ -68,6 +71,7 @@ pub(crate) struct Notices {
     pub(crate) catalog: Catalog,
     pub(crate) accounts: Accounts,
     pub(crate) records: Records,
+    pub(crate) sounds: Sounds,
     pub(crate) log: Log,
     pub(crate) events: Events,
     pub(crate) announcer: Announcer,
@@ -171,6 +175,10 @@ impl Notices {
             watch.was_lead = Some(is_lead);
         }
         let mut findings = self.about_machine();
+        findings.extend(self.about_site().await);
+        for finding in &mut findings {
+            (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
+        }
         if is_lead {
             findings.extend(members::findings(&self.cluster.members().borrow()));
             #[cfg(feature = "console")]
@@ -199,6 +207,8 @@ impl Notices {
     async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
         let mut findings = self.about_accounts().await?;
         findings.extend(self.about_deliveries().await?);
+        findings.extend(self.about_branches().await);
+        findings.extend(self.about_collisions().await?);
         findings.extend(self.about_sound().await?);
         findings.extend(self.about_dropped_calls().await?);
         findings.extend(self.about_phones().await);

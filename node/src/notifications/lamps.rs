@@ -194,7 +194,7 @@ impl Lamps {
         };
         let mut news = String::new();
         for phone in &batch {
-            match self.news(phone).await {
+            match self.news(switch, phone).await {
                 Ok(one) => news.push_str(&one),
                 // Another node keeps the account, but is not attached to the switch.
                 Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => {}
@@ -219,13 +219,14 @@ impl Lamps {
     }
 
     /// The arguments that tell the switch's script about a phone; empty if nobody owns it.
-    async fn news(&self, phone: &Phone) -> Result<String, Error> {
+    async fn news(&self, switch: &str, phone: &Phone) -> Result<String, Error> {
         let found = match phone {
             Phone::Changed { account, device } | Phone::Registered { account, device } => {
                 self.directory.subscriber(account, device).await?
             }
             Phone::Subscribed { realm, user } => self.directory.subscribed(realm, user).await?,
         };
+        let found = found.filter(|found| self.directory.may_serve(switch, &found.account));
         let Some(Subscriber { account, owner, addresses }) = found else {
             return Ok(String::new());
         };

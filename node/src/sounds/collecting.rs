@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_crdt::{Edit, Write};
 use serde_json::{Value, json};
-use tokio::time::{interval, sleep};
+use tokio::time::sleep;
 
 use super::reporting::may_have_recording;
 use super::script::{self, Read};
@@ -21,9 +21,6 @@ use crate::switch::service::{SwitchApi, SwitchService};
 
 /// How long a node waits after a failure. The recordings wait on the switch.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
-
-/// How often a node deletes copies on a switch that nobody needs.
-const CLEAN_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
 
 /// A database and one of its documents.
 type DocumentId = (String, String);
@@ -57,6 +54,7 @@ struct Attached<'a>(&'a Sounds, &'a str);
 impl Drop for Attached<'_> {
     fn drop(&mut self) {
         self.0.inner.attached.locked().remove(self.1);
+        self.0.inner.missing_media.locked().retain(|(switch, _)| switch != self.1);
     }
 }
 
@@ -68,6 +66,7 @@ impl SwitchService for Sounds {
         tokio::select! {
             biased;
             () = self.collect_all(switch, &api) => {}
+            never = Box::pin(self.prefetch(switch, &api)) => match never {},
             never = self.inherit(switch) => match never {},
         }
     }
@@ -79,7 +78,6 @@ impl Sounds {
         let documents = &self.inner.documents;
         let (mut changed, mut count) = (documents.changed(), None);
         let mut waiting = BTreeSet::new();
-        let mut cleaning = interval(CLEAN_INTERVAL);
         loop {
             let reported_more = self.inner.reported_more.notified();
             tokio::pin!(reported_more);
@@ -125,11 +123,6 @@ impl Sounds {
                 }
                 () = reported_more => {}
                 () = sleep(RETRY_INTERVAL), if !waiting.is_empty() => {}
-                _ = cleaning.tick() => {
-                    if let Err(refusal) = api.run(script::CLEAN).await {
-                        tracing::debug!(switch, %refusal, "cannot delete old copies of recordings");
-                    }
-                }
             }
         }
     }
@@ -153,6 +146,9 @@ impl Sounds {
         let fields = fields.unwrap_or_default();
         if fields.get(UNCOLLECTED_INDEX).and_then(Value::as_str) != Some(switch) {
             return Ok(true);
+        }
+        if !self.reaches_full_member() {
+            return Ok(false);
         }
         let path = fields.get("path").and_then(Value::as_str).unwrap_or_default();
         let hash = fields.get("sound").and_then(|sound| sound.get("hash")?.as_str());

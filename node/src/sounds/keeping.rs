@@ -103,7 +103,12 @@ impl Sounds {
         able.into_iter().map(|(_, _, node)| node).collect()
     }
 
-    fn is_local(&self, node: NodeId) -> bool {
+    /// Whether any node that keeps recordings can be reached.
+    pub(super) fn reaches_full_member(&self) -> bool {
+        self.inner.cluster.get().is_some_and(|it| it.members().borrow().has_live_full_member())
+    }
+
+    pub(super) fn is_local(&self, node: NodeId) -> bool {
         self.inner.cluster.get().is_some_and(|cluster| cluster.local() == node)
     }
 

@@ -3,10 +3,10 @@
 //! The switch records into files. The attached node fetches them (`collecting`, `script`), and two
 //! nodes keep each on their disks (`keeping`, `disk`), in different zones if possible. The field
 //! `sound` of the document then has the recording's SHA-256. A call on another switch gets a copy
-//! there (`placing`). `measuring` tells how long a file on a switch is, and `reporting` writes the
-//! documents. `bucket` moves recordings to a store that the operator may have named. `expiring`
-//! finds those that nobody needs any more. `uploading` takes files from people, and `converting`
-//! reads them. `others` has the messages between nodes.
+//! there (`placing`), usually ahead of time (`prefetch`). `measuring` tells how long a file on a
+//! switch is, and `reporting` writes the documents. `bucket` moves recordings to a store that the
+//! operator may have named. `expiring` finds those that nobody needs any more. `uploading` takes
+//! files from people, and `converting` reads them. `others` has the messages between nodes.
 
 #[cfg(feature = "s3")]
 mod bucket;
@@ -19,6 +19,7 @@ mod keeping;
 mod measuring;
 mod others;
 mod placing;
+mod prefetch;
 mod reporting;
 mod script;
 #[cfg(test)]
@@ -26,7 +27,7 @@ mod tests;
 mod uploading;
 mod wav;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use fipple_protocol::NodeId;
@@ -37,8 +38,9 @@ use tokio::task::AbortHandle;
 use self::disk::SoundDisk;
 use self::others::{Answer, Message, Question};
 use crate::Error;
+use crate::catalog::Catalog;
 use crate::cluster::Cluster;
-use crate::documents::Documents;
+use crate::documents::{ACCOUNT_DATABASE, Documents};
 use crate::net::{Host, Locked};
 use crate::questions::{self, Questions};
 use crate::shares::Shares;
@@ -73,12 +75,16 @@ pub(crate) struct Sounds {
 struct Inner {
     host: Host,
     documents: Documents,
+    catalog: Catalog,
     /// None until something has to be read or stored.
     disk: Mutex<Option<SoundDisk>>,
     /// None until the node has joined its cluster.
     cluster: OnceLock<Cluster>,
     /// The switches that this node is attached to.
     attached: Mutex<BTreeMap<String, SwitchApi>>,
+    transfers: Mutex<placing::Transfers>,
+    /// See [`Sounds::missing_media`].
+    missing_media: Mutex<BTreeSet<(String, String)>>,
     questions: Mutex<Questions<Answer>>,
     answering: Arc<Semaphore>,
     /// Documents that this node has written on another one, and whose recordings it has to fetch.
@@ -109,6 +115,10 @@ impl SoundId {
         format!("{}/{}", self.database, self.hash)
     }
 
+    fn account(&self) -> &str {
+        self.database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default()
+    }
+
     fn read(key: &str) -> Option<Self> {
         let (database, hash) = key.rsplit_once('/')?;
         Self::new(database, hash)
@@ -116,13 +126,16 @@ impl SoundId {
 }
 
 impl Sounds {
-    pub(crate) fn new(host: Host, documents: Documents) -> Self {
+    pub(crate) fn new(host: Host, documents: Documents, catalog: Catalog) -> Self {
         let inner = Inner {
             host,
             documents,
+            catalog,
             disk: Mutex::default(),
             cluster: OnceLock::new(),
             attached: Mutex::default(),
+            transfers: Mutex::default(),
+            missing_media: Mutex::default(),
             questions: Mutex::default(),
             answering: Arc::new(Semaphore::new(ANSWERING_MAX)),
             reported: Mutex::default(),
@@ -171,8 +184,6 @@ impl Sounds {
     }
 
     async fn answer(&self, from: NodeId, question: Question) -> Answer {
-        // An edge only gets what the switches of its zone need.
-        let is_full = self.inner.cluster.get().is_some_and(|cluster| cluster.is_full(from));
         let answer = match question {
             Question::Keep { sound, number, bytes, length } => {
                 self.keep_piece(sound, number, bytes.into(), length).await
@@ -183,13 +194,8 @@ impl Sounds {
                 self.reported(&database, &document, &fields, is_new).await
             }
             Question::Uncollected(switch) => self.uncollected(from, &switch).await,
-            Question::Place { .. } if !is_full => Ok(Answer::Placed(None)),
             Question::Place { sound, switch } => {
-                let path = match SoundId::read(&sound) {
-                    Some(sound) => self.place_here(&switch, &sound).await,
-                    None => None,
-                };
-                Ok(Answer::Placed(path))
+                Ok(Answer::Placed(self.place_for(from, &switch, &sound).await))
             }
         };
         answer.unwrap_or_else(|error| {

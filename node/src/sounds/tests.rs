@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::disk::{PIECE_BYTES, SoundDisk};
 use super::others::Answer;
 use super::{SoundId, Sounds};
+use crate::catalog::Catalog;
 use crate::cluster::{Cluster, ClusterConfig, Handler, Identity, found};
 use crate::documents::Documents;
 use crate::hex::to_hex;
@@ -113,7 +114,7 @@ async fn a_node_forgets_only_what_no_document_of_an_account_that_it_knows_names(
     let host = directory.host();
     let identity = found(&host, "lab", "one").unwrap();
     let documents = Documents::open(&host, &identity).unwrap();
-    let sounds = Sounds::new(host, documents.clone());
+    let sounds = Sounds::new(host, documents.clone(), Catalog::new(documents.clone(), Vec::new()));
     let (named, unnamed) = (sound(b"named"), sound(b"unnamed"));
     let is_forgotten = async |sound: &SoundId| sounds.is_forgotten(sound, 0).await.unwrap();
     let create = async |name: &str, fields: Value| {
@@ -143,7 +144,7 @@ async fn a_node_that_lacks_a_message_does_not_confirm_its_recording() {
     let host = directory.host();
     let identity = found(&host, "lab", "one").unwrap();
     let documents = Documents::open(&host, &identity).unwrap();
-    let sounds = Sounds::new(host, documents.clone());
+    let sounds = Sounds::new(host, documents.clone(), Catalog::new(documents.clone(), Vec::new()));
     let report = async |fields: &Value, is_new| {
         sounds.reported("account.a", "message-1", &fields.to_string(), is_new).await.unwrap()
     };
@@ -171,7 +172,7 @@ async fn recordings_move_to_the_store_that_the_operator_names() {
     let host = directory.host();
     let identity = found(&host, "lab", "one").unwrap();
     let documents = Documents::open(&host, &identity).unwrap();
-    let sounds = Sounds::new(host, documents.clone());
+    let sounds = Sounds::new(host, documents.clone(), Catalog::new(documents.clone(), Vec::new()));
     join(&sounds, identity).await;
     let create = async |database: &str, name: &str, fields: Value| {
         let fields = fields.as_object().unwrap().clone();

@@ -5,14 +5,11 @@ use tokio::sync::oneshot;
 
 use super::{ACCOUNT_MAX_MB, Sounds};
 use crate::Error;
-use crate::documents::{TYPE_INDEX, database_of};
+use crate::documents::database_of;
 use crate::shares::Who;
 
 /// The kinds of documents that have recordings.
 const KINDS: [&str; 4] = ["message", "media", "recording", "fax"];
-
-/// Documents that are read at a time to add up the recordings of an account.
-const PAGE_DOCUMENTS: usize = 200;
 
 const BYTES_IN_MB: u64 = 1_000_000;
 
@@ -77,19 +74,10 @@ impl Sounds {
     async fn used_bytes(&self, database: &str) -> Result<u64, Error> {
         let mut used = 0;
         for kind in KINDS {
-            let mut after = None;
-            loop {
-                let (documents, start) = (&self.inner.documents, after.take());
-                let page =
-                    documents.find_entries(database, TYPE_INDEX, kind, start, PAGE_DOCUMENTS);
-                let page = page.await?;
-                let Some(last) = page.last() else { break };
-                after = Some(last.document.clone());
-                let bytes = |fields: serde_json::Map<String, Value>| {
-                    fields.get("sound")?.get("bytes")?.as_u64()
-                };
-                used += page.iter().filter_map(|entry| bytes(entry.fields())).sum::<u64>();
-            }
+            self.for_each(database, kind, |_, fields| {
+                used += fields.get("sound").and_then(|sound| sound["bytes"].as_u64()).unwrap_or(0);
+            })
+            .await?;
         }
         Ok(used)
     }

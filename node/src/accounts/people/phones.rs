@@ -28,7 +28,8 @@ impl Draft<'_> {
         generated::password(&*self.accounts.inner.host.random, generated::PHONE_PASSWORD_LENGTH)
     }
 
-    /// Its username is the extension, with a number after it if that is taken. Returns its ID.
+    /// Its username is the extension, a number if that is taken, and the node's suffix. Returns its
+    /// ID.
     pub(super) async fn add_phone(
         &mut self,
         office: &Office,
@@ -37,7 +38,9 @@ impl Draft<'_> {
         mac: Option<&str>,
     ) -> Result<String, Error> {
         let further = (2..).map(|number: u32| format!("{extension}-{number}"));
-        let mut usernames = std::iter::once(extension.to_owned()).chain(further);
+        let suffix = self.accounts.documents().name_suffix();
+        let mut usernames =
+            std::iter::once(extension.to_owned()).chain(further).map(|name| name + &suffix);
         let username = usernames.find(|name| !office.has_sip_username(name));
         let sip = json!({ "username": username, "password": self.phone_password()? });
         let phone = json!({ "name": name, "owner_id": user, "sip": sip, "mac_address": mac });

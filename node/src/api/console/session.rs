@@ -6,6 +6,8 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 
 use super::listener;
+use crate::Error;
+use crate::accounts::Rejection;
 use crate::accounts::sessions::SESSION_SECONDS;
 use crate::accounts::visitors::Visitor;
 use crate::api::account_request::AccountRequest;
@@ -45,7 +47,18 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
                        /v2/user_auth.";
         return Err(Failure::new(StatusCode::FORBIDDEN, "forbidden", message));
     }
-    let token = accounts.log_in_with_password(&login, &request.address).await?;
+    let is_edge = !request.state.cluster.is_full(request.state.cluster.local());
+    let token = match accounts.log_in_with_password(&login, &request.address).await {
+        Err(Error::Rejected(Rejection::WrongCredentials)) if is_edge && login.may_be_operator() => {
+            let message = format!(
+                "Operators cannot log in here, because an edge does not keep their passwords: use \
+                 {}. If you work in this office, check your name and password.",
+                request.state.full_members().join(", ")
+            );
+            return Err(Failure::new(StatusCode::UNAUTHORIZED, "invalid_credentials", message));
+        }
+        token => token?,
+    };
     let shown = shown(&request, accounts.visitor(&token).await?.as_ref())?;
     Ok(with_cookie(&request, shown.status(StatusCode::CREATED), &token))
 }

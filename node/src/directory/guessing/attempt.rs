@@ -48,7 +48,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// Whether the digest was made with this hash of the password (RFC 2617, 3.2.2).
-    pub(super) fn matches(&self, a1_hash: &str) -> bool {
+    pub(in crate::directory) fn matches(&self, a1_hash: &str) -> bool {
         let [method, uri, nonce, count, cnonce, qop, response] =
             ["method", "uri", "nonce", "nc", "cnonce", "qop", "response"]
                 .map(|name| self.field(&format!("sip_auth_{name}")).unwrap_or_default());
