@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::reviews::Named;
 use super::rights::Standing;
+use super::types::ACCOUNT;
 use super::{Accounts, Below, Query, Rejection, UserLogin, text_in};
 use crate::Error;
 use crate::catalog::Switches;
@@ -125,7 +126,7 @@ impl Accounts {
                 Ok(Some(_)) => Some(name.clone()),
                 _ => self.accounts_named(&login).await?.into_iter().next(),
             };
-            ids.insert(id.ok_or_else(|| Rejection::Unknown(format!("account {name:?}")))?);
+            ids.insert(id.ok_or_else(|| Rejection::Unknown(format!("{ACCOUNT} {name:?}")))?);
         }
         Ok(ids)
     }
