@@ -160,7 +160,7 @@ impl Node {
         let router = Router::new(
             host.clone(),
             documents.clone(),
-            carriers,
+            carriers.clone(),
             rates.clone(),
             sounds.clone(),
             events.clone(),
@@ -258,6 +258,10 @@ impl Node {
             Chores { host: &host, leaving: &leaving_receiver, watchdog: cluster.watchdog() };
         chores
             .start("catalog", (catalog.clone(), cluster.clone()), |(it, cluster)| it.run(cluster));
+        let parts = (carriers, catalog.clone(), cluster.clone(), calls.clone());
+        chores.start("trunks", parts, |(it, catalog, cluster, calls)| {
+            it.fail_over(catalog, cluster, calls)
+        });
         chores.start("events", (events.clone(), cluster.clone()), |(events, cluster)| async move {
             events.run(cluster).await;
         });
@@ -277,6 +281,10 @@ impl Node {
             chores.start("keeper's pass", (local.clone(), cluster.clone()), |(local, cluster)| {
                 local.brief_keeper(cluster)
             });
+            let parts = (local.name.clone(), documents.clone(), catalog.clone(), calls.clone());
+            chores.start("emergency settings", parts, |(switch, documents, catalog, calls)| {
+                crate::managed::emergency::inherit(switch, documents, catalog, calls)
+            });
             let parts = (local, documents.clone(), catalog.clone(), https.clone(), host.clone());
             chores.start("managed switch", parts, |(local, documents, catalog, https, host)| {
                 local.run(documents, catalog, https, move || {
@@ -289,6 +297,7 @@ impl Node {
             cluster: cluster.clone(),
             calls: calls.clone(),
             documents: documents.clone(),
+            catalog: catalog.clone(),
             bells,
         };
         #[cfg(feature = "stewards")]

@@ -18,6 +18,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::calls::Calls;
+use crate::catalog::Catalog;
 use crate::cluster::{Cluster, Member, MemberState, Members, Role, SwitchLink};
 use crate::documents::{ACCOUNT_DATABASE, Documents};
 use crate::switch::service::SwitchService;
@@ -55,6 +56,7 @@ pub(crate) struct Stewards {
     pub(crate) cluster: Cluster,
     pub(crate) calls: Calls,
     pub(crate) documents: Documents,
+    pub(crate) catalog: Catalog,
     pub(crate) bells: Bells,
 }
 
@@ -75,10 +77,12 @@ impl Stewards {
         self.cluster.members().borrow().clone()
     }
 
-    /// The names of all switches that members are configured for.
+    /// The names of all switches. The catalog lags behind the members' facts, and nodes of earlier
+    /// releases choose an account's home switch from those.
     pub(crate) fn switches(&self) -> BTreeSet<String> {
-        let members = self.members();
-        members.all.values().flat_map(|one| &one.switches).map(|fact| fact.name.clone()).collect()
+        let (members, listed) = (self.members(), self.catalog.now());
+        let facts = members.all.values().flat_map(|one| &one.switches).map(|fact| &fact.name);
+        facts.chain(listed.iter().map(|switch| &switch.name)).cloned().collect()
     }
 
     /// Whether a living node is attached to a switch.
@@ -88,15 +92,17 @@ impl Stewards {
 
     /// Whether an edge can control a switch. A thief can make a stolen edge report anything.
     pub(crate) fn is_of_edge(&self, switch: &str) -> bool {
-        self.members().all.values().any(|one| one.role == Role::Edge && has_switch(one, switch))
+        self.catalog.now().get(switch).is_some_and(|switch| switch.edge.is_some())
+            || self
+                .members()
+                .all
+                .values()
+                .any(|one| one.role == Role::Edge && has_switch(one, switch))
     }
 
-    /// Whether a switch may spend an account's money: a full member has it, or an edge that keeps
-    /// the account.
+    /// Whether a switch may spend an account's money, whichever node is attached.
     pub(crate) fn may_serve(&self, switch: &str, account: &str) -> bool {
-        let members = self.members();
-        let mut own = members.all.values().filter(|member| has_switch(member, switch));
-        own.any(|member| self.documents.may_report(member.id, account, ""))
+        self.catalog.may_serve(switch, account)
     }
 
     /// The living members that can be stewards: those that keep all accounts, if any do.

@@ -7,7 +7,7 @@
 --   API: lua fipple_credit.lua read <account>
 --   API: lua fipple_credit.lua pay <account> <total>
 --   API: lua fipple_credit.lua give|take|owe <account> <switch> <total>
---   API: lua fipple_credit.lua charge <account> <ID> sms|debit <number or -> <amount>
+--   API: lua fipple_credit.lua charge <account> <ID> sms|debit <number or -> <amount> [<at least>]
 --   API: lua fipple_credit.lua stored <account> <life> <serial>
 --   API: lua fipple_credit.lua confirm <account> <copy, with , for spaces and ; for line breaks>
 --   API: lua fipple_credit.lua close <account>
@@ -405,7 +405,10 @@ local CHANGES = {
   take = { { NAME, AMOUNT }, Pot.take },
   owe = { { NAME, AMOUNT }, Pot.owe },
   charge = { { NAME, "^%l+$", NAME, AMOUNT }, function(pot, id, kind, number, amount)
-    pot:charge(id, kind, number, amount, now())
+    -- Another node may have moved the money away since this one gathered it.
+    if pot:free() >= (tonumber(argv[7] or "") or 0) then
+      pot:charge(id, kind, number, amount, now())
+    end
   end },
   stored = { { AMOUNT, AMOUNT }, function(pot, life, serial)
     if life == pot.life then

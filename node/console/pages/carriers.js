@@ -27,6 +27,7 @@ const storedPath = (id) => `/v2/databases/account.${account.id}/documents/${id}`
 const stateOf = ({ state }) =>
   ({
     registered: ["good", t`Registered`],
+    standby: ["", t`Standby`],
     up: ["good", t`Up`],
     registering: ["warn", t`Registering`],
     resting: ["warn", t`Resting`],
@@ -39,7 +40,9 @@ const stateOf = ({ state }) =>
 export function Carriers({ id }) {
   const gateways = useGateways() ?? [];
   const rowOf = (/** @type {Doc} */ carrier) => {
-    const states = gateways.filter(({ resource_id }) => resource_id === carrier.id).map(stateOf);
+    const all = gateways.filter(({ resource_id }) => resource_id === carrier.id);
+    const active = all.filter(({ state }) => state !== "standby");
+    const states = (active.length > 0 ? active : all).map(stateOf);
     const [tone, state] = states.find(([own]) => own !== "good") ?? states[0] ?? [];
     return { about: carrier.gateways?.[0]?.server ?? carrier.smpp?.server, tone, state };
   };

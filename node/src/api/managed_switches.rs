@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
     let local = state.notices.local_switch.as_ref().filter(|local| local.name == name);
-    let chosen = document::chosen(&state.documents, name).await?;
+    let chosen = document::effective(&state.documents, name).await?;
     let chosen = chosen.or(local.map(|_| Map::new())).ok_or_else(|| {
         let message = format!("No switch named {name:?} was started with `fipple up`.");
         Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message)

@@ -40,6 +40,10 @@ const PINGS_LOST: u32 = 2;
 /// use such a carrier without the operator's consent would call at somebody else's expense.
 pub(crate) const ADDRESSES: &str = "pvt_addresses";
 
+/// The private field with the servers that have accepted a registration. Standby switches call
+/// out without one, and only to these: a made-up login must not get around [`ADDRESSES`].
+pub(super) const VERIFIED: &str = "pvt_verified_servers";
+
 /// The variable of a gateway that says which settings it has.
 pub(super) const MARK: &str = "fipple_settings";
 
@@ -48,12 +52,16 @@ pub(super) const MARK: &str = "fipple_settings";
 const TIMERS_IN_MARK: [(&str, &str); 2] = [("expire-seconds", "600"), ("ping", "30")];
 
 /// A gateway that a switch has to have.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Gateway {
     pub(super) name: String,
     /// Changes with each setting.
     pub(super) mark: String,
     pub(super) xml: String,
+    /// `host` or `host:port`.
+    pub(super) server: String,
+    /// The same gateway without its registration, if it has one and may do without it.
+    pub(super) standby: Option<Box<Gateway>>,
     /// What finds out whether the server answers, if it registers there: see [`PROBE`].
     pub(super) probe: Option<Box<Gateway>>,
 }
@@ -144,6 +152,11 @@ fn is_allowed(carrier: &Map<String, Value>, server: &str) -> bool {
         (Some(address), Ok(network)) => network.contains(address),
         _ => host(one).as_deref() == Some(server),
     })
+}
+
+/// Whether this server, `host` or `host:port`, is in [`VERIFIED`].
+pub(super) fn is_verified(carrier: &Map<String, Value>, server: &str) -> bool {
+    carrier.get(VERIFIED).and_then(Value::as_array).is_some_and(|all| all.contains(&server.into()))
 }
 
 /// What the operator has written into the carrier's document.
@@ -266,7 +279,9 @@ pub(super) fn gateway(
     let probe = (is_pinged && registers)
         .then(|| Box::new(written(&format!("{name}{PROBE}"), params(false, true), password)));
     let gateway = written(&name, params(registers, is_pinged && !registers), password);
-    Ok(Gateway { probe, ..gateway })
+    let standby = (registers && is_verified(carrier, &proxy))
+        .then(|| Box::new(written(&name, params(false, false), password)));
+    Ok(Gateway { probe, standby, server: proxy, ..gateway })
 }
 
 /// A gateway with these settings. The password is given as the document has it and in plain text.
@@ -294,7 +309,7 @@ fn written(
          </variables>\n</gateway>\n",
         attribute(secret)
     );
-    Gateway { name: name.to_owned(), mark, xml, probe: None }
+    Gateway { name: name.to_owned(), mark, xml, ..Gateway::default() }
 }
 
 #[cfg(test)]

@@ -4,23 +4,31 @@
 //! A carrier is a document of the kind `resource`. The attached node keeps its gateways on the
 //! switch, in files, so that they are there whatever happens to the nodes: see `service`. `gateway`
 //! writes what the switch reads, and `book` has the carriers of all accounts.
+//!
+//! Most carriers keep one registration per login. `trunk` says which switches may hold it, and
+//! `failover` moves it between them, by what its `survey` finds and by the timers in `standby`.
 
 mod addresses;
 mod book;
+mod failover;
 mod gateway;
 mod service;
+mod standby;
 pub(crate) mod state;
+mod survey;
 #[cfg(test)]
 mod tests;
+pub(crate) mod trunk;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 
 use crate::Error;
 use crate::documents::{Documents, database_of};
 use book::Book;
+use service::Duties;
 
 pub(crate) use addresses::Network;
 pub(crate) use gateway::{ADDRESSES, GatewayPosition, problem};
@@ -31,12 +39,14 @@ pub(crate) use gateway::{ADDRESSES, GatewayPosition, problem};
 pub(crate) struct Carriers {
     documents: Documents,
     book: Arc<Mutex<Book>>,
+    /// By attached switch.
+    duties: watch::Sender<BTreeMap<String, Duties>>,
 }
 
 impl Carriers {
     /// The carriers in these documents.
     pub(crate) fn new(documents: Documents) -> Self {
-        Self { documents, book: Arc::default() }
+        Self { documents, book: Arc::default(), duties: watch::Sender::default() }
     }
 
     /// The first gateway of each carrier with this name, in which hyphens stand for spaces.

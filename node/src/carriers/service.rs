@@ -17,6 +17,7 @@ use super::Carriers;
 use super::addresses::extension;
 use super::book::Id;
 use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, gateways, networks};
+use super::trunk::is_for;
 use crate::Error;
 use crate::documents::database_of;
 use crate::hex::to_hex;
@@ -24,7 +25,7 @@ use crate::switch::service::{SwitchApi, SwitchService};
 use crate::switch::{EMERGENCY_GATEWAYS, PROBE};
 
 /// The SIP profile that has the gateways. `fipple switch install` prepares it.
-const PROFILE: &str = "external";
+pub(super) const PROFILE: &str = "external";
 
 /// The pause after a change, so that several edits in a row become one.
 const SETTLE_PAUSE: Duration = Duration::from_millis(500);
@@ -55,13 +56,27 @@ impl SwitchService for Carriers {
     }
 }
 
+/// What a switch does with a gateway.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Duty {
+    /// It registers, if the gateway has a login.
+    Active,
+    /// It only calls out. Its file says so, so it does not register after a reboot either.
+    Standby,
+}
+
+/// By gateway. One without a duty is neither added nor changed.
+pub(super) type Duties = BTreeMap<String, Duty>;
+
 /// What a switch has to have.
 #[derive(Debug, Default)]
 struct Configuration {
     /// The texts of the files, by their names.
     files: BTreeMap<String, String>,
     gateways: BTreeMap<String, Gateway>,
-    /// The carriers whose passwords this node cannot read. They stay as they are.
+    /// The marks that gateways would have with the other duty.
+    other_marks: BTreeMap<String, String>,
+    /// The carriers that stay as they are: they have no duty, or this node cannot read a password.
     locked: BTreeSet<Id>,
     /// Usernames and passwords that FreeSWITCH cannot use, by the places of their gateways. Only a
     /// node can check them: other problems are shown by `fipple carriers`.
@@ -74,6 +89,7 @@ pub(super) struct Keeper<'a, A> {
     switch: &'a str,
     api: A,
     since: Instant,
+    duties: Duties,
     /// The files on the switch, with their texts as far as this node has written them; none until
     /// the switch has been asked.
     files: Option<BTreeMap<String, Option<String>>>,
@@ -94,11 +110,12 @@ impl Carriers {
         A: Fn(String) -> R + Send + Sync,
         R: Future<Output = Result<String, Refusal>> + Send,
     {
-        let mut changed = self.documents.changed();
+        let (mut changed, mut duties) = (self.documents.changed(), self.duties.subscribe());
         let mut keeper = Keeper::new(self, switch, api);
         let mut last_problem = None;
         loop {
             changed.borrow_and_update();
+            keeper.assign(duties.borrow_and_update().get(switch).cloned().unwrap_or_default());
             let problem = keeper.update().await.err().map(|error| error.to_string());
             if let Some(problem) =
                 problem.as_ref().filter(|one| last_problem.as_ref() != Some(*one))
@@ -115,6 +132,7 @@ impl Carriers {
                         std::future::pending::<()>().await;
                     }
                 }
+                Ok(()) = duties.changed() => continue,
                 () = sleep(if is_done { UNKNOWN_FOR } else { RETRY_PAUSE }) => {
                     keeper.look_again();
                 }
@@ -124,7 +142,7 @@ impl Carriers {
     }
 
     /// How often a carrier has changed.
-    async fn changes(&self) -> Result<u64, Error> {
+    pub(super) async fn changes(&self) -> Result<u64, Error> {
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;
         Ok(book.changes())
@@ -134,6 +152,7 @@ impl Carriers {
     async fn wanted(
         &self,
         switch: &str,
+        duties: &Duties,
         emergency: &[String],
     ) -> Result<(Configuration, BTreeSet<Id>), Error> {
         let (mut wanted, mut known) = (Configuration::default(), BTreeSet::new());
@@ -142,7 +161,7 @@ impl Carriers {
         for (id, fields) in book.carriers() {
             known.insert(id.clone());
             let Some(fields) = fields.filter(|fields| is_for(switch, fields)) else { continue };
-            self.want(&mut wanted, id, fields, emergency).await?;
+            self.want(&mut wanted, id, fields, duties, emergency).await?;
         }
         Ok((wanted, known))
     }
@@ -152,6 +171,7 @@ impl Carriers {
         wanted: &mut Configuration,
         id: &Id,
         fields: &Map<String, Value>,
+        duties: &Duties,
         emergency: &[String],
     ) -> Result<(), Error> {
         let (account, carrier) = id;
@@ -173,7 +193,17 @@ impl Carriers {
             match gateway(fields, place, password, is_emergency) {
                 Ok(mut gateway) => {
                     let probe = gateway.probe.take().map(|probe| *probe);
-                    for one in [Some(gateway), probe].into_iter().flatten() {
+                    let standby = gateway.standby.take().map(|standby| *standby);
+                    let (gateway, other) = match duties.get(&name) {
+                        Some(Duty::Active) => (Some(gateway), standby),
+                        Some(Duty::Standby) => (standby, Some(gateway)),
+                        None => {
+                            wanted.locked.insert(id.clone());
+                            return Ok(());
+                        }
+                    };
+                    wanted.other_marks.extend(other.map(|other| (name, other.mark)));
+                    for one in [gateway, probe].into_iter().flatten() {
                         elements.push_str(&one.xml);
                         wanted.gateways.insert(one.name.clone(), one);
                     }
@@ -192,12 +222,6 @@ impl Carriers {
         }
         Ok(())
     }
-}
-
-/// Whether a carrier is for this switch: all are, unless their documents name some.
-fn is_for(switch: &str, carrier: &Map<String, Value>) -> bool {
-    let named = carrier.get("switches").and_then(Value::as_array).filter(|list| !list.is_empty());
-    named.is_none_or(|named| named.iter().any(|one| one == switch))
 }
 
 /// The carrier to which a file or a gateway belongs; none if fipple has not named it.
@@ -219,8 +243,26 @@ where
 {
     pub(super) fn new(carriers: &'a Carriers, switch: &'a str, api: A) -> Self {
         let (since, running, refused) = (Instant::now(), BTreeMap::new(), BTreeMap::new());
-        let unusable = BTreeMap::new();
-        Self { carriers, switch, api, since, files: None, running, refused, unusable, done: None }
+        let (unusable, duties) = (BTreeMap::new(), Duties::new());
+        Self {
+            carriers,
+            switch,
+            api,
+            since,
+            files: None,
+            running,
+            refused,
+            unusable,
+            duties,
+            done: None,
+        }
+    }
+
+    /// Takes effect with the next update.
+    pub(super) fn assign(&mut self, duties: Duties) {
+        if duties != self.duties {
+            (self.duties, self.done) = (duties, None);
+        }
     }
 
     /// Makes the next update try everything again, even if no carrier changes.
@@ -241,7 +283,7 @@ where
         }
         self.done = None;
         let emergency = self.emergency_gateways().await?;
-        let (wanted, known) = self.carriers.wanted(self.switch, &emergency).await?;
+        let (wanted, known) = self.carriers.wanted(self.switch, &self.duties, &emergency).await?;
         for (gateway, problem) in &wanted.unusable {
             if !self.unusable.contains_key(gateway) {
                 tracing::warn!(gateway, %problem, "the switch does not get the gateway");
@@ -377,7 +419,9 @@ where
         let mut stale = Vec::new();
         for (name, mark) in &self.running {
             let is_stale = match wanted.gateways.get(name) {
-                Some(gateway) => gateway.mark != *mark,
+                Some(gateway) => {
+                    gateway.mark != *mark && wanted.other_marks.get(name) != Some(mark)
+                }
                 None => self.may_remove(id_of_gateway(name), wanted, known).await?,
             };
             stale.extend(is_stale.then(|| name.clone()));
@@ -401,8 +445,13 @@ where
     async fn start_gateways(&mut self, wanted: &Configuration) -> Result<usize, Error> {
         let mut count = 0;
         for Gateway { name, mark, .. } in wanted.gateways.values() {
-            if self.running.contains_key(name) || self.refused.get(name) == Some(mark) {
+            if [&self.running, &self.refused].iter().any(|all| all.get(name) == Some(mark)) {
                 continue;
+            }
+            // Only its duty has changed. Just one of the two registers, so there is no need to
+            // wait for the old one to go, while calls would fail.
+            if self.running.remove(name).is_some() {
+                self.run(format!("sofia profile {PROFILE} killgw {name}")).await?;
             }
             self.run(format!("sofia profile {PROFILE} startgw {name}")).await?;
             let list = if self.mark(name).await? == *mark {

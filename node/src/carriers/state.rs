@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use super::gateway::{GatewayPosition, gateways, problem, registers};
+use super::trunk::is_for;
 use crate::switch::{GatewayState, PROBE, REASONS, states_of_gateways};
 
 /// Asks a switch for its gateways.
@@ -85,14 +86,16 @@ pub(crate) fn states_of_carrier(
             states.push(row(None, state, (!problem.is_intended()).then(|| problem.to_string())));
             continue;
         }
-        let named = fields.get("switches").and_then(Value::as_array);
-        let named = named.filter(|named| !named.is_empty());
-        let own =
-            switches.iter().filter(|(name, _)| named.is_none_or(|all| all.contains(&json!(name))));
-        for (switch, running) in own {
+        for (switch, running) in switches.iter().filter(|(name, _)| is_for(name, fields)) {
             let probe = running.get(&format!("{gateway}{PROBE}"));
             let is_silent = probe.is_some_and(|probe| !probe.state.is_up);
-            let (state, why) = described(running.get(&gateway), registers(settings), is_silent);
+            let (state, why) = match running.get(&gateway) {
+                None if probe.is_some() => {
+                    let why = "this switch gets it once the carrier has accepted a registration";
+                    ("missing", Some(why.to_owned()))
+                }
+                found => described(found, registers(settings), is_silent),
+            };
             states.push(row(Some(switch), state, why));
         }
     }
@@ -115,6 +118,13 @@ fn described(
         let why = "its last five calls have failed. Other carriers take its calls, and one call a \
                    minute tries it";
         return ("resting", Some(why.to_owned()));
+    }
+    if registers && !state.registers() {
+        let why = match is_silent {
+            true => "the server answers no OPTIONS requests from this switch, so calls may fail",
+            false => "this switch calls out without registering, if the carrier allows that",
+        };
+        return ("standby", Some(why.to_owned()));
     }
     if state.is_up {
         let why = match registers {
@@ -223,6 +233,7 @@ mod tests {
         assert_eq!(state("FAIL_WAIT", "", true), "down");
         assert_eq!(state("TRYING", "403 Forbidden", true), "down");
         assert_eq!(state("NOREG", "", false), "down");
+        assert_eq!(state("NOREG", "", true), "standby");
     }
 
     #[test]

@@ -9,8 +9,8 @@ use fipple_crdt::{Edit, Write};
 use fipple_protocol::peer::Refusal;
 use serde_json::{Value, json};
 
-use super::gateway::ADDRESSES;
-use super::service::Keeper;
+use super::gateway::{ADDRESSES, VERIFIED};
+use super::service::{Duty, Keeper};
 use super::*;
 use crate::cluster::found;
 use crate::testing::{TestDirectory, api};
@@ -63,7 +63,11 @@ impl Lab {
         switch: &'a Switch,
     ) -> Keeper<'a, impl Fn(String) -> std::future::Ready<Result<String, Refusal>> + Send + Sync>
     {
-        Keeper::new(&self.carriers, "fs1", |command| std::future::ready(Ok(switch.run(&command))))
+        let run = |command: String| std::future::ready(Ok(switch.run(&command)));
+        let mut keeper = Keeper::new(&self.carriers, "fs1", run);
+        let gateways = ["a-telco-1", "b-telco-1", "a-trunk-1", "b-trunk-1", "a-other-1"];
+        keeper.assign(gateways.map(|name| (name.to_owned(), Duty::Active)).into());
+        keeper
     }
 }
 
@@ -217,6 +221,35 @@ async fn a_changed_gateway_is_replaced_and_a_deleted_one_removed() {
     assert!(switch.files.lock().unwrap().is_empty() && switch.gateways.lock().unwrap().is_empty());
 }
 
+#[tokio::test]
+async fn a_standby_calls_out_only_to_a_server_that_has_accepted_a_registration() {
+    let (lab, switch) = (Lab::new("carriers-standby").await, Switch::default());
+    lab.telco("a", "one.example").await;
+    // The switch has no duty for this one, so it never sees the password.
+    lab.telco("b", "two.example").await;
+    let mut keeper = lab.keeper(&switch);
+    let mut changes_as = async |duty| {
+        keeper.assign([("a-telco-1".to_owned(), duty)].into());
+        keeper.update().await.unwrap();
+        switch.changes()
+    };
+    let registers =
+        || switch.files.lock().unwrap()["gateways.a-telco"].contains(r#""register" value="true""#);
+    let (put, kill, start) = ("put gateways.a-telco", "killgw a-telco-1", "startgw a-telco-1");
+    assert_eq!(changes_as(Duty::Standby).await, [put, "startgw a-telco-1-ping"]);
+    lab.patch("a", "telco", json!({ VERIFIED: ["one.example"] })).await;
+    assert_eq!(changes_as(Duty::Standby).await, [put, start]);
+    for duty in [Duty::Active, Duty::Standby] {
+        assert_eq!(changes_as(duty).await, [put, kill, start]);
+        assert_eq!(registers(), duty == Duty::Active);
+    }
+
+    let login = json!({ "server": "192.0.2.10", "username": "x", "password": "y" });
+    lab.patch("a", "telco", json!({ "gateways": [login] })).await;
+    changes_as(Duty::Standby).await;
+    assert!(!switch.gateways.lock().unwrap().contains_key("a-telco-1"));
+}
+
 #[tokio::test(start_paused = true)]
 async fn what_a_node_does_not_know_is_left_alone() {
     let (lab, switch) = (Lab::new("carriers-unknown").await, Switch::default());
@@ -321,8 +354,9 @@ async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
     });
     lab.create("fippletest", "telco", fields).await;
     let mut keeper = Keeper::new(&lab.carriers, "real", run);
-    keeper.update().await.unwrap();
     let name = "fippletest-telco-1";
+    keeper.assign([(name.to_owned(), Duty::Active)].into());
+    keeper.update().await.unwrap();
     let status = format!("sofia xmlstatus gateway {name}");
     assert!(ask(&status).await.contains("<proxy>sip:127.0.0.1:9</proxy>"));
     let configuration = ask("xml_locate configuration configuration name sofia.conf").await;

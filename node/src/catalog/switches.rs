@@ -49,6 +49,14 @@ pub(crate) struct Listed {
 }
 
 impl Listed {
+    /// Whether two switches are at one site. An edge is a branch even if nobody gave it a zone.
+    #[cfg(managed)]
+    pub(crate) fn shares_site(&self, other: &Self) -> bool {
+        self.zone == other.zone
+            && self.edge.is_some() == other.edge.is_some()
+            && (self.edge == other.edge || self.zone != crate::cluster::DEFAULT_ZONE)
+    }
+
     /// The member on whose machine a managed switch runs.
     pub(crate) fn home(&self) -> Option<NodeId> {
         match self.origin {

@@ -78,6 +78,10 @@ pub(super) struct Add {
     /// The only switch that uses this carrier. Repeat it for more [default: all]
     #[arg(long, value_name = "NAME")]
     switch: Vec<String>,
+    /// Whether one switch registers at a time, with failover, or every switch [default: single,
+    /// except for switches named with --switch or in a node's settings]
+    #[arg(long, value_name = "MODE", value_parser = ["single", "every"], requires = "username")]
+    registration: Option<String>,
     /// Do not ask the server for a sign of life. For carriers that ignore OPTIONS requests
     #[arg(long)]
     no_ping: bool,
@@ -140,6 +144,7 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
         "gateways": [gateway],
         "weight_cost": add.order,
         "switches": add.switch,
+        "registration": add.registration,
         "caller_id_number": add.caller_id,
         "calls": add.calls,
         "calls_per_second": add.calls_per_second,

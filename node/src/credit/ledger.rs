@@ -43,6 +43,12 @@ struct ShownPot {
 }
 
 impl Balance {
+    /// What calls can still spend while some switches have failed.
+    pub(crate) fn free_without(&self, has_failed: impl Fn(&str) -> bool) -> Money {
+        let left = self.pots.iter().filter(|pot| pot.state == "open" && !has_failed(&pot.switch));
+        Money(left.map(|pot| pot.free.0).sum())
+    }
+
     /// The single document that represents the whole ledger in an export, if there is any money.
     pub(crate) fn exported(&self, now_ms: u64) -> Option<Value> {
         let source = Source::import();

@@ -62,6 +62,32 @@ pub(super) fn shares(pots: &Pots, zones: &[(Vec<String>, u64)]) -> Vec<(String, 
     lacking.collect()
 }
 
+/// The moves that divide the free money of these switches equally, once one has less than four
+/// fifths of its part. The `seat` gets the payments: unless it has calls too, it keeps nothing.
+pub(super) fn divide(pots: &Pots, switches: &[String], seat: Option<&String>) -> Vec<Move> {
+    let shares = |at: &String, pot: &Pot| switches.contains(at) || pot.spent + pot.held > 0;
+    let pool = || pots.iter().filter(|(at, _)| switches.contains(at) || Some(*at) == seat);
+    let sharers = || pool().filter(|(at, pot)| shares(at, pot));
+    let all: u64 = pool().map(|(_, pot)| pot.free()).sum();
+    let part = all.checked_div(sharers().count() as u64).unwrap_or(0);
+    let spare = |at, pot: &Pot| pot.free().saturating_sub(if shares(at, pot) { part } else { 0 });
+    let mut givers: Vec<_> = pool().map(|(at, pot)| (at, spare(at, pot))).collect();
+    let mut moves = Vec::new();
+    for (to, pot) in sharers().filter(|(_, pot)| pot.free() < part / 5 * 4) {
+        let mut lack = part - pot.free();
+        for (from, spare) in &mut givers {
+            let amount = lack.min(*spare);
+            (*spare, lack) = (*spare - amount, lack - amount);
+            moves.extend((amount > 0).then(|| Move {
+                from: (*from).clone(),
+                to: to.clone(),
+                amount,
+            }));
+        }
+    }
+    moves
+}
+
 /// The pot of a switch that is written off. It hands everything to its heir, even what others give
 /// or pay to it later.
 pub(super) fn bequeathed(lost: &AboutSwitch, books: &Books, others: &Pots) -> Pot {
@@ -132,6 +158,24 @@ mod tests {
         let zone = [(vec!["b".to_owned()], 30)];
         let wants = |has| shares(&pots([("a", pot(1_000 - has, "")), ("b", pot(has, ""))]), &zone);
         assert_eq!((wants(100), wants(150)), (vec![("b".into(), Want::UpTo(200))], vec![]));
+    }
+
+    #[test]
+    fn primary_and_backup_get_equal_parts() {
+        let divided = |[a, b, c]: [u64; 3], spent, seat: &str| {
+            let third = Pot::read(&format!("pot 1 1 1 {c} {spent} 0 0 0\nend\n")).unwrap();
+            let all = pots([("a", pot(a, "")), ("b", pot(b, "")), ("c", third)]);
+            let moves = divide(&all, &["a".into(), "b".into()], Some(&seat.to_owned()));
+            moves
+                .iter()
+                .map(|it| format!("{}>{} {}", it.from, it.to, it.amount))
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(divided([100, 0, 500], 0, "a"), ["a>b 50"]);
+        assert_eq!(divided([40, 60, 0], 0, "a"), [""; 0]);
+        assert_eq!(divided([30, 70, 0], 0, "a"), ["b>a 20"]);
+        assert_eq!(divided([0, 0, 100], 0, "c"), ["c>a 50", "c>b 50"]);
+        assert_eq!(divided([0, 0, 100], 10, "c"), ["c>a 30", "c>b 30"]);
     }
 
     #[test]

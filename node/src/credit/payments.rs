@@ -15,6 +15,9 @@ use crate::documents::database_of;
 use crate::log::Kind;
 use crate::planted::Planted;
 
+/// How often money is gathered for one charge. Another node can be dividing it at the same time.
+const GATHER_ATTEMPTS: usize = 3;
+
 /// Why money did not move.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Refused {
@@ -166,17 +169,43 @@ impl Credit {
         (id, kind, number): (&str, &str, &str),
         Money(amount): Money,
     ) -> Result<Pot, Refused> {
-        let (account, switch) = place;
-        let is_enough = |pot: &Pot| pot.free() >= amount || pot.booking(id).is_some();
-        if !self.change(place, "read", "").await.is_some_and(|pot| is_enough(&pot)) {
-            let mut round = self.reconcile(account, Some(switch)).await?;
-            let pot = round.pots.get(switch).ok_or_else(|| out_of_reach(switch))?;
-            let lack = amount.saturating_sub(pot.free());
-            let want = if kind == "debit" { Want::UpTo(lack) } else { Want::AtLeast(lack) };
-            round.bring(&[(switch.to_owned(), want)]).await?;
+        let mut attempts = 0;
+        loop {
+            attempts += 1;
+            let found = self.gather(place, (id, kind), amount).await?;
+            let least = if attempts < GATHER_ATTEMPTS { found } else { 0 };
+            let arguments = format!("{id} {kind} {number} {amount} {least}");
+            let charged = self.change(place, "charge", &arguments).await;
+            let pot = charged.ok_or_else(|| out_of_reach(place.1))?;
+            if least == 0 || pot.booking(id).is_some() {
+                return Ok(pot);
+            }
         }
-        let charged = self.change(place, "charge", &format!("{id} {kind} {number} {amount}")).await;
-        charged.ok_or_else(|| out_of_reach(switch))
+    }
+
+    /// Brings the money for a charge to a pot. Returns how much the charge should get.
+    async fn gather(
+        &self,
+        place: (&str, &str),
+        (id, kind): (&str, &str),
+        amount: u64,
+    ) -> Result<u64, Refused> {
+        let (account, switch) = place;
+        let is_enough = |pot: Pot| pot.free() >= amount || pot.booking(id).is_some();
+        if self.change(place, "read", "").await.is_some_and(is_enough) {
+            return Ok(amount);
+        }
+        let mut round = self.reconcile(account, Some(switch)).await?;
+        let pot = round.pots.get(switch).ok_or_else(|| out_of_reach(switch))?;
+        let lack = amount.saturating_sub(pot.free());
+        let found = amount.min(round.pots.values().map(Pot::free).sum());
+        let want = match kind {
+            "debit" => Want::UpTo(lack),
+            _ if found < amount => return Ok(0),
+            _ => Want::AtLeast(lack),
+        };
+        round.bring(&[(switch.to_owned(), want)]).await?;
+        Ok(found)
     }
 
     /// Moves the money of a switch that will never come back to another one. What it has spent

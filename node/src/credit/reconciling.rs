@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 
 use super::Credit;
 use super::books::{Books, Source};
-use super::moves::{Move, Want, bequeathed, is_solvent, plan, shares};
+use super::moves::{Move, Want, bequeathed, divide, is_solvent, plan, shares};
 use super::pot::{Pot, Pots};
 use super::script::State;
 use crate::Error;
@@ -26,7 +26,8 @@ pub(super) struct Round<'a> {
 
 impl Credit {
     /// Opens closed pots, pays in, completes moves, and brings money to calls that wait for it.
-    /// `asker` gets a pot if it has none.
+    /// `asker` gets a pot if it has none. Without one, nobody is waiting, so the money is also
+    /// divided between primary and backup.
     ///
     /// # Errors
     /// If the documents or the log cannot be used.
@@ -47,16 +48,25 @@ impl Credit {
             Round { credit: self, account, books, pots: Pots::new(), believes_edges: None };
         let zones = round.zones();
         let sharers = zones.iter().filter_map(|(switches, _)| switches.first().cloned());
-        round.open(sharers.chain(asker.map(str::to_owned)).collect()).await?;
+        let pair = if asker.is_none() { round.primary_and_backup() } else { Vec::new() };
+        round.open(sharers.chain(pair.clone()).chain(asker.map(str::to_owned)).collect()).await?;
         round.pay().await;
         round.complete_moves().await?;
         let needy = round.pots.iter().filter(|(_, pot)| pot.need > 0);
         let mut wants: Vec<_> =
             needy.map(|(at, pot)| (at.clone(), Want::AtLeast(pot.need))).collect();
-        if wants.is_empty() {
+        let is_calm = wants.is_empty();
+        if is_calm {
             wants = shares(&round.pots, &zones);
         }
         round.bring(&wants).await?;
+        if is_calm && !pair.is_empty() {
+            // Money stays in a zone that has a share, which would only fetch it back.
+            let zone = |switch: &String| zones.iter().position(|(all, _)| all.contains(switch));
+            let is_near = |switch: &&String| zone(switch) == zone(&pair[0]);
+            let near: Vec<_> = pair.iter().filter(is_near).cloned().collect();
+            round.carry(divide(&round.pots, &near, round.books.seat().filter(is_near))).await?;
+        }
         for (switch, pot) in &round.pots {
             self.store((account, switch), pot).await?;
             self.keep_checkpoint((account, switch), pot, &round.books).await?;
@@ -75,6 +85,13 @@ impl Round<'_> {
             own.collect::<BTreeSet<_>>().into_iter().collect()
         };
         self.books.shares.iter().map(|(zone, percent)| (switches(zone), *percent)).collect()
+    }
+
+    /// The switches that the account's phones use, if it has money to divide between them.
+    fn primary_and_backup(&self) -> Vec<String> {
+        let preference = self.credit.stewards.catalog.preference(self.account);
+        let pair = preference.for_phones(None).into_iter().map(|switch| switch.name.clone());
+        pair.filter(|switch| self.books.paid() > 0 && !self.books.is_written_off(switch)).collect()
     }
 
     /// Reads the pots that the books know and these, and opens those that are closed.
@@ -242,7 +259,11 @@ impl Round<'_> {
     /// # Errors
     /// If the log takes no copy.
     pub(super) async fn bring(&mut self, wants: &[(String, Want)]) -> Result<(), Error> {
-        for Move { from, to, amount } in plan(&self.pots, wants) {
+        self.carry(plan(&self.pots, wants)).await
+    }
+
+    async fn carry(&mut self, moves: Vec<Move>) -> Result<(), Error> {
+        for Move { from, to, amount } in moves {
             let Some(had) = self.pots.get(&from).map(|pot| pot.given_to(&to)) else { continue };
             self.change(&from, "give", &format!("{to} {}", had + amount)).await;
             if let Some(giver) = self.pots.get(&from).cloned() {

@@ -21,7 +21,7 @@ use crate::Error;
 const BOOKKEEPING_TYPES: [&str; 5] = ["audit", "pot", "recovery", "session", "webhook_event"];
 
 /// This program's bookkeeping fields, by the type of their documents.
-const BOOKKEEPING_FIELDS: [(&str, &[&str]); 6] = [
+const BOOKKEEPING_FIELDS: [(&str, &[&str]); 7] = [
     ("fax", &["notify", "path", "sound", "uncollected"]),
     ("device", &["pvt_switch"]),
     ("message", &["notify", "path", "sound", "uncollected"]),
@@ -37,6 +37,7 @@ const BOOKKEEPING_FIELDS: [(&str, &[&str]); 6] = [
             "success_count",
         ],
     ),
+    ("resource", &["pvt_verified_servers"]),
     ("webhook", &["last_problem", "lost_events", "pvt_failures"]),
 ];
 

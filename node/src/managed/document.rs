@@ -2,6 +2,7 @@
 //! has chosen, so two operators' edits of different ones merge.
 
 use fipple_crdt::{Edit, Write};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::fields::FIELDS;
@@ -12,6 +13,18 @@ use crate::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX};
 
 const TYPE: &str = "switch_settings";
 const PREFIX: &str = "switch.";
+
+/// The field with the [`Inherited`] settings, which apply unless the switch has a [`GATEWAY`].
+const INHERITED: &str = "inherited";
+pub(super) const GATEWAY: &str = "emergency_gateway";
+
+/// A copy of another switch's emergency settings.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Inherited {
+    pub(super) from: String,
+    pub(super) zone: String,
+    pub(super) settings: Map<String, Value>,
+}
 
 /// The names of all switches that have settings.
 pub(crate) async fn names(documents: &Documents) -> Result<Vec<String>, Error> {
@@ -31,6 +44,35 @@ pub(crate) async fn chosen(
     let entry = documents.get(CLUSTER_DATABASE, &format!("{PREFIX}{switch}")).await?;
     let is_known = |(name, _): &(String, Value)| FIELDS.iter().any(|field| field.name == name);
     Ok(entry.map(|entry| entry.fields().into_iter().filter(is_known).collect()))
+}
+
+/// The chosen settings on top of the inherited ones.
+pub(crate) async fn effective(
+    documents: &Documents,
+    switch: &str,
+) -> Result<Option<Map<String, Value>>, Error> {
+    let Some(chosen) = chosen(documents, switch).await? else { return Ok(None) };
+    let inherited = inherited(documents, switch).await?.filter(|_| !chosen.contains_key(GATEWAY));
+    Ok(Some(inherited.into_iter().flat_map(|it| it.settings).chain(chosen).collect()))
+}
+
+pub(super) async fn inherited(
+    documents: &Documents,
+    switch: &str,
+) -> Result<Option<Inherited>, Error> {
+    let entry = documents.get(CLUSTER_DATABASE, &format!("{PREFIX}{switch}")).await?;
+    Ok(entry.and_then(|it| serde_json::from_str(it.fields().get(INHERITED)?.as_str()?).ok()))
+}
+
+/// Replaces the inherited settings. They are one string, because a patch would merge an object.
+pub(super) async fn inherit(
+    documents: &Documents,
+    switch: &str,
+    inherited: Option<Inherited>,
+) -> Result<(), Error> {
+    let text = inherited.map(|it| json!(it).to_string());
+    let edit = Edit::Patch(Map::from_iter([(INHERITED.to_owned(), text.into())]));
+    documents.write(Write::new(CLUSTER_DATABASE, format!("{PREFIX}{switch}"), edit)).await.map(drop)
 }
 
 /// Changes some settings, and creates the document if there is none.

@@ -96,7 +96,7 @@ impl LocalSwitch {
         api: Option<NodeApi>,
     ) -> Result<(), Error> {
         let previous: Option<Desired> = self.folder.read().ok().flatten();
-        let Some(chosen) = document::chosen(documents, &self.name).await? else {
+        let Some(chosen) = document::effective(documents, &self.name).await? else {
             // Before the first start, `fipple up` is about to write the document. Later, deleting
             // it must not cost the switch its addresses and its emergency gateway.
             let Some(previous) = previous else { return Ok(()) };

@@ -5,6 +5,7 @@
 //! writes the settings there (`local`), and the keeper writes its `report`.
 
 pub(crate) mod document;
+pub(crate) mod emergency;
 pub(crate) mod fields;
 pub(crate) mod folder;
 mod local;

@@ -97,6 +97,11 @@ impl Notices {
         let carriers = self.named(&switches, |gateways| &gateways.down).await;
         let resting = self.named(&switches, |gateways| &gateways.resting).await;
         let mut warnings = about_calls(&review, &switches);
+        let catalog = self.catalog.now();
+        let is_branch = |name: &str| {
+            catalog.get(name).is_some_and(|it| it.edge.is_some() && it.home().is_some())
+        };
+        warnings.extend(about_branches(&review, &switches, is_branch));
         warnings.extend((carriers.count > 0).then(|| Warning {
             subject: "carriers",
             message: format!(
@@ -284,6 +289,36 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
     warnings
 }
 
+/// Whether the emergency calls of branches would show their own street address.
+fn about_branches(
+    review: &Review,
+    switches: &[(String, Option<Gateways>)],
+    is_branch: impl Fn(&str) -> bool,
+) -> Vec<Warning> {
+    let examined = switches.iter().filter_map(|(name, found)| Some((name, found.as_ref()?)));
+    let (branches, others): (Vec<_>, Vec<_>) = examined.partition(|(name, _)| is_branch(name));
+    let mut messages = Vec::new();
+    for (switch, Gateways { emergency, states, .. }) in branches {
+        if review.phones > 0 && !emergency.iter().any(|name| states.contains_key(name)) {
+            messages.push(format!(
+                "{switch} is a branch, so it needs an emergency gateway of its own: a carrier that \
+                 has its street address. Add one with `fipple carrier add --switch {switch}`"
+            ));
+        }
+        let borrowed = states.keys().filter(|name| {
+            !emergency.contains(name) && others.iter().any(|(_, it)| it.states.contains_key(*name))
+        });
+        messages.extend(borrowed.map(|gateway| {
+            format!(
+                "emergency calls on {switch} may show another site's address, because \
+                 `pvt_emergency_gateway` sends them to {gateway}. Remove that field and give each \
+                 site its own emergency gateway, or restrict the carrier with `switches`"
+            )
+        }));
+    }
+    messages.into_iter().map(|message| Warning { subject: "emergency_calls", message }).collect()
+}
+
 /// What is wrong in the accounts.
 fn about_accounts(review: &Review) -> Vec<Warning> {
     let Review { emergency_extensions, without_number, without_external, unlimited, .. } = review;
@@ -377,6 +412,20 @@ mod tests {
         let warnings = about_calls(&review, &[found]);
         assert_eq!(warnings.len(), 1, "{warnings:?}");
         assert!(warnings[0].message.contains("boston") && warnings[0].message.contains("2 phones"));
+    }
+
+    #[test]
+    fn a_branch_does_not_silently_use_the_gateway_of_headquarters() {
+        let said = |own: &str, has: &[&str]| {
+            let states: Vec<_> = has.iter().map(|name| (*name, state(true, false))).collect();
+            let hq = ("hq".to_owned(), switch(&["telco"], &[("telco", state(true, false))]).1);
+            let review = Review { phones: 3, ..Review::default() };
+            let found = about_branches(&review, &[hq, switch(&[own], &states)], |it| it == "fs1");
+            found.into_iter().map(|warning| warning.message).collect::<String>()
+        };
+        assert!(said("emergency", &[]).contains("of its own"));
+        assert!(said("local", &["local", "telco"]).contains("another site's address"));
+        assert_eq!([said("local", &["local"]), said("telco", &["telco"])], ["", ""]);
     }
 
     #[test]

@@ -56,6 +56,13 @@ pub(crate) struct GatewayState {
     pub(crate) is_silent: bool,
 }
 
+impl GatewayState {
+    /// Whether the switch registers it, or tries to.
+    pub(crate) fn registers(&self) -> bool {
+        self.word != "NOREG"
+    }
+}
+
 /// The gateways in the answer to `sofia xmlstatus gateway`, also to that about a single one.
 pub(crate) fn states_of_gateways(xml: &str) -> BTreeMap<String, GatewayState> {
     let gateways = xml.split("<gateway>").skip(1).filter_map(|gateway| {

@@ -42,7 +42,7 @@ static GATEWAY: Kind = Kind::Object(&[
 ]);
 const CALLER_ID_TYPES: &[&str] = &["internal", "external", "emergency"];
 static STATUS: Kind = Kind::Integer { min: 300, max: 699 };
-static RESOURCE_FIELDS: [Field; 27] = [
+static RESOURCE_FIELDS: [Field; 28] = [
     name("The name of the carrier"),
     ENABLED,
     list("gateways", "The carrier's gateways", &GATEWAY).required(),
@@ -54,6 +54,7 @@ static RESOURCE_FIELDS: [Field; 27] = [
     list("flags", "Flags that a call must have to use this carrier", &ANY_TEXT),
     flag("require_flags", "Whether calls without flags cannot use this carrier"),
     list("switches", "The switches that use it, by name. All, if there are none", &ID),
+    word("registration", "Whether one switch registers at a time, or all", &["single", "every"]),
     word("gateway_strategy", "In which order its gateways are tried", &["sequential", "random"]),
     list("cid_rules", "Regular expressions for the caller IDs that it accepts", &ANY_TEXT),
     object(

@@ -30,6 +30,9 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let mut switches = Switches::new();
     let mut failures = ask_all(state, FAILURES).await;
     for (switch, answer) in ask_attached(state, GATEWAYS).await? {
+        if !state.notices.catalog.may_serve(&switch, account) {
+            continue;
+        }
         let failures = failures.remove(&switch).flatten().and_then(Result::ok);
         let mut gateways = running(&answer, &failures.unwrap_or_default());
         gateways.retain(|name, _| name.starts_with(account));
