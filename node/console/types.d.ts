@@ -157,6 +157,7 @@ interface ManagedSwitch {
   name: string;
   settings: Record<string, string | number | boolean | string[] | null>;
   status: SwitchStatus | null;
+  is_local: boolean;
   is_applying: boolean;
 }
 

@@ -45,7 +45,8 @@ pub enum Error {
     /// The node is in another cluster than the join token. Nothing was started.
     #[error(
         "{directory} already contains {node}, which is in another cluster than the join token.\n\
-         To join the token's cluster, use an empty data directory, or move this one away first.\n\
+         To join the token's cluster, use an empty data directory, or stop what runs in this \
+         one and move it away.\n\
          To start the existing node, leave out the token."
     )]
     OtherCluster {

@@ -6,6 +6,7 @@
 //! their callflows. [`api`] is REST, [`cli`] the command line. [`Node`] puts everything together.
 
 pub mod accounts;
+mod address;
 pub mod api;
 mod attached;
 pub mod calls;

@@ -225,7 +225,12 @@ impl Node {
         };
         #[cfg(feature = "stewards")]
         let inbox = Inbox::default();
+        #[cfg(managed)]
+        let remote_switches = crate::managed::RemoteSwitches::default();
         let rooms = Arc::new(Rooms {
+            #[cfg(managed)]
+            remote_switches: remote_switches.clone(),
+            catalog: catalog.clone(),
             #[cfg(feature = "stewards")]
             inbox: inbox.clone(),
             calls: calls.clone(),
@@ -285,11 +290,12 @@ impl Node {
             chores.start("emergency settings", parts, |(switch, documents, catalog, calls)| {
                 crate::managed::emergency::inherit(switch, documents, catalog, calls)
             });
-            let parts = (local, documents.clone(), catalog.clone(), https.clone(), host.clone());
-            chores.start("managed switch", parts, |(local, documents, catalog, https, host)| {
-                local.run(documents, catalog, https, move || {
-                    PublishedApi::read(&host).ok()?.map(Into::into)
-                })
+            let parts = (remote_switches.clone(), cluster.clone(), local.clone());
+            chores.start("switch status", parts, |(it, cluster, local)| it.serve(cluster, local));
+            let shared = (documents.clone(), catalog.clone(), cluster.clone());
+            let parts = (local, shared, https.clone(), host.clone());
+            chores.start("managed switch", parts, |(local, shared, https, host)| {
+                local.run(shared, https, move || PublishedApi::read(&host).ok()?.map(Into::into))
             });
         }
         #[cfg(feature = "stewards")]
@@ -363,6 +369,8 @@ impl Node {
             https,
             #[cfg(managed)]
             local_switch: surroundings.local_switch,
+            #[cfg(managed)]
+            remote_switches,
         };
         let standby = Standby {
             cluster: cluster.clone(),
@@ -513,6 +521,9 @@ fn own_switches(config: &Config, managed: Option<&str>) -> Vec<Announced> {
 
 /// Hands what other nodes send to the room that it concerns.
 struct Rooms {
+    #[cfg(managed)]
+    remote_switches: crate::managed::RemoteSwitches,
+    catalog: Catalog,
     calls: Calls,
     documents: Documents,
     log: Log,
@@ -541,8 +552,16 @@ impl Handler for Rooms {
             Some((Topic::Texts, rest)) => self.inbox.receive(from, rest),
             #[cfg(not(feature = "stewards"))]
             Some((Topic::Texts, _)) => {}
+            #[cfg(managed)]
+            Some((Topic::Managed, rest)) => self.remote_switches.receive(from, rest),
+            #[cfg(not(managed))]
+            Some((Topic::Managed, _)) => {}
             None => self.documents.receive(from, message),
         }
+    }
+
+    fn has_switch(&self, name: &str) -> bool {
+        self.catalog.now().get(name).is_some()
     }
 
     fn is_zone_in_use(&self, zone: &str) -> bool {

@@ -43,9 +43,18 @@ export async function runOffice({ step, page, open, node }) {
   await step("the operator finds the machines, the updates and the mail server", async () => {
     await visit(page, "Machines");
     await sees(page, "switch, controlled by alpha");
-    await press(page, "Add a node");
+    await press(page, "Add a machine");
+    await press(page, "Show the command");
+    await sees(page, `fipple up --seed ${node.listen} --token`);
     await sees(page, `fipple node --seed ${node.listen} --token`);
     await audit(page);
+    await press(page, "Close");
+    await press(page, "Add your own FreeSWITCH");
+    await fill(page, { Name: "fs9", "Event Socket": "no address", Password: "secret" });
+    await press(page, "Add");
+    await sees(page, "in at most 128 characters");
+    await audit(page);
+    await press(page, "Close");
     await visit(page, "Updates");
     await sees(page, "All nodes run version");
     await audit(page);

@@ -40,6 +40,7 @@ const SOURCES = [
   "notices/machine.rs",
   "notices/managed.rs",
   "notices/members.rs",
+  "notices/namesakes.rs",
   "notices/sip.rs",
   "notices/sound.rs",
   "notices/warnings.rs",

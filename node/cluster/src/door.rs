@@ -16,6 +16,7 @@ use tokio::time::{Instant, timeout};
 use super::connection::Close;
 use super::endpoint::make_room;
 use super::identity::node_id;
+use super::naming::IfTaken;
 use super::peers::Peers;
 use super::registry::{PublicKey, Role, Standing};
 use super::tls::{self, Peer};
@@ -94,6 +95,9 @@ pub(super) struct Enrolment {
     /// Its release, which may be too new or too old to join.
     #[n(6)]
     pub(super) release: Option<Release>,
+    /// None if the name need not be unique.
+    #[n(7)]
+    pub(super) if_taken: Option<IfTaken>,
 }
 
 /// A response at the door.
@@ -412,6 +416,13 @@ impl Peers {
             .filter(|one| !one.is_control())
             .take(FACT_TEXT_MAX_BYTES / 4)
             .collect();
+        let name = match enrolment.if_taken.filter(|_| !is_in) {
+            Some(rule) => match rule.settle(&name, |name| self.is_name_taken(name)) {
+                Some(free) => free,
+                None => return Ok(Err(Invalid::NameTaken(name))),
+            },
+            None => name,
+        };
         tracing::info!(node = %id, name, role = terms.role.word(), "admitting a new node");
         let (welcome, merged) = self.trust().admit(newcomer, terms.role, zone.clone(), name)?;
         if !is_in {
@@ -420,6 +431,12 @@ impl Peers {
         self.pass_on(&merged.news, None);
         let members = self.member_addresses();
         Ok(Ok(Answer::Welcome { welcome, members, zone }))
+    }
+
+    fn is_name_taken(&self, name: &str) -> bool {
+        let registry = self.trust().registry().borrow().clone();
+        registry.members().any(|(_, member)| member.name.eq_ignore_ascii_case(name))
+            || self.inbox.handler.has_switch(name)
     }
 
     /// Notifies a full member that this node is leaving for good; that member notifies the others.

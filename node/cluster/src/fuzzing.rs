@@ -109,6 +109,7 @@ mod tests {
             role: Some(Role::Edge),
             zone: Some("west".into()),
             release: None,
+            if_taken: Some(crate::IfTaken::Number),
         };
         let valid = [
             minicbor::to_vec(Ask::Enrol(enrolment)).unwrap(),

@@ -29,6 +29,7 @@ pub mod limits;
 mod members;
 mod membership;
 mod metrics;
+mod naming;
 pub mod net;
 mod newcomer;
 #[cfg(any(test, feature = "next"))]
@@ -92,6 +93,7 @@ pub use members::{
     SwitchTrouble,
 };
 pub use metrics::Metrics;
+pub use naming::IfTaken;
 pub use newcomer::{Joined, Newcomer};
 pub use registry::{Enrolled, Exclusion, Registry, Role, Standing};
 pub use scrape::Scrape;
@@ -168,6 +170,10 @@ pub trait Handler: Send + Sync + 'static {
     /// Takes a message of the replication of documents. Must not block. A node that keeps none
     /// ignores it.
     fn document(&self, _from: NodeId, _message: &[u8]) {}
+    /// Whether the cluster has a switch with this name.
+    fn has_switch(&self, _name: &str) -> bool {
+        false
+    }
     /// Whether a zone has members or data. An edge joins such a zone only if its token names it.
     fn is_zone_in_use(&self, _zone: &str) -> bool {
         false

@@ -12,6 +12,7 @@ use super::authority::self_issued;
 use super::door::{self, Answer, Ask, Enrolment};
 use super::endpoint::{client_config, dialing_endpoint};
 use super::identity::{Identity, node_id};
+use super::naming::IfTaken;
 use super::registry::Role;
 use super::seeds;
 use super::time::Time;
@@ -57,6 +58,12 @@ pub struct Joined {
     pub zone: Option<String>,
 }
 
+/// What all attempts of a newcomer share.
+struct Applicant {
+    identity: Identity,
+    if_taken: Option<IfTaken>,
+}
+
 /// Why a seed did not let the newcomer in.
 enum Failure {
     /// It may later.
@@ -80,15 +87,23 @@ impl Newcomer {
     /// If the token is of no use, or the disk or the network cannot be used at all. Nothing is left
     /// on the disk then.
     pub async fn join(self, host: &Host) -> Result<Joined, Error> {
-        let identity = Arc::new(Identity::new(host)?);
+        self.join_named(host, None).await
+    }
+
+    /// [`Newcomer::join`], optionally with a unique name. The registry has the one that it got.
+    ///
+    /// # Errors
+    /// As for [`Newcomer::join`].
+    pub async fn join_named(self, host: &Host, if_taken: Option<IfTaken>) -> Result<Joined, Error> {
+        let applicant = Arc::new(Applicant { identity: Identity::new(host)?, if_taken });
         let newcomer = Arc::new(self);
         let mut asking = JoinSet::new();
         for (number, seed) in (0..).zip(newcomer.seeds.clone()) {
-            let (newcomer, identity, host) = (newcomer.clone(), identity.clone(), host.clone());
+            let (newcomer, applicant, host) = (newcomer.clone(), applicant.clone(), host.clone());
             asking.spawn(async move {
                 // The first seed is most often there: the others are asked if it takes its time.
                 sleep(JOIN_STAGGER * number).await;
-                let answer = newcomer.keep_asking(&host, identity, &seed).await;
+                let answer = newcomer.keep_asking(&host, applicant, &seed).await;
                 (seed, answer)
             });
         }
@@ -116,12 +131,12 @@ impl Newcomer {
     async fn keep_asking(
         self: Arc<Self>,
         host: &Host,
-        identity: Arc<Identity>,
+        applicant: Arc<Applicant>,
         seed: &str,
     ) -> Result<Joined, Refused> {
         let (mut pause, mut said) = (DIAL_BACKOFF_MIN, String::new());
         loop {
-            match self.clone().ask_seed(host, identity.clone(), seed).await {
+            match self.clone().ask_seed(host, applicant.clone(), seed).await {
                 Ok(joined) => return Ok(joined),
                 Err(Failure::Never(refused)) => return Err(refused),
                 // Said once: it is tried again and again.
@@ -139,7 +154,7 @@ impl Newcomer {
     async fn ask_seed(
         self: Arc<Self>,
         host: &Host,
-        identity: Arc<Identity>,
+        applicant: Arc<Applicant>,
         seed: &str,
     ) -> Result<Joined, Failure> {
         let addresses = host.network.resolve(seed).await;
@@ -147,11 +162,11 @@ impl Newcomer {
             .map_err(|error| Failure::NotNow(format!("cannot resolve its name: {error}")))?;
         let mut asking = JoinSet::new();
         for (number, address) in (0..).zip(addresses.into_iter().take(SEED_ADDRESSES_MAX)) {
-            let (newcomer, identity, host) = (self.clone(), identity.clone(), host.clone());
+            let (newcomer, applicant, host) = (self.clone(), applicant.clone(), host.clone());
             asking.spawn(async move {
                 // A name has often an IPv6 address that leads nowhere.
                 sleep(JOIN_STAGGER * number).await;
-                newcomer.ask_address(&host, &identity, address).await
+                newcomer.ask_address(&host, &applicant, address).await
             });
         }
         let (mut not_now, mut stranger) = (None, None);
@@ -171,7 +186,7 @@ impl Newcomer {
     async fn ask_address(
         &self,
         host: &Host,
-        identity: &Identity,
+        Applicant { identity, if_taken }: &Applicant,
         address: SocketAddr,
     ) -> Result<Joined, Failure> {
         let time = Time::of(host);
@@ -207,6 +222,7 @@ impl Newcomer {
             role: self.role,
             zone: self.zone.clone(),
             release: Some(Release::own(wire_versions(host))),
+            if_taken: *if_taken,
         };
         match door::knock(&quic, &Ask::Enrol(enrolment)).await.map_err(Failure::NotNow)? {
             Answer::Welcome { welcome, members, zone } => {

@@ -234,6 +234,12 @@ impl Peers {
         self.lock().is_out_of_reach(node)
     }
 
+    /// Waits until no direct connection is left. The next failed dial shows that.
+    pub(super) async fn isolated(&self) {
+        let is_isolated = |(): &()| self.lock().connections.values().all(|it| it.is_relayed());
+        let _never_closed = self.changes.subscribe().wait_for(is_isolated).await.map(drop);
+    }
+
     /// Where connected peers are.
     pub(super) fn connected_addresses(&self) -> Vec<SocketAddr> {
         self.connected_peers().into_iter().map(|(_, address)| address).collect()

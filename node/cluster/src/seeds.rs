@@ -56,11 +56,8 @@ pub(super) async fn dial_seed(seed: String, network: Arc<dyn Network>, peers: Ar
                 }
             }
         }
-        tokio::time::sleep(if peers.connected_addresses().is_empty() {
-            SEED_RETRY
-        } else {
-            SEED_INTERVAL
-        })
-        .await;
+        tokio::time::sleep(SEED_RETRY).await;
+        // From outside a NAT, the seed may be the only address at which any member answers.
+        let _elapsed = tokio::time::timeout(SEED_INTERVAL, peers.isolated()).await;
     }
 }

@@ -160,6 +160,11 @@ pub(super) enum Invalid {
          token create --role edge --zone {0}`"
     )]
     ZoneInUse(String),
+    #[error(
+        "a member or a switch is already named {0}. Choose another --name. If this machine \
+         replaces that one, first run `fipple members remove {0}`. The token is still valid"
+    )]
+    NameTaken(String),
 }
 
 /// What to do where a token is of no use.

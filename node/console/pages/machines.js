@@ -2,8 +2,8 @@
 import { ask } from "../api.js";
 import { conditionOf, reserveOf } from "../findings.js";
 import { useMachines } from "../lists.js";
-import { Copy } from "../parts/copy.js";
 import { Refused, useAction } from "../parts/form.js";
+import { AddMachine, AddSwitch, RemoveSwitch } from "../parts/join.js";
 import { Confirm, Waiting } from "../parts/layers.js";
 import { accounts } from "../session.js";
 import { refresh, useData } from "../store.js";
@@ -15,11 +15,9 @@ const act = (member, action) =>
   ask("POST", `/v2/cluster/members/${member.id}`, { action }, 60).then(() => refresh(/cluster/));
 
 export function Machines() {
-  const [{ members, switches }, adding] = [useMachines(), useAction()];
+  const [{ members, switches }, [adding, setAdding]] = [useMachines(), useState("")];
   if (!members || !switches) return html`<${Waiting} />`;
   const zones = [...new Set([...members, ...switches].map(({ zone }) => zone))].toSorted();
-  const seed = members.find(({ local }) => local).address;
-  const add = () => adding.run(() => ask("POST", "/v2/cluster/tokens", {}));
   const zone = (/** @type {string} */ name) => html`
     <section class="card" key=${name}>
       <header><h2>${t`Zone ${name}`}</h2></header>
@@ -36,17 +34,13 @@ export function Machines() {
     <div class="page">
       <header class="head">
         <div><h1>${t`Machines`}</h1><p>${reserveOf(members, switches)}</p></div>
-        <button class="main" onClick=${add}>${t`Add a node`}</button>
+        <div class="buttons">
+          <button onClick=${() => setAdding("switch")}>${t`Add your own FreeSWITCH`}</button>
+          <button class="main" onClick=${() => setAdding("machine")}>${t`Add a machine`}</button>
+        </div>
       </header>
-      <${Refused} refusal=${adding.refusal} />
-      <div role="status">${
-        adding.result &&
-        html`
-        <div class="card">
-          <p>${t`Run this on the new machine. It works once, within an hour.`}</p>
-          <${Copy} text="fipple node --seed ${seed} --token ${adding.result.token}" />
-        </div>`
-      }</div>
+      ${adding === "machine" && html`<${AddMachine} close=${() => setAdding("")} />`}
+      ${adding === "switch" && html`<${AddSwitch} close=${() => setAdding("")} />`}
       <${Conflicts} />${zones.map(zone)}
     </div>`;
 }
@@ -106,6 +100,7 @@ function SwitchRow({ row, members }) {
       <span class="dot" />
       <span class="who"><strong>${name}</strong><small>${text} · ${address}</small></span>
       ${reasons[state]}
+      <${RemoveSwitch} name=${name} />
     </li>`;
 }
 

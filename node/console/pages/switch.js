@@ -69,7 +69,7 @@ export function SwitchSettings({ id }) {
   /** @type {{ data?: ManagedSwitch[], refusal?: Error }} */
   const { data: all, refusal } = useAnswer(PATH, 2);
   if (!all) return html`<${Waiting} refusal=${refusal} />`;
-  const shown = all.find(({ name }) => name === id) ?? all.find(({ status }) => status) ?? all[0];
+  const shown = all.find(({ name }) => name === id) ?? all.find((it) => it.is_local) ?? all[0];
   const others = all.filter((one) => one !== shown);
   const about = shown
     ? t`Changes to local addresses, ports and TLS wait until no call is up. An empty field restores
@@ -83,13 +83,16 @@ export function SwitchSettings({ id }) {
       <div class="buttons">
         ${others.map(({ name }) => html`<a class="link" href="/switch/${name}">${name}</a>`)}
       </div>
-      <div role="status">${shown?.status && html`<${Status} ...${shown} />`}</div>
+      <div role="status">${shown && html`<${Status} ...${shown} />`}</div>
       ${shown && html`<${Settings} key=${shown.name} ...${shown} />`}
     </div>`;
 }
 
-/** @param {ManagedSwitch & { status: SwitchStatus }} properties */
-function Status({ is_applying, status: { version, public_address, profiles, problems } }) {
+/** @param {ManagedSwitch} properties */
+function Status({ is_applying, status }) {
+  const silence = t`Its node does not respond. Changes apply when it is back.`;
+  if (!status) return html`<p class="card tone-bad connection"><span class="dot" />${silence}</p>`;
+  const { version, public_address, profiles, problems } = status;
   const isDown = !version || problems.some((problem) => problem.is_critical);
   const tone = isDown ? "bad" : problems.length || is_applying ? "warn" : "good";
   const state = version ? t`FreeSWITCH ${version} is running` : t`No status from FreeSWITCH`;

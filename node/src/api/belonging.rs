@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::admin_key::TOKEN_HEADER;
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
+use super::join_commands::JoinCommands;
 use super::outcome::{Failure, Success};
 use super::path::Names;
 use super::route::Content::{self, List};
@@ -47,7 +48,7 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .returns(List("Token")),
         route(Method::POST, "/v2/cluster/tokens", create_token, "Create a join token")
-            .describe("New nodes must use this node as their seed.")
+            .describe("This node has to be running when a new one joins.")
             .takes("NewToken")
             .creates("Token")
             .errors(&[404, 409]),
@@ -181,6 +182,9 @@ async fn act(
         MemberAction::Leave {} => {
             check_keys_remain(&state, node).await?;
             check_databases_remain(&state).await?;
+            if let Some(switch) = state.catalog.now().managed_by(node) {
+                super::added_switches::check_idle(&state, &switch.name).await?;
+            }
             let cluster = state.cluster.clone();
             let leave = |calls: Calls| async move {
                 calls.drain().await;
@@ -318,6 +322,8 @@ struct TokenEntry {
     /// What a new token's edges will serve.
     #[serde(skip_serializing_if = "Option::is_none")]
     accounts: Option<Vec<ZoneAccount>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    commands: Vec<JoinCommands>,
 }
 
 impl TokenEntry {
@@ -331,6 +337,7 @@ impl TokenEntry {
             expires_at_ms,
             token,
             accounts: None,
+            commands: Vec::new(),
         }
     }
 }
@@ -353,10 +360,11 @@ async fn create_token(
         state.host.clock.unix_ms().saturating_add(ttl_seconds.saturating_mul(1_000));
     let terms = Terms { role, zone, uses, expires_at_ms };
     let token = issue_token(&state.host, terms.clone())?;
+    let commands = JoinCommands::all(&state, &token.to_string(), &terms);
     let accounts = super::zones::prepare(&state, &terms, accounts).await;
     let accounts = accounts.inspect_err(|_| drop(withdraw_token(&state.host, token.id())))?;
     let entry = TokenEntry::new(token.id(), terms, Some(token.to_string()));
-    Ok(Success::ok(&TokenEntry { accounts, ..entry })?.status(StatusCode::CREATED))
+    Ok(Success::ok(&TokenEntry { accounts, commands, ..entry })?.status(StatusCode::CREATED))
 }
 
 /// `DELETE /v2/cluster/tokens/{id}`

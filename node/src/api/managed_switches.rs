@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use serde_json::Map;
+use futures_util::future::try_join_all;
 use tokio::time::sleep;
 
 use super::account_request::AccountRequest;
@@ -15,9 +15,11 @@ use super::route::{Route, account_route};
 use super::state::ApiState;
 use crate::Error;
 use crate::carriers::Carriers;
+use crate::catalog::{Listed, Switches};
+use crate::managed::LocalSwitch;
+use crate::managed::document::{self, Place};
 use crate::managed::report::ManagedSwitch;
 use crate::managed::settings::{Invalid, Settings};
-use crate::managed::{LocalSwitch, document};
 
 pub(super) fn routes() -> Vec<Route> {
     let (all, one) = ("/v2/managed_switches", "/v2/managed_switches/{name}");
@@ -31,32 +33,51 @@ pub(super) fn routes() -> Vec<Route> {
             .describe("Null resets a setting. Changes that restart SIP wait until no call is up.")
             .takes("SwitchSettings")
             .returns(Data("ManagedSwitch"))
-            .errors(&[404]),
+            .errors(&[404, 409, 503]),
     ]
 }
 
-async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
-    let local = state.notices.local_switch.as_ref().filter(|local| local.name == name);
-    let chosen = document::effective(&state.documents, name).await?;
-    let chosen = chosen.or(local.map(|_| Map::new())).ok_or_else(|| {
+/// Long enough for the catalog to follow the documents, and for one comparison with a member.
+const CATCH_UP_PAUSE: Duration = Duration::from_secs(1);
+
+fn local<'a>(state: &'a ApiState, name: &str) -> Option<&'a LocalSwitch> {
+    state.notices.local_switch.as_ref().filter(|local| local.name == name)
+}
+
+fn place<'a>(state: &'a ApiState, all: &'a Switches, name: &str) -> Result<Place<'a>, Failure> {
+    let listed = all.get(name).filter(|switch| switch.home().is_some()).map(Place::of);
+    local(state, name).map(|local| local.place(&state.cluster)).or(listed).ok_or_else(|| {
         let message = format!("No switch named {name:?} was started with `fipple up`.");
         Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message)
-    })?;
-    let settings = Settings::salvage(chosen);
-    let is_applying = local.is_some_and(|local| local.is_applying(&settings));
-    Ok(ManagedSwitch {
-        name: name.into(),
-        settings,
-        status: local.map(LocalSwitch::status),
-        is_applying,
     })
 }
 
+async fn settings(state: &ApiState, place: Place<'_>) -> Result<Settings, Error> {
+    Ok(Settings::salvage(document::effective(&state.documents, place).await?.unwrap_or_default()))
+}
+
+async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
+    let (all, local) = (state.catalog.now(), local(state, name));
+    let settings = settings(state, place(state, &all, name)?).await?;
+    let seen = match (local, all.get(name).and_then(Listed::home)) {
+        (Some(local), _) => {
+            let is_applying = local.is_applying(&settings);
+            Some((local.status(), is_applying))
+        }
+        (_, Some(home)) => {
+            state.notices.remote_switches.status(&state.cluster, home, &settings).await
+        }
+        (None, None) => None,
+    };
+    let (status, is_applying) = seen.unzip();
+    let (is_local, is_applying) = (local.is_some(), is_applying.unwrap_or_default());
+    Ok(ManagedSwitch { name: name.into(), settings, is_local, status, is_applying })
+}
+
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
-    let mut all = Vec::new();
-    for name in document::names(&request.state.documents).await? {
-        all.push(read(&request.state, &name).await?);
-    }
+    let switches = request.state.catalog.now();
+    let managed = switches.iter().filter(|switch| switch.home().is_some());
+    let all = try_join_all(managed.map(|switch| read(&request.state, &switch.name))).await?;
     Ok(Success::ok(&all)?.into_response())
 }
 
@@ -69,18 +90,34 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
-    let switch = read(&request.state, name(&request)).await?;
-    let (state, mut changes, old) = (&request.state, request.fields()?, &switch.settings);
+    let (state, switch, mut changes) = (&request.state, name(&request), request.fields()?);
+    let first_start = local(state, switch).filter(|local| local.is_new());
+    if first_start.is_some() && state.cluster.registry().borrow().members().count() > 1 {
+        let is_behind = state.documents.is_catching_up(&state.cluster);
+        sleep(CATCH_UP_PAUSE).await;
+        if is_behind {
+            let message = "This node is still receiving the cluster's configuration.";
+            return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "catching_up", message));
+        }
+    }
+    let all = state.catalog.now();
+    let place = place(state, &all, switch)?;
+    let old = settings(state, place).await?;
     let new = old.with(&changes).map_err(Error::from)?;
     for (field, old, new) in [
         ("emergency_gateway", &old.emergency_gateway, new.emergency_gateway),
         ("second_emergency_gateway", &old.second_emergency_gateway, new.second_emergency_gateway),
     ] {
         if let Some(name) = new.filter(|new| Some(new) != old.as_ref()) {
-            changes.insert(field.into(), gateway(state, &switch.name, field, name).await?.into());
+            changes.insert(field.into(), gateway(state, switch, field, name).await?.into());
         }
     }
-    document::change(&state.documents, &switch.name, changes).await?;
+    match first_start {
+        Some(local) => {
+            local.set_up((&state.documents, &state.catalog, &state.cluster), changes).await?
+        }
+        None => document::change(&state.documents, place, changes).await?,
+    }
     get(request).await
 }
 

@@ -10,6 +10,7 @@
 mod account_request;
 mod account_switches;
 mod accounts;
+mod added_switches;
 mod admin_key;
 mod admission;
 #[cfg(feature = "webhooks")]
@@ -48,6 +49,7 @@ mod health;
 mod history;
 mod idempotency;
 mod idle;
+pub(crate) mod join_commands;
 mod kinds;
 #[cfg(feature = "stewards")]
 mod ledgers;

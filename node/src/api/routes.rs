@@ -36,6 +36,7 @@ pub(super) fn all() -> Vec<Route> {
         super::sounds::routes(),
         super::transfer::routes(),
         super::dispatcher::routes(),
+        super::added_switches::routes(),
         #[cfg(managed)]
         super::managed_switches::routes(),
         #[cfg(feature = "console")]

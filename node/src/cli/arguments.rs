@@ -175,14 +175,15 @@ pub(super) enum Command {
         #[arg(long)]
         undo: bool,
     },
-    /// Hand this node's calls to other nodes, leave the cluster for good, and stop the node
+    /// Hand this node's calls to other nodes, leave the cluster for good, and stop the node and
+    /// its managed switch
     Leave,
     /// Manage the cluster's certificate authority
     #[command(subcommand)]
     Ca(Ca),
     /// List the switches, and the node attached to each
     Switches,
-    /// Set up a switch, check what it still needs, or drain it
+    /// Add, set up, check, drain or remove a switch
     #[command(subcommand)]
     Switch(Switch),
     /// List the channels on all switches, or show what happened to a call
@@ -380,7 +381,8 @@ const TOKEN_HELP: &str = "\
 Examples:
   fipple token create                                    for one full member, within an hour
   fipple token create --role edge --zone west --uses 10 --ttl 7d
-  fipple node --seed THIS_MACHINE:7400 --token TOKEN     on the new machine
+
+It prints the token, and on standard error the line to run on the new machine.
 
 A full member has the cluster's keys and lets other nodes join. An edge controls only the calls
 on the switches in its zone. The node that creates the token must be running when the new node
@@ -477,6 +479,14 @@ pub(super) enum Switch {
     /// Run its keeper, which supervises FreeSWITCH. `fipple up` or a service manager starts this
     #[cfg(managed)]
     Run(super::up::Run),
+    /// Add a FreeSWITCH that you manage yourself. All full members can then control it
+    #[command(after_help = super::added_switches::ADD_HELP)]
+    Add(super::added_switches::Add),
+    /// Remove a switch that was added, or the one that `fipple up` runs on this machine
+    Remove {
+        /// The switch's name, as listed by `fipple switches`
+        switch: String,
+    },
     /// Prepare a FreeSWITCH that you manage yourself for fipple and its phones, or undo it
     #[command(after_help = INSTALL_EXAMPLES)]
     Install(Install),

@@ -12,7 +12,9 @@ use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::{Table, moment, or_dash};
 use crate::Error;
+use crate::api::join_commands::JoinCommands;
 use crate::cluster::{Role, Terms, issue_token};
+use crate::config::{Config, Settings};
 use crate::net::{DataDirectory, Disk, Host};
 
 /// `fipple token`
@@ -34,9 +36,10 @@ pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(
                     let host = Host::system(data_dir)
                         .map_err(Error::io(format!("open {}", data_dir.display())))?;
                     let expires_at_ms = host.clock.unix_ms().saturating_add(ttl.as_millis() as u64);
-                    let token = issue_token(&host, Terms { role, zone, uses, expires_at_ms })
+                    let terms = Terms { role, zone, uses, expires_at_ms };
+                    let token = issue_token(&host, terms.clone())
                         .map_err(|error| Error::from(error).in_directory(data_dir))?;
-                    json!({ "token": token.to_string() })
+                    with_commands(&token.to_string(), &terms, data_dir)
                 }
                 answer => answer?,
             };
@@ -44,7 +47,7 @@ pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(
                 print_json(&token)
             } else {
                 super::zones::explain(&token);
-                hand_over(&text(&token["token"]), role, out.as_deref())
+                hand_over(&token, role, out.as_deref())
             }
         }
         Token::List => {
@@ -72,15 +75,41 @@ async fn ask(data_dir: &Path, wanted: Value) -> Result<Value, Error> {
     Client::open(data_dir)?.post("/v2/cluster/tokens", wanted).await
 }
 
-fn hand_over(token: &str, role: Role, out: Option<&Path>) -> Result<(), Error> {
-    let Some(path) = out else { return print(token) };
+/// What the node would answer if it were running.
+fn with_commands(token: &str, terms: &Terms, data_dir: &Path) -> Value {
+    let config = Config::load(Settings::default(), None, data_dir).unwrap_or_default();
+    let seed = config.advertise.unwrap_or(JoinCommands::local_seed(config.listen).to_string());
+    json!({ "token": token, "commands": [JoinCommands::new(&seed, token, terms, &config.zone)] })
+}
+
+/// Scripts read the bare token from standard output, so the instructions go to standard error.
+fn hand_over(created: &Value, role: Role, out: Option<&Path>) -> Result<(), Error> {
+    let token = text(&created["token"]);
+    let ways: Vec<_> = serde_json::from_value(created["commands"].clone()).unwrap_or_default();
+    let instructions: String = ways.iter().map(instructions).collect();
+    let Some(path) = out else {
+        print(&token)?;
+        eprint!("{instructions}");
+        return Ok(());
+    };
     write_secret(path, token.as_bytes())?;
+    let (path, role) = (path.display(), role.word());
     print(&format!(
-        "wrote {0}, a token for a new node with the role {1}. Copy it to the new machine, and run \
-         there:\n  fipple node --seed THIS_MACHINE:7400 --token-file {0}",
-        path.display(),
-        role.word(),
+        "wrote {path}, a token for a new node with the role {role}. Copy it to the new machine.\n{}",
+        instructions.replace(&format!("--token {token}"), &format!("--token-file {path}"))
     ))
+}
+
+fn instructions(JoinCommands { up, node, forward_to }: &JoinCommands) -> String {
+    let how = match forward_to {
+        None => "Run this on the new machine".to_owned(),
+        Some(inside) => format!(
+            "If it connects over the internet, forward or open UDP port {} to {}, and run",
+            inside.port(),
+            inside.ip()
+        ),
+    };
+    format!("\n{how}:\n  {up}\nor, for a node without a switch:\n  {node}\n")
 }
 
 fn table(tokens: &Value, now_ms: u64) -> Table {

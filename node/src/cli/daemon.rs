@@ -2,13 +2,11 @@
 
 use std::path::Path;
 
-use fipple_protocol::NodeId;
-
 use super::service::Service;
 use super::signals::{ReloadSignal, StopSignals};
 use super::{arguments, logging, setup};
 use crate::api::check_certificate;
-use crate::cluster::{Exclusion, Identity, JoinToken, Standing, read_registry};
+use crate::cluster::{Exclusion, Identity};
 use crate::config::Config;
 use crate::net::Host;
 use crate::{Error, Node, Surroundings};
@@ -39,48 +37,51 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     let host = Host::system(data_dir)
         .map_err(Error::io(format!("open the data directory {directory}")))?;
     let identity = Identity::load(&host).map_err(|error| named(error.into(), data_dir))?;
-    let loaded = match (identity, token, token_file) {
+    let id = match (identity, token, token_file) {
         (Some(identity), token, file) => {
             // The file may be gone, or empty, since the node has joined.
             let token = token.or_else(|| setup::read_token(&file?).ok());
             if let Some(token) = token {
-                check_cluster(&host, &identity, &token, data_dir)?;
+                setup::check_cluster(&host, &identity, &token, data_dir)?;
             }
-            loaded
+            identity.id()
         }
         (None, None, None) => return Err(Error::NotInitialised { directory }),
-        (None, _, _) if loaded.seeds.is_empty() => {
-            return Err(Error::Usage(
-                "to join a cluster, the node also needs the address of a full member: add \
-                 --seed HOST:7400"
-                    .into(),
-            ));
-        }
         (None, token, file) => {
             let token = match (token, file) {
                 (Some(token), _) => token,
                 (None, file) => setup::read_token(&file.unwrap_or_default())?,
             };
-            let joining = setup::join(&host, token, role, &settings, &loaded);
+            let joining = setup::join(&host, token, (role, None), &settings, &loaded);
             let joined = tokio::select! {
                 biased;
                 () = stop.next() => return Ok(()),
                 joined = joining => joined.map_err(|error| named(error, data_dir))?,
             };
-            tracing::info!(node = %joined.node, "joined the cluster");
-            Config::load(settings.clone(), config.as_deref(), data_dir)?
+            tracing::info!(node = %joined, "joined the cluster");
+            joined
         }
     };
+    let settings = setup::as_admitted(&host, id, settings, &loaded);
+    let settings = settings.map_err(|error| named(error, data_dir))?;
+    let loaded = Config::load(settings.clone(), config.as_deref(), data_dir)?;
     let surroundings = Surroundings { log, ..Surroundings::default() };
+    #[cfg(not(managed))]
+    let switch_removed = std::future::pending::<()>();
     #[cfg(managed)]
-    let surroundings = {
-        let local_switch = crate::managed::LocalSwitch::open(data_dir)?;
+    let beside = crate::managed::Beside::open(data_dir)?;
+    #[cfg(managed)]
+    let (surroundings, switch_removed) = {
+        let local_switch = beside.switch.clone();
         let managed_switch = local_switch.as_ref().map(|local| local.name.clone());
-        Surroundings { managed_switch, local_switch, ..surroundings }
+        (Surroundings { managed_switch, local_switch, ..surroundings }, beside.switch_removed())
     };
-    let node = Node::start_with(host, loaded.clone(), surroundings)
-        .await
-        .map_err(|error| named(error, data_dir))?;
+    let node = Node::start_with(host, loaded.clone(), surroundings).await;
+    #[cfg(managed)]
+    if matches!(node, Err(Error::Excluded(_))) {
+        beside.retire().await;
+    }
+    let node = node.map_err(|error| named(error, data_dir))?;
     tracing::info!(node = %node.id(), api = %node.api_address(), "running");
     service.ready();
     #[cfg(feature = "console")]
@@ -98,6 +99,8 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         // It cannot hand its calls over in order. The other nodes take them as after a crash.
         task = watchdog.failure() => return Err(Error::TaskFailed(task)),
         reason = node.excluded() => Some(reason),
+        // Its supervisor starts it again, without the switch.
+        () = switch_removed => None,
         never = reloading => match never {},
     };
     service.stopping();
@@ -106,6 +109,10 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         biased;
         () = stop.next() => tracing::warn!("stopped at once"),
         () = node.shutdown() => tracing::info!("stopped"),
+    }
+    #[cfg(managed)]
+    if excluded.is_some() {
+        beside.retire().await;
     }
     match excluded {
         // The operator asked for that.
@@ -116,36 +123,4 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
 
 fn named(error: Error, data_dir: &Path) -> Error {
     error.in_directory(data_dir)
-}
-
-/// Refuses a token of another cluster, which would otherwise have no effect: the node would start
-/// in its own cluster. With the token by which it joined, a node starts as usual.
-fn check_cluster(
-    host: &Host,
-    identity: &Identity,
-    token: &JoinToken,
-    data_dir: &Path,
-) -> Result<(), Error> {
-    let registry = read_registry(host).map_err(|error| named(error.into(), data_dir))?;
-    let (authority, issuer) = parts(token);
-    // Either is enough: this node may not have heard of the newest authority, or of the issuer.
-    let is_ours = registry.authority_ids().any(|(id, _)| Some(id) == authority)
-        || issuer.is_some_and(|issuer| registry.standing(issuer) != Standing::Unknown);
-    if is_ours {
-        return Ok(());
-    }
-    let name = registry.member(identity.id()).map(|member| member.name.clone());
-    let node = match name.filter(|name| !name.is_empty()) {
-        Some(name) => format!("node {name}"),
-        None => format!("node {}", identity.id()),
-    };
-    Err(Error::OtherCluster { directory: data_dir.display().to_string(), node })
-}
-
-/// The certificate authority and the node that issued a token: `AUTHORITY::ISSUER...`.
-fn parts(token: &JoinToken) -> (Option<NodeId>, Option<NodeId>) {
-    let text = token.to_string();
-    let id = |text: Option<&str>| text?.get(..2 * NodeId::SIZE_BYTES)?.parse().ok();
-    let mut parts = text.split("::");
-    (id(parts.next()), id(parts.next()))
 }

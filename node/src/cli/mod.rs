@@ -3,6 +3,7 @@
 mod account_file;
 mod account_switches;
 mod accounts;
+mod added_switches;
 #[cfg(feature = "streams")]
 mod agent;
 #[cfg(feature = "webhooks")]
@@ -14,6 +15,7 @@ mod call;
 mod call_arguments;
 mod carriers;
 mod check;
+mod config_file;
 #[cfg(feature = "console")]
 mod console;
 #[cfg(feature = "stewards")]
@@ -183,6 +185,10 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Ca(Ca::Rotate) => belonging::rotate_authority(&client()?, json).await,
         Command::Switches => listings::switches(&client()?, json).await,
         Command::Switch(Switch::Install(wanted)) => install::install(&data_dir, wanted).await,
+        Command::Switch(Switch::Add(wanted)) => added_switches::add(&client()?, wanted, json).await,
+        Command::Switch(Switch::Remove { switch }) => {
+            added_switches::remove(&client()?, &switch, json).await
+        }
         Command::Switch(Switch::Drain(wanted)) => drain::run(&client()?, wanted, json).await,
         Command::Switch(Switch::Check(switch)) => {
             check::run(&data_dir, client().ok(), switch, json).await

@@ -5,11 +5,13 @@ use std::path::Path;
 use fipple_protocol::NodeId;
 
 use super::arguments::Init;
-use super::files;
 use super::output::print;
+use super::{config_file, files};
 use crate::Error;
 use crate::api::ensure_admin_key;
-use crate::cluster::{Identity, JoinToken, Joined, Newcomer, Role, found};
+use crate::cluster::{
+    DEFAULT_ZONE, Identity, IfTaken, JoinToken, Newcomer, Role, Standing, found, read_registry,
+};
 use crate::config::{CONFIG_FILE, Config, Settings};
 use crate::documents::Documents;
 use crate::error::start_command;
@@ -62,18 +64,85 @@ pub(super) async fn create(
 pub(super) async fn join(
     host: &Host,
     token: JoinToken,
-    role: Option<Role>,
+    (role, if_taken): (Option<Role>, Option<IfTaken>),
     settings: &Settings,
     config: &Config,
-) -> Result<Joined, Error> {
-    let name = config.name.clone().unwrap_or_default();
-    let zone = settings.zone.clone();
+) -> Result<NodeId, Error> {
+    if config.seeds.is_empty() {
+        return Err(Error::Usage(
+            "to join a cluster, the node also needs the address of a full member: add --seed \
+             HOST:7400"
+                .into(),
+        ));
+    }
+    let (name, zone) = (config.name.clone().unwrap_or_default(), chosen_zone(settings, config));
     let newcomer = Newcomer { token, seeds: config.seeds.clone(), name, role, zone };
-    let joined = newcomer.join(host).await?;
+    let joined = newcomer.join_named(host, if_taken).await?;
     ensure_admin_key(host)?;
     let zone = settings.zone.as_deref().or(joined.zone.as_deref());
     write_first_config(host, settings.name.as_deref(), zone, &config.seeds)?;
-    Ok(joined)
+    // From outside a NAT, the seed is the only address that leads to the cluster.
+    if settings.seeds.is_some()
+        && let Err(error) = config_file::remember(host, &[("seeds", config.seeds.clone().into())])
+    {
+        tracing::warn!(%error, "cannot save the seeds: pass them at every start");
+    }
+    Ok(joined.node)
+}
+
+fn chosen_zone(settings: &Settings, config: &Config) -> Option<String> {
+    settings.zone.clone().or(Some(config.zone.clone()).filter(|zone| zone != DEFAULT_ZONE))
+}
+
+/// Fills in the name and the zone with which a node was admitted, unless `config` sets them.
+pub(super) fn as_admitted(
+    host: &Host,
+    node: NodeId,
+    mut settings: Settings,
+    config: &Config,
+) -> Result<Settings, Error> {
+    if let Some(member) = read_registry(host)?.member(node) {
+        if chosen_zone(&settings, config).is_none() {
+            settings.zone.clone_from(&member.zone);
+        }
+        if config.name.is_none() && !member.name.is_empty() {
+            settings.name = Some(member.name.clone());
+        }
+    }
+    Ok(settings)
+}
+
+/// Refuses a token of another cluster, which would otherwise have no effect: the node would start
+/// in its own cluster. With the token by which it joined, a node starts as usual.
+pub(super) fn check_cluster(
+    host: &Host,
+    identity: &Identity,
+    token: &JoinToken,
+    data_dir: &Path,
+) -> Result<(), Error> {
+    let registry =
+        read_registry(host).map_err(|error| Error::from(error).in_directory(data_dir))?;
+    let (authority, issuer) = parts(token);
+    // Either is enough: this node may not have heard of the newest authority, or of the issuer.
+    let is_ours = registry.authority_ids().any(|(id, _)| Some(id) == authority)
+        || issuer.is_some_and(|issuer| registry.standing(issuer) != Standing::Unknown);
+    if is_ours {
+        return Ok(());
+    }
+    let name = registry.member(identity.id()).map(|member| member.name.clone());
+    let node = match name.filter(|name| !name.is_empty()) {
+        Some(name) => format!("node {name}"),
+        None => format!("node {}", identity.id()),
+    };
+    Err(Error::OtherCluster { directory: data_dir.display().to_string(), node })
+}
+
+/// The certificate authority and the node that issued a token: `AUTHORITY::ISSUER...`.
+fn parts(token: &JoinToken) -> (Option<NodeId>, Option<NodeId>) {
+    let text = token.to_string();
+    let id = |text: Option<&str>| text?.get(..2 * NodeId::SIZE_BYTES)?.parse().ok();
+    let mut parts = text.split("::");
+    (id(parts.next()), id(parts.next()))
 }
 
 /// The token in a file.

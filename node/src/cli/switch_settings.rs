@@ -107,7 +107,7 @@ async fn find(client: &Client, Show { switch }: Show) -> Result<ManagedSwitch, E
         return get(client, &name).await;
     }
     let all = client.get(ALL).await?;
-    let local = list(&all).find(|switch| switch["status"].is_object());
+    let local = list(&all).find(|switch| switch["is_local"] == true);
     let names: Vec<_> = list(&all).map(|switch| text(&switch["name"])).collect();
     match (local, &names[..]) {
         (Some(local), _) => get(client, &text(&local["name"])).await,
@@ -187,7 +187,8 @@ pub(super) fn verdict(switch: &ManagedSwitch) -> Result<(), Error> {
 pub(super) fn describe(ManagedSwitch { name, status, .. }: &ManagedSwitch) -> String {
     let Some(status) = status else {
         return format!(
-            "Switch {name} is on another machine. `fipple notices` lists its problems."
+            "There is no status from switch {name}: its node is down or cut off, or this one is an \
+             edge. It applies new settings when it receives them."
         );
     };
     let mut lines = vec![match &status.version {

@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use super::settings::{Settings, SwitchSettings, TlsSettings};
 use super::{Config, SHIPPED_PASSWORD, text};
 use crate::Error;
+use crate::address::{is_address, with_default_port};
 use crate::api::{KeyDigest, TlsMaterial};
 use crate::documents::Kept;
 use crate::switch::fallback::NAME_MAX_BYTES;
@@ -41,7 +42,10 @@ impl Settings {
         phone_addresses.values_mut().for_each(|address| address.set_port(PHONE_PORT));
         phone_addresses.extend(addresses(given, "switch.sip_internal", |it| &it.sip_internal)?);
         let switches = complete_switches(self.switch.unwrap_or_default(), &for_all)?;
-        let seeds = elements(self.seeds);
+        let seeds: Vec<_> = elements(self.seeds)
+            .iter()
+            .map(|seed| with_default_port(seed, default.listen.port()))
+            .collect();
         seeds.iter().try_for_each(|seed| check_address("seeds", seed))?;
         self.advertise.iter().try_for_each(|address| check_address("advertise", address))?;
         let api_cors = elements(self.api_cors);
@@ -180,15 +184,9 @@ fn check_name(key: &str, name: &str) -> Result<(), Error> {
 }
 
 fn check_address(key: &str, address: &str) -> Result<(), Error> {
-    let is_host = |host: &str| {
-        !host.is_empty()
-            && (!host.contains(':') || host.starts_with('['))
-            && !host.contains(|c: char| c.is_whitespace() || c.is_control())
-    };
-    let is_port = |port: &str| port.parse::<u16>().is_ok_and(|port| port != 0);
-    match address.rsplit_once(':') {
-        Some((host, port)) if is_host(host) && is_port(port) => Ok(()),
-        _ => Err(wrong(
+    match is_address(address) {
+        true => Ok(()),
+        false => Err(wrong(
             key,
             format!(
                 "{address:?} is not an address: write it as HOST:PORT, such as 192.0.2.1:7400, \
@@ -279,7 +277,7 @@ mod tests {
             (switch("address = \"h:1\"\nfallback_seconds = 5"), "switch.fallback_seconds"),
             ("[[switch]]\nname = \"a/b\"\naddress = \"h:1\"".to_owned(), "switch.name"),
             ("fallback_extension = \"a;b\"".to_owned(), "fallback_extension"),
-            ("seeds = [\"10.0.0.1\"]".to_owned(), "seeds"),
+            ("seeds = [\"10.0.0.1:\"]".to_owned(), "seeds"),
             ("seeds = [\"h:0\"]".to_owned(), "seeds"),
             ("seeds = [\"h h:1\"]".to_owned(), "seeds"),
             ("advertise = \"h:\"".to_owned(), "advertise"),
@@ -290,6 +288,12 @@ mod tests {
             let said = load(&text).unwrap_err().to_string();
             assert!(said.starts_with(&format!("{setting}: ")), "{text}: {said}");
         }
+    }
+
+    #[test]
+    fn a_seed_needs_no_port() {
+        let seeds = load(r#"seeds = ["h", "::1", "[::1]", "[::1]:1"]"#).unwrap().seeds;
+        assert_eq!(seeds, ["h:7400", "[::1]:7400", "[::1]:7400", "[::1]:1"]);
     }
 
     #[test]

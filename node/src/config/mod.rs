@@ -145,7 +145,7 @@ impl Config {
 fn with_managed_switch(mut settings: Settings, data_directory: &Path) -> Result<Settings, Error> {
     use crate::managed::folder::{Folder, Machine};
 
-    let machine = Folder::of_node(data_directory).read()?;
+    let machine = Folder::of_node(data_directory).machine()?;
     if let Some(Machine { name, password, event_socket, .. }) = machine {
         let (address, password) = (event_socket.to_string(), Some(password));
         let switch = SwitchSettings { name, address, password, ..SwitchSettings::default() };

@@ -21,6 +21,7 @@ mod packages;
 pub(crate) mod plan;
 pub(crate) mod ports;
 mod public;
+mod removal;
 mod shared_logins;
 mod supervisor;
 
@@ -50,7 +51,8 @@ const ROUND: Duration = Duration::from_secs(1);
 /// Runs the switch in `folder` until it is canceled, and the node in `data_dir` if that is given.
 ///
 /// # Errors
-/// If `fipple up` has not prepared the folder, or it has a keeper already.
+/// If `fipple up` has not prepared the folder, if it has a keeper already, and after the
+/// switch's `removal`.
 pub(crate) async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infallible, Error> {
     let refused = |why| Error::Usage(format!("{} {why}", folder.path().display()));
     let machine: Machine =
@@ -78,6 +80,7 @@ pub(crate) async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infa
         never = directory::serve(&keeper, &directory_problem) => never,
         never = keeper.uplink.run(&keeper.host, connect) => never,
         never = node => never,
+        ended = removal::follow(&keeper, data_dir.is_some()) => return Err(ended),
         never = public::follow(&keeper, &lookup) => never,
         never = Box::pin(keeper.keep(&binary, &lookup, problems)) => never,
     })
@@ -118,7 +121,7 @@ impl Keeper<'_> {
                 Err(error) => report.status.problems.push(Problem::not_applied(error)),
             }
             let (desired, lookup) = (self.desired.borrow().clone(), lookup.borrow().clone());
-            if let Some(desired) = desired {
+            if let Some(desired) = desired.filter(|_| self.folder.removed().is_none()) {
                 supervisor.round(desired, lookup, &mut report).await;
             }
             report.status.problems.extend(problems.iter().filter_map(|it| it.borrow().clone()));

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 use super::child::{Child, last_line, rotate};
 use super::{Keeper, ProblemSlot, ROUND, node_api};
 use crate::api::PublishedApi;
-use crate::managed::folder::{NodeApi, Process};
+use crate::managed::folder::{NodeApi, Process, Removed};
 use crate::managed::problem::Problem;
 use crate::net::Host;
 
@@ -34,7 +34,7 @@ pub(super) async fn supervise(
                 let why = said.as_deref().map_or(&*status, |line| &line["error: ".len()..]);
                 problem.send_replace(Some(Problem::node_fails(why)));
             }
-            if child.may_start() {
+            if child.may_start() && keeper.folder.removed() != Some(Removed::Machine) {
                 missed = 0;
                 child.start(Command::new(binary).arg("node").arg("--data-dir").arg(data_dir));
             }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 use tokio::time::{sleep, timeout};
 
-use super::document::{self, GATEWAY, Inherited};
+use super::document::{self, GATEWAY, Inherited, Place};
 use super::settings::Settings;
 use crate::Error;
 use crate::calls::Calls;
@@ -45,12 +45,13 @@ async fn update(
 ) -> Result<(), Error> {
     let all = catalog.now();
     let Some(own) = all.get(switch) else { return Ok(()) };
-    if document::chosen(documents, switch).await?.is_none_or(|it| it.contains_key(GATEWAY)) {
+    if document::chosen(documents, Place::of(own)).await?.is_none_or(|it| it.contains_key(GATEWAY))
+    {
         return Ok(());
     }
     let mut others: Vec<_> = all.iter().filter(|it| *it != own && it.shares_site(own)).collect();
     others.sort_by_key(|it| it.since_ms);
-    let before = document::inherited(documents, switch).await?;
+    let before = document::inherited(documents, Place::of(own)).await?;
     let mut after = before.clone().filter(|it| it.zone == own.zone);
     for other in others {
         let is_source = after.as_ref().is_some_and(|it| it.from == other.name);
@@ -65,13 +66,13 @@ async fn update(
             Some(_) if is_source => after = None,
             _ if after.is_none() => {
                 // The switch on which they were set may have been removed since.
-                let handed_down = document::inherited(documents, &other.name).await?;
+                let handed_down = document::inherited(documents, Place::of(other)).await?;
                 after = handed_down.filter(|it| it.zone == own.zone && all.get(&it.from).is_none());
             }
             _ => {}
         }
     }
-    if after == before { Ok(()) } else { document::inherit(documents, switch, after).await }
+    if after == before { Ok(()) } else { document::inherit(documents, Place::of(own), after).await }
 }
 
 /// The valid emergency settings that were made on a switch; none if they cannot be read now.
@@ -81,7 +82,7 @@ async fn settings_of(
     calls: &Calls,
 ) -> Result<Option<Map<String, Value>>, Error> {
     let settings = match switch.home() {
-        Some(_) => document::chosen(documents, &switch.name).await?,
+        Some(_) => document::chosen(documents, Place::of(switch)).await?,
         None => {
             let asked = calls.on_control_thread(variables(calls.clone(), switch.name.clone()));
             timeout(REPLY_TIMEOUT, asked).await.ok().flatten()

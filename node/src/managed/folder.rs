@@ -10,6 +10,7 @@ use serde_json::json;
 
 use super::settings::Settings;
 use crate::Error;
+use crate::cluster::keeper::PASS_FILE;
 use crate::net::process::{self, Lock};
 use crate::net::{DataDirectory, Disk};
 
@@ -39,6 +40,19 @@ pub(crate) struct Machine {
 
 impl File for Machine {
     const NAME: &str = "machine.json";
+}
+
+/// What has been taken out of the cluster. The node writes it, and `fipple up` resets it.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Removed {
+    Switch,
+    /// The node too.
+    Machine,
+}
+
+impl File for Removed {
+    const NAME: &str = "removed.json";
 }
 
 /// What the cluster wants of the switch. The node writes it.
@@ -109,6 +123,26 @@ impl Folder {
         self.bytes(T::NAME)?
             .map(|bytes| serde_json::from_slice(&bytes).map_err(damaged))
             .transpose()
+    }
+
+    pub(crate) fn removed(&self) -> Option<Removed> {
+        self.read().ok().flatten()
+    }
+
+    /// None unless the machine has a switch in service.
+    pub(crate) fn machine(&self) -> Result<Option<Machine>, Error> {
+        Ok(self.read()?.filter(|_| self.removed().is_none()))
+    }
+
+    /// Sets aside what was said about an earlier switch.
+    pub(crate) fn start_over(&self) -> Result<(), Error> {
+        let mut left = [Desired::NAME, PASS_FILE, Removed::NAME]
+            .into_iter()
+            .filter(|it| self.0.join(it).exists());
+        left.try_for_each(|name| {
+            let renamed = self.create("")?.rename(name, &format!("{name}.old"));
+            renamed.map_err(Error::io(format!("rename {}", self.0.join(name).display())))
+        })
     }
 
     pub(crate) fn write<T: File>(&self, content: &T) -> Result<(), Error> {

@@ -1,25 +1,24 @@
 //! The node's side of the managed switch on its machine.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde_json::{Map, Value, json};
-use tokio::sync::watch;
+use serde_json::{Map, Value};
+use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
 
-use super::document;
-use super::folder::{Certificate, Desired, Folder, Machine, NodeApi, Process};
+use super::document::{self, Place};
+use super::first_settings;
+use super::folder::{Certificate, Desired, Folder, NodeApi, Process, Removed};
 use super::problem::Problem;
 use super::report::{Report, Status};
 use super::settings::Settings;
 use crate::Error;
-use crate::catalog::Catalog;
+use crate::catalog::{Catalog, choices};
 use crate::cluster::Cluster;
 use crate::cluster::keeper::PASS_FILE;
 use crate::documents::Documents;
 use crate::https::Https;
-use crate::net::process::Lock;
 
 /// How often the settings and the certificate are compared with what the keeper has. It takes a
 /// document and two small files.
@@ -32,17 +31,61 @@ pub(crate) struct LocalSwitch {
     folder: Folder,
     /// Why the keeper does not have the latest settings.
     problem: watch::Sender<Option<Problem>>,
-    /// Shows the keeper that the node is running. A second node fails at its database.
-    _lock: Arc<Option<Lock>>,
+    is_set_up: watch::Sender<bool>,
+    pub(super) removal: Arc<Notify>,
 }
 
 impl LocalSwitch {
-    /// None unless `fipple up` has run in this data directory.
-    pub(crate) fn open(data_dir: &Path) -> Result<Option<Self>, Error> {
-        let folder = Folder::of_node(data_dir);
-        let Some(Machine { name, .. }) = folder.read()? else { return Ok(None) };
-        let _lock = Arc::new(folder.lock(Process::Node)?);
-        Ok(Some(Self { name, folder, problem: watch::Sender::default(), _lock }))
+    pub(super) fn new(name: String, folder: Folder) -> Self {
+        let (problem, is_set_up, removal) = Default::default();
+        Self { name, folder, problem, is_set_up, removal }
+    }
+
+    pub(crate) fn place(&self, cluster: &Cluster) -> Place<'_> {
+        let node = cluster.local();
+        if cluster.is_full(node) { Place::Named(&self.name) } else { Place::Edge(node) }
+    }
+
+    /// Whether the switch still waits for its first settings from `fipple up`.
+    pub(crate) fn is_new(&self) -> bool {
+        !*self.is_set_up.borrow() && matches!(self.folder.read::<Desired>(), Ok(None))
+    }
+
+    /// Saves the first settings, with which the keeper starts the switch.
+    pub(crate) async fn set_up(
+        &self,
+        (documents, catalog, cluster): (&Documents, &Catalog, &Cluster),
+        flags: Map<String, Value>,
+    ) -> Result<(), Error> {
+        let (switches, place) = (catalog.now(), self.place(cluster));
+        let mut changes = Map::new();
+        // A lone node has nothing to inherit, and keeps all that a backup has restored.
+        if cluster.registry().borrow().members().count() > 1 {
+            let own = switches.managed_by(cluster.local()).ok_or_else(|| {
+                let name = &self.name;
+                Error::Usage(format!(
+                    "another switch is named {name}. Run `fipple switch remove {name}` here, and \
+                     then `fipple up` with another --name"
+                ))
+            })?;
+            changes = first_settings::changes(documents, &switches, own).await?;
+        }
+        changes.extend(flags);
+        document::change(documents, place, changes).await?;
+        if matches!(place, Place::Named(_)) {
+            // Its predecessor may have been drained before it was removed.
+            choices::drain(documents, &self.name, false).await?;
+        }
+        self.is_set_up.send_replace(true);
+        Ok(())
+    }
+
+    /// Has the keeper stop the switch for good, and the node restart without it.
+    pub(crate) fn remove(&self) -> Result<(), Error> {
+        if self.folder.pid(Process::Keeper)?.is_none() {
+            return Err(Error::Usage("the keeper is not running: run `fipple up` first".into()));
+        }
+        self.folder.write(&Removed::Switch).map(|()| self.removal.notify_one())
     }
 
     /// What the keeper reports, with the problems that only the node can see.
@@ -74,13 +117,12 @@ impl LocalSwitch {
     /// Passes each change on to the keeper, until it is canceled. `api` says where REST listens.
     pub(crate) async fn run(
         self,
-        documents: Documents,
-        catalog: Catalog,
+        (documents, catalog, cluster): (Documents, Catalog, Cluster),
         https: Https,
         api: impl Fn() -> Option<NodeApi>,
     ) {
         loop {
-            let synced = self.sync(&documents, &https, api()).await;
+            let synced = self.sync(&documents, self.place(&cluster), &https, api()).await;
             self.problem.send_replace(synced.err().map(Problem::not_applied));
             if let Some(sip) = Report::current(&self.folder).and_then(|report| report.sip()) {
                 catalog.announce(&self.name, &sip);
@@ -92,15 +134,18 @@ impl LocalSwitch {
     async fn sync(
         &self,
         documents: &Documents,
+        place: Place<'_>,
         https: &Https,
         api: Option<NodeApi>,
     ) -> Result<(), Error> {
+        if self.is_new() {
+            return Ok(());
+        }
         let previous: Option<Desired> = self.folder.read().ok().flatten();
-        let Some(chosen) = document::effective(documents, &self.name).await? else {
-            // Before the first start, `fipple up` is about to write the document. Later, deleting
-            // it must not cost the switch its addresses and its emergency gateway.
-            let Some(previous) = previous else { return Ok(()) };
-            return document::change(documents, &self.name, customized(&previous.settings)).await;
+        let Some(chosen) = document::effective(documents, place).await? else {
+            // Deleting the document must not cost the switch its addresses and emergency gateway.
+            let kept = previous.unwrap_or_default().settings.customized();
+            return document::change(documents, place, kept).await;
         };
         let mut desired = previous.unwrap_or_default();
         desired.nodes = api.map_or(desired.nodes, |api| vec![api]);
@@ -112,12 +157,4 @@ impl LocalSwitch {
         self.folder.write(&desired)?;
         checked.map_err(|it| Error::Configuration { origin: it.field, detail: it.why })
     }
-}
-
-/// The settings that differ from their defaults.
-fn customized(settings: &Settings) -> Map<String, Value> {
-    let defaults = json!(Settings::default());
-    let mut fields = json!(settings).as_object().cloned().unwrap_or_default();
-    fields.retain(|name, value| *value != defaults[name]);
-    fields
 }

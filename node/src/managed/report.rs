@@ -55,7 +55,10 @@ impl Report {
 pub(crate) struct ManagedSwitch {
     pub(crate) name: String,
     pub(crate) settings: Settings,
-    /// Only the node on its machine has this.
+    /// Whether it is on this node's machine.
+    #[serde(default)]
+    pub(crate) is_local: bool,
+    /// None if the node on its machine does not answer.
     pub(crate) status: Option<Status>,
     /// Whether the keeper is still at work on these settings.
     pub(crate) is_applying: bool,

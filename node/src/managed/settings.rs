@@ -128,6 +128,14 @@ impl Settings {
         }
     }
 
+    /// The settings that differ from their defaults.
+    pub(super) fn customized(&self) -> Map<String, Value> {
+        let defaults = json!(Self::default());
+        let mut fields = json!(self).as_object().cloned().unwrap_or_default();
+        fields.retain(|name, value| *value != defaults[name]);
+        fields
+    }
+
     /// The host that phones are told to use, for a switch with these addresses.
     pub(crate) fn phone_host(&self, local: IpAddr, public: IpAddr) -> String {
         match (&self.phone_address, &self.public_address) {

@@ -21,6 +21,7 @@ mod machine;
 #[cfg(managed)]
 mod managed;
 mod members;
+mod namesakes;
 mod notice;
 #[cfg(feature = "stewards")]
 mod probes;
@@ -87,6 +88,8 @@ pub(crate) struct Notices {
     pub(crate) https: crate::https::Https,
     #[cfg(managed)]
     pub(crate) local_switch: Option<crate::managed::LocalSwitch>,
+    #[cfg(managed)]
+    pub(crate) remote_switches: crate::managed::RemoteSwitches,
 }
 
 /// What a node remembers from round to round.
@@ -185,6 +188,7 @@ impl Notices {
             findings.extend(self.about_certificate());
             #[cfg(feature = "stewards")]
             findings.extend(self.about_fraud(&mut watch.alarmed).await?);
+            findings.extend(self.about_namesakes());
             findings.extend(self.about_sip().await);
             findings.extend(watch.thorough.iter().cloned());
         }

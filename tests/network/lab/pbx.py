@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import socket
 
 from stock_switch import stock_configuration
 from waiting import wait_for
@@ -52,10 +53,20 @@ class Pbx:
         report = self.json(f"switch check {self.name}", check=False)
         return {finding["subject"]: finding for finding in report["findings"]}
 
-    def wait_until_attached(self):
+    def join_line(self, seed, token_flags="", command="up"):
+        """The printed line for the seed's own network if this host reaches that, or the other."""
+        printed = seed.fipple(f"token create {token_flags}")
+        lines = re.findall(f"(?m)^  (fipple {command} .*)", printed)
+        with seed.host.inside():
+            listener = socket.create_server((seed.host.ip, 0))
+        with listener, self.host.inside(), socket.socket() as probe:
+            probe.settimeout(1)
+            return lines[-1 if probe.connect_ex(listener.getsockname()) else 0]
+
+    def wait_until_attached(self, name=r"\S+"):
         self.name = wait_for(
             "the node attaches",
-            lambda: re.search(r"(?m)^(\S+) .*strict", self.fipple("switches", check=False)),
+            lambda: re.search(f"(?m)^({name}) .*strict", self.fipple("switches", check=False)),
             60,
         )[1]
 
@@ -73,6 +84,18 @@ class Managed(Pbx):
         printed = [self.sh(command) for command in steps]
         self.wait_until_attached()
         return "\n".join(printed)
+
+    def join(self, seed, token_flags="", flags=""):
+        """Runs the line that `fipple token create` prints on `seed`, with `flags` added."""
+        self.log = self.data / "switch/log/freeswitch.log"
+        self.line = f"{self.join_line(seed, token_flags)}{self.flags} {flags}"
+        self.printed = self.sh(self.line)
+        self.wait_until_attached()
+        return self
+
+    def wait_until_attached(self):
+        self.name = json.loads((self.data / "switch/machine.json").read_text())["name"]
+        super().wait_until_attached(re.escape(self.name))
 
     def power_on(self):
         self.fipple("up")

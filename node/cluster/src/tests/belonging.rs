@@ -264,7 +264,16 @@ async fn an_edge_stays_one_and_in_its_zone_whatever_tokens_it_finds() {
     let (newcomer, exporter) = (member(joined.node).key, [6; 32]);
     let proof = full.prove(&exporter, &newcomer);
     let (token, issuer, name) = (full.id(), first.id(), String::new());
-    let enrolment = Enrolment { token, issuer, proof, name, role: None, zone: None, release: None };
+    let enrolment = Enrolment {
+        token,
+        issuer,
+        proof,
+        name,
+        role: None,
+        zone: None,
+        release: None,
+        if_taken: None,
+    };
     let ask = Ask::Redeem { newcomer, exporter, enrolment };
     let answered =
         second.cluster.inner.peers.knock_at(first.cluster.address(), &ask).await.unwrap().1;

@@ -32,6 +32,7 @@ fn door() -> Vec<(&'static str, Vec<u8>)> {
         role: Some(Role::Edge),
         zone: Some("west".into()),
         release: Some(Release { name: "0.1.0".into(), speaks: WireVersions::up_to(1) }),
+        if_taken: None,
     };
     let release = Release { name: "0.1.0".into(), speaks: WireVersions::up_to(1) };
     let renewal = || Renewal {

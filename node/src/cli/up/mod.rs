@@ -1,5 +1,6 @@
 //! `fipple up` and `fipple down`: a node and its managed switch, with one command each.
 
+mod membership;
 mod prepare;
 mod processes;
 
@@ -19,6 +20,7 @@ use super::switch_settings::{self, Flags};
 use super::table::counted;
 use super::{console, logging};
 use crate::Error;
+use crate::cluster::JoinToken;
 use crate::config::{Config, Settings};
 use crate::keeper;
 use crate::keeper::freeswitch::Control;
@@ -28,13 +30,14 @@ use processes::Processes;
 
 pub(super) const HELP: &str = "\
 Examples:
-  fipple up                           an office: the phones are on this machine's network
-  fipple up --public 203.0.113.7      a hosted server: the phones connect over the internet
+  fipple up                            an office: the phones are on this machine's network
+  fipple up --public 203.0.113.7       a hosted server: the phones connect over the internet
+  fipple up --seed HOST --token TOKEN  another machine: `fipple token create` prints this line
   fipple down
 
-It creates a cluster unless the data directory has a node, generates FreeSWITCH's configuration,
-starts both, and returns when SIP works. Flags are remembered. Run it again at any time: after a
-reboot, after upgrading fipple, or for a new console link. Calls in progress continue.";
+It creates or joins a cluster unless the data directory has a node, generates FreeSWITCH's
+configuration, starts both, and returns when SIP works. Flags are remembered. Run it again at any
+time, such as after a reboot or after upgrading fipple. Calls in progress continue.";
 
 /// How long the node may take to start, and to attach to the switch.
 const NODE_TIMEOUT: Duration = Duration::from_secs(90);
@@ -46,6 +49,18 @@ pub(super) struct Up {
     /// The name of the node and its switch [default: the machine's host name]
     #[arg(long)]
     name: Option<String>,
+    /// A full member of the cluster to join. Separate several with commas [env: FIPPLE_SEEDS]
+    #[arg(long = "seed", value_name = "HOST[:PORT]", value_delimiter = ',')]
+    seeds: Option<Vec<String>>,
+    /// The join token, from `fipple token create` [env: FIPPLE_TOKEN]
+    #[arg(long, conflicts_with = "token_file")]
+    token: Option<JoinToken>,
+    /// A file that contains the token [env: FIPPLE_TOKEN_FILE]
+    #[arg(long, value_name = "FILE")]
+    token_file: Option<PathBuf>,
+    /// The machine's site or data center [default: the token's, or `default`]
+    #[arg(long)]
+    zone: Option<String>,
     /// The FreeSWITCH binary [default: the one on the PATH, or in a usual place]
     #[arg(long, value_name = "BINARY")]
     freeswitch: Option<PathBuf>,
@@ -110,9 +125,17 @@ async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Err
         Client::open(&processes.data_dir).ok()
     });
     let client = client.await?;
-    client.patch(&switch_settings::path(name), up.settings.0.clone().into()).await?;
+    let saved = async || {
+        let answer = client.patch(&switch_settings::path(name), up.settings.0.clone().into()).await;
+        (!matches!(&answer, Err(Error::Answer { code, .. }) if code == "catching_up"))
+            .then_some(answer)
+    };
+    wait_for(processes, "receive the cluster's configuration", saved).await??;
     // Before the wait for FreeSWITCH, whose first start can take a minute.
-    let (mut result, text) = console::invite(&client).await?;
+    let (mut result, text) = match &prepared.joined {
+        Some(text) => (json!({}), text.clone()),
+        None => console::invite(&client).await?,
+    };
     if !json {
         print(&text)?;
     }

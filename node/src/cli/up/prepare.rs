@@ -2,16 +2,17 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Parser;
+use serde_json::json;
 
+use super::membership::{Member, Step};
 use super::processes::Processes;
 use super::{Up, failed};
 use crate::Error;
 use crate::cli::client::Client;
-use crate::cli::{arguments, setup};
-use crate::cluster::Identity;
+use crate::cli::{arguments, config_file, setup};
 use crate::config::{CONFIG_FILE, Config, Settings};
 use crate::hex::to_hex;
 use crate::keeper::addresses::Interfaces;
@@ -31,6 +32,8 @@ pub(super) struct Prepared {
     /// Whether a running keeper or node has read settings that have now changed.
     pub(super) is_keeper_outdated: bool,
     pub(super) is_node_outdated: bool,
+    /// See [`Member::joined`].
+    pub(super) joined: Option<String>,
     _lock: Lock,
 }
 
@@ -48,14 +51,21 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     let installation = Installation::examine(&freeswitch, sounds.as_deref())?;
     let before = folder.read::<Desired>().ok().flatten();
     let settings = up.settings.applied_to(&before.unwrap_or_default().settings)?;
-    let config = node_config(data_dir, up)?;
+    let node = node_arguments(processes, up)?;
+    let config = Config::load(node.settings.clone(), node.config.as_deref(), data_dir)?;
+    let named = |error: Error| error.in_directory(data_dir);
 
     let host = setup::open(data_dir)?;
-    let folder = processes.create_folder()?;
+    let folder = processes.create_folder(node.token.is_some() || node.token_file.is_some())?;
     let _lock = processes.lock().await?;
-    let known: Option<Machine> = folder.read()?;
-    let name = choose_name(up, known.as_ref(), &config)?;
+    let step = Step::choose(&host, data_dir, &node, &config).map_err(named)?;
+    // The package's folder outlives an emptied data directory.
+    let known = folder.machine()?.filter(|_| !matches!(step, Step::Join(_)));
     if known.is_none() {
+        if folder.pid(Process::Switch)?.is_some() {
+            return Err(failed("an earlier switch is still running here: run `fipple down` first"));
+        }
+        config.name.iter().try_for_each(|name| check_unconfigured(name, processes, &config))?;
         // Later, the keeper reports these and starts what it can.
         let mut problems = Vec::new();
         let addresses = Interfaces::now().choose(&settings, &[], &mut problems);
@@ -66,24 +76,19 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     if known.is_none() || [up.api, up.listen].iter().any(Option::is_some) {
         check_node_ports(&host, processes, &config).await?;
     }
-    if Identity::load(&host).map_err(|error| Error::from(error).in_directory(data_dir))?.is_none() {
-        if !config.seeds.is_empty() {
-            return Err(Error::Usage(
-                "this node has seeds, but has not joined their cluster: run `fipple node` with a \
-                 token first, or remove the seeds to create a new cluster"
-                    .into(),
-            ));
-        }
-        setup::create(&host, "fipple", Some(&name))
-            .await
-            .map_err(|it| it.in_directory(data_dir))?;
-    }
-    let is_edited = remember(&host, up).map_err(|error| error.in_directory(data_dir))?;
     let is_running = folder.pid(Process::Switch)?.or(folder.pid(Process::Keeper)?).is_some();
     let (event_socket, directory) = match &known {
         Some(known) if is_running => (known.event_socket, known.directory),
-        _ => control_ports(&host, &config, &name).await?,
+        _ => control_ports(&host, &config, known.as_ref().map_or("", |it| &it.name)).await?,
     };
+    // This spends the token, so it follows all checks.
+    let member = step.take(&host, up, &node, &config).await.map_err(named)?;
+    let name = choose_name(up, known.as_ref(), &config, &member)?;
+    if known.is_none() {
+        check_unconfigured(&name, processes, &config)?;
+        folder.start_over()?;
+    }
+    let is_edited = remember(&host, up, &config).map_err(named)?;
     let password = match &known {
         Some(known) => known.password.clone(),
         None => {
@@ -96,7 +101,14 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     folder.write(&machine)?;
     let is_keeper_outdated = known.as_ref() != Some(&machine);
     let is_node_outdated = is_edited || known.is_none_or(|it| it.event_socket != event_socket);
-    Ok(Prepared { machine, installation, is_keeper_outdated, is_node_outdated, _lock })
+    Ok(Prepared {
+        machine,
+        installation,
+        is_keeper_outdated,
+        is_node_outdated,
+        joined: member.joined,
+        _lock,
+    })
 }
 
 /// The binary and the sound files: as given, or else as before if they are still there.
@@ -112,25 +124,59 @@ fn choose_files(up: &Up, known: Option<Machine>) -> Result<(PathBuf, Option<Path
 }
 
 /// What the node is going to run with.
-fn node_config(data_dir: &Path, up: &Up) -> Result<Config, Error> {
-    let arguments::Node { config, settings, .. } = Environment::parse_from(["fipple"]).node;
-    let flags = [(up.api, settings.api), (up.https, settings.https), (up.listen, settings.listen)];
-    if flags
-        .iter()
-        .any(|(flag, variable)| flag.is_some() && (variable.is_some() || config.is_some()))
-    {
-        return Err(Error::Usage(
-            "a FIPPLE_* variable would override --api, --https or --listen: use one or the other"
-                .into(),
-        ));
+fn node_arguments(processes: &Processes, up: &Up) -> Result<arguments::Node, Error> {
+    let mut node = Environment::parse_from(["fipple"]).node;
+    let set = &mut node.settings;
+    set.zone = set.zone.take().or_else(|| processes.unit_variable("FIPPLE_ZONE"));
+    let has_file = node.config.is_some();
+    merge("api", up.api.as_ref(), &mut set.api, has_file)?;
+    merge("https", up.https.as_ref(), &mut set.https, has_file)?;
+    merge("listen", up.listen.as_ref(), &mut set.listen, has_file)?;
+    merge("zone", up.zone.as_ref(), &mut set.zone, has_file)?;
+    merge("seed", up.seeds.as_ref(), &mut set.seeds, has_file)?;
+    set.name = up.name.clone().or(set.name.take());
+    if up.token.is_some() || up.token_file.is_some() {
+        (node.token, node.token_file) = (up.token.clone(), up.token_file.clone());
     }
-    let [api, https, listen] = flags.map(|(flag, variable)| flag.or(variable));
-    let name = up.name.clone().or(settings.name.clone());
-    Config::load(Settings { name, api, https, listen, ..settings }, config.as_deref(), data_dir)
+    Ok(node)
 }
 
-fn choose_name(up: &Up, known: Option<&Machine>, config: &Config) -> Result<String, Error> {
-    let name = config.name.clone().unwrap_or_else(host_name);
+/// A flag reaches the node through `fipple.toml`, which a variable or another file would override.
+fn merge<T: Clone + PartialEq>(
+    name: &str,
+    flag: Option<&T>,
+    variable: &mut Option<T>,
+    has_file: bool,
+) -> Result<(), Error> {
+    match flag {
+        Some(flag) if has_file || variable.get_or_insert_with(|| flag.clone()) != flag => {
+            Err(Error::Usage(format!(
+                "a FIPPLE_* variable would override --{name}: use one or the other"
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Refuses the name of a self-managed switch in the node's settings.
+fn check_unconfigured(name: &str, processes: &Processes, config: &Config) -> Result<(), Error> {
+    let is_managed = processes.folder().machine()?.is_some_and(|it| it.name == name);
+    if is_managed || config.switches.iter().all(|switch| switch.name != name) {
+        return Ok(());
+    }
+    Err(Error::Usage(format!(
+        "the node already has a switch named {name}. Remove it from {CONFIG_FILE} to replace it, \
+         or give the new one another --name"
+    )))
+}
+
+fn choose_name(
+    up: &Up,
+    known: Option<&Machine>,
+    config: &Config,
+    member: &Member,
+) -> Result<String, Error> {
+    let name = config.name.clone().unwrap_or_else(|| member.name.clone());
     match known {
         Some(known) if up.name.as_ref().is_some_and(|name| *name != known.name) => {
             Err(Error::Usage(format!(
@@ -140,22 +186,11 @@ fn choose_name(up: &Up, known: Option<&Machine>, config: &Config) -> Result<Stri
             )))
         }
         Some(known) => Ok(known.name.clone()),
-        None if config.switches.iter().any(|switch| switch.name == name) => {
-            Err(Error::Usage(format!(
-                "the node already has a switch named {name}. Remove it from {CONFIG_FILE} to \
-                 replace it, or give the new one another --name"
-            )))
-        }
+        None if member.others.contains(&name) => Err(Error::Usage(format!(
+            "another member is named {name}: give this machine's switch another --name"
+        ))),
         None => Ok(name),
     }
-}
-
-fn host_name() -> String {
-    let output = std::process::Command::new("uname").arg("-n").output();
-    let full = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned());
-    let name = full.unwrap_or_default().trim().split('.').next().map(str::to_owned);
-    let checked = Settings { name, ..Settings::default() }.complete();
-    checked.ok().and_then(|config| config.name).unwrap_or_else(|| "pbx".into())
 }
 
 async fn check_node_ports(
@@ -211,48 +246,13 @@ async fn control_ports(
 }
 
 /// Saves the node's flags in its configuration file. True if that has changed it.
-fn remember(host: &Host, up: &Up) -> Result<bool, Error> {
-    let old = host.disk.read(CONFIG_FILE).map_err(Error::io(format!("read {CONFIG_FILE}")))?;
-    let old = String::from_utf8_lossy(&old.unwrap_or_default()).into_owned();
-    let flags = [("api", up.api), ("https", up.https), ("listen", up.listen)];
-    let given = flags.into_iter().filter_map(|(key, value)| Some((key, value?)));
-    let new = given.fold(old.clone(), |text, (key, value)| with_setting(&text, key, value));
-    if new != old {
-        Settings::parse(&new, CONFIG_FILE)?;
-        let written = host.disk.replace(CONFIG_FILE, new.as_bytes());
-        written.map_err(Error::io(format!("write {CONFIG_FILE}")))?;
-    }
-    Ok(new != old)
-}
-
-/// Sets a top-level key, and keeps all other lines.
-fn with_setting(toml: &str, key: &str, value: SocketAddr) -> String {
-    let setting = format!("{key} = \"{value}\"");
-    let mut lines: Vec<_> = toml.trim_start_matches('\u{feff}').lines().collect();
-    let place_of = |start: &str| {
-        let mut top = lines.iter().take_while(|line| !line.trim_start().starts_with('['));
-        top.position(|line| line.split_once('=').is_some_and(|(name, _)| name.trim() == start))
-    };
-    match place_of(key).or_else(|| place_of(&format!("# {key}"))) {
-        Some(place) => lines[place] = &setting,
-        None => lines.insert(0, &setting),
-    }
-    lines.join("\n") + "\n"
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_flag_replaces_only_its_own_line() {
-        let set = |toml| with_setting(toml, "api", ([127, 0, 0, 1], 1).into());
-        let line = "api = \"127.0.0.1:1\"\n";
-        assert_eq!(
-            set("# api = 1\napi=2\napi_cors = []"),
-            format!("# api = 1\n{line}api_cors = []\n")
-        );
-        assert_eq!(set("# ours\n# api = 1\n"), format!("# ours\n{line}"));
-        assert_eq!(set("[table]\napi = 1\n"), format!("{line}[table]\napi = 1\n"));
-    }
+fn remember(host: &Host, up: &Up, config: &Config) -> Result<bool, Error> {
+    let flags = [
+        ("api", json!(up.api)),
+        ("https", json!(up.https)),
+        ("listen", json!(up.listen)),
+        ("zone", json!(up.zone)),
+        ("seeds", json!(up.seeds.as_ref().and(Some(&config.seeds)))),
+    ];
+    config_file::remember(host, &flags)
 }

@@ -75,25 +75,33 @@ impl Processes {
         (user_id() == ROOT && directory.uid() != ROOT).then(|| (directory.uid(), directory.gid()))
     }
 
+    /// The unit's environment file reaches the node, but not this command.
+    pub(super) fn unit_variable(&self, name: &str) -> Option<String> {
+        let directory = (self.mode == Mode::Systemd).then_some(Path::new("/etc/default"))?;
+        let bytes = DataDirectory::open(directory).ok()?.read("fipple").ok()??;
+        let (text, start) = (String::from_utf8_lossy(&bytes), format!("{name}="));
+        let value = text.lines().rev().find_map(|line| line.trim().strip_prefix(&start))?;
+        value.contains(char::is_alphanumeric).then(|| value.trim_matches(['"', '\'']).to_owned())
+    }
+
     /// Refuses what would conflict with the package's units.
-    fn check_units(&self) -> Result<(), Error> {
-        let is_new = !self.data_dir.join("node.key").exists();
+    fn check_units(&self, has_token: bool) -> Result<(), Error> {
+        let creates = !has_token && !self.data_dir.join("node.key").exists();
         let is_linked = self.folder().path() == Folder::at(UNIT_FOLDER.as_ref()).path();
         let conflict = match self.mode {
             Mode::Foreground if is_linked => "systemd runs this switch: leave out --foreground",
             Mode::Systemd if user_id() != ROOT => "starting the services needs root: use sudo",
-            Mode::Systemd if is_new && unit_has_seeds() => {
-                "/etc/default/fipple has seeds, but this node has not joined their cluster: run \
-                 `systemctl start fipple` with a token first, or remove the seeds to create a new \
-                 cluster"
+            Mode::Systemd if creates && self.unit_variable("FIPPLE_SEEDS").is_some() => {
+                "/etc/default/fipple has seeds, but this node has not joined their cluster: add \
+                 --seed and --token, or remove the seeds to create a new cluster"
             }
             _ => return Ok(()),
         };
         Err(Error::Usage(conflict.into()))
     }
 
-    pub(super) fn create_folder(&self) -> Result<Folder, Error> {
-        self.check_units()?;
+    pub(super) fn create_folder(&self, has_token: bool) -> Result<Folder, Error> {
+        self.check_units(has_token)?;
         let folder = self.folder();
         let (path, owner) = (folder.path(), self.owner().unzip());
         let cannot = || Error::io(format!("create {}", path.display()));
@@ -188,7 +196,8 @@ impl Processes {
     fn spawn_keeper(&mut self) -> Result<(), Error> {
         let mut command = Command::new(binary()?);
         command.args(["switch", "run", "--data-dir"]).arg(&self.data_dir);
-        command.stdin(Stdio::null()).stdout(Stdio::null());
+        // FreeSWITCH would inherit the token.
+        command.env_remove("FIPPLE_TOKEN").stdin(Stdio::null()).stdout(Stdio::null());
         if self.mode == Mode::Background {
             let path = self.data_dir.join(LOG_FILE);
             command.stderr(open_log(&path).map_err(Error::io(format!("open {}", path.display())))?);
@@ -235,15 +244,6 @@ impl Processes {
         }
         Ok(was_running)
     }
-}
-
-/// The unit's environment file reaches the node, but not this command.
-fn unit_has_seeds() -> bool {
-    let read = DataDirectory::open(Path::new("/etc/default")).and_then(|it| it.read("fipple"));
-    let bytes = read.ok().flatten().unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes);
-    let seeds = text.lines().rev().find_map(|line| line.trim().strip_prefix("FIPPLE_SEEDS="));
-    seeds.is_some_and(|seeds| seeds.contains(char::is_alphanumeric))
 }
 
 fn binary() -> Result<PathBuf, Error> {

@@ -1,0 +1,20 @@
+//! Addresses as operators write them: `HOST:PORT`.
+
+use std::net::SocketAddr;
+
+pub(crate) fn with_default_port(address: &str, port: u16) -> String {
+    match address.trim_matches(['[', ']']).parse() {
+        Ok(ip) => SocketAddr::new(ip, port).to_string(),
+        Err(_) if address.contains(':') => address.to_owned(),
+        Err(_) => format!("{address}:{port}"),
+    }
+}
+
+pub(crate) fn is_address(address: &str) -> bool {
+    address.rsplit_once(':').is_some_and(|(host, port)| {
+        !host.is_empty()
+            && (!host.contains(':') || host.starts_with('['))
+            && !host.contains(|c: char| c.is_whitespace() || c.is_control())
+            && port.parse::<u16>().is_ok_and(|port| port != 0)
+    })
+}
