@@ -2,6 +2,7 @@
 import { ask } from "../api.js";
 import { conditionOf, reserveOf } from "../findings.js";
 import { useMachines } from "../lists.js";
+import { BranchOffices } from "../parts/branch.js";
 import { Refused, useAction } from "../parts/form.js";
 import { AddMachine, AddSwitch, RemoveSwitch } from "../parts/join.js";
 import { Confirm, Waiting } from "../parts/layers.js";
@@ -20,7 +21,7 @@ export function Machines() {
   const zones = [...new Set([...members, ...switches].map(({ zone }) => zone))].toSorted();
   const zone = (/** @type {string} */ name) => html`
     <section class="card" key=${name}>
-      <header><h2>${t`Zone ${name}`}</h2></header>
+      <header><h2>${t`Zone ${name}`}</h2><${BranchOffices} name=${name} /></header>
       <ul class="zone">
         ${members
           .filter((one) => one.zone === name)

@@ -1,8 +1,10 @@
 // Dialogs that add a machine or a switch to the cluster, and that remove a switch.
 import { ask } from "../api.js";
+import { accounts } from "../session.js";
 import { refresh } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t, told } from "../words.js";
+import { OfficeFields, officesIn, serving } from "./branch.js";
 import { Copy } from "./copy.js";
 import { Field, Form } from "./form.js";
 import { Confirm, Dialog } from "./layers.js";
@@ -14,9 +16,13 @@ const SWITCHES = "/v2/cluster/switches";
 /** @param {{ close: () => void }} properties */
 export function AddMachine({ close }) {
   const [ways, setWays] = useState(/** @type {JoinCommands[]} */ ([]));
+  const [[zone, setZone], [served, setServed]] = [useState(""), useState("")];
+  const typed = (/** @type {{ target: HTMLInputElement }} */ event) =>
+    setZone(event.target.value.trim());
   const create = async (/** @type {Record<string, string>} */ values) => {
-    const zone = values.zone.trim();
-    const token = await ask("POST", "/v2/cluster/tokens", zone ? { role: "edge", zone } : {});
+    const branch = { role: "edge", zone, accounts: officesIn(values) };
+    const token = await ask("POST", "/v2/cluster/tokens", zone ? branch : {});
+    setServed(zone && serving(token.accounts));
     setWays(token.commands);
   };
   const closing = html`<button type="button" onClick=${close}>${t`Close`}</button>`;
@@ -24,10 +30,11 @@ export function AddMachine({ close }) {
     <${Dialog} label=${t`Add a machine`} close=${close} keepsInput>
       <h2>${t`Add a machine`}</h2>
       <${Form} submit=${create} button=${t`Show the command`} done="" beside=${closing}>
-        <${Field} name="zone" label=${t`Branch zone`} autocapitalize="none"
+        <${Field} name="zone" label=${t`Branch zone`} autocapitalize="none" onInput=${typed}
           hint=${t`For a branch office. Leave it empty to add a full member for failover.`} />
+        ${zone && html`<${OfficeFields} chosen=${accounts.length === 1 ? [accounts[0].id] : []} />`}
       </${Form}>
-      <div class="fields" role="status">${ways.map(commands)}</div>
+      <div class="fields" role="status">${served && html`<b>${served}</b>`}${ways.map(commands)}</div>
     </${Dialog}>`;
 }
 

@@ -38,14 +38,19 @@ class Pbx:
         """Runs one of FreeSWITCH's API commands."""
         return self.fipple(f"api {self.name} '{command}'", check=False)
 
-    def rest(self, method, path, data=None):
-        headers = {"X-Auth-Token": (self.data / "admin.key").read_text().strip()}
+    def request(self, method, path, body=None, headers=None):
+        """Returns the status and the body. Without other headers, it sends the admin key."""
+        headers = headers or {"X-Auth-Token": (self.data / "admin.key").read_text().strip()}
         with self.host.inside():
             link = http.client.HTTPConnection("127.0.0.1", 8000, timeout=40)
-            link.request(method, f"/v2/{path}", data and json.dumps({"data": data}), headers)
+            link.request(method, f"/v2/{path}", body, headers)
         with link.getresponse() as response:
-            answer = json.load(response)
-        assert response.status < 300, answer
+            return response.status, response.read()
+
+    def rest(self, method, path, data=None):
+        status, body = self.request(method, path, data and json.dumps({"data": data}))
+        answer = json.loads(body)
+        assert status < 300, answer
         return answer["data"]
 
     def findings(self):
