@@ -8,4 +8,6 @@
   <param name="timer-T1X64" value="5000"/>
   <!-- Gateways on another VLAN or on a VPN get the switch's private address too. -->
   <param name="local-network-acl" value="rfc1918.auto"/>
+  <!-- Other switches register here. Their lookup at a node that hangs must hold up no call. -->
+  <param name="inbound-reg-in-new-thread" value="true"/>
 </include>

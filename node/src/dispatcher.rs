@@ -6,8 +6,10 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use fipple_protocol::NodeId;
 use serde::Deserialize;
 
+use crate::catalog::Switches;
 use crate::cluster::{MemberState, Members, SwitchLink};
 
 /// The set of the switches that get phones, and the set of all. The proxy turns to the second when
@@ -33,6 +35,13 @@ pub(crate) fn is_alive(members: &Members, switch: &str) -> bool {
     let living = members.all.values().filter(|member| member.state != MemberState::Down);
     let mut facts = living.flat_map(|member| &member.switches);
     facts.any(|fact| fact.name == switch && fact.link != SwitchLink::Unreachable)
+}
+
+/// Where a proxy that asks this node sends phones. Another edge's switch has only some accounts,
+/// and must not draw the phones of the rest.
+pub(crate) fn destinations(all: &Switches, local: NodeId) -> BTreeMap<String, SocketAddr> {
+    let trusted = all.iter().filter(|it| it.edge.is_none_or(|edge| edge == local));
+    trusted.filter_map(|it| Some((it.name.clone(), it.sip.phones?))).collect()
 }
 
 /// The file for a proxy. A switch that is out of service stays in its place, so that the phones of

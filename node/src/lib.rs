@@ -77,6 +77,7 @@ mod terminal;
 #[cfg(test)]
 mod testing;
 mod text;
+mod ties;
 mod topic;
 mod webhooks;
 

@@ -29,7 +29,7 @@ use crate::config::shown::{secrets, shown};
 use crate::credit::Credit;
 #[cfg(feature = "webhooks")]
 use crate::delivery::{Couriers, Deliveries};
-use crate::directory::{Absences, Addresses, Directory, Locations, Suspects};
+use crate::directory::{Absences, Directory, Locations, Routes, Suspects};
 use crate::documents::{Documents, Kept, database_of};
 use crate::events::Events;
 #[cfg(feature = "fax")]
@@ -62,6 +62,7 @@ use crate::streams::SoundNodes;
 #[cfg(feature = "streams")]
 use crate::streams::{Endpoint, Port, Transcriber};
 use crate::support::{RecentLog, Support};
+use crate::ties::Ties;
 use crate::topic::Topic;
 #[cfg(feature = "webhooks")]
 use crate::webhooks::WebClient;
@@ -173,17 +174,17 @@ impl Node {
         records.deliver_to(sounds.clone());
         records.look_in(router.clone());
         calls.add_service(Arc::new(records.clone()));
-        let addresses = Addresses::new(config.sip_addresses);
-        let locations = Locations::new(documents.clone(), addresses.clone());
-        calls.add_service(Arc::new(locations.clone()));
+        let routes = Routes::new(catalog.clone());
+        let directory = Directory::new(documents.clone(), routes.clone());
+        calls.add_service(Arc::new(Locations::new(directory.clone())));
         calls.add_service(Arc::new(LiveCalls::new(announcer.clone(), host.clock.clone())));
         calls.add_service(Arc::new(events.clone()));
-        let directory = Directory::new(documents.clone(), addresses.clone(), catalog.clone());
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Lamps::new(documents.clone(), directory.clone())));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
         calls.add_service(Arc::new(Suspects::new(directory.clone())));
-        calls.add_service(Arc::new(Monitor::new(id, host.clock.clone())));
+        let ties = Ties { catalog: catalog.clone(), random: host.random.clone() };
+        calls.add_service(Arc::new(Monitor::new(id, host.clock.clone(), ties)));
         #[cfg(feature = "stewards")]
         let bells = Bells::default();
         #[cfg(feature = "stewards")]
@@ -243,7 +244,7 @@ impl Node {
         if let Some(admin_key) = read_admin_key(&host)? {
             cluster.state_operator(&admin_key)?;
         }
-        locations.run(&cluster);
+        routes.run(&cluster);
         sound_nodes.run(&cluster);
         calls.run(cluster.clone());
         documents.run(cluster.clone());
@@ -335,7 +336,7 @@ impl Node {
         #[cfg(feature = "stewards")]
         chores.start("text messages", sms.clone(), Sms::run);
         #[cfg(feature = "stewards")]
-        let probes = Probes::new(log.clone(), stewards.clone(), router.clone(), addresses);
+        let probes = Probes::new(log.clone(), stewards.clone(), router.clone(), routes);
         #[cfg(feature = "stewards")]
         {
             registry.register_collector(Box::new(probes.latest.clone()));
@@ -413,7 +414,6 @@ impl Node {
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
             phones,
-            phone_addresses: config.phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]

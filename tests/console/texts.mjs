@@ -43,6 +43,7 @@ const SOURCES = [
   "notices/namesakes.rs",
   "notices/sip.rs",
   "notices/sound.rs",
+  "notices/ties.rs",
   "notices/warnings.rs",
   "sounds/converting.rs",
   "stories/telling.rs",

@@ -94,6 +94,11 @@ local function put(path, text)
   return done and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
+-- fipple_ties.lua loads this file, and has files of its own.
+if ... == "library" then
+  return { put = put }
+end
+
 local command, name, hex = argv[1], argv[2], argv[3]
 local reply = USAGE
 if command == "version" then

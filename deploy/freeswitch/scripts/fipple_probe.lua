@@ -82,7 +82,8 @@ local function call(attempt, account, places, ...)
   local leg, cause, has_dialled
   if account == "-" then
     -- Calls between switches cost nothing, and would only fill the lists of calls.
-    leg, cause = Dial.directly(variables .. ",process_cdr=false", Dial.from_hex(...))
+    local target = api:execute("eval", Dial.from_hex(...))
+    leg, cause = Dial.directly(variables .. ",process_cdr=false", target)
   else
     leg, cause, has_dialled = Dial.outside(variables, account, places, { ... })
     if not has_dialled then

@@ -53,7 +53,8 @@ async fn list(
         let message = "Add ?format=kamailio or ?format=opensips.";
         return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_query", message));
     };
-    if state.phone_addresses.is_empty() {
+    let addresses = dispatcher::destinations(&state.catalog.now(), state.cluster.local());
+    if addresses.is_empty() {
         let message = "This node knows no SIP address of a switch: set `sip` in each [[switch]].";
         return Err(conflict("no_switches", message.to_owned()));
     }
@@ -65,7 +66,7 @@ async fn list(
             && !drained.contains(switch)
             && reports.get(switch).is_none_or(Report::serves_calls)
     };
-    Ok(dispatcher::list(format, &state.phone_addresses, is_in_service))
+    Ok(dispatcher::list(format, &addresses, is_in_service))
 }
 
 async fn drain(

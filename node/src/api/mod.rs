@@ -99,7 +99,6 @@ mod tls;
 mod transfer;
 mod zones;
 
-use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, LazyLock};
 
@@ -158,8 +157,6 @@ pub(crate) struct ApiParts {
     pub(crate) metrics_key: Option<KeyDigest>,
     /// What the switches ask about.
     pub(crate) phones: Phones,
-    /// Where proxies send phones, by switch.
-    pub(crate) phone_addresses: BTreeMap<String, SocketAddr>,
     /// The price lists.
     #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(crate) rates: crate::rates::Rates,
@@ -210,7 +207,6 @@ impl Api {
             proxies,
             metrics_key,
             phones,
-            phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]
@@ -251,7 +247,6 @@ impl Api {
             proxies,
             metrics_key,
             phones,
-            phone_addresses,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]

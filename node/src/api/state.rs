@@ -1,7 +1,6 @@
 //! What the handlers work with.
 
-use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use axum::body::Bytes;
@@ -45,7 +44,6 @@ pub(super) struct ApiState {
     pub(super) proxies: Vec<IpAddr>,
     pub(super) metrics_key: Option<KeyDigest>,
     pub(super) phones: Phones,
-    pub(super) phone_addresses: BTreeMap<String, SocketAddr>,
     #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(super) rates: crate::rates::Rates,
     #[cfg(feature = "stewards")]
@@ -62,7 +60,7 @@ pub(super) struct ApiState {
     #[cfg(feature = "console")]
     pub(super) https: crate::https::Https,
     #[cfg(feature = "console")]
-    pub(super) https_address: SocketAddr,
+    pub(super) https_address: std::net::SocketAddr,
     pub(super) places: Places,
     /// What `GET /v2` returns.
     pub(super) route_list: LazyLock<Value>,

@@ -5,6 +5,7 @@
 
 pub(crate) mod choices;
 mod claims;
+pub(crate) mod observed;
 pub(crate) mod preference;
 mod served;
 pub(crate) mod stored;
@@ -87,6 +88,7 @@ impl Catalog {
                 claims::all(cluster.local(), &stored, &members.borrow(), &registry.borrow());
             let mut all = Switches::of(claims);
             all.choices.clone_from(&stored.choices);
+            all.add_observations(&stored.observed, &registry.borrow());
             let all = Arc::new(all);
             self.all.send_if_modified(|known| std::mem::replace(known, all) != *known);
             sleep(UPDATE_PAUSE).await;

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::choices::Choices;
+use super::observed::{self, Observations};
 use super::switches::Sip;
 use crate::Error;
 use crate::cluster::SwitchFact;
@@ -87,6 +88,7 @@ pub(crate) async fn login(
 pub(super) struct Stored {
     pub(super) announced: BTreeMap<NodeId, Vec<Announced>>,
     pub(super) added: BTreeMap<String, Added>,
+    pub(super) observed: BTreeMap<NodeId, Observations>,
     pub(super) choices: Choices,
 }
 
@@ -94,6 +96,7 @@ impl Stored {
     pub(super) async fn read(documents: &Documents, members: Vec<NodeId>) -> Result<Self, Error> {
         let mut stored = Self { choices: Choices::read(documents).await?, ..Self::default() };
         for member in members {
+            stored.observed.insert(member, observed::read(documents, member).await?);
             stored
                 .announced
                 .extend(announced_by(documents, member).await?.map(|all| (member, all)));

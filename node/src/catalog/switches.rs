@@ -68,7 +68,8 @@ impl Listed {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Switches {
-    by_name: BTreeMap<String, Listed>,
+    pub(super) by_name: BTreeMap<String, Listed>,
+    pub(crate) observed: super::observed::Observations,
     /// Managed switches that are left out, because another switch has their name.
     pub(crate) namesakes: Vec<Listed>,
     pub(crate) choices: Choices,

@@ -16,6 +16,7 @@ use super::phone::is_name;
 use super::{Directory, device_of_registration};
 use crate::Error;
 use crate::net::{Clock, Locked};
+use crate::switch::is_tie_line;
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// The realm of the notes in the hash is this prefix and the account's ID.
@@ -141,7 +142,7 @@ fn read(now_ms: u64, event: Event<'_>) -> Option<Note> {
     let phone = if reason == Reason::Refused {
         // Calls are refused in the same way.
         header("registration-type").filter(|kind| kind == "REGISTER")?;
-        Err((header("to-user")?, header("to-host")?))
+        Err((header("to-user")?, header("to-host").filter(|realm| !is_tie_line(realm))?))
     } else {
         let name = header("from-user").or_else(|| header("user"))?;
         let (account, device) = device_of_registration(&name)?;

@@ -39,6 +39,14 @@ pub(crate) struct Follower {
     again: VecDeque<(Instant, Vec<String>)>,
 }
 
+impl Follower {
+    /// Has the switch look up all phones again, although no document has changed.
+    pub(super) fn flush_all(&mut self) {
+        let flush = |after| (Instant::now() + after, vec![FLUSH_ALL.to_owned()]);
+        self.again = [Duration::ZERO, FLUSH_AGAIN_AFTER].map(flush).into();
+    }
+}
+
 /// What the attached node has to do.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stale {
@@ -112,7 +120,7 @@ impl Directory {
         let mut commands = Vec::new();
         for name in registered {
             if let Some((account, device)) = super::device_of_registration(name)
-                && (self.catalog.has_withdrawn(switch, account)
+                && (self.routes.catalog.has_withdrawn(switch, account)
                     || !self.may_register(account, device).await?)
             {
                 commands.extend(log_out(account, device));

@@ -84,6 +84,10 @@ impl Copies {
         }
     }
 
+    pub(super) fn outdate_all(&mut self) {
+        self.outdate(self.accounts.clone());
+    }
+
     /// Plans a round, unless one is planned or under way.
     pub(super) fn plan_round(&mut self) {
         let now = Instant::now();
@@ -165,7 +169,7 @@ impl Directory {
         api: &SwitchApi,
         copies: &mut Copies,
     ) -> Result<(), Error> {
-        if self.catalog.now().get(switch).is_none_or(|switch| switch.home().is_none()) {
+        if self.routes.catalog.now().get(switch).is_none_or(|switch| switch.home().is_none()) {
             return Ok(());
         }
         let text = self.shared_logins(switch).await?;

@@ -6,6 +6,7 @@
 //! the time when no node answers, the switch has a copy in a file: see `offline`.
 
 mod absences;
+mod admission;
 mod answer;
 mod book;
 #[cfg(feature = "console")]
@@ -17,15 +18,16 @@ mod guessing;
 mod locations;
 mod offline;
 mod phone;
+mod places;
 mod realms;
 mod request;
+mod routes;
 mod service;
 pub(crate) mod shared_logins;
 #[cfg(test)]
 mod tests;
 mod tickets;
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use fipple_callflow::user_of;
@@ -33,13 +35,13 @@ use serde_json::{Map, Value};
 use tokio::sync::{Mutex, watch};
 
 use crate::Error;
-use crate::catalog::Catalog;
 use crate::documents::{Documents, database_of};
 use answer::{User, document, domain};
 use book::Book;
 use guessing::Guard;
 use phone::{Phone, is_name, name_of_device};
 use request::Request;
+use routes::Route;
 
 pub(crate) use absences::{
     Absences, UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
@@ -49,9 +51,10 @@ pub(crate) use answer::NOT_FOUND;
 pub(crate) use browsers::{BrowserLogin, is_web_name};
 pub(crate) use changes::{log_out, read_configuration};
 pub(crate) use guessing::{LoginSettings, Suspects};
-pub(crate) use locations::{Addresses, Locations};
+pub(crate) use locations::Locations;
 pub(crate) use phone::{device_of_registration, registered_name};
 pub(crate) use request::FETCH_MAX_BYTES;
+pub(crate) use routes::Routes;
 
 /// The variable of a phone's calls with the emergency numbers that the dialplan sends straight to
 /// the emergency gateway.
@@ -61,8 +64,7 @@ const EMERGENCY_NUMBERS: &str = "fipple_emergency_numbers";
 #[derive(Clone)]
 pub(crate) struct Directory {
     documents: Documents,
-    addresses: Addresses,
-    catalog: Catalog,
+    routes: Routes,
     book: Arc<Mutex<Book>>,
     seen: Arc<std::sync::Mutex<service::Seen>>,
     /// Changes when the first phone of an account registers with a switch.
@@ -133,14 +135,14 @@ impl Found {
 
 impl Directory {
     /// The phones in these documents.
-    pub(crate) fn new(documents: Documents, addresses: Addresses, catalog: Catalog) -> Self {
+    pub(crate) fn new(documents: Documents, routes: Routes) -> Self {
         let (book, seen, newly_seen, guard) = Default::default();
-        Self { documents, addresses, catalog, book, seen, newly_seen, guard }
+        Self { documents, routes, book, seen, newly_seen, guard }
     }
 
-    /// See [`Catalog::may_serve`].
+    /// See [`crate::catalog::Catalog::may_serve`].
     pub(crate) fn may_serve(&self, switch: &str, account: &str) -> bool {
-        self.catalog.may_serve(switch, account)
+        self.routes.catalog.may_serve(switch, account)
     }
 
     /// Answers a form that mod_xml_curl of a switch has sent. None if this node cannot answer it:
@@ -193,7 +195,8 @@ impl Directory {
             return Ok(empty());
         };
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
-        let elsewhere = self.addresses.elsewhere(switch, &found.device_fields);
+        let elsewhere =
+            self.routes.to_phone(switch, &found.device_fields, |it| self.routes.is_alive(it));
         let entry = self.entry(&found, (user, realm), elsewhere).await?;
         if !admit(entry.as_ref().map(|entry| (&found, entry))) {
             // After "not found", the switch would check the password against its own copy.
@@ -213,7 +216,7 @@ impl Directory {
         &self,
         found: &Found,
         login: (&str, &str),
-        elsewhere: Option<SocketAddr>,
+        elsewhere: Option<Route>,
     ) -> Result<Option<Entry>, Error> {
         let phone = found.phone();
         let sealed = found.device_fields.get("sip").and_then(|sip| sip.get("password"));

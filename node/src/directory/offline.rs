@@ -23,7 +23,7 @@ impl Directory {
         switch: &str,
         account: &str,
     ) -> Result<Option<Vec<String>>, Error> {
-        if self.catalog.has_withdrawn(switch, account) {
+        if self.routes.catalog.has_withdrawn(switch, account) {
             return Ok(Some(commands(account, "")));
         }
         if !self.may_serve(switch, account) || !self.knows(account).await? {
@@ -33,7 +33,9 @@ impl Directory {
         for device in self.devices_of(account, None).await? {
             let Some(found) = self.find(account, &device).await? else { continue };
             let Some((user, realm)) = found.login() else { continue };
-            if let Some(entry) = self.entry(&found, (user, realm), None).await? {
+            // The copy outlasts what this node knows about who is alive.
+            let elsewhere = self.routes.to_phone(switch, &found.device_fields, |_| true);
+            if let Some(entry) = self.entry(&found, (user, realm), elsewhere).await? {
                 let is_away = found.device_fields.get("pvt_switch").is_none_or(|it| it != switch);
                 entries.push((user.to_owned(), realm.to_owned(), entry, is_away));
             }

@@ -1,11 +1,10 @@
 //! A phone's directory entry for FreeSWITCH.
 
-use std::net::SocketAddr;
-
 use fipple_callflow::{lamp, presence_id, queue_recording};
 use serde_json::{Map, Value};
 
-use super::locations::leg_variables;
+use super::admission::leg_variables;
+use super::routes::Route;
 use super::tickets::{self, ticket};
 
 /// The dialplan context in which the calls of phones begin: see `deploy/freeswitch/phones.xml`.
@@ -153,28 +152,20 @@ impl Phone<'_> {
         fixed.into_iter().chain(optional).collect()
     }
 
-    /// How a switch calls the phone: here, or at another switch with this address.
-    fn dial_string(&self, elsewhere: Option<SocketAddr>, ticket: &str) -> Option<String> {
+    /// How a switch calls the phone: here, or at another switch.
+    fn dial_string(&self, elsewhere: Option<Route>, ticket: &str) -> Option<String> {
         let name = registered_name(self.account.0, self.device.0)?;
-        let mut variables: Vec<_> =
-            self.lamp().into_iter().map(|lamp| format!("presence_id={lamp}")).collect();
-        let contact = match elsewhere {
-            Some(address) => {
-                let realm = text(self.account.1, &["realm"]).filter(|realm| is_name(realm));
-                variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));
-                let number = self.called_number();
-                variables.extend(number.map(|number| format!("sip_h_X-fipple-number={number}")));
-                format!("sofia/external/{name}@{address}")
-            }
-            None => {
-                variables
-                    .extend(self.needs_encryption().then(|| format!("{SECURE_MEDIA}=mandatory")));
-                self.addressed(format!("${{sofia_contact(*/{name})}}"))
-            }
-        };
-        let variables = variables.join(",");
+        let lamp = self.lamp().map(|lamp| format!("presence_id={lamp}"));
+        let srtp = self.needs_encryption().then(|| format!("{SECURE_MEDIA}=mandatory"));
+        let variables = lamp.iter().cloned().chain(srtp).collect::<Vec<_>>().join(",");
         let variables = if variables.is_empty() { variables } else { format!("{{{variables}}}") };
-        Some(variables + &contact)
+        let here = variables + &self.addressed(format!("${{sofia_contact(*/{name})}}"));
+        let Some(route) = elsewhere else { return Some(here) };
+        let realm = text(self.account.1, &["realm"]).filter(|realm| is_name(realm));
+        let mut variables = Vec::from_iter(lamp);
+        variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));
+        variables.extend(self.called_number().map(|it| format!("sip_h_X-fipple-number={it}")));
+        Some(route.dial_string(&name, &variables.join(","), &here))
     }
 
     /// What the switch turns into the number that was called, if the device needs it: a telephone
@@ -197,13 +188,13 @@ impl Phone<'_> {
     }
 
     /// The parameters for the switch itself; none if it cannot keep such a device. `login` is the
-    /// username and the realm, as the phone spells them. `elsewhere` is the address of another
-    /// switch, if the phone is there.
+    /// username and the realm, as the phone spells them. `elsewhere` is the way to other
+    /// switches, if the phone may be there.
     pub(super) fn parameters(
         &self,
         login: (&str, &str),
         password: &str,
-        elsewhere: Option<SocketAddr>,
+        elsewhere: Option<Route>,
     ) -> Option<Vec<(&'static str, String)>> {
         let name = registered_name(self.account.0, self.device.0)?;
         let ticket = ticket(&name, password);
@@ -301,7 +292,7 @@ mod tests {
         let phone = Phone { device: ("d", &system), ..phone };
         let expected = r"${regex(${sofia_contact(*/d*a)}|^(.*):[^:@]+(@.*)$|%1:${regex(${destination_number}|^(\+?[0-9*#]{1,36})$|%1|n)}%2)}";
         assert_eq!(phone.dial_string(None, "").as_deref(), Some(expected));
-        let far = phone.dial_string("192.0.2.2:5080".parse().ok(), "").unwrap();
+        let far = phone.dial_string("192.0.2.2:5080".parse().ok().map(Route::Direct), "").unwrap();
         assert!(far.contains(",sip_h_X-fipple-number=${regex(${destination_number}|"), "{far}");
         assert_eq!(device_of_registration("d*a"), Some(("a", "d")));
         assert_eq!(registered_name("a", "d").as_deref(), Some("d*a"));

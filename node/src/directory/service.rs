@@ -34,19 +34,29 @@ struct Registrations {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Registration {
-    reg_user: String,
+pub(super) struct Registration {
+    pub(super) reg_user: String,
+    /// Its Call-ID.
+    pub(super) token: String,
     network_ip: String,
     network_port: String,
 }
 
 impl Registration {
-    async fn list(api: &SwitchApi) -> Result<Vec<Self>, Refusal> {
+    pub(super) fn of(event: Event<'_>) -> Self {
+        let user = if event.get("from-user").is_some() { "from-user" } else { "user" };
+        let [reg_user, token, network_ip, network_port] =
+            [user, "call-id", "network-ip", "network-port"]
+                .map(|name| event.get(name).map(|it| it.text().into_owned()).unwrap_or_default());
+        Self { reg_user, token, network_ip, network_port }
+    }
+
+    pub(super) async fn list(api: &SwitchApi) -> Result<Vec<Self>, Refusal> {
         let list = api.run("show registrations as json").await?;
         Ok(serde_json::from_str::<Registrations>(&list).unwrap_or_default().rows)
     }
 
-    fn source(&self) -> Option<SocketAddr> {
+    pub(super) fn source(&self) -> Option<SocketAddr> {
         Some(SocketAddr::new(self.network_ip.parse().ok()?, self.network_port.parse().ok()?))
     }
 }
@@ -66,9 +76,7 @@ impl SwitchService for Directory {
     }
 
     fn event(&self, switch: &str, event: Event<'_>) {
-        let [reg_user, network_ip, network_port] = ["from-user", "network-ip", "network-port"]
-            .map(|name| event.get(name).map(|value| value.text().into_owned()).unwrap_or_default());
-        self.note(switch, &Registration { reg_user, network_ip, network_port });
+        self.note(switch, &Registration::of(event));
     }
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
@@ -84,7 +92,7 @@ impl SwitchService for Directory {
 impl Directory {
     /// Reports the accounts that the switch has begun or ceased to serve.
     async fn follow_served(&self, switch: &str, changes: mpsc::Sender<BTreeSet<String>>) {
-        let (mut served, mut known) = (self.catalog.served_by(switch), BTreeSet::new());
+        let (mut served, mut known) = (self.routes.catalog.served_by(switch), BTreeSet::new());
         loop {
             let mut accounts = served.next().await;
             accounts.retain(|account| match served.contains(account) {
@@ -106,6 +114,7 @@ impl Directory {
         let (mut follower, mut copies) = (self.follow(switch), Copies::new());
         let mut newly_seen = self.newly_seen.subscribe();
         let mut forgets_at = Instant::now() + FORGETS_AFTER;
+        let mut outlook = self.routes.outlook(switch);
         loop {
             let told = async {
                 tokio::select! {
@@ -119,6 +128,13 @@ impl Directory {
                     }
                     Some(accounts) = served.recv() => {
                         self.prepare_for(switch, &api, accounts, &mut copies).await
+                    }
+                    new = self.routes.changed(&outlook, || self.routes.outlook(switch)) => {
+                        if std::mem::replace(&mut outlook, new).routes != outlook.routes {
+                            copies.outdate_all();
+                        }
+                        follower.flush_all();
+                        Ok(())
                     }
                     () = copies.due() => {
                         self.copy_next(switch, &api, &mut copies).await
@@ -154,7 +170,7 @@ impl Directory {
         accounts: BTreeSet<String>,
         copies: &mut Copies,
     ) -> Result<(), Error> {
-        let has_lost_any = accounts.iter().any(|it| self.catalog.has_withdrawn(switch, it));
+        let has_lost_any = accounts.iter().any(|it| self.routes.catalog.has_withdrawn(switch, it));
         self.seen().entry(switch.to_owned()).or_default().extend(accounts.iter().cloned());
         copies.outdate(accounts);
         copies.plan_round();

@@ -30,11 +30,8 @@ impl Lab {
         let identity = found(&host, "lab", "one").unwrap();
         let documents = Documents::open(&host, &identity).unwrap();
         let own = Announced { name: "fs1".to_owned(), ..Announced::default() };
-        let catalog = Catalog::new(documents.clone(), vec![own]);
-        let lab = Self {
-            directory: Directory::new(documents, Addresses::default(), catalog),
-            _data: data,
-        };
+        let catalog = crate::catalog::Catalog::new(documents.clone(), vec![own]);
+        let lab = Self { directory: Directory::new(documents, Routes::new(catalog)), _data: data };
         for (number, realm) in realms.iter().enumerate() {
             let account = format!("a{number}");
             lab.create(&account, &account, json!({ "pvt_type": "account", "realm": realm })).await;

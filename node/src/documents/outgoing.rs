@@ -23,7 +23,7 @@ const BOOKKEEPING_TYPES: [&str; 5] = ["audit", "pot", "recovery", "session", "we
 /// This program's bookkeeping fields, by the type of their documents.
 const BOOKKEEPING_FIELDS: [(&str, &[&str]); 7] = [
     ("fax", &["notify", "path", "sound", "uncollected"]),
-    ("device", &["pvt_switch"]),
+    ("device", &["pvt_switch", "pvt_switches"]),
     ("message", &["notify", "path", "sound", "uncollected"]),
     ("recording", &["path", "sound", "uncollected"]),
     (

@@ -8,7 +8,7 @@ use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 
 use crate::directory::device_of_registration;
-use crate::switch::PROBE;
+use crate::switch::is_trunk;
 
 /// The names of events at the switch, and what programs know them by, as in Kazoo.
 const NAMES: [(&str, &str); 9] = [
@@ -234,8 +234,7 @@ impl LiveEvent {
         let subclass = header(names::EVENT_SUBCLASS)?;
         let position = SUBCLASSES.iter().position(|own| *own == subclass)?;
         if subclass == GATEWAY_STATE {
-            // This one only asks whether the carrier answers.
-            let gateway = header("Gateway").filter(|gateway| !gateway.ends_with(PROBE))?;
+            let gateway = header("Gateway").filter(|gateway| is_trunk(gateway))?;
             let content = json!({
                 "gateway": gateway,
                 "state": header("State"),

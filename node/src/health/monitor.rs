@@ -14,6 +14,7 @@ use tokio::time::sleep;
 use super::{Report, address, phones, profiles};
 use crate::net::{Clock, Locked};
 use crate::switch::service::{SwitchApi, SwitchService};
+use crate::ties::Ties;
 
 /// The pause after the switch has failed to reply.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
@@ -21,13 +22,14 @@ const RETRY_PAUSE: Duration = Duration::from_secs(10);
 pub(crate) struct Monitor {
     node: NodeId,
     clock: Arc<dyn Clock>,
+    ties: Ties,
     /// By switch.
     changes: Mutex<BTreeMap<String, phones::Changes>>,
 }
 
 impl Monitor {
-    pub(crate) fn new(node: NodeId, clock: Arc<dyn Clock>) -> Self {
-        Self { node, clock, changes: Mutex::default() }
+    pub(crate) fn new(node: NodeId, clock: Arc<dyn Clock>, ties: Ties) -> Self {
+        Self { node, clock, ties, changes: Mutex::default() }
     }
 
     async fn publish(
@@ -70,6 +72,7 @@ impl SwitchService for Monitor {
                 retry(switch, || phones::watch(&api, &*self.clock, &report, take_changes)),
                 retry(switch, || address::watch(&api, &report)),
                 profiles::revive(switch, &api, report.subscribe()),
+                self.ties.keep(switch, &api, |all| report.send_modify(|it| it.tie_faults = all)),
             );
         };
         tokio::join!(retry(switch, || profiles::watch(&api, &report)), others);

@@ -84,7 +84,7 @@ pub(super) async fn watch(api: &SwitchApi, report: &watch::Sender<Report>) -> Re
                 is_managed,
                 insecure_version,
                 logins,
-                ..*report
+                ..std::mem::take(report)
             };
         });
         sleep(interval).await;

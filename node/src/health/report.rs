@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::directory::LoginSettings;
 use crate::hex::{from_hex, to_hex};
+use crate::ties::Faults;
 
 /// The realm in the switch's hash. The key is the node's ID, so a report stops counting when
 /// another node attaches.
@@ -27,6 +28,8 @@ pub(crate) struct Report {
     pub(crate) insecure_version: Option<String>,
     pub(crate) stale_address: Option<StaleAddress>,
     pub(crate) logins: LoginSettings,
+    #[serde(skip_serializing_if = "Faults::is_empty")]
+    pub(crate) tie_faults: Faults,
 }
 
 /// The switch gives carriers a public address that it no longer has.

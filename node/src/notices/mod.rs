@@ -28,6 +28,7 @@ mod probes;
 mod sip;
 mod sound;
 mod telling;
+mod ties;
 pub(crate) mod warnings;
 
 use std::collections::BTreeMap;

@@ -12,7 +12,8 @@ use crate::switch::version::SECURE_VERSION;
 impl Notices {
     pub(super) async fn about_sip(&self) -> Vec<Notice> {
         let reports = self.health.reports().await;
-        reports.iter().flat_map(|(switch, report)| findings(switch, report)).collect()
+        let each = reports.iter().flat_map(|(switch, report)| findings(switch, report));
+        each.chain(super::ties::findings(&self.catalog.now(), &reports)).collect()
     }
 
     /// One notice per account, so that a site's outage does not send an email for each phone.

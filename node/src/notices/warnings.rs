@@ -14,7 +14,7 @@ use crate::calls::Calls;
 use crate::carriers::state::{FAILURES, resting};
 use crate::cluster::SwitchLink;
 use crate::switch::{
-    EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, states_of_gateways,
+    EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
 };
 
 /// How long a request waits until the accounts have been read. The first time, 50,000 phones take
@@ -227,7 +227,7 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
         found.states.extend(states_of_gateways(&xml));
     }
     let down = ask("sofia profile external gwlist down".to_owned()).await?;
-    let down = down.split_whitespace().filter(|name| !name.ends_with(PROBE));
+    let down = down.split_whitespace().filter(|name| is_trunk(name));
     found.down = down.map(str::to_owned).collect();
     let failures = ask(FAILURES.to_owned()).await?;
     if resting(&failures).next().is_some() {

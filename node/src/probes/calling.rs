@@ -69,7 +69,7 @@ impl Probes {
     async fn keep_calling(&self) {
         sleep(SETTLES).await;
         let (mut changed, mut count) = (self.documents.changed(), None);
-        let mut schedule = Schedule::new();
+        let (mut schedule, mut switches) = (Schedule::new(), self.routes.catalog.watch());
         let (mut calls, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         loop {
             changed.mark_unchanged();
@@ -99,6 +99,7 @@ impl Probes {
                     self.latest.lock().retain(|key, _| schedule.contains_key(key));
                 }
                 Ok(()) = changed.changed() => {}
+                Ok(()) = switches.changed() => count = None,
                 () = sleep_until(wake) => {}
             }
         }
@@ -185,8 +186,11 @@ impl Probes {
             return Ok(Err(format!("`{field}` {why}")));
         }
         if let Some(both) = &path.switches {
-            let far = both.iter().find(|it| *it != from).and_then(|it| self.addresses.of(it));
-            let leg = far.map(|address| format!("sofia/external/fipple~echo@{address}"));
+            let far =
+                both.iter().find(|it| *it != from).and_then(|it| self.routes.between(from, it));
+            let leg = far.map(|route| {
+                route.dial_string("fipple~echo", "process_cdr=false", "error/NO_ROUTE_DESTINATION")
+            });
             return Ok(Ok(format!("- - {}", to_hex(leg.unwrap_or_default().as_bytes()))));
         }
         let owner = self.documents.get(&super::database_of(account), account).await?;

@@ -186,8 +186,10 @@ impl Probes {
         if account.is_empty() {
             let ends = [("from", &probe.from), ("to", &probe.to)].into_iter();
             let mut named = ends.filter(|(_, switch)| *switch != EVERY_SWITCH);
-            let unknown = named.find(|(_, switch)| self.addresses.of(switch).is_none());
-            let why = "must be `*`, or a switch that has the setting `sip`";
+            let all = self.routes.catalog.now();
+            let unknown =
+                named.find(|(_, name)| all.get(name).is_none_or(|it| it.sip.trunks.is_none()));
+            let why = "must be `*`, or a switch whose SIP address is known";
             return Ok(unknown.map(|(field, _)| (field, why.to_owned())));
         }
         if !probe.from.is_empty() && !self.stewards.may_serve(&probe.from, account) {

@@ -15,7 +15,7 @@ mod sums;
 
 use std::sync::Arc;
 
-use crate::directory::Addresses;
+use crate::directory::Routes;
 use crate::documents::{CLUSTER_DATABASE, Documents};
 use crate::log::Log;
 use crate::routing::Router;
@@ -35,20 +35,15 @@ pub(crate) struct Probes {
     pub(crate) history: History,
     stewards: Stewards,
     router: Arc<Router>,
-    addresses: Addresses,
+    routes: Routes,
     /// Empty unless this node makes the calls.
     pub(crate) latest: Latest,
 }
 
 impl Probes {
-    pub(crate) fn new(
-        log: Log,
-        stewards: Stewards,
-        router: Arc<Router>,
-        addresses: Addresses,
-    ) -> Self {
+    pub(crate) fn new(log: Log, stewards: Stewards, router: Arc<Router>, routes: Routes) -> Self {
         let (documents, latest) = (stewards.documents.clone(), Latest::default());
-        Self { documents, history: History { log }, stewards, router, addresses, latest }
+        Self { documents, history: History { log }, stewards, router, routes, latest }
     }
 }
 

@@ -70,7 +70,9 @@ impl Probes {
         if probes.is_empty() {
             return Ok(Vec::new());
         }
-        let switches: Vec<_> = self.addresses.switches().collect();
+        let all = self.routes.catalog.now();
+        let switches = all.iter().filter(|it| it.sip.trunks.is_some());
+        let switches: Vec<_> = switches.map(|it| it.name.as_str()).collect();
         Ok(paths_of(probes, &switches, &drained_switches(&self.documents).await?))
     }
 }

@@ -4,12 +4,14 @@ use crate::packed::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 28] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 29] = [
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
     ("fipple_legs.lua", packed!("fipple_legs.lua")),
+    ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
+    ("fipple_ties.lua", packed!("fipple_ties.lua")),
     ("fipple_command.lua", packed!("fipple_command.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
@@ -27,7 +29,6 @@ pub(crate) const SCRIPTS: [(&str, Packed); 28] = [
     ("fipple_records.lua", packed!("fipple_records.lua")),
     ("fipple_lamps.lua", packed!("fipple_lamps.lua")),
     ("fipple_sounds.lua", packed!("fipple_sounds.lua")),
-    ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
     ("fipple_messages.lua", packed!("fipple_messages.lua")),
     ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_fax.lua", packed!("fipple_fax.lua")),

@@ -22,6 +22,16 @@ pub(crate) const REASONS: &str = "fipple_gateway";
 /// again, and only a carrier that ignores this too is down.
 pub(crate) const PROBE: &str = "-ping";
 
+/// Whether a gateway or a realm belongs to a tie line between switches: see `fipple_ties.lua`.
+pub(crate) fn is_tie_line(name: &str) -> bool {
+    name.starts_with("fipple_tie_") || name.ends_with(".tie.invalid")
+}
+
+/// Whether a gateway carries a carrier's calls.
+pub(crate) fn is_trunk(gateway: &str) -> bool {
+    !gateway.ends_with(PROBE) && !is_tie_line(gateway)
+}
+
 /// The SIP profile that has the gateways. `fipple switch install` prepares it.
 const PROFILE: &str = "external";
 
@@ -156,6 +166,7 @@ impl SwitchService for GatewayWatch {
             return;
         }
         match state.as_str() {
+            _ if is_tie_line(&gateway) => {}
             "REGED" | "NOREG" if is_up => {
                 tracing::info!(switch, gateway, "the gateway is up");
                 self.note(switch, &gateway, News::Up);

@@ -8,7 +8,7 @@ use super::check::{Finding, Verdict};
 use super::connection::Connection;
 use super::detection::has_module;
 use super::gateways::{
-    EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, states_of_gateways,
+    EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
 };
 use super::network_check::network;
 use super::sample_check::samples;
@@ -155,7 +155,7 @@ fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
     };
     // Without any, the switch says "-ERR no reply".
     let down = Some(told.down.as_str()).filter(|down| !down.starts_with('-')).unwrap_or_default();
-    let down: Vec<_> = down.split_whitespace().filter(|name| !name.ends_with(PROBE)).collect();
+    let down: Vec<_> = down.split_whitespace().filter(|name| is_trunk(name)).collect();
     let down = (!down.is_empty()).then(|| {
         let detail = format!("calls through these gateways fail: {}", down.join(", "));
         let lines = ["fipple carriers   # says why".to_owned()];

@@ -102,6 +102,17 @@ class Router(Gateway):
         self.sh(f"ip route add {lan}.0/24 via {other.ip}")
         return other
 
+    def forward(self, host, ports):
+        """Forwards UDP ports, such as "5080, 16384-32768"."""
+        rule = f"iif eth0 udp dport {{ {ports} }} dnat to {host.ip}"
+        self.sh(f"nft 'add rule ip nat inbound {rule}'")
+
+    def vpn(self, other):
+        """Routes between the private networks of two sites, without NAT."""
+        self.sh(f"ip link add vpn type veth peer name vpn netns {other.namespace}")
+        for near, far in ((self, other), (other, self)):
+            near.sh(f"ip link set vpn up; ip route add {far.lan}.0/24 via {far.lan}.1 dev vpn onlink")
+
     def forgets_after(self, seconds):
         """Sets how long an idle UDP mapping lasts."""
         key = "net.netfilter.nf_conntrack_udp_timeout"

@@ -1,0 +1,363 @@
+-- Tie lines: routes calls to the phones of other switches.
+--
+-- A switch registers with its peers at each address that they may have. A registration in either
+-- direction is a line. It proves who is at the other end, and keeps a NAT open. mod_sofia renews it
+-- without a node, also after a restart.
+--
+--   API: lua fipple_ties.lua secret <64 hex digits>
+--          Answers +OK and the switch's secret. The first one that it is offered stays.
+--   API: lua fipple_ties.lua put <own name> <peer>...
+--          A peer is name/password/addresses/relays, with + between the items of a list. Without a
+--          password, it has no tie line, and calls go straight to its address.
+--   API: lua fipple_ties.lua check [<name>...]
+--          Retries the lines, and tests the audio of those named. Answers +OK, then for each peer a
+--          line with its name and up, silent, relayed or down.
+--   API: lua fipple_ties.lua dial <phone> <switches> <variables> <local dial string>
+--          Answers the dial string for the first of the switches that can be reached.
+--   Dialplan: lua fipple_ties.lua admit
+--          Sets fipple_tie if the call is from a peer, and fipple_onward if it has to be passed on.
+--   API: lua fipple_ties.lua version
+
+local VERSION = "fipple_ties 1"
+
+-- mod_sofia renews after 10 and 25 seconds. Some routers drop an idle UDP mapping after 30. With
+-- many peers, the longer time keeps a switch below five registrations a second.
+local EXPIRES_SECONDS, EXPIRES_SECONDS_MANY, MANY_PEERS = 20, 40, 30
+
+-- mod_sofia keeps a registration this much longer than it has granted (sip-expires-late-margin).
+local LATE_SECONDS = 60
+
+-- mod_sofia waits longer after each failure, so `check` retries: soon if calls depend on it.
+local RETRY_SECONDS = { down = 5, relayed = 60, silent = 600, up = 600 }
+
+-- How long the result of an audio test counts, and how long a test may take.
+local HEARD_SECONDS, UNHEARD_SECONDS, TEST_SECONDS = 3600, 20, 60
+
+-- A phone's switches, and the caller's. This bounds the hops of a call.
+local ROUTE_MAX = 4
+
+-- No dialplan has this context, so a line's login or gateway name lets nobody make a call.
+local NO_CALLS = "fipple_no_calls"
+
+local ECHO = "fipple~echo"
+
+local api = freeswitch.API()
+local folder = api:execute("global_getvar", "storage_dir")
+local now = os.time()
+
+local function items(text)
+  local list = {}
+  for item in text:gmatch("[^+]+") do
+    list[#list + 1] = item
+  end
+  return list
+end
+
+local function read(name)
+  local file = io.open(folder .. "/" .. name, "rb")
+  local text = file and file:read("*a")
+  if file then
+    file:close()
+  end
+  return text or ""
+end
+
+-- Returns whether the file has changed.
+local function write(name, text)
+  if read(name) == text then
+    return false
+  end
+  local script = loadfile(api:execute("global_getvar", "script_dir") .. "/fipple_carriers.lua")
+  local reply = script("library").put(folder .. "/" .. name, text)
+  return assert(reply:find("^%+OK"), reply)
+end
+
+local function remember(key, value, seconds)
+  api:execute("hash", ("insert/fipple_ties/%s/%d:%s"):format(key, now + seconds, value))
+end
+
+-- Returns the value, and whether it still counts.
+local function recall(key)
+  local ends, value = api:execute("hash", "select/fipple_ties/" .. key):match("^(%d+):(.*)$")
+  return value, ends and tonumber(ends) > now
+end
+
+-- Returns this switch's name, and its peers both as a list and by name.
+local function parse(text)
+  local peers = {}
+  for name, password, addresses, relays in text:gmatch(" ([%w_.-]+)/(%x*)/([^/]*)/(%S*)") do
+    local peer = { name = name, addresses = items(addresses), relays = items(relays) }
+    peer.password = password ~= "" and password or nil
+    peers[#peers + 1], peers[name] = peer, peer
+  end
+  return text:match("^%S+"), peers
+end
+
+local own, peers = parse(read("fipple_ties.peers"))
+
+-- All names of a line follow from its password, so nobody else can register or claim them.
+local function derived(peer, purpose)
+  return api:execute("md5", purpose .. ":" .. peer.password):sub(1, 20)
+end
+
+local function realm_of(peer)
+  return derived(peer, "realm") .. ".tie.invalid"
+end
+
+local function user_of(peer, registrant, index)
+  return derived(peer, "user:" .. registrant .. ":" .. index)
+end
+
+local function gateway_of(peer, index)
+  return "fipple_tie_" .. derived(peer, "gateway:" .. index .. ":" .. peer.addresses[index])
+end
+
+local function gateway_status(peer, index)
+  return api:execute("sofia", "xmlstatus gateway " .. gateway_of(peer, index))
+end
+
+local function outbound(peer, index)
+  local address = peer.addresses[index]
+  return address and gateway_status(peer, index):find("<status>UP<", 1, true) and address or nil
+end
+
+local function inbound(peer, index)
+  local user = user_of(peer, peer.name, index)
+  local xml = api:execute("sofia", "xmlstatus profile external user " .. user .. "@")
+  local seconds, ip, port = xml:match("expsecs%((%d+)%)</status>.-"
+    .. "<network%-ip>([%x.:]+)<.-<network%-port>(%d+)<")
+  if seconds then
+    -- The row is missing for a moment during each renewal.
+    local host = ip:find(":") and "[" .. ip .. "]" or ip
+    remember(user, host .. ":" .. port, tonumber(seconds) - LATE_SECONDS)
+  end
+  local address, counts = recall(user)
+  return counts and address or nil
+end
+
+-- Where a peer takes calls at the moment. The private address is first, for the sake of a VPN.
+local function line_to(peer)
+  if not (peer and peer.password) then
+    return peer and peer.addresses[1]
+  end
+  return outbound(peer, 1) or inbound(peer, 1) or outbound(peer, 2) or inbound(peer, 2)
+end
+
+-- Returns the peer that takes calls for a switch, and its address.
+local function next_hop(name, may_relay)
+  local peer = peers[name]
+  local address = line_to(peer)
+  if address then
+    return peer, address
+  end
+  for _, relay in ipairs(peer and may_relay and peer.relays or {}) do
+    address = line_to(peers[relay])
+    if address and peers[relay].password then
+      return peers[relay], address
+    end
+  end
+end
+
+local function signature(peer, sender, phone, route)
+  return derived(peer, table.concat({ "call", sender, phone, route }, ":"))
+end
+
+-- Returns the dial string that takes a call along a route; nil if it ends here. A hop either drops
+-- a switch from the route, or is the only relay to the first one.
+local function onward(phone, route, variables, is_here, is_relay)
+  for index, name in ipairs(route) do
+    if name == own and is_here then
+      return nil
+    end
+    local peer, address = next_hop(name, index > 1 or not is_relay)
+    if peer and peer.password then
+      local rest = table.concat(route, "+", index)
+      -- With fs_nat, ACK and BYE also go to this address, and not to the peer's Contact.
+      return ("{%s,sip_h_X-fipple-tie=%s/%s/%s}sofia/external/sip:%s@%s;fs_nat=yes")
+        :format(variables, own, rest, signature(peer, own, phone, rest), phone, address)
+    elseif peer then
+      return ("{%s}sofia/external/%s@%s"):format(variables, phone, address)
+    end
+  end
+end
+
+local function is_at(peer, ip)
+  local function has_ip(address)
+    return address and address:match("^%[?(.-)%]?:%d+$") == ip
+  end
+  return has_ip(peer.addresses[1]) or has_ip(peer.addresses[2])
+    or has_ip(inbound(peer, 1)) or has_ip(inbound(peer, 2))
+end
+
+local function admit()
+  local header = session:getVariable("sip_h_X-fipple-tie") or ""
+  session:setVariable("sip_h_X-fipple-tie", "")
+  local sender, rest, signed = header:match("^([%w_.-]+)/([%w_.+-]+)/(%x+)$")
+  local peer, phone = peers[sender or ""], session:getVariable("destination_number")
+  local route = items(rest or "")
+  local is_from_peer = peer and peer.password and signed == signature(peer, sender, phone, rest)
+    and is_at(peer, session:getVariable("sip_network_ip"))
+  if not is_from_peer or #route > ROUTE_MAX then
+    return
+  end
+  session:setVariable("fipple_tie", sender)
+  -- Requests go back to where the call came from. Later legs must not inherit that.
+  session:setVariable("sip_sticky_contact", "true")
+  session:setVariable("execute_on_answer_fipple_tie", "unset sip_sticky_contact")
+  local is_here = phone == ECHO and route[1] == own
+    or api:execute("sofia_contact", "*/" .. phone):find("^sofia/")
+  local leg = onward(phone, route, "process_cdr=false", is_here, true)
+  session:setVariable("fipple_onward", leg or not is_here and "error/USER_NOT_REGISTERED" or "")
+end
+
+local function elements(tag, values)
+  local lines = {}
+  for index = 1, #values, 2 do
+    lines[#lines + 1] = ('<%s name="%s" value="%s"/>\n')
+      :format(tag, values[index], values[index + 1])
+  end
+  return table.concat(lines)
+end
+
+local function gateway_xml(peer, index)
+  return ('<gateway name="%s">\n%s</gateway>\n'):format(gateway_of(peer, index), elements("param", {
+    "username", user_of(peer, own, index), "password", peer.password,
+    "realm", realm_of(peer), "from-domain", realm_of(peer), "proxy", peer.addresses[index],
+    "expire-seconds", #peers > MANY_PEERS and EXPIRES_SECONDS_MANY or EXPIRES_SECONDS,
+    "retry-seconds", RETRY_SECONDS.down, "context", NO_CALLS,
+  }))
+end
+
+local function user_xml(peer, index)
+  local user = user_of(peer, peer.name, index)
+  local parameters = elements("param", {
+    "password", peer.password, "sip-force-extension", user,
+    "sip-allow-multiple-registrations", "false",
+  })
+  local variables = elements("variable", {
+    "user_context", NO_CALLS, "send-message-query-on-register", "false",
+  })
+  return ('<user id="%s" cacheable="true">\n<params>\n%s</params>\n'):format(user, parameters)
+    .. ("<variables>\n%s</variables>\n</user>\n"):format(variables)
+end
+
+local commands = {}
+
+function commands.version()
+  return "+OK " .. VERSION .. "\n"
+end
+
+function commands.secret(offered)
+  if #read("fipple_ties.secret") ~= #offered then
+    write("fipple_ties.secret", assert(#offered == 64 and offered, "a secret has 64 digits"))
+  end
+  return "+OK " .. read("fipple_ties.secret") .. "\n"
+end
+
+function commands.put(...)
+  local text = table.concat({ ... }, " ")
+  if read("fipple_ties.peers") == text then
+    return "+OK unchanged\n"
+  end
+  own, peers = parse(text)
+  local gateways, domains = "", ""
+  for _, peer in ipairs(peers) do
+    if peer.password then
+      domains = domains .. ('<domain name="%s">\n%s%s</domain>\n')
+        :format(realm_of(peer), user_xml(peer, 1), user_xml(peer, 2))
+      for index in ipairs(peer.addresses) do
+        gateways = gateways .. gateway_xml(peer, index)
+      end
+    end
+  end
+  local before = read("fipple_gateways.ties.xml")
+  domains = "<include>\n" .. domains .. "</include>\n"
+  local are_users_new = write("fipple_phones.~ties.xml", domains)
+  gateways = "<include>\n" .. gateways .. "</include>\n"
+  if write("fipple_gateways.ties.xml", gateways) or are_users_new then
+    for name in before:gmatch('<gateway name="(.-)"') do
+      if not gateways:find(name, 1, true) then
+        api:execute("sofia", "profile external killgw " .. name)
+      end
+    end
+    api:execute("sofia", "profile external rescan")
+    api:execute("xml_flush_cache", "")
+  end
+  write("fipple_ties.peers", text)
+  return "+OK\n"
+end
+
+function commands.dial(phone, route, variables, ...)
+  local here = table.concat({ ... }, " ")
+  return onward(phone, items(route), variables, here:find("sofia/", 1, true)) or here
+end
+
+-- Runs in a thread of its own. A line can be up while a router drops the audio.
+function commands.test(name)
+  local leg = commands.dial(ECHO, name, "process_cdr=false", "error/NO_ROUTE_DESTINATION")
+  local hex = leg:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end)
+  local result
+  repeat
+    freeswitch.msleep(1000)
+    result = api:execute("lua", ("fipple_probe.lua call tie%d - - %s"):format(now, hex))
+  until not result:find("running")
+  if result:find("delay_ms") or result:find("obstacle") then
+    remember("test." .. name, "up", HEARD_SECONDS)
+  else
+    -- On a line that is up, an unanswered call is as bad as a silent one.
+    remember("test." .. name, result:find("answer_ms") and "silent" or "down", UNHEARD_SECONDS)
+  end
+  remember("testing", "", 0)
+end
+
+-- The result of the last test. Starts the next one if it is due, one at a time.
+local function tested(peer)
+  local result, counts = recall("test." .. peer.name)
+  if not counts and not select(2, recall("testing")) then
+    remember("testing", peer.name, TEST_SECONDS)
+    api:execute("luarun", "fipple_ties.lua test " .. peer.name)
+  end
+  return result or "up"
+end
+
+local function retry(peer, state)
+  local last, counts = recall("retry." .. peer.name)
+  if not peer.password or counts and last == state then
+    return
+  end
+  remember("retry." .. peer.name, state, RETRY_SECONDS[state])
+  for index in ipairs(peer.addresses) do
+    if gateway_status(peer, index):find("<state>FAIL_WAIT<", 1, true) then
+      api:execute("sofia", "profile external register " .. gateway_of(peer, index))
+    end
+  end
+end
+
+function commands.check(...)
+  local reply, to_test = "+OK\n", " " .. table.concat({ ... }, " ") .. " "
+  for _, peer in ipairs(peers) do
+    local hop = next_hop(peer.name, true)
+    local state = hop == peer and "up" or hop and "relayed" or "down"
+    retry(peer, state)
+    if state == "up" and to_test:find(" " .. peer.name .. " ", 1, true) then
+      state = tested(peer)
+    elseif state ~= "up" then
+      api:execute("hash", "delete/fipple_ties/test." .. peer.name)
+    end
+    reply = reply .. peer.name .. " " .. state .. "\n"
+  end
+  return reply
+end
+
+local unpack = table.unpack or unpack -- luacheck: compat
+
+if argv[1] == "admit" and session then
+  admit()
+elseif commands[argv[1] or ""] then
+  local has_run, reply = pcall(commands[argv[1]], unpack(argv, 2))
+  if stream then
+    stream:write(has_run and reply or "-ERR " .. tostring(reply) .. "\n")
+  end
+else
+  stream:write("-USAGE: fipple_ties.lua secret | put | check | dial | version\n")
+end
