@@ -12,7 +12,7 @@
 --   API: lua fipple_ties.lua check [<name>...]
 --          Retries the lines, and tests the audio of those named. Answers +OK, then for each peer a
 --          line with its name and up, silent, relayed or down.
---   API: lua fipple_ties.lua dial <phone> <switches> <variables> <local dial string>
+--   API: lua fipple_ties.lua dial <phone> <switches> <URL-encoded variables> [<{local variables}>]
 --          Answers the dial string for the first of the switches that can be reached.
 --   Dialplan: lua fipple_ties.lua admit
 --          Sets fipple_tie if the call is from a peer, and fipple_onward if it has to be passed on.
@@ -287,14 +287,19 @@ function commands.put(...)
   return "+OK\n"
 end
 
-function commands.dial(phone, route, variables, ...)
-  local here = table.concat({ ... }, " ")
-  return onward(phone, items(route), variables, here:find("sofia/", 1, true)) or here
+function commands.dial(phone, route, variables, own_variables)
+  variables = variables:gsub("%%(%x%x)", function(pair) return string.char(tonumber(pair, 16)) end)
+  local contacts = api:execute("sofia_contact", "*/" .. phone)
+  -- A telephone system gets the number that was called.
+  local number = variables:match("X%-fipple%-number=([%d+*#]+)")
+  contacts = number and contacts:gsub("^(.*):[^:@]+@", "%1:" .. number .. "@") or contacts
+  return onward(phone, items(route), variables, contacts:find("^sofia/"))
+    or (own_variables or "") .. contacts
 end
 
 -- Runs in a thread of its own. A line can be up while a router drops the audio.
 function commands.test(name)
-  local leg = commands.dial(ECHO, name, "process_cdr=false", "error/NO_ROUTE_DESTINATION")
+  local leg = commands.dial(ECHO, name, "process_cdr=false")
   local hex = leg:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end)
   local result
   repeat

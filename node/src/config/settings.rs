@@ -295,7 +295,7 @@ pub struct SwitchSettings {
     /// The zone that the switch is in [default: the node's zone]
     pub zone: Option<String>,
     /// The `IP:PORT` of its SIP profile `external`, where the other switches send calls for its
-    /// phones: see docs/phones.md [default: they cannot call them]
+    /// phones: see docs/tie-lines.md [default: discovered, unless all switches are configured]
     pub sip: Option<String>,
     /// The `IP:PORT` of its SIP profile `internal`, where a SIP proxy sends phones: see
     /// docs/proxy.md [default: the IP address of `sip`, and port 5060]

@@ -158,9 +158,10 @@ impl Phone<'_> {
         let lamp = self.lamp().map(|lamp| format!("presence_id={lamp}"));
         let srtp = self.needs_encryption().then(|| format!("{SECURE_MEDIA}=mandatory"));
         let variables = lamp.iter().cloned().chain(srtp).collect::<Vec<_>>().join(",");
-        let variables = if variables.is_empty() { variables } else { format!("{{{variables}}}") };
-        let here = variables + &self.addressed(format!("${{sofia_contact(*/{name})}}"));
-        let Some(route) = elsewhere else { return Some(here) };
+        let here = if variables.is_empty() { variables } else { format!("{{{variables}}}") };
+        let Some(route) = elsewhere else {
+            return Some(here + &self.addressed(format!("${{sofia_contact(*/{name})}}")));
+        };
         let realm = text(self.account.1, &["realm"]).filter(|realm| is_name(realm));
         let mut variables = Vec::from_iter(lamp);
         variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));

@@ -29,12 +29,14 @@ pub(crate) enum Route {
 }
 
 impl Route {
-    /// The leg to `name`, with these variables. `here` is for when no other switch can be reached.
+    /// The leg to `name`, with these variables. `here` has those for a local leg, in braces.
     pub(crate) fn dial_string(&self, name: &str, variables: &str, here: &str) -> String {
         match self {
             Self::Direct(address) => format!("{{{variables}}}sofia/external/{name}@{address}"),
             Self::Tied(switches) => {
                 let switches = switches.join("+");
+                // mod_lua pastes arguments into Lua source, and leaves backslashes as they are.
+                let variables = format!("${{url_encode({variables})}}");
                 format!("${{lua(fipple_ties.lua dial {name} {switches} {variables} {here})}}")
             }
         }

@@ -188,9 +188,7 @@ impl Probes {
         if let Some(both) = &path.switches {
             let far =
                 both.iter().find(|it| *it != from).and_then(|it| self.routes.between(from, it));
-            let leg = far.map(|route| {
-                route.dial_string("fipple~echo", "process_cdr=false", "error/NO_ROUTE_DESTINATION")
-            });
+            let leg = far.map(|route| route.dial_string("fipple~echo", "process_cdr=false", ""));
             return Ok(Ok(format!("- - {}", to_hex(leg.unwrap_or_default().as_bytes()))));
         }
         let owner = self.documents.get(&super::database_of(account), account).await?;

@@ -73,7 +73,13 @@ impl Probes {
         let all = self.routes.catalog.now();
         let switches = all.iter().filter(|it| it.sip.trunks.is_some());
         let switches: Vec<_> = switches.map(|it| it.name.as_str()).collect();
-        Ok(paths_of(probes, &switches, &drained_switches(&self.documents).await?))
+        let mut paths = paths_of(probes, &switches, &drained_switches(&self.documents).await?);
+        // Branches call each other over lines that have paths of their own, and a hundred of them
+        // would make 4,950 pairs.
+        let is_branch = |name: &String| all.get(name).is_some_and(|it| it.edge.is_some());
+        let is_relayed = |pair: &[String; 2]| pair.iter().all(is_branch);
+        paths.retain(|it| narrowness(&it.of) > 0 || !it.switches.as_ref().is_some_and(is_relayed));
+        Ok(paths)
     }
 }
 

@@ -1,0 +1,79 @@
+"""An office gains a managed switch beside its first one, and a phone registers with both."""
+
+import re
+import time
+
+import pytest
+from waiting import wait_for
+
+from lab.calls import call
+from lab.internet import Router
+from lab.office import Office
+from lab.pbx import Managed
+from lab.ties import both_ways, wait_for_line
+
+REFRESH_SECONDS = 6
+
+
+@pytest.fixture(scope="module")
+def office(internet, kind):
+    router = Router(internet, "router", 10, "192.168.1")
+    office = Office(kind(router.host("first", 10)))
+    office.router, office.early = router, office.phone(router, office.pbx.host.ip)
+    office.second = Managed(router.host("second", 11)).join(office.pbx, flags="--name second")
+    wait_for_line(office.pbx, office.second)
+    office.late = office.phone(router, office.second.host.ip)
+    return office
+
+
+@pytest.fixture(scope="module")
+def dual(office):
+    servers = {"server": office.pbx.host.ip, "backup": office.second.host.ip}
+    return office.phone(office.router, regint=REFRESH_SECONDS, **servers)
+
+
+def device_of(office, phone):
+    devices = office.rest("GET", "devices")
+    return next(it["id"] for it in devices if it["username"] == phone.login["username"])
+
+
+def rings_once(caller, callee):
+    mark = len(callee.log)
+    call(caller, callee, seconds=5)
+    assert len(set(re.findall(r"INVITE sip:.*\n(?:.+\n)*?Call-ID: (.*)", callee.log[mark:]))) == 1
+
+
+def test_a_phone_from_before_the_second_switch_is_reachable(office):
+    both_ways(office.late, office.early)
+
+
+def test_a_phone_at_both_switches_rings_once_and_causes_no_writes(office, dual):
+    command = f"docs get account.{office.id} {device_of(office, dual)}"
+    time.sleep(2 * REFRESH_SECONDS)
+    settled, mark = office.pbx.json(command), len(dual.log)
+    assert settled["data"]["pvt_switch"] == office.pbx.name
+    rings_once(office.early, dual)
+    rings_once(office.late, dual)
+    assert dual.log[mark:].count("REGISTER sip:") >= 2
+    assert office.pbx.json(command) == settled
+
+
+def test_it_rings_at_its_backup_when_the_primary_has_lost_it(office):
+    phone = office.phone(office.router, office.pbx.host.ip, backup=office.second.host.ip)
+    device = device_of(office, phone)
+    office.pbx.api(f"sofia profile internal flush_inbound_reg {device}*{office.id}@{office.pbx.host.ip}")
+    rings_once(office.early, phone)
+    rings_once(office.late, phone)
+
+
+def test_it_rings_while_the_primary_is_cut_off_and_afterward(office, dual):
+    with office.router.unplugged(office.pbx.host):
+        time.sleep(3)
+        rings_once(office.late, dual)
+    wait_for_line(office.pbx, office.second)
+    rings_once(office.early, dual)
+    rings_once(office.late, dual)
+
+
+def test_probes_use_the_line(office):
+    wait_for("a probe succeeds", lambda: '"good"' in office.pbx.fipple("probes --json"), 90)
