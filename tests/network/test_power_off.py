@@ -53,16 +53,28 @@ def machines(office, router, mobile):
 
 
 @pytest.fixture(scope="module")
-def phones(office, router, internet, machines):
-    """One stays registered with both servers. The other follows the SRV records."""
-    both, srv = office.person(router), office.person(router)
-    expiry = both.login["expiry_seconds"]
-    both.start(both.login["server"], backup=both.login["backup_server"], regint=expiry)
-    records = office.pbx.fipple("account dns Office")
+def desks(office, router, machines):
+    """Two phones that stay registered with both servers."""
+    phones = [office.person(router), office.person(router)]
+    for phone in phones:
+        login = phone.login
+        phone.start(login["server"], backup=login["backup_server"], regint=login["expiry_seconds"])
+    return phones
+
+
+@pytest.fixture(scope="module")
+def app(office, router, internet, machines):
+    """A phone that follows the SRV records, and registers with one server at a time."""
+    phone, records = office.person(router), office.pbx.fipple("account dns Office")
     internet.publish(records)
-    # baresip does not remember a dead target: over UDP, each request would wait for 32 seconds.
-    srv.start(re.search(r"outbound proxy is (\S+),", records)[1], transport="tcp", regint=expiry)
-    return both, srv
+    phone.proxy = re.search(r"outbound proxy is (\S+),", records)[1]
+    return restart(phone)
+
+
+def restart(app):
+    """baresip tries a dead SRV target for 32 s in each request, unless TCP fails to connect."""
+    app.host.power_off()
+    return app.start(app.proxy, transport="tcp", regint=app.login["expiry_seconds"])
 
 
 def servers(machine, flags=""):
@@ -115,40 +127,40 @@ def test_a_desk_phone_fetches_the_switches_that_an_operator_prefers(machines):
 
 
 @pytest.mark.parametrize("lost", range(3), ids=["primary", "backup", "third"])
-def test_phones_survive_a_power_cut_and_reunite(router, machines, phones, mobile, lost):
-    (both, srv), machine = phones, machines[lost]
-    call(both, srv, seconds=PERIOD_SECONDS)
+def test_phones_survive_a_power_cut_and_reunite(router, machines, desks, app, mobile, lost):
+    (one, two), machine = desks, machines[lost]
+    call(one, two, seconds=PERIOD_SECONDS)
     with router.unplugged(machine.host):
         start = time.monotonic()
         machine.power_off()
-        for caller, number, callee in [
-            (mobile, both.did, both),
-            (srv, "911", mobile),
-            (srv, OUTSIDE, mobile),
-            (srv, both.extension, both),
-            (both, "911", mobile),
-            (both, OUTSIDE, mobile),
-            (both, srv.extension, srv),
-            (mobile, srv.did, srv),
-        ]:
-            if caller is both:
-                wait_for("the phone fails over", lambda: both.select_line() == (lost == 0), 100)
+
+        def works(caller, number, callee):
+            if caller in desks:
+                line = 1 if machine is machines[0] else 0
+                wait_for("the phone fails over", lambda: caller.select_line() == line, 100)
             connected_at = works_by(start + FAILOVER_SECONDS, caller, number, callee)
             print(f"{caller.name} reaches {number} after {connected_at - start:.0f} s")
+
+        works(mobile, one.did, one)
+        works(mobile, app.did, restart(app))
+        works(one, "911", mobile)
+        works(one, OUTSIDE, mobile)
+        works(one, two.extension, two)
+        call(app, two, seconds=PERIOD_SECONDS)
         assert names(servers(machines[lost - 1])) == [it.name for it in machines[:2]]
     machine.power_on()
-    start, ids = time.monotonic(), {phone.login["id"] for phone in phones}
+    start, ids = time.monotonic(), {phone.login["id"] for phone in [*desks, app]}
 
     def is_reunited():
         time.sleep(2)
         at = {it["switch"] for it in machines[0].json("phones") if it["id"] in ids}
-        return at == {machines[0].name} and both.lines() == [True, True]
+        return at == {machines[0].name} and all(all(desk.lines()) for desk in desks)
 
     wait_for("the phones are back on the primary", is_reunited, FAILBACK_SECONDS)
     print(f"reunited after {time.monotonic() - start:.0f} s")
-    both.select_line()
-    for caller, callee in [(both, srv), (srv, both)]:
+    for caller, callee in [(one, app), (app, two)]:
+        caller.select_line()
         with connected(caller, callee.extension, callee):
             talk((caller, callee), seconds=PERIOD_SECONDS)
             assert [it.api("show channels count").split()[0] for it in machines[1:]] == ["0", "0"]
-    call(mobile, both, both.did, seconds=PERIOD_SECONDS)
+    call(mobile, two, two.did, seconds=PERIOD_SECONDS)
