@@ -139,16 +139,3 @@ export const noSwitch = () => ({
   remedy: t`Run \`fipple switch install\` on its machine, and start the node with
     \`--switch fs1=127.0.0.1:8021\`.`,
 });
-
-/**
- * What the cluster can lose without callers noticing.
- * @param {Member[]} members @param {Switch[]} switches
- */
-export function reserveOf(members, switches) {
-  const alive = members.filter(({ state }) => state === "alive").map(({ name }) => name);
-  if (!switches.length || switches.some((one) => !one.attached_to)) return "";
-  if (alive.length === 1) return t`If the node ${alive[0]} stops, new calls are not answered.`;
-  const weak = switches.find((one) => one.reachable_from.length < 2);
-  if (weak) return t`Only one node reaches the switch ${weak.name}.`;
-  return t`One of ${list(alive)} can fail, and calls go on.`;
-}

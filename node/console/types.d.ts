@@ -169,6 +169,23 @@ interface Switch {
   attached_to: string | null;
   reachable_from: string[];
   profiles_down: string[];
+  home: string | null;
+}
+
+type Verdict = "ok" | "limited" | "unknown" | "fails";
+
+/** What its failure would do. */
+interface Machine {
+  name: string;
+  is_down: boolean;
+  verdict: Verdict;
+  answers: {
+    topic: "node" | "calls" | "phones" | "trunks" | "emergency" | "credit" | "data" | "branches";
+    verdict: Verdict;
+    text: string;
+    affected: string | null;
+    remedy: string | null;
+  }[];
 }
 
 /** A message or a recording. */

@@ -33,6 +33,8 @@ mod email_address;
 mod emergency;
 mod error;
 mod events;
+#[cfg(feature = "console")]
+mod failover;
 #[cfg(feature = "fax")]
 mod faxes;
 mod generated;

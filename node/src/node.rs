@@ -32,6 +32,8 @@ use crate::delivery::{Couriers, Deliveries};
 use crate::directory::{Absences, Directory, Locations, Routes, Suspects};
 use crate::documents::{Documents, Kept, database_of};
 use crate::events::Events;
+#[cfg(feature = "console")]
+use crate::failover::CopyReporter;
 #[cfg(feature = "fax")]
 use crate::faxes::Faxes;
 use crate::health::{Health, Monitor};
@@ -384,6 +386,13 @@ impl Node {
         };
         chores.start("standby", standby, Standby::run);
         chores.start("notices", notices.clone(), Notices::run);
+        #[cfg(feature = "console")]
+        {
+            let (cluster, documents) = (cluster.clone(), documents.clone());
+            let reporter =
+                CopyReporter { cluster, documents, log: log.clone(), sounds: sounds.clone() };
+            chores.start("single copies", reporter, CopyReporter::run);
+        }
         #[cfg(feature = "webhooks")]
         {
             let couriers = Couriers {

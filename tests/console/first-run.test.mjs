@@ -48,7 +48,7 @@ browserTest("the first run", async ({ lab, open, step }) => {
     await sees(page, "Answered. The phone works.");
     await press(page, "Done");
     await sees(page, "Ben Okafor → Ada Lindqvist");
-    await sees(page, "If the node alpha stops");
+    await sees(page, "Single point of failure: alpha");
     await audit(page);
     await page.getByText("Ben Okafor → Ada Lindqvist").click();
     await sees(page, "talks to");

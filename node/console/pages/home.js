@@ -2,8 +2,9 @@
 import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
 import { useDocuments } from "../documents.js";
-import { conditionOf, findingsOf, reserveOf } from "../findings.js";
+import { conditionOf, findingsOf } from "../findings.js";
 import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
+import { summaryOf, useFailover } from "../parts/failover.js";
 import { FindingRow } from "../parts/finding.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
@@ -21,6 +22,7 @@ export function Home() {
   const [people, states, { members, switches }] = [usePeople(), usePhoneStates(), useMachines()];
   const numbers = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
   const [greetings = [], mailboxes = []] = [useDocuments("media"), useDocuments("vmboxes")];
+  const reserve = summaryOf(useFailover(60));
   if (!notices || !people || !states) return html`<${Waiting} refusal=${refusal} />`;
   const found = findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes });
   const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone)) ?? "good";
@@ -30,7 +32,7 @@ export function Home() {
         <span class="mark"><${Icon} name=${found.length ? "warning" : "check"} size="22" /></span>
         <div>
           <h1>${found.length ? t`${found.length} things need attention` : t`All is well`}</h1>
-          <p>${members && switches && reserveOf(members, switches)}</p>
+          <p>${reserve && html`<a href="/machines">${reserve}</a>`}</p>
         </div>
       </header>
       ${

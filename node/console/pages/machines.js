@@ -1,8 +1,9 @@
 // The nodes and switches of the cluster, zone by zone.
 import { ask } from "../api.js";
-import { conditionOf, reserveOf } from "../findings.js";
+import { conditionOf } from "../findings.js";
 import { useMachines } from "../lists.js";
 import { BranchOffices } from "../parts/branch.js";
+import { Failover, summaryOf, useFailover } from "../parts/failover.js";
 import { Refused, useAction } from "../parts/form.js";
 import { AddMachine, AddSwitch, RemoveSwitch } from "../parts/join.js";
 import { Confirm, Waiting } from "../parts/layers.js";
@@ -17,11 +18,14 @@ const act = (member, action) =>
 
 export function Machines() {
   const [{ members, switches }, [adding, setAdding]] = [useMachines(), useState("")];
+  const machines = useFailover(15);
   if (!members || !switches) return html`<${Waiting} />`;
   const zones = [...new Set([...members, ...switches].map(({ zone }) => zone))].toSorted();
   const zone = (/** @type {string} */ name) => html`
     <section class="card" key=${name}>
-      <header><h2>${t`Zone ${name}`}</h2><${BranchOffices} name=${name} /></header>
+      <header>
+        <h2>${name ? t`Zone ${name}` : t`Unknown zone`}</h2><${BranchOffices} name=${name} />
+      </header>
       <ul class="zone">
         ${members
           .filter((one) => one.zone === name)
@@ -34,7 +38,7 @@ export function Machines() {
   return html`
     <div class="page">
       <header class="head">
-        <div><h1>${t`Machines`}</h1><p>${reserveOf(members, switches)}</p></div>
+        <div><h1>${t`Machines`}</h1><p>${summaryOf(machines)}</p></div>
         <div class="buttons">
           <button onClick=${() => setAdding("switch")}>${t`Add your own FreeSWITCH`}</button>
           <button class="main" onClick=${() => setAdding("machine")}>${t`Add a machine`}</button>
@@ -43,6 +47,7 @@ export function Machines() {
       ${adding === "machine" && html`<${AddMachine} close=${() => setAdding("")} />`}
       ${adding === "switch" && html`<${AddSwitch} close=${() => setAdding("")} />`}
       <${Conflicts} />${zones.map(zone)}
+      ${machines && html`<${Failover} machines=${machines} />`}
     </div>`;
 }
 
@@ -88,18 +93,20 @@ function Node({ node }) {
 /** @param {{ row: Switch, members: Member[] }} properties */
 function SwitchRow({ row, members }) {
   const [{ name, address, state }, [isWell, text]] = [row, conditionOf(row, members)];
+  const where = address && !row.home ? ` · ${address}` : "";
   const reasons = {
     refused: t`It refuses the password or the address of the nodes.`,
     not_running: t`FreeSWITCH does not run there.`,
     shut_down: t`FreeSWITCH does not run there.`,
     crashed: t`FreeSWITCH has crashed.`,
     silent: t`It does not answer.`,
+    machine_down: t`Its machine is down or cut off.`,
     unreachable: t`The nodes that know it are down.`,
   };
   return html`
     <li class="line tone-${isWell ? "good" : "bad"}">
       <span class="dot" />
-      <span class="who"><strong>${name}</strong><small>${text} · ${address}</small></span>
+      <span class="who"><strong>${name}</strong><small>${text}${where}</small></span>
       ${reasons[state]}
       <${RemoveSwitch} name=${name} />
     </li>`;

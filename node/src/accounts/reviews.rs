@@ -49,7 +49,7 @@ impl Named {
     }
 
     /// Adds those of an account.
-    fn extend(&mut self, more: &Self, account: &str) {
+    pub(crate) fn extend(&mut self, more: &Self, account: &str) {
         self.count += more.count;
         let free = NAMED - self.first.len();
         self.first.extend(more.first.iter().take(free).map(|one| format!("{one} ({account})")));

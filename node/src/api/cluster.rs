@@ -1,6 +1,5 @@
 //! `/v2/cluster`: lists of the members and switches.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -17,7 +16,8 @@ use super::route::{Route, route};
 use super::state::ApiState;
 use crate::calls::Calls;
 use crate::catalog::choices::drained_switches;
-use crate::cluster::{Member, MemberState, Members, SwitchLink, SwitchTrouble};
+use crate::catalog::{Control, Origin};
+use crate::cluster::{Member, SwitchLink, SwitchTrouble};
 use crate::switch::Fence;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -31,6 +31,15 @@ pub(super) fn routes() -> Vec<Route> {
             "List the switches and the nodes attached to them",
         )
         .returns(List("Switch")),
+        #[cfg(feature = "console")]
+        route(
+            Method::GET,
+            "/v2/cluster/failover",
+            failover,
+            "List what each machine's failure would do",
+        )
+        .describe("The worst first. An edge lists the machines of its zone.")
+        .returns(List("Machine")),
         route(
             Method::POST,
             "/v2/cluster/switches/{name}/api",
@@ -182,11 +191,18 @@ fn member_entry(member: &Member, local: NodeId, enrolled_at_ms: u64) -> MemberEn
 struct SwitchEntry<'a> {
     name: &'a str,
     zone: &'a str,
-    /// The address that the attached node uses, or that any node uses if none is attached.
+    /// The address that the attached node uses, or that any node uses if none is attached. Empty
+    /// if only its keeper knows it.
     address: &'a str,
+    /// `managed`, `added` or `configured`.
+    origin: &'static str,
+    /// The member on whose machine a managed switch runs.
+    home: Option<String>,
+    /// Whether the node that sent the response is an edge of another zone.
+    is_foreign: bool,
     /// `attached`; `detached` if nodes can reach it but none is attached yet. If no node can reach
-    /// it, the reason: `shut_down`, `crashed`, `silent`, `refused`, `not_running`, `unusable`, or
-    /// `unreachable` if no node knows the reason.
+    /// it, the reason: `shut_down`, `crashed`, `silent`, `refused`, `not_running`, `unusable`,
+    /// `machine_down`, or `unreachable` if no node knows the reason.
     state: &'static str,
     attached_to: Option<String>,
     /// How the switch rejects outdated commands: `strict`, `snippet` or `none`.
@@ -207,7 +223,9 @@ async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure
     let members = state.cluster.members().borrow().clone();
     // The list matters most when something is broken, such as the disk.
     let drained = drained_switches(&state.documents).await.unwrap_or_default();
-    let mut entries = switch_entries(&members);
+    let catalog = state.catalog.now();
+    let controls = catalog.controls(&members, state.cluster.local());
+    let mut entries: Vec<_> = controls.iter().map(switch_entry).collect();
     for entry in &mut entries {
         entry.is_drained = drained.contains(entry.name);
         entry.profiles_down = reports.remove(entry.name).unwrap_or_default().profiles_down;
@@ -215,50 +233,41 @@ async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure
     Success::ok(&entries)
 }
 
-/// Lists every switch once, from what the members report. Members that are down do not count.
-fn switch_entries(members: &Members) -> Vec<SwitchEntry<'_>> {
-    let mut entries: BTreeMap<&str, SwitchEntry<'_>> = BTreeMap::new();
-    let mut troubles: BTreeMap<&str, BTreeSet<SwitchTrouble>> = BTreeMap::new();
-    for member in members.all.values() {
-        for fact in &member.switches {
-            let entry = entries.entry(&fact.name).or_insert_with(|| SwitchEntry {
-                name: &fact.name,
-                zone: &fact.zone,
-                address: &fact.address,
-                state: "unreachable",
-                attached_to: None,
-                fence: None,
-                restarted_at_ms: None,
-                reachable_from: Vec::new(),
-                is_drained: false,
-                profiles_down: Vec::new(),
-            });
-            if member.state == MemberState::Down {
-                continue;
-            }
-            if fact.link == SwitchLink::Unreachable {
-                troubles.entry(&fact.name).or_default().extend(fact.trouble);
-                continue;
-            }
-            entry.reachable_from.push(member.id.to_string());
-            if fact.link == SwitchLink::Attached {
-                entry.state = "attached";
-                entry.address = &fact.address;
-                entry.attached_to = Some(member.id.to_string());
-                entry.fence = fact.fence.map(Fence::word);
-                entry.restarted_at_ms = fact.restarted_at_ms;
-            } else if entry.attached_to.is_none() {
-                entry.state = "detached";
-            }
-        }
+fn switch_entry<'a>(control: &Control<'a>) -> SwitchEntry<'a> {
+    let (switch, attached) = (control.switch, control.attached());
+    let reachable_from: Vec<_> = control.connected().map(|(it, _)| it.id.to_string()).collect();
+    let mut facts = attached.iter().chain(&control.links).map(|(_, fact)| *fact);
+    SwitchEntry {
+        name: &switch.name,
+        zone: &switch.zone,
+        address: facts.find(|fact| !fact.is_through_keeper()).map_or("", |fact| &fact.address),
+        origin: match switch.origin {
+            Origin::Managed(_) => "managed",
+            Origin::Added => "added",
+            Origin::Configured => "configured",
+        },
+        home: switch.home().map(|home| home.to_string()),
+        is_foreign: control.is_foreign,
+        state: match attached {
+            Some(_) => "attached",
+            None if !reachable_from.is_empty() => "detached",
+            // An edge that is cut off cannot tell.
+            None if control.is_machine_down() && !control.is_foreign => "machine_down",
+            None => control.trouble().map_or(SwitchLink::Unreachable.word(), SwitchTrouble::word),
+        },
+        attached_to: attached.map(|(member, _)| member.id.to_string()),
+        fence: attached.and_then(|(_, fact)| fact.fence).map(Fence::word),
+        restarted_at_ms: attached.and_then(|(_, fact)| fact.restarted_at_ms),
+        reachable_from,
+        is_drained: false,
+        profiles_down: Vec::new(),
     }
-    for entry in entries.values_mut().filter(|entry| entry.reachable_from.is_empty()) {
-        // Nodes may give different reasons: the most specific one comes first in `SwitchTrouble`.
-        let troubles = troubles.get(entry.name).into_iter().flatten();
-        entry.state =
-            troubles.min().map_or(SwitchLink::Unreachable.word(), |trouble| trouble.word());
-    }
-    entries.into_values().collect()
+}
+
+/// `GET /v2/cluster/failover`
+#[cfg(feature = "console")]
+async fn failover(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    Success::ok(&state.failover.machines().await?)
 }
 
 /// The reply to an API command.
@@ -281,69 +290,42 @@ async fn switch_api(
 
 #[cfg(test)]
 mod tests {
+    use super::SwitchLink::{Attached, Standby, Unreachable};
     use super::*;
-    use crate::cluster::{Role, SwitchFact};
-
-    fn member(number: u8, state: MemberState, links: &[(&str, SwitchLink)]) -> Member {
-        let fact = |&(name, link): &(&str, SwitchLink)| SwitchFact {
-            name: name.into(),
-            zone: "west".into(),
-            address: format!("10.0.0.{number}:8021"),
-            link,
-            fence: (link == SwitchLink::Attached).then_some(Fence::Strict),
-            trouble: None,
-            run: None,
-            restarted_at_ms: None,
-        };
-        Member {
-            id: NodeId::from_bytes([number; 16]),
-            name: format!("node-{number}"),
-            state,
-            address: None,
-            via: Vec::new(),
-            api_address: None,
-            role: Role::Full,
-            zone: "west".into(),
-            weight: 1,
-            version: "1".into(),
-            started_at_ms: 0,
-            certificate_expires_at_ms: 0,
-            call_format: 0,
-            document_format: 0,
-            log_format: 0,
-            is_sender: false,
-            gives_tickets: true,
-            is_steward: Some(true),
-            stream_address: None,
-            load: crate::cluster::Load::default(),
-            switches: links.iter().map(fact).collect(),
-        }
-    }
+    use crate::catalog::Switches;
+    use crate::catalog::examples::{id, listed, member, members};
+    use crate::cluster::MemberState::{Alive, Down, Leaving};
+    use crate::cluster::Role;
 
     #[test]
     fn each_switch_is_listed_once_and_dead_members_do_not_count() {
-        use SwitchLink::{Attached, Standby, Unreachable};
-        let all = [
-            member(1, MemberState::Down, &[("a", Attached), ("gone", Attached)]),
-            member(2, MemberState::Alive, &[("a", Attached), ("b", Standby)]),
-            member(3, MemberState::Leaving, &[("a", Standby), ("b", Unreachable)]),
-        ];
-        let members = Members { all: all.into_iter().map(|member| (member.id, member)).collect() };
-        let id = |number: u8| NodeId::from_bytes([number; 16]).to_string();
-        let entries = switch_entries(&members);
-        let seen: Vec<_> =
-            entries.iter().map(|entry| (entry.name, entry.state, entry.address)).collect();
-        assert_eq!(
-            seen,
-            [
-                ("a", "attached", "10.0.0.2:8021"),
-                ("b", "detached", "10.0.0.2:8021"),
-                ("gone", "unreachable", "10.0.0.1:8021"),
-            ]
-        );
-        assert_eq!(entries[0].attached_to, Some(id(2)));
-        assert_eq!(entries[0].reachable_from, [id(2), id(3)]);
+        let members = members([
+            member(1, Down, &[("a", "one", Attached), ("gone", "one", Attached)]),
+            member(2, Alive, &[("a", "two", Attached), ("b", "two", Standby)]),
+            member(3, Leaving, &[("a", "three", Standby), ("b", "three", Unreachable)]),
+        ]);
+        let all = Switches::of(["a", "b", "gone"].map(|it| listed(it, Origin::Configured)).into());
+        let entries: Vec<_> = all.controls(&members, id(2)).iter().map(switch_entry).collect();
+        let seen: Vec<_> = entries.iter().map(|entry| (entry.state, entry.address)).collect();
+        assert_eq!(seen, [("attached", "two"), ("detached", "two"), ("unreachable", "one")]);
+        assert_eq!(entries[0].attached_to, Some(id(2).to_string()));
+        assert_eq!(entries[0].reachable_from, [id(2).to_string(), id(3).to_string()]);
         assert_eq!((entries[0].fence, entries[1].fence), (Some("strict"), None));
         assert_eq!(entries[1].attached_to, None);
+    }
+
+    #[test]
+    fn the_catalog_decides_which_switches_exist() {
+        let members = members([
+            member(2, Alive, &[("off", "keeper", Unreachable), ("removed", "keeper", Standby)]),
+            Member { role: Role::Edge, zone: "east".into(), ..member(3, Alive, &[]) },
+        ]);
+        let all = Switches::of(vec![listed("off", Origin::Managed(id(1)))]);
+        let seen_by = |node| {
+            let entries = all.controls(&members, id(node)).into_iter().map(|it| switch_entry(&it));
+            entries.map(|it| (it.name, it.state, it.is_foreign)).collect::<Vec<_>>()
+        };
+        assert_eq!(seen_by(2), [("off", "machine_down", false)]);
+        assert_eq!(seen_by(3), [("off", "unreachable", true)]);
     }
 }

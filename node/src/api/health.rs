@@ -89,12 +89,23 @@ async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     if let Some(task) = state.cluster.watchdog().failed() {
         return Err(not_ready(&format!("The node stops, because its task {task} has failed.")));
     }
-    let unreachable = local.switches.iter().filter(|fact| fact.link == SwitchLink::Unreachable);
+    let catalog = state.catalog.now();
+    let controls = catalog.controls(&members, local.id);
+    // A keeper chooses its standbys, so a missing link to one says nothing about this node.
+    let unreachable = controls.iter().filter(|control| {
+        let mut direct = control.links.iter().filter(|(_, fact)| !fact.is_through_keeper());
+        match direct.find(|(member, _)| member.id == local.id) {
+            _ if control.is_foreign => false,
+            Some((_, fact)) => fact.link == SwitchLink::Unreachable,
+            None => control.connected().next().is_none(),
+        }
+    });
+    let switches_unreachable = unreachable.map(|it| it.switch.name.as_str()).collect();
     let mut reports = state.notices.health.reports().await;
     reports.retain(|_, report| !report.profiles_down.is_empty());
     Success::ok(&Ready {
         members_alive: members.all.keys().filter(|id| members.is_alive(**id)).count(),
-        switches_unreachable: unreachable.map(|fact| fact.name.as_str()).collect(),
+        switches_unreachable,
         switches_sip_down: reports.into_keys().collect(),
     })
 }

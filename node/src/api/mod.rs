@@ -234,6 +234,8 @@ impl Api {
             https: notices.https.clone(),
             #[cfg(feature = "console")]
             https_address,
+            #[cfg(feature = "console")]
+            failover: crate::failover::Failover::new(notices.clone(), credit.clone()),
             notices,
             cluster,
             calls,

@@ -58,6 +58,8 @@ pub(super) struct ApiState {
     pub(super) events: Events,
     pub(super) notices: Notices,
     #[cfg(feature = "console")]
+    pub(super) failover: crate::failover::Failover,
+    #[cfg(feature = "console")]
     pub(super) https: crate::https::Https,
     #[cfg(feature = "console")]
     pub(super) https_address: std::net::SocketAddr,

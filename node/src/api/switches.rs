@@ -7,12 +7,11 @@ use futures_util::future::join_all;
 use super::outcome::Failure;
 use super::state::ApiState;
 use crate::calls::Calls;
-use crate::cluster::SwitchLink;
 
 /// What became of the command, by switch. None if no node is attached to the switch.
 pub(super) type Answers = BTreeMap<String, Option<Result<String, Failure>>>;
 
-/// Runs a command on all switches at the same time.
+/// Runs a command on all switches at the same time; at an edge, on those of its zone.
 pub(super) async fn ask_all(state: &ApiState, command: &str) -> Answers {
     ask_some(state, command, |_| true).await
 }
@@ -24,11 +23,11 @@ pub(super) async fn ask_some(
     is_asked: impl Fn(&str) -> bool,
 ) -> Answers {
     let members = state.cluster.members().borrow().clone();
-    let mut switches: BTreeMap<String, bool> = BTreeMap::new();
-    for switch in members.all.values().flat_map(|member| &member.switches) {
-        *switches.entry(switch.name.clone()).or_default() |= switch.link == SwitchLink::Attached;
-    }
-    switches.retain(|name, _| is_asked(name));
+    let catalog = state.catalog.now();
+    let all = catalog.controls(&members, state.cluster.local());
+    let own = all.iter().filter(|it| !it.is_foreign && is_asked(&it.switch.name));
+    let switches: Vec<_> =
+        own.map(|it| (it.switch.name.clone(), it.attached().is_some())).collect();
     let command = command.to_owned();
     let run = |calls: Calls| async move {
         join_all(switches.into_iter().map(async |(switch, is_attached)| {

@@ -5,6 +5,7 @@
 
 pub(crate) mod choices;
 mod claims;
+mod control;
 pub(crate) mod observed;
 pub(crate) mod preference;
 mod served;
@@ -21,6 +22,9 @@ use crate::cluster::Cluster;
 use crate::documents::{CLUSTER_DATABASE, Documents};
 use stored::{Announced, Stored};
 
+pub(crate) use control::Control;
+#[cfg(test)]
+pub(crate) use control::examples;
 pub(crate) use switches::{Listed, Origin, Sip, Switches};
 
 /// The shortest time between two updates, so that an import of many documents makes few.

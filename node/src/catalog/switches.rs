@@ -73,6 +73,8 @@ pub(crate) struct Switches {
     /// Managed switches that are left out, because another switch has their name.
     pub(crate) namesakes: Vec<Listed>,
     pub(crate) choices: Choices,
+    /// Edges' claims that are left out, because another member puts the switch in another zone.
+    pub(crate) disputed: Vec<Listed>,
 }
 
 impl Switches {
@@ -94,7 +96,7 @@ impl Switches {
                         }
                     }
                 }
-                Some(_) => {}
+                Some(_) => all.disputed.push(claim),
             }
         }
         all

@@ -276,8 +276,12 @@ pub(super) enum Command {
     /// Load an account from a file that fipple or Kazoo has written
     #[command(after_help = super::accounts::IMPORT_HELP)]
     Import(super::accounts::Import),
-    /// Check the node and its cluster, and list warnings
-    Status,
+    /// Check the node and its cluster, and show what each machine's failure would do
+    Status {
+        /// Show all answers for the machine of this node or switch
+        #[arg(long, value_name = "NAME")]
+        machine: Option<String>,
+    },
     /// Create a support file, without passwords and keys
     #[command(after_help = "Example:\n  fipple support --out fipple-support.txt")]
     Support {

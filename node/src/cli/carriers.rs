@@ -339,7 +339,8 @@ fn document_path(account: &str, document: &str) -> String {
 async fn switches(client: &Client) -> Result<Switches, Error> {
     let mut switches = Switches::new();
     let all = client.get("/v2/cluster/switches").await?;
-    for switch in list(&all).filter(|switch| switch["attached_to"].is_string()) {
+    for switch in list(&all).filter(|it| it["attached_to"].is_string() && it["is_foreign"] != true)
+    {
         let name = text(switch, "name");
         let path = format!("/v2/cluster/switches/{}/api", segment(name));
         let ask = async |command: String| {

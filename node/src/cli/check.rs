@@ -43,7 +43,8 @@ pub(super) async fn run(
 async fn address_at_node(client: Option<Client>, name: &str) -> Option<String> {
     let switches = client?.get("/v2/cluster/switches").await.ok()?;
     let switch = switches.as_array()?.iter().find(|switch| switch["name"] == name)?;
-    switch["address"].as_str().map(str::to_owned)
+    // A managed switch's address is on the loopback interface of its own machine.
+    switch["address"].as_str().filter(|_| switch["home"].is_null()).map(str::to_owned)
 }
 
 /// The switch from the node's configuration, or from the command line if it is not in there.

@@ -29,6 +29,7 @@ mod erasing;
 mod events;
 #[cfg(feature = "console")]
 mod example;
+mod failover;
 mod features;
 mod files;
 mod flow;
@@ -56,6 +57,7 @@ mod service;
 mod setup;
 #[cfg(feature = "sinks")]
 mod sink;
+mod status;
 mod story;
 mod support;
 #[cfg(managed)]
@@ -257,7 +259,8 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         },
         Command::Export(wanted) => accounts::export(&client()?, wanted, json).await,
         Command::Import(wanted) => accounts::import(&client()?, wanted, json).await,
-        Command::Status => listings::status(&client()?, json).await,
+        Command::Status { machine: None } => status::status(&client()?, json).await,
+        Command::Status { machine: Some(name) } => failover::show(&client()?, &name, json).await,
         Command::Support { out } => support::gather(&data_dir, out.as_deref(), json).await,
         Command::Call { uuid, key, action } => {
             call::command(&client()?, &uuid, key, action, json).await

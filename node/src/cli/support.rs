@@ -8,8 +8,8 @@ use serde_json::{Map, Value, json};
 
 use super::belonging::write_secret;
 use super::client::Client;
-use super::listings::read_status;
 use super::output::{print, print_json};
+use super::status::read_status;
 use crate::Error;
 use crate::cluster::read_registry;
 use crate::config::shown::shown;

@@ -43,10 +43,11 @@ struct ShownPot {
 }
 
 impl Balance {
-    /// What calls can still spend while some switches have failed.
-    pub(crate) fn free_without(&self, has_failed: impl Fn(&str) -> bool) -> Money {
-        let left = self.pots.iter().filter(|pot| pot.state == "open" && !has_failed(&pot.switch));
-        Money(left.map(|pot| pot.free.0).sum())
+    /// What each switch within reach can spend by itself, in millionths.
+    #[cfg(feature = "console")]
+    pub(crate) fn free_by_switch(&self) -> std::collections::BTreeMap<String, u64> {
+        let open = self.pots.iter().filter(|pot| pot.state == "open");
+        open.map(|pot| (pot.switch.clone(), pot.free.0)).collect()
     }
 
     /// The single document that represents the whole ledger in an export, if there is any money.

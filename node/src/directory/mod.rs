@@ -18,7 +18,7 @@ mod guessing;
 mod locations;
 mod offline;
 mod phone;
-mod places;
+pub(crate) mod places;
 mod realms;
 mod request;
 mod routes;

@@ -24,7 +24,7 @@ pub(super) enum Sighting {
 }
 
 /// In the order in which calls try them.
-pub(super) fn places(device: &Map<String, Value>) -> Vec<&str> {
+pub(crate) fn places(device: &Map<String, Value>) -> Vec<&str> {
     let all = device.get(ALL).and_then(Value::as_object);
     let has_left = |switch: &str| all.and_then(|all| all.get(switch)) == Some(&Value::Bool(false));
     let first = device.get(FIRST).and_then(Value::as_str).filter(|it| !it.is_empty());

@@ -1,6 +1,6 @@
 //! Who holds the keys of secrets, and writing and reading secrets with them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_crdt::{Edit, Store, Write};
 use fipple_protocol::NodeId;
@@ -189,13 +189,22 @@ impl Documents {
         member: NodeId,
     ) -> Result<bool, Error> {
         let members = cluster.members().borrow().clone();
-        let has =
-            |fields: &Map<String, Value>, node: &NodeId| is_kept_for(fields, &node.to_string());
-        let others = members.all.keys().filter(|it| **it != member && members.is_alive(**it));
-        let keys = self.on_store_thread(|store| Ok(key_documents(store))).await??;
-        Ok(keys
-            .into_iter()
-            .any(|(_, key)| has(&key, &member) && !others.clone().any(|other| has(&key, other))))
+        let is_other = |holder: &NodeId| *holder != member && members.is_alive(*holder);
+        let keys = self.key_holders(cluster).await?;
+        Ok(keys.iter().any(|holders| holders.contains(&member) && !holders.iter().any(is_other)))
+    }
+
+    /// The members that hold each of the cluster's keys for secrets.
+    pub(crate) async fn key_holders(
+        &self,
+        cluster: &Cluster,
+    ) -> Result<Vec<BTreeSet<NodeId>>, Error> {
+        let registry = cluster.registry().borrow().clone();
+        let holders = |(_, key): (_, Map<String, Value>)| {
+            let members = registry.members().map(|(member, _)| member);
+            members.filter(|member| is_kept_for(&key, &member.to_string())).collect()
+        };
+        Ok(self.on_store_thread(key_documents).await?.into_iter().map(holders).collect())
     }
 
     /// Publishes this node's own key, and gives the keys of secrets to those members that should

@@ -1,23 +1,48 @@
-//! What is wrong with the members of the cluster and with their switches.
+//! What is wrong with the members of the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_protocol::Fence;
+use fipple_protocol::NodeId;
 
-use super::Notice;
-use crate::cluster::{Member, MemberState, Members, SwitchFact, SwitchLink, SwitchTrouble};
+use super::{Notice, Notices, switches};
+use crate::catalog::Control;
+use crate::cluster::{Member, MemberState, Members};
 
-pub(super) fn findings(members: &Members) -> Vec<Notice> {
-    let is_down = |member: &&Member| member.state == MemberState::Down;
-    let mut found: Vec<_> = members.all.values().filter(is_down).map(node_down).collect();
-    let mut switches: BTreeMap<&str, Vec<&SwitchFact>> = BTreeMap::new();
-    for member in members.all.values() {
-        for fact in &member.switches {
-            // What a dead node said last about a switch is no longer true.
-            switches.entry(&fact.name).or_default().extend((!is_down(&member)).then_some(fact));
-        }
+impl Notices {
+    pub(super) async fn about_members_and_switches(&self) -> Vec<Notice> {
+        let catalog = self.catalog.now();
+        let misplaced = self.misplaced(&catalog).await;
+        let members = self.cluster.members().borrow().clone();
+        let registry = self.cluster.registry().borrow().clone();
+        let controls = catalog.controls(&members, self.cluster.local());
+        let enrolled = registry.members().map(|(id, enrolled)| (id, enrolled.name.as_str()));
+        let mut found = findings(enrolled, &members, &controls);
+        let could_be_covered = |home| {
+            let mut others = members.all.keys().filter(|it| **it != home && members.is_alive(**it));
+            others.any(|other| self.cluster.can_stand_by(*other, home))
+        };
+        found.extend(
+            controls.iter().filter_map(|it| switches::finding(it, could_be_covered, &misplaced)),
+        );
+        found
     }
-    found.extend(switches.into_iter().filter_map(|(name, facts)| switch(name, &facts)));
+}
+
+/// `enrolled` also has the members that this node has not heard from since it started.
+fn findings<'a>(
+    enrolled: impl Iterator<Item = (NodeId, &'a str)>,
+    members: &Members,
+    controls: &[Control<'_>],
+) -> Vec<Notice> {
+    // The notice about the switch covers the whole machine.
+    let is_covered =
+        |id| controls.iter().any(|it| it.switch.home() == Some(id) && it.is_machine_down());
+    let down = |(id, name)| match members.all.get(&id) {
+        _ if is_covered(id) => None,
+        Some(member) => (member.state == MemberState::Down).then(|| node_down(id, &member.name)),
+        None => Some(node_down(id, name)),
+    };
+    let mut found: Vec<_> = enrolled.filter_map(down).collect();
     found.extend(misspelled_zone(members));
     let is_old = |it: &&Member| members.is_alive(it.id) && !members.runs_callflows(it.id);
     found.extend(members.all.values().filter(is_old).map(without_callflows));
@@ -48,7 +73,7 @@ fn misspelled_zone(members: &Members) -> Option<Notice> {
     ))
 }
 
-fn node_down(Member { id, name, .. }: &Member) -> Notice {
+fn node_down(id: NodeId, name: &str) -> Notice {
     Notice::new(
         format!("node_down/{id}"),
         format!("Node {name} does not answer"),
@@ -57,102 +82,38 @@ fn node_down(Member { id, name, .. }: &Member) -> Notice {
     )
 }
 
-fn switch(name: &str, facts: &[&SwitchFact]) -> Option<Notice> {
-    let Some(attached) = facts.iter().find(|fact| fact.link == SwitchLink::Attached) else {
-        let cause = match facts.iter().find_map(|fact| fact.trouble) {
-            Some(SwitchTrouble::ShutDown) => "it was shut down",
-            Some(SwitchTrouble::Crashed) => "it has crashed",
-            Some(SwitchTrouble::Silent) => "its machine does not answer",
-            Some(SwitchTrouble::Refused) => "it refuses the password or the address of the nodes",
-            Some(SwitchTrouble::NotRunning) => "FreeSWITCH does not run there",
-            Some(SwitchTrouble::Unusable) => "something is missing on it",
-            None => "no living node reaches it",
-        };
-        let down = Notice::new(
-            format!("switch_down/{name}"),
-            format!("No node controls switch {name}: {cause}"),
-            "New calls there fail, or go to its fallback.",
-            format!("`fipple switch check {name}` says what to fix."),
-        );
-        return Some(down.critical());
-    };
-    attached.fence.filter(|fence| *fence != Fence::Strict).map(|_| {
-        Notice::new(
-            format!("switch_scripts/{name}"),
-            format!("Switch {name} lacks fipple's scripts"),
-            "Callflows do not run there. If a node dies, a command can run twice.",
-            "Load mod_lua, and run `fipple switch install` on its machine.",
-        )
-    })
-}
-
 #[cfg(test)]
 mod tests {
-    use fipple_protocol::NodeId;
-
+    use super::MemberState::{Alive, Down};
     use super::*;
+    use crate::catalog::examples::{id, listed, member, members};
+    use crate::catalog::{Listed, Origin, Switches};
 
-    fn member(number: u8, state: MemberState, link: SwitchLink, fence: Fence) -> Member {
-        let fact = SwitchFact {
-            name: "fs1".into(),
-            zone: "west".into(),
-            address: String::new(),
-            link,
-            fence: Some(fence),
-            trouble: (link == SwitchLink::Unreachable).then_some(SwitchTrouble::NotRunning),
-            run: None,
-            restarted_at_ms: None,
-        };
-        let example = Member::example(NodeId::from_bytes([number; 16]));
-        Member {
-            name: format!("n{number}"),
-            state,
-            call_format: 3,
-            switches: vec![fact],
-            ..example
-        }
-    }
-
-    fn titles(all: [Member; 2]) -> Vec<String> {
-        let members = Members { all: all.into_iter().map(|one| (one.id, one)).collect() };
-        findings(&members).into_iter().map(|notice| notice.title).collect()
+    /// What the first of two members finds.
+    fn titles(second: Option<Member>, switches: Vec<Listed>) -> Vec<String> {
+        let members = members(second.into_iter().chain([member(1, Alive, &[])]));
+        let (enrolled, switches) = ([(id(1), "n1"), (id(2), "n2")], Switches::of(switches));
+        let found = findings(enrolled.into_iter(), &members, &switches.controls(&members, id(1)));
+        found.into_iter().map(|notice| notice.title).collect()
     }
 
     #[test]
     fn a_member_without_callflows_is_noticed() {
-        let one = |number, link| member(number, MemberState::Alive, link, Fence::Strict);
-        let old = Member { call_format: 1, ..one(2, SwitchLink::Standby) };
-        assert_eq!(
-            titles([one(1, SwitchLink::Attached), old]),
-            ["Node n2 runs a release without callflows"]
-        );
+        let old = Member { call_format: 1, ..member(2, Alive, &[]) };
+        assert_eq!(titles(Some(old), vec![]), ["Node n2 runs a release without callflows"]);
     }
 
     #[test]
     fn zones_that_differ_only_in_case_are_noticed() {
-        let one = |number, link| member(number, MemberState::Alive, link, Fence::Strict);
-        let other = Member { zone: "West".into(), ..one(2, SwitchLink::Standby) };
-        assert_eq!(
-            titles([one(1, SwitchLink::Attached), other]),
-            ["West and west are different zones"]
-        );
+        let other = Member { zone: "West".into(), ..member(2, Alive, &[]) };
+        assert_eq!(titles(Some(other), vec![]), ["West and west are different zones"]);
     }
 
     #[test]
-    fn a_switch_is_judged_by_what_living_nodes_say() {
-        use {MemberState::*, SwitchLink::*};
-        let well =
-            [member(1, Alive, Attached, Fence::Strict), member(2, Alive, Standby, Fence::None)];
-        assert!(titles(well).is_empty());
-        let dead = member(1, Down, Attached, Fence::Strict);
-        assert_eq!(
-            titles([dead.clone(), member(2, Alive, Unreachable, Fence::None)]),
-            [
-                "Node n1 does not answer",
-                "No node controls switch fs1: FreeSWITCH does not run there"
-            ]
-        );
-        let bare = titles([dead, member(2, Alive, Attached, Fence::Snippet)]);
-        assert_eq!(bare[1], "Switch fs1 lacks fipple's scripts");
+    fn a_silent_node_is_noticed_unless_its_whole_machine_is() {
+        for second in [Some(member(2, Down, &[])), None] {
+            assert_eq!(titles(second.clone(), vec![]), ["Node n2 does not answer"]);
+            assert!(titles(second, vec![listed("n2", Origin::Managed(id(2)))]).is_empty());
+        }
     }
 }

@@ -27,6 +27,7 @@ mod notice;
 mod probes;
 mod sip;
 mod sound;
+mod switches;
 mod telling;
 mod ties;
 pub(crate) mod warnings;
@@ -184,7 +185,7 @@ impl Notices {
             (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
         }
         if is_lead {
-            findings.extend(members::findings(&self.cluster.members().borrow()));
+            findings.extend(self.about_members_and_switches().await);
             #[cfg(feature = "console")]
             findings.extend(self.about_certificate());
             #[cfg(feature = "stewards")]
@@ -240,7 +241,7 @@ impl Notices {
     }
 
     /// A field of a document; null if this node does not have it.
-    async fn field(&self, database: &str, document: &str, name: &str) -> Value {
+    pub(crate) async fn field(&self, database: &str, document: &str, name: &str) -> Value {
         let entry = self.documents.get(database, document).await.ok().flatten();
         entry.and_then(|entry| entry.fields().remove(name)).unwrap_or_default()
     }
@@ -254,7 +255,7 @@ impl Notices {
     }
 
     /// A gateway as people know it: by its carrier and account, if it has any.
-    async fn name_of_gateway(&self, gateway: &str) -> String {
+    pub(crate) async fn name_of_gateway(&self, gateway: &str) -> String {
         let name = async {
             let (account, rest) = gateway.split_once('-')?;
             self.name_of(account, rest.rsplit_once('-')?.0).await

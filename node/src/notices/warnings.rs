@@ -12,7 +12,6 @@ use crate::Error;
 use crate::accounts::reviews::{Named, Review};
 use crate::calls::Calls;
 use crate::carriers::state::{FAILURES, resting};
-use crate::cluster::SwitchLink;
 use crate::switch::{
     EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
 };
@@ -178,9 +177,10 @@ impl Notices {
     /// The gateways of all attached switches; none of a switch that does not answer in time.
     async fn examine(&self, sites: Vec<String>) -> Vec<(String, Option<Gateways>)> {
         let members = self.cluster.members().borrow().clone();
-        let all = members.all.values().flat_map(|member| &member.switches);
-        let attached = all.filter(|switch| switch.link == SwitchLink::Attached);
-        let names: BTreeSet<_> = attached.map(|switch| switch.name.clone()).collect();
+        let catalog = self.catalog.now();
+        let all = catalog.controls(&members, self.cluster.local()).into_iter();
+        let attached = all.filter(|it| !it.is_foreign && it.attached().is_some());
+        let names: BTreeSet<_> = attached.map(|it| it.switch.name.clone()).collect();
         let calls = self.calls.clone();
         let ask = async move {
             let one = async |switch: String| {

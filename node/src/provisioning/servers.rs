@@ -40,7 +40,7 @@ pub(crate) struct Servers {
     /// The domain whose published SRV records name both.
     pub(crate) srv_domain: Option<String>,
     /// When the backup joined, unless an admin has updated the phones since.
-    backup_since_ms: Option<u64>,
+    pub(crate) backup_since_ms: Option<u64>,
 }
 
 impl Server {

@@ -276,6 +276,30 @@ impl Sounds {
         }
     }
 
+    /// Whether this node has a recording that no other working node has.
+    #[cfg(feature = "console")]
+    pub(crate) async fn has_single_copy(&self) -> Result<bool, Error> {
+        let mut after = String::new();
+        loop {
+            let page = self.on_disk(move |disk| disk.page(&after, PAGE_SOUNDS)).await?;
+            let Some((last, _)) = page.last() else { return Ok(false) };
+            after = last.key();
+            let mut single: Vec<_> = page.into_iter().map(|(sound, _)| sound).collect();
+            let mut asked = Vec::new();
+            while let Some(sound) = single.first() {
+                let is_next = |node: &NodeId| !self.is_local(*node) && !asked.contains(node);
+                let Some(node) = self.keepers(sound).into_iter().find(is_next) else {
+                    return Ok(true);
+                };
+                asked.push(node);
+                let keys = single.iter().map(SoundId::key).collect();
+                if let Some(Answer::Lacks(lacking)) = self.ask(node, Question::Lack(keys)).await {
+                    single.retain(|sound| lacking.contains(&sound.key()));
+                }
+            }
+        }
+    }
+
     /// Sends another node what it lacks of these recordings.
     async fn complete(&self, node: NodeId, sounds: &[SoundId]) -> Result<(), Error> {
         if self.inner.questions.locked().is_silent(node) {

@@ -1,0 +1,123 @@
+"""What `fipple status` predicts for a machine is what happens when it loses power."""
+
+import time
+
+import pytest
+from waiting import wait_for
+
+from lab import notices
+from lab.calls import call, talk
+from lab.internet import Router
+from lab.office import Office
+from lab.pbx import Managed
+
+VERDICTS = ["ok", "limited", "unknown", "fails"]
+
+
+@pytest.fixture(scope="module")
+def kind():
+    return Managed
+
+
+@pytest.fixture(scope="module")
+def router(internet):
+    return Router(internet, "router", 30, "192.168.10")
+
+
+@pytest.fixture(scope="module")
+def office(router):
+    return Office(Managed(router.host("first", 5)))
+
+
+@pytest.fixture(scope="module")
+def mobile(office, internet):
+    return office.connect_carrier(internet)
+
+
+@pytest.fixture(scope="module")
+def desks(office, router):
+    return [office.phone(router, office.pbx.host.ip) for _ in range(2)]
+
+
+@pytest.fixture(scope="module")
+def second(office, router, mobile, desks):
+    return Managed(router.host("second", 6)).join(office.pbx, flags="--name second")
+
+
+def predicts(asked, machine, **expected):
+    """Waits until the worst verdict of each of these topics is as expected."""
+
+    def matches():
+        time.sleep(1)
+        answers = asked.json(f"status --machine {machine.name}")["answers"]
+        answers.sort(key=lambda one: VERDICTS.index(one["verdict"]))
+        return expected.items() <= {one["topic"]: one["verdict"] for one in answers}.items()
+
+    try:
+        wait_for(f"{asked.name} predicts {expected}", matches, 120)
+    finally:
+        print(asked.fipple("status"))
+
+
+def test_one_machine_has_no_failover(office, mobile, desks):
+    topics = ["node", "calls", "phones", "trunks", "emergency", "data"]
+    predicts(office.pbx, office.pbx, **dict.fromkeys(topics, "fails"))
+    call(*desks, seconds=5)
+    wait_for("the call has a CDR", lambda: office.rest("GET", "cdrs"))
+
+
+def test_phones_from_before_the_join_are_unknown_until_confirmed(office, second):
+    for asked in (office.pbx, second):
+        predicts(asked, office.pbx, phones="unknown", trunks="ok", emergency="ok", data="ok")
+    second.fipple("account switches Office --phones-updated")
+    predicts(second, office.pbx, node="ok", calls="limited", phones="ok")
+
+
+def test_a_power_cut_does_what_was_predicted(office, second, mobile, desks):
+    first, gateway = office.pbx, second.api("global_getvar fipple_emergency_gateway")
+    spare = "Office spare --server sip.telco.test --username nobody"
+    first.sh(f"FIPPLE_CARRIER_PASSWORD=x fipple carrier add {spare} --switch {first.name}")
+    wait_for("the carrier is replicated", lambda: "spare" in second.fipple("carriers"))
+    second.set_emergency_gateway("spare")
+    predicts(second, first, calls="limited", phones="ok", emergency="fails", data="ok")
+    answers = second.json(f"status --machine {first.name}")["answers"]
+    trunks = {one["affected"]: one["verdict"] for one in answers if one["topic"] == "trunks"}
+    assert trunks == {"telco (Office)": "ok", "spare (Office)": "fails"}
+    cdrs = {one["id"] for one in office.rest("GET", "cdrs")}
+    desks[0].do("dial", desks[1].extension)
+    wait_for("the desks talk", desks[0].is_talking)
+    talk(desks, seconds=5)
+
+    first.power_off()
+    with pytest.raises(AssertionError):
+        talk(desks, seconds=5)
+    assert cdrs <= {one["id"] for one in second.rest("GET", f"accounts/{office.id}/cdrs")}
+    for desk in desks:
+        desk.process.kill()
+        desk.start(second.host.ip)
+    call(*desks, seconds=5)
+    state = f"sofia status gateway {gateway}"
+    wait_for("the trunk moves", lambda: "\tREGED" in second.api(state), 120)
+    call(mobile, desks[0], desks[0].did, seconds=5)
+    with pytest.raises(AssertionError):
+        call(desks[0], mobile, "911", seconds=5)
+
+    second.set_emergency_gateway("telco")
+    call(desks[0], mobile, "911", seconds=5)
+
+
+def test_the_dead_machine_stays_listed_after_a_restart(office, second):
+    second.power_off()
+    second.power_on()
+    states = {one["name"]: one["state"] for one in second.json("switches")}
+    assert states == {office.pbx.name: "machine_down", second.name: "attached"}
+    assert "is down or cut off" in notices.raised(second, "switch_down")["title"]
+    assert not notices.find(second, "node_down")
+    predicts(second, second, phones="fails", emergency="fails", data="fails")
+
+
+def test_a_removed_machine_disappears(office, second):
+    second.fipple(f"members remove {office.pbx.name}")
+    wait_for("its switch is gone", lambda: len(second.json("switches")) == 1)
+    assert [one["name"] for one in second.json("status")["machines"]] == [second.name]
+    notices.cleared(second, "switch_down")
