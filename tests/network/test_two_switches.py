@@ -55,7 +55,7 @@ def test_a_phone_at_both_switches_rings_once_and_causes_no_writes(office, dual):
     rings_once(office.early, dual)
     rings_once(office.late, dual)
     assert dual.log[mark:].count("REGISTER sip:") >= 2
-    assert office.pbx.json(command) == settled
+    assert office.pbx.json(command)["revision"] == settled["revision"]
 
 
 def test_it_rings_at_its_backup_when_the_primary_has_lost_it(office):

@@ -6,6 +6,7 @@ use super::Probes;
 use super::definition::{EVERY_SWITCH, Stored};
 use crate::Error;
 use crate::catalog::choices::drained_switches;
+use crate::ties::are_tied;
 
 /// A way that calls take, with a history of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,8 +77,11 @@ impl Probes {
         let mut paths = paths_of(probes, &switches, &drained_switches(&self.documents).await?);
         // Branches call each other over lines that have paths of their own, and a hundred of them
         // would make 4,950 pairs.
-        let is_branch = |name: &String| all.get(name).is_some_and(|it| it.edge.is_some());
-        let is_relayed = |pair: &[String; 2]| pair.iter().all(is_branch);
+        let branch = |name: &String| all.get(name).filter(|it| it.edge.is_some());
+        let is_relayed = |[one, other]: &[String; 2]| {
+            let pair = branch(one).zip(branch(other));
+            pair.is_some_and(|(one, other)| one.zone != other.zone && are_tied(&all, [one, other]))
+        };
         paths.retain(|it| narrowness(&it.of) > 0 || !it.switches.as_ref().is_some_and(is_relayed));
         Ok(paths)
     }
