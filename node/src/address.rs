@@ -18,3 +18,9 @@ pub(crate) fn is_address(address: &str) -> bool {
             && port.parse::<u16>().is_ok_and(|port| port != 0)
     })
 }
+
+/// Whether phones and browsers can be sent to a host of this name.
+pub(crate) fn is_web_name(name: &str) -> bool {
+    let fits = |byte: u8| byte.is_ascii_alphanumeric() || b".-".contains(&byte);
+    (1..=253).contains(&name.len()) && name.bytes().all(fits)
+}

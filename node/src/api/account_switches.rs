@@ -17,9 +17,9 @@ use super::route::Access::{AccountAdmin, Operator};
 use super::route::Content::Data;
 use super::route::{Route, account_route};
 use crate::accounts::{Place, Problems, Rejection, Rights};
+use crate::address::is_web_name;
 use crate::catalog::choices;
 use crate::catalog::preference::zone_of_phone;
-use crate::directory::is_web_name;
 use crate::provisioning::dns;
 use crate::provisioning::servers::{Server, Servers};
 

@@ -7,8 +7,8 @@ use serde_json::{Map, Value};
 use super::state::ApiState;
 use super::switches::ask_some;
 use crate::Error;
+use crate::address::is_web_name;
 use crate::catalog::Sip;
-use crate::directory::is_web_name;
 use crate::provisioning::servers::Servers;
 use crate::provisioning::{Placement, Security, Transport};
 

@@ -45,12 +45,6 @@ pub(crate) struct BrowserLogin {
     numbers: Vec<String>,
 }
 
-/// Whether browsers can be sent to a switch of this name.
-pub(crate) fn is_web_name(name: &str) -> bool {
-    let fits = |byte: u8| byte.is_ascii_alphanumeric() || b".-".contains(&byte);
-    (1..=253).contains(&name.len()) && name.bytes().all(fits)
-}
-
 /// The logins of a device that the switch may know at this time.
 pub(super) fn logins_of(device: &str, now_s: u64) -> impl Iterator<Item = String> {
     let period = now_s / PERIOD_S;

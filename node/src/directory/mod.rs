@@ -48,7 +48,7 @@ pub(crate) use absences::{
 };
 pub(crate) use answer::NOT_FOUND;
 #[cfg(feature = "console")]
-pub(crate) use browsers::{BrowserLogin, is_web_name};
+pub(crate) use browsers::BrowserLogin;
 pub(crate) use changes::{log_out, read_configuration};
 pub(crate) use guessing::{LoginSettings, Suspects};
 pub(crate) use locations::Locations;

@@ -5,6 +5,7 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 
 use crate::accounts::{Rejection, Rights};
+use crate::address::is_web_name;
 use crate::api::account_request::AccountRequest;
 use crate::api::crossbar::kind;
 use crate::api::outcome::{Failure, Success};
@@ -12,7 +13,7 @@ use crate::api::route::Access::{AccountUser, Open};
 use crate::api::route::Content::Data;
 use crate::api::route::{Route, account_route};
 use crate::api::switches::ask_all;
-use crate::directory::{BrowserLogin, is_web_name};
+use crate::directory::BrowserLogin;
 
 /// Where a switch takes the WebSockets of phones, and of visitors: see `deploy/freeswitch`.
 const PHONE_PORT: u16 = 7443;

@@ -42,7 +42,7 @@ pub(super) struct Checked {
 impl Web {
     pub(super) fn check(self) -> Result<Checked, Error> {
         let Self { web_name: name, web_certificate: certificate, web_key: key } = self;
-        if let Some(name) = name.as_ref().filter(|name| !crate::directory::is_web_name(name)) {
+        if let Some(name) = name.as_ref().filter(|name| !crate::address::is_web_name(name)) {
             return Err(Error::Usage(format!(
                 "--web-name: {name:?} is not a name such as {EXAMPLE_NAME}"
             )));
