@@ -1,5 +1,8 @@
 """Calls between switches, with nothing configured but the ports of headquarters' router."""
 
+import json
+import os
+import signal
 import time
 from types import SimpleNamespace
 
@@ -99,6 +102,7 @@ def test_a_second_machine_without_forwarded_ports_reaches_the_branch(hq, east):
     second = site(hq, hq.router, "second", 11)
     wait_for_line(second.pbx, east.pbx, "relayed")
     both_ways(second.phone, east.phone)
+    second.pbx.power_off()
 
 
 def test_the_branch_gets_a_new_public_address(hq, east):
@@ -113,3 +117,16 @@ def test_the_line_returns_after_an_outage(hq, east):
     east.router.heal()
     wait_for_line(hq.pbx, east.pbx)
     both_ways(hq.phone, east.phone)
+
+
+def test_the_line_follows_a_new_address_without_any_node(hq, east):
+    for pids in [it.pbx.json("up") for it in (hq, east)]:
+        for name in ("keeper_pid", "node_pid"):
+            os.kill(pids[name], signal.SIGKILL)
+    machine = json.loads((hq.pbx.data / "switch/machine.json").read_text())
+    fs_cli = f"fs_cli -P {machine['event_socket'].split(':')[1]} -p {machine['password']} -x"
+    east.router.renumber(22)
+    time.sleep(15)
+    leg = hq.pbx.sh(f"{fs_cli} 'lua fipple_ties.lua dial fipple~echo east a=b'")
+    probe = f"{fs_cli} 'lua fipple_probe.lua call alone - - {leg.encode().hex()}'"
+    wait_for("the echo is heard", lambda: "delay_ms" in hq.pbx.sh(probe), 30)

@@ -6,7 +6,7 @@ import time
 import pytest
 from waiting import wait_for
 
-from lab.calls import call
+from lab.calls import talk
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
@@ -39,7 +39,14 @@ def device_of(office, phone):
 
 def rings_once(caller, callee):
     mark = len(callee.log)
-    call(caller, callee, seconds=5)
+    caller.do("dial", callee.extension)
+    wait_for("the phone answers", lambda: "ACK sip:" in callee.log[mark:], 4)
+    # baresip shows only the calls of its current line.
+    if callee.is_idle():
+        callee.do("uanext")
+    talk((caller, callee), seconds=5)
+    callee.do("hangup")
+    wait_for("the call ends", caller.is_idle)
     assert len(set(re.findall(r"INVITE sip:.*\n(?:.+\n)*?Call-ID: (.*)", callee.log[mark:]))) == 1
 
 
@@ -60,8 +67,15 @@ def test_a_phone_at_both_switches_rings_once_and_causes_no_writes(office, dual):
 
 def test_it_rings_at_its_backup_when_the_primary_has_lost_it(office):
     phone = office.phone(office.router, office.pbx.host.ip, backup=office.second.host.ip)
-    device = device_of(office, phone)
-    office.pbx.api(f"sofia profile internal flush_inbound_reg {device}*{office.id}@{office.pbx.host.ip}")
+    wait_for("both lines register", lambda: all(phone.lines()))
+    name = f"{device_of(office, phone)}*{office.id}"
+    office.pbx.api(f"sofia profile internal flush_inbound_reg {name}@{office.pbx.host.ip}")
+    # As after a reboot, which nobody reports.
+    time.sleep(2)
+    places = {"pvt_switch": office.pbx.name, "pvt_switches": {office.pbx.name: True}}
+    path = f"databases/account.{office.id}/documents/{device_of(office, phone)}"
+    office.pbx.rest("PATCH", path, places)
+    time.sleep(1)
     rings_once(office.early, phone)
     rings_once(office.late, phone)
 
@@ -73,6 +87,24 @@ def test_it_rings_while_the_primary_is_cut_off_and_afterward(office, dual):
     wait_for_line(office.pbx, office.second)
     rings_once(office.early, dual)
     rings_once(office.late, dual)
+
+
+def test_a_telephone_system_gets_the_called_number(office, dual):
+    office.rest("PATCH", f"devices/{device_of(office, dual)}", {"sip": {"invite_format": "e164"}})
+    time.sleep(2)
+    for caller in (office.early, office.late):
+        mark = len(dual.log)
+        rings_once(caller, dual)
+        assert f"INVITE sip:{dual.extension}@" in dual.log[mark:]
+
+
+def test_an_address_alone_does_not_open_the_line(office):
+    def call_echo(leg):
+        return office.second.api(f"originate {leg} &hangup()")
+
+    leg = office.second.api(f"lua fipple_ties.lua dial fipple~echo {office.pbx.name} a=b")
+    assert "+OK" in call_echo(leg)
+    assert "-ERR" in call_echo(re.sub(r"/\w+}", "/0}", leg))
 
 
 def test_probes_use_the_line(office):

@@ -111,7 +111,8 @@ class Router(Gateway):
         """Routes between the private networks of two sites, without NAT."""
         self.sh(f"ip link add vpn type veth peer name vpn netns {other.namespace}")
         for near, far in ((self, other), (other, self)):
-            near.sh(f"ip link set vpn up; ip route add {far.lan}.0/24 via {far.lan}.1 dev vpn onlink")
+            near.sh("ip link set vpn up")
+            near.sh(f"ip route add {far.lan}.0/24 via {far.lan}.1 dev vpn onlink")
 
     def forgets_after(self, seconds):
         """Sets how long an idle UDP mapping lasts."""
