@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use super::places::places;
 use crate::catalog::{Catalog, Listed};
-use crate::cluster::{Cluster, Members};
+use crate::cluster::{Cluster, MemberState, Members, SwitchLink};
 use crate::dispatcher::is_alive;
 use crate::ties::direct_address;
 
@@ -73,7 +73,15 @@ impl Routes {
 
     /// Nodes notice a dead machine within a second, long before its tie lines expire.
     pub(super) fn is_alive(&self, switch: &str) -> bool {
-        self.members().is_none_or(|members| is_alive(&members, switch))
+        let Some(members) = self.members() else { return true };
+        if self.catalog.now().tie_key(switch).is_none() {
+            return is_alive(&members, switch);
+        }
+        // Standbys take five seconds longer. A false alarm during a takeover does no harm here,
+        // because a call on a tie line goes on to the phone's next switch.
+        let living = members.all.values().filter(|member| member.state != MemberState::Down);
+        let mut facts = living.flat_map(|member| &member.switches);
+        facts.any(|fact| fact.name == switch && fact.link == SwitchLink::Attached)
     }
 
     /// None for the switch itself, and for one whose address is unknown.
