@@ -170,6 +170,7 @@ interface Switch {
   reachable_from: string[];
   profiles_down: string[];
   home: string | null;
+  origin: "managed" | "added" | "configured";
 }
 
 type Verdict = "ok" | "limited" | "unknown" | "fails";

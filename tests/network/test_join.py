@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 
+from lab import notices
 from lab.calls import call
 from lab.hosts import run
 from lab.internet import Router
@@ -43,6 +44,11 @@ def first(office, router):
 @pytest.fixture(scope="module")
 def second(router):
     return Managed(router.host("second", 6))
+
+
+@pytest.fixture(scope="module")
+def third(router):
+    return Managed(router.host("third", 7))
 
 
 @pytest.fixture(scope="module")
@@ -87,6 +93,7 @@ def test_mistakes_do_not_spend_the_token(first, second):
         assert not (second.data / "node.key").exists()
     second.fipple("init")
     assert "another cluster" in second.sh(line, check=False)
+    assert "of its own" in second.sh(re.sub(r"--token \S+", "", line), check=False)
     shutil.rmtree(second.data)
 
     assert "Console:" not in second.sh(line.replace(":7400", ""))
@@ -140,15 +147,31 @@ def test_a_machine_keeps_only_its_node(first, second):
     second.fipple(f"up --address {second.host.ip}")
 
 
-def test_a_replacement_gets_the_name_and_the_settings(router, first, second):
+def test_a_replacement_gets_the_name_and_the_settings(first, second, third):
     wait_for("it leaves", lambda: "this node: left" in second.fipple("leave", check=False), 60)
     wait_for("everything stops", lambda: not processes(second), 90)
     assert switches(first) == {first.name}
 
-    third = Managed(router.host("third", 7))
     third.host.start("up", f"{third.join_line(first)} --foreground", root=False)
     wait_for("it is up", lambda: "Data:" in (third.host.folder / "up.log").read_text(), 180)
     assert switches(first) == {first.name, second.name}
     assert (settings(third)["max_sessions"], settings(third)["address"]) == (77, "auto")
-    stale = re.compile("(node|switch|branch)_(down|namesake)")
-    wait_for("no notice is left", lambda: not stale.search(first.fipple("notices --json")), 120)
+
+
+def test_a_dead_machine_is_removed_and_stays_out(first, second, third):
+    third.power_off()
+    notices.raised(first, "switch_down")
+    first.fipple(f"members remove {second.name}")
+    notices.cleared(first, "switch_down")
+    assert not re.search(rf"{second.name}|\beast\b", first.fipple("notices"))
+    assert "for good" in third.fipple("up", check=False)
+    wait_for("everything stops", lambda: not processes(third), 90)
+
+
+def test_the_other_line_adds_only_a_node(router, first):
+    spare = Managed(router.host("spare", 8))
+    del spare.host.environment["FIPPLE_DATA_DIR"]
+    spare.host.start("node", spare.join_line(first, command="node"), root=False)
+    status = f"api {first.name} status"
+    wait_for("it reaches the switch", lambda: "is ready" in spare.fipple(status, check=False))
+    assert switches(spare) == {first.name}

@@ -94,6 +94,7 @@ function Node({ node }) {
 function SwitchRow({ row, members }) {
   const [{ name, address, state }, [isWell, text]] = [row, conditionOf(row, members)];
   const where = address && !row.home ? ` · ${address}` : "";
+  const isRemovable = row.origin === "added" || row.home === members.find((it) => it.local).id;
   const reasons = {
     refused: t`It refuses the password or the address of the nodes.`,
     not_running: t`FreeSWITCH does not run there.`,
@@ -108,7 +109,7 @@ function SwitchRow({ row, members }) {
       <span class="dot" />
       <span class="who"><strong>${name}</strong><small>${text}${where}</small></span>
       ${reasons[state]}
-      <${RemoveSwitch} name=${name} />
+      ${isRemovable && html`<${RemoveSwitch} name=${name} />`}
     </li>`;
 }
 

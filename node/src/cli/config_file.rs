@@ -30,7 +30,14 @@ fn with_setting(toml: &str, key: &str, value: &Value) -> String {
         top.position(|line| line.split_once('=').is_some_and(|(name, _)| name.trim() == start))
     };
     match place_of(key).or_else(|| place_of(&format!("# {key}"))) {
-        Some(place) => lines[place] = &setting,
+        Some(place) => {
+            // A list may continue on the following lines.
+            let is_whole =
+                |end: &usize| Settings::parse(&lines[place..=*end].join("\n"), CONFIG_FILE).is_ok();
+            let end = (place..lines.len()).find(is_whole).unwrap_or(place);
+            lines.drain(place..end);
+            lines[place] = &setting;
+        }
         None => lines.insert(0, &setting),
     }
     lines.join("\n") + "\n"
@@ -49,6 +56,8 @@ mod tests {
             format!("# api = 1\n{line}api_cors = []\n")
         );
         assert_eq!(set("# ours\n# api = 1\n"), format!("# ours\n{line}"));
+        let list = with_setting("seeds = [\n\"a\",\n]\nweight = 1", "seeds", &vec!["b"].into());
+        assert_eq!(list, "seeds = [\"b\"]\nweight = 1\n");
         assert_eq!(set("[table]\napi = 1\n"), format!("{line}[table]\napi = 1\n"));
     }
 }

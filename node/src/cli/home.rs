@@ -1,13 +1,18 @@
-//! The data directory of a user who runs `fipple up` without root.
+//! The data directory of a user who runs `fipple up`, or joins a cluster, without root.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use super::arguments::DEFAULT_DATA_DIR;
+use super::arguments::{Command, DEFAULT_DATA_DIR};
 use crate::net::process::user_id;
 
-/// The user's own directory, if it takes the place of the machine's. `creates` is for `fipple up`.
-pub(super) fn data_dir(creates: bool) -> Option<PathBuf> {
+/// The user's own directory, if it takes the place of the machine's.
+pub(super) fn data_dir(command: &Command) -> Option<PathBuf> {
+    let creates = match command {
+        Command::Up(_) => true,
+        Command::Node(node) => node.token.is_some() || node.token_file.is_some(),
+        _ => false,
+    };
     let owner = Path::new(DEFAULT_DATA_DIR).metadata().ok().map(|directory| directory.uid());
     if user_id() == 0 || owner == Some(user_id()) {
         return None;

@@ -120,7 +120,7 @@ fn parse() -> Arguments {
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     #[cfg(managed)]
     if matches.value_source("data_dir") == Some(clap::parser::ValueSource::DefaultValue)
-        && let Some(data_dir) = home::data_dir(matches!(arguments.command, Command::Up(_)))
+        && let Some(data_dir) = home::data_dir(&arguments.command)
     {
         return Arguments { data_dir, ..arguments };
     }

@@ -35,6 +35,7 @@ impl Step {
     pub(super) fn choose(
         host: &Host,
         data_dir: &Path,
+        up: &Up,
         node: &arguments::Node,
         config: &Config,
     ) -> Result<Self, Error> {
@@ -52,15 +53,21 @@ impl Step {
             };
         };
         let registry = read_registry(host)?;
-        if let Standing::Excluded(reason) = registry.standing(identity.id()) {
-            return Err(Error::Excluded(reason));
-        }
+        check_standing(host)?;
         let zone = registry.member(identity.id()).and_then(|member| member.zone.as_ref());
         if let Some((only, _)) = zone.zip(node.settings.zone.as_ref()).filter(|(a, b)| a != b) {
             return Err(Error::Usage(format!("this node can only be in the zone {only}")));
         }
         // The file may be gone since the node has joined.
         let token = token.and_then(Result::ok);
+        let is_alone = registry.members().all(|(id, member)| member.enrolled_by == id);
+        if is_alone && token.is_none() && up.seeds.is_some() {
+            return Err(Error::Usage(
+                "this machine has a cluster of its own. Joining another one takes an empty data \
+                 directory and a --token"
+                    .into(),
+            ));
+        }
         token
             .iter()
             .try_for_each(|token| setup::check_cluster(host, &identity, token, data_dir))?;
@@ -97,6 +104,15 @@ impl Step {
             Self::Stay { has_token: false } => {}
         }
         describe(host, config)
+    }
+}
+
+/// Fails for a former member.
+pub(super) fn check_standing(host: &Host) -> Result<(), Error> {
+    let registry = read_registry(host)?;
+    match Identity::load(host)?.map(|identity| registry.standing(identity.id())) {
+        Some(Standing::Excluded(reason)) => Err(Error::Excluded(reason)),
+        _ => Ok(()),
     }
 }
 

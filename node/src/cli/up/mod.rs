@@ -118,6 +118,23 @@ pub(super) async fn up(data_dir: &Path, up: Up, json: bool) -> Result<(), Error>
 async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Error> {
     let prepared = prepare::prepare(processes, up).await?;
     processes.start(&prepared).await?;
+    let finished = finish(processes, &prepared, up, json).await;
+    // A machine that was removed while it was off learns that only now.
+    if let Ok(host) = Host::system(&processes.data_dir)
+        && let Err(excluded @ Error::Excluded(_)) = membership::check_standing(&host)
+    {
+        return Err(excluded);
+    }
+    finished
+}
+
+/// Waits for the node and the switch, and reports on them.
+async fn finish(
+    processes: &Processes,
+    prepared: &prepare::Prepared,
+    up: &Up,
+    json: bool,
+) -> Result<(), Error> {
     let name = &prepared.machine.name;
     let client = wait_for(processes, "start", async || {
         let client = Client::open(&processes.data_dir).ok()?.with_timeout(10 * POLL);
@@ -173,6 +190,8 @@ async fn wait_for<T>(
                 return Ok(result);
             } else if let Some(problem) = processes.node_problem() {
                 return Err(problem.title);
+            } else if processes.folder().removed().is_some() {
+                return Err("The switch was removed".to_owned());
             }
             sleep(POLL).await;
         }

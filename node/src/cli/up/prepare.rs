@@ -58,7 +58,7 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     let host = setup::open(data_dir)?;
     let folder = processes.create_folder(node.token.is_some() || node.token_file.is_some())?;
     let _lock = processes.lock().await?;
-    let step = Step::choose(&host, data_dir, &node, &config).map_err(named)?;
+    let step = Step::choose(&host, data_dir, up, &node, &config).map_err(named)?;
     // The package's folder outlives an emptied data directory.
     let known = folder.machine()?.filter(|_| !matches!(step, Step::Join(_)));
     if known.is_none() {
