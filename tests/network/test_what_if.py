@@ -75,14 +75,16 @@ def test_phones_from_before_the_join_are_unknown_until_confirmed(office, second)
 
 def test_a_power_cut_does_what_was_predicted(office, second, mobile, desks):
     first, gateway = office.pbx, second.api("global_getvar fipple_emergency_gateway")
-    spare = "Office spare --server sip.telco.test --username nobody"
-    first.sh(f"FIPPLE_CARRIER_PASSWORD=x fipple carrier add {spare} --switch {first.name}")
-    wait_for("the carrier is replicated", lambda: "spare" in second.fipple("carriers"))
-    second.set_emergency_gateway("spare")
+    # The carrier refuses both logins.
+    add = "FIPPLE_CARRIER_PASSWORD=wrong fipple carrier add Office --server sip.telco.test"
+    for name, pbx in (("pinned", first), ("broken", second)):
+        second.sh(f"{add} {name} --username {name} --switch {pbx.name}")
+    wait_for("the switch has the gateway", lambda: "sip:broken@" in second.api("sofia status"))
+    second.set_emergency_gateway("broken")
     predicts(second, first, calls="limited", phones="ok", emergency="fails", data="ok")
     answers = second.json(f"status --machine {first.name}")["answers"]
     trunks = {one["affected"]: one["verdict"] for one in answers if one["topic"] == "trunks"}
-    assert trunks == {"telco (Office)": "ok", "spare (Office)": "fails"}
+    assert trunks == {"telco (Office)": "ok", "pinned (Office)": "fails"}
     cdrs = {one["id"] for one in office.rest("GET", "cdrs")}
     desks[0].do("dial", desks[1].extension)
     wait_for("the desks talk", desks[0].is_talking)

@@ -21,7 +21,7 @@ const topics = () => ({
   branches: t`Branches`,
 });
 
-const verdicts = () => ({ ok: t`OK`, limited: t`Limited`, unknown: t`Unknown`, fails: t`Fails` });
+const verdicts = () => ({ ok: t`OK`, limited: t`Limited`, unknown: t`Unknown`, fails: t`At risk` });
 
 /**
  * Each request asks all switches. An outdated answer is not shown.

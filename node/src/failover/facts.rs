@@ -52,6 +52,13 @@ pub(super) struct Switch {
     pub(super) gateways: Option<Gateways>,
 }
 
+impl Switch {
+    pub(super) fn registers(&self, gateway: &str) -> bool {
+        let state = self.gateways.as_ref().and_then(|gateways| gateways.states.get(gateway));
+        state.is_some_and(GatewayState::registers)
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Gateways {
     /// Those for emergency calls, in the order in which they are tried.

@@ -183,8 +183,7 @@ fn switch(
 }
 
 fn is_registered(facts: &Facts, gateway: &str) -> bool {
-    let all = facts.switches.values().filter_map(|switch| switch.gateways.as_ref());
-    all.filter_map(|gateways| gateways.states.get(gateway)).any(|state| state.registers())
+    facts.switches.values().any(|switch| switch.registers(gateway))
 }
 
 /// Adds the gateways that operators have put into the switches' own configuration.

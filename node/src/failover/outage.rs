@@ -1,5 +1,7 @@
 //! The cluster without one machine, and the form of the answers about it.
 
+use std::collections::BTreeMap;
+
 use fipple_protocol::NodeId;
 use serde::Serialize;
 
@@ -73,7 +75,7 @@ impl Topic {
 
 /// Each answer once, with all that it applies to. A thousand offices still make a short list.
 #[derive(Default)]
-pub(super) struct Answers(std::collections::BTreeMap<Answer, Named>);
+pub(super) struct Answers(BTreeMap<Answer, Named>);
 
 impl Answers {
     pub(super) fn add(&mut self, answer: Answer) -> &mut Named {
@@ -158,15 +160,13 @@ impl<'a> Outage<'a> {
     }
 }
 
-pub(super) const ADD_MACHINE: &str = "Add a machine: `fipple token create` prints the command.";
+pub(super) const ADD_MACHINE: &str =
+    "Add a machine with a switch at this site: `fipple token create` prints the command.";
 
 /// The remedy when none of these switches is left.
 pub(super) fn restore_or_add(outage: &Outage<'_>, switches: &[String]) -> String {
     match switches.iter().find(|it| !outage.works_now(it) && !outage.hits(it)) {
         Some(down) => format!("Bring switch {down} back: `fipple notices` says what is wrong."),
-        None => {
-            "Add a machine with a switch at this site: `fipple token create` prints the command."
-                .to_owned()
-        }
+        None => ADD_MACHINE.to_owned(),
     }
 }

@@ -26,7 +26,8 @@ fn cluster(machines: u8) -> Facts {
             relays: Vec::new(),
             single_copies: Some(SingleCopies::default()),
         };
-        let states = [("telco".into(), GatewayState { is_up: true, ..GatewayState::default() })];
+        let standby = GatewayState { word: "NOREG".into(), is_up: true, ..GatewayState::default() };
+        let states = [("telco".into(), standby)];
         let switch = Switch {
             name: name(number),
             zone: "west".into(),
@@ -167,6 +168,16 @@ fn the_survivor_needs_working_gateways() {
     assert_eq!(change(|it| it.emergency.clear()), failing([Emergency]));
     assert_eq!(change(|it| it.states.clear()), failing([Trunks, Emergency]));
     assert_eq!(with(|facts| facts.trunks[0].placed.switches.truncate(1)), failing([Trunks]));
+}
+
+#[test]
+fn a_trunk_depends_on_the_standby_that_has_taken_it_over() {
+    let mut facts = cluster(2);
+    facts.switch(1).gateways = Some(Gateways::default());
+    assert_eq!(facts.bad("m2"), []);
+    let gateways = facts.switch(2).gateways.as_mut().unwrap();
+    gateways.states.get_mut("telco").unwrap().word = "REGED".into();
+    assert_eq!(facts.bad("m2"), failing([Trunks]));
 }
 
 #[test]

@@ -20,11 +20,14 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
     }
 }
 
-fn is_affected(outage: &Outage<'_>, trunk: &Trunk) -> bool {
-    let holder = trunk.placed.succession.iter().find(|switch| outage.works_now(switch));
-    let active =
-        trunk.placed.succession.iter().filter(|switch| trunk.placed.active.contains(switch));
-    active.chain(holder).any(|switch| outage.hits(switch))
+/// A standby may hold the registration although the first switch is running.
+fn is_affected(outage: &Outage<'_>, Trunk { placed, .. }: &Trunk) -> bool {
+    let holder = placed.holder_without(|switch| !outage.works_now(switch));
+    placed.succession.iter().filter(|switch| outage.hits(switch)).any(|name| {
+        placed.active.contains(name)
+            || holder == Some(name.as_str())
+            || outage.facts.switches.get(name).is_some_and(|it| it.registers(&placed.gateway))
+    })
 }
 
 fn successor(outage: &Outage<'_>, trunk: &Trunk) -> Answer {
