@@ -20,7 +20,9 @@ class Gateway(Host):
     def __init__(self, lab, name, lan, lan6):
         super().__init__(lab, name)
         self.lan, self.lan6 = lan, lan6
-        self.sh(f"""ip link add lan type bridge; ip link set lan up; ip addr add {lan}.1/24 dev lan
+        # By default, a bridge takes its lowest port's MAC, and a new host would cut off the others.
+        self.sh(f"""ip link add lan address 02:00:00:00:00:01 type bridge
+                    ip link set lan up; ip addr add {lan}.1/24 dev lan
                     sysctl -q net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1""")
         if lan6:
             self.sh(f"ip addr add {lan6}::1/64 dev lan")
