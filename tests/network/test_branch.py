@@ -15,6 +15,7 @@ from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
 from lab.phone import Phone
+from lab.ties import wait_for_line
 from waiting import wait_for
 
 CUT_SECONDS = int(os.environ.get("LAB_CUT_SECONDS", 600))
@@ -128,6 +129,7 @@ def without_nodes(*machines):
 
 def test_one_line_gives_a_working_branch(it):
     call(it.ada, it.ben, seconds=5)
+    wait_for_line(it.hq, it.branch)
     call(it.hal, it.ada, seconds=5)
     call(it.ben, it.mobile, "911", seconds=5)
 
@@ -239,6 +241,7 @@ def test_everything_merges(it):
     print(f"cut for {healed_at - it.cut_at:.0f} s, merged in {time.monotonic() - healed_at:.0f} s")
     notices.cleared(it.branch, "cut_off")
     notices.cleared(it.hq, "branch_down")
+    wait_for_line(it.hq, it.branch)
     call(it.hal, it.ada, seconds=5)
     # Listings include the records on other nodes.
     with without_nodes(it.branch):

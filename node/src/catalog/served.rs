@@ -105,7 +105,7 @@ impl Served {
             }
         };
         for account in databases.iter().filter_map(|it| it.strip_prefix(ACCOUNT_DATABASE)) {
-            if self.catalog.expects(&self.switch, account) {
+            if self.catalog.expects(&self.switch, account) && self.exists(account).await? {
                 self.accounts.insert(account.to_owned());
                 self.unreported.insert(account.to_owned());
             } else {
@@ -116,6 +116,11 @@ impl Served {
         }
         self.count = Some(count);
         Ok(())
+    }
+
+    async fn exists(&self, account: &str) -> Result<bool, Error> {
+        let (documents, database) = (&self.catalog.documents, database_of(account));
+        Ok(documents.keeps_whole(&database) && documents.get(&database, account).await?.is_some())
     }
 
     async fn all_databases(&self) -> Result<BTreeSet<String>, Error> {
