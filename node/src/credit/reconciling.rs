@@ -90,7 +90,13 @@ impl Round<'_> {
     /// The switches that the account's phones use, if it has money to divide between them.
     fn primary_and_backup(&self) -> Vec<String> {
         let preference = self.credit.stewards.catalog.preference(self.account);
-        let pair = preference.for_phones(None).into_iter().map(|switch| switch.name.clone());
+        let mut pair = preference.for_phones(None);
+        if let [primary] = pair[..] {
+            // Phones can also have a backup whose address fipple does not know.
+            let mut all = preference.order(None).into_iter();
+            pair.extend(all.find(|it| it.zone == primary.zone && it.name != primary.name));
+        }
+        let pair = pair.into_iter().map(|switch| switch.name.clone());
         pair.filter(|switch| self.books.paid() > 0 && !self.books.is_written_off(switch)).collect()
     }
 
