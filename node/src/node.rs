@@ -367,6 +367,8 @@ impl Node {
             #[cfg(feature = "stewards")]
             sms: inbox,
             #[cfg(feature = "stewards")]
+            credit: credit.clone(),
+            #[cfg(feature = "stewards")]
             probes,
             #[cfg(feature = "console")]
             https,

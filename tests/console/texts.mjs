@@ -38,6 +38,7 @@ const SOURCES = [
   "managed/problem.rs",
   "notices/branches.rs",
   "notices/collisions.rs",
+  "notices/credit.rs",
   "notices/deliveries.rs",
   "notices/dropped_calls.rs",
   "notices/fraud.rs",

@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from lab import notices
 from lab.calls import call
 from lab.internet import Router
 from lab.office import Office
@@ -90,3 +91,13 @@ def test_a_survivor_spends_its_share_and_the_rest_returns(site):
     site.first.power_on()
     each_has(site, "0.50")
     affords(site, site.far, 1)
+
+
+def test_the_share_of_a_removed_machine_is_reported_and_recovered(site):
+    site.first.fipple("credit pay Office 2 --id removal")
+    each_has(site, "1.00")
+    site.second.power_off()
+    wait_for("it is down", lambda: "down" in site.first.fipple("members"))
+    site.first.fipple("members remove second")
+    site.first.sh(notices.raised(site.first, "stranded_credit")["remedy"].split("`")[1])
+    affords(site, site.near.start(site.first.host.ip), 2)

@@ -149,6 +149,18 @@ impl Credit {
         })
     }
 
+    /// The switches that have left the cluster, and whose pots are not written off.
+    pub(crate) async fn removed_switches(&self) -> BTreeSet<String> {
+        let accounts = self.accounts().clone();
+        let mut removed = BTreeSet::new();
+        for account in accounts {
+            // Reconciling reports books that cannot be read.
+            let books = self.books(&account).await.unwrap_or_default();
+            removed.extend(books.switches().into_iter().filter(|it| !books.is_written_off(it)));
+        }
+        &removed - &self.stewards.switches()
+    }
+
     pub(super) async fn all<T: DeserializeOwned>(
         &self,
         account: &str,

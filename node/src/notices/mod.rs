@@ -9,6 +9,8 @@
 mod board;
 mod branches;
 mod collisions;
+#[cfg(feature = "stewards")]
+mod credit;
 mod deliveries;
 #[cfg(feature = "server")]
 mod documents;
@@ -82,6 +84,8 @@ pub(crate) struct Notices {
     pub(crate) health: Health,
     #[cfg(feature = "stewards")]
     pub(crate) stewards: crate::stewards::Stewards,
+    #[cfg(feature = "stewards")]
+    pub(crate) credit: crate::credit::Credit,
     #[cfg(feature = "stewards")]
     pub(crate) sms: crate::sms::Inbox,
     #[cfg(feature = "stewards")]
@@ -220,6 +224,8 @@ impl Notices {
         findings.extend(self.about_phones().await);
         #[cfg(feature = "stewards")]
         findings.extend(self.about_probes().await?);
+        #[cfg(feature = "stewards")]
+        findings.extend(self.about_credit().await);
         Ok(findings)
     }
 
