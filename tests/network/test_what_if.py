@@ -1,7 +1,5 @@
 """What `fipple status` predicts for a machine is what happens when it loses power."""
 
-import time
-
 import pytest
 from waiting import wait_for
 
@@ -10,8 +8,7 @@ from lab.calls import call, talk
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
-
-VERDICTS = ["ok", "limited", "unknown", "fails"]
+from lab.what_if import predicts
 
 
 @pytest.fixture(scope="module")
@@ -44,33 +41,21 @@ def second(office, router, mobile, desks):
     return Managed(router.host("second", 6)).join(office.pbx, flags="--name second")
 
 
-def predicts(asked, machine, **expected):
-    """Waits until the worst verdict of each of these topics is as expected."""
-
-    def matches():
-        time.sleep(1)
-        answers = asked.json(f"status --machine {machine.name}")["answers"]
-        answers.sort(key=lambda one: VERDICTS.index(one["verdict"]))
-        return expected.items() <= {one["topic"]: one["verdict"] for one in answers}.items()
-
-    try:
-        wait_for(f"{asked.name} predicts {expected}", matches, 120)
-    finally:
-        print(asked.fipple("status"))
-
-
 def test_one_machine_has_no_failover(office, mobile, desks):
-    topics = ["node", "calls", "phones", "trunks", "emergency", "data"]
-    predicts(office.pbx, office.pbx, **dict.fromkeys(topics, "fails"))
+    office.pbx.sh("""printf 'Destination,Prefix,Rate USD\\nUS,1,1.00\\n' > rates.csv
+        fipple rates import rates.csv --deck retail --for Office --steps 60/60 --yes
+        fipple credit enable Office; fipple credit pay Office 20 --id first""")
+    topics = ["node", "calls", "phones", "trunks", "emergency", "credit", "data"]
+    predicts(office.pbx, office.pbx.name, **dict.fromkeys(topics, "fails"))
     call(*desks, seconds=5)
     wait_for("the call has a CDR", lambda: office.rest("GET", "cdrs"))
 
 
 def test_phones_from_before_the_join_are_unknown_until_confirmed(office, second):
     for asked in (office.pbx, second):
-        predicts(asked, office.pbx, phones="unknown", trunks="ok", emergency="ok", data="ok")
+        predicts(asked, office.pbx.name, phones="unknown", trunks="ok", emergency="ok", data="ok")
     second.fipple("account switches Office --phones-updated")
-    predicts(second, office.pbx, node="ok", calls="limited", phones="ok")
+    predicts(second, office.pbx.name, node="ok", calls="limited", phones="ok", credit="limited")
 
 
 def test_a_power_cut_does_what_was_predicted(office, second, mobile, desks):
@@ -81,7 +66,7 @@ def test_a_power_cut_does_what_was_predicted(office, second, mobile, desks):
         second.sh(f"{add} {name} --username {name} --switch {pbx.name}")
     wait_for("the switch has the gateway", lambda: "sip:broken@" in second.api("sofia status"))
     second.set_emergency_gateway("broken")
-    predicts(second, first, calls="limited", phones="ok", emergency="fails", data="ok")
+    predicts(second, first.name, calls="limited", phones="ok", emergency="fails", data="ok")
     answers = second.json(f"status --machine {first.name}")["answers"]
     trunks = {one["affected"]: one["verdict"] for one in answers if one["topic"] == "trunks"}
     assert trunks == {"telco (Office)": "ok", "pinned (Office)": "fails"}
@@ -115,7 +100,7 @@ def test_the_dead_machine_stays_listed_after_a_restart(office, second):
     assert states == {office.pbx.name: "machine_down", second.name: "attached"}
     assert "is down or cut off" in notices.raised(second, "switch_down")["title"]
     assert not notices.find(second, "node_down")
-    predicts(second, second, phones="fails", emergency="fails", data="fails")
+    predicts(second, second.name, phones="fails", emergency="fails", data="fails")
 
 
 def test_a_removed_machine_disappears(office, second):

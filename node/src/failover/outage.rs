@@ -165,7 +165,7 @@ pub(super) const ADD_MACHINE: &str =
 
 /// The remedy when none of these switches is left.
 pub(super) fn restore_or_add(outage: &Outage<'_>, switches: &[String]) -> String {
-    match switches.iter().find(|it| !outage.works_now(it) && !outage.hits(it)) {
+    match switches.iter().find(|it| !outage.works_now(it)) {
         Some(down) => format!("Bring switch {down} back: `fipple notices` says what is wrong."),
         None => ADD_MACHINE.to_owned(),
     }

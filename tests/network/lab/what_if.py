@@ -1,0 +1,22 @@
+"""Reads what `fipple status` predicts for the failure of a machine."""
+
+import time
+
+from waiting import wait_for
+
+VERDICTS = ["ok", "limited", "unknown", "fails"]
+
+
+def predicts(asked, machine, **expected):
+    """Waits until the worst verdict of each of these topics is as expected."""
+
+    def matches():
+        time.sleep(1)
+        answers = asked.json(f"status --machine {machine}")["answers"]
+        answers.sort(key=lambda one: VERDICTS.index(one["verdict"]))
+        return expected.items() <= {one["topic"]: one["verdict"] for one in answers}.items()
+
+    try:
+        wait_for(f"{machine} gets {expected}", matches, 120)
+    finally:
+        print(asked.fipple("status"))
