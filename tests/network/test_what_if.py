@@ -1,5 +1,8 @@
 """What `fipple status` predicts for a machine is what happens when it loses power."""
 
+import os
+import signal
+
 import pytest
 from waiting import wait_for
 
@@ -56,6 +59,15 @@ def test_phones_from_before_the_join_are_unknown_until_confirmed(office, second)
         predicts(asked, office.pbx.name, phones="unknown", trunks="ok", emergency="ok", data="ok")
     second.fipple("account switches Office --phones-updated")
     predicts(second, office.pbx.name, node="ok", calls="limited", phones="ok", credit="limited")
+
+
+def test_without_its_keeper_a_switch_has_no_standby(office, second):
+    os.kill(second.json("up")["keeper_pid"], signal.SIGKILL)
+    predicts(office.pbx, second.name, node="fails")
+    assert second.name in notices.raised(office.pbx, "switch_standby")["title"]
+    assert office.pbx.json("status")["ready"]
+    second.fipple("up")
+    predicts(office.pbx, second.name, node="ok")
 
 
 def test_a_power_cut_does_what_was_predicted(office, second, mobile, desks):
