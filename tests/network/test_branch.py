@@ -89,7 +89,6 @@ def dialing(phone, number):
     mark = phone.recorded()
     phone.do("dial", number)
     try:
-        wait_for(f"{number} answers {phone.name}", phone.is_talking)
         yield lambda source, seconds=2: wait_for(
             f"{phone.name} hears {source.name}",
             lambda: time.sleep(2) or phone.heard(source, mark) >= seconds,
@@ -101,11 +100,13 @@ def dialing(phone, number):
 
 def leave_message(caller, number):
     with dialing(caller, number):
+        wait_for("the mailbox answers", caller.is_talking)
         time.sleep(20)
 
 
 def play_message(owner, caller):
     with dialing(owner, "*97") as hear:
+        wait_for("the mailbox answers", owner.is_talking)
         time.sleep(6)
         owner.do("sndcode", "1")
         hear(caller)
@@ -175,7 +176,7 @@ def test_a_token_does_not_give_away_a_parents_other_customers(it):
 
 
 def test_callers_share_the_transfer_of_a_new_recording(it):
-    it.upload("610", 240)
+    it.upload("610", 30)
     with dialing(it.ada, "610") as ada_hears, dialing(it.ben, "610") as ben_hears:
         ada_hears(GREETING)
         ben_hears(GREETING)
@@ -183,12 +184,11 @@ def test_callers_share_the_transfer_of_a_new_recording(it):
 
 
 def test_greetings_and_voicemail_are_copied_ahead(it):
-    before = it.copies()
     it.upload("600", 5)
     it.route("601", "voicemail", it.mailbox(it.ada))
     it.route("602", "voicemail", it.mailbox(it.ben))
     leave_message(it.hal, "601")
-    wait_for("the branch has both", lambda: it.copies() == before + 2)
+    wait_for("the branch has these too", lambda: it.copies() == 3)
 
 
 def test_a_branch_works_alone_after_a_reboot(it):

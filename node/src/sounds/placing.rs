@@ -33,6 +33,17 @@ pub(super) enum Pace {
     Background,
 }
 
+impl Pace {
+    /// A call's commands queue behind a piece, and a switch that is short of CPU time takes half a
+    /// second to read a large one.
+    fn piece_bytes(self) -> usize {
+        match self {
+            Self::Urgent => script::WRITTEN_BYTES,
+            Self::Background => script::WRITTEN_BYTES / 4,
+        }
+    }
+}
+
 impl Sounds {
     /// Puts a copy of a recording on a switch, unless it is there. Returns its path; none if that
     /// is not possible at the moment.
@@ -126,8 +137,11 @@ impl Sounds {
         let name = script::copy_of(&sound.hash);
         let bytes = self.read(sound).await.map_err(|error| error.to_string())?;
         let bytes = wav::compressed(bytes.ok_or("no node has the recording")?);
-        for (number, piece) in bytes.chunks(script::WRITTEN_BYTES).enumerate() {
-            run(api, script::write(&name, number * script::WRITTEN_BYTES, piece), pace()).await?;
+        let mut offset = 0;
+        while offset < bytes.len() {
+            let end = bytes.len().min(offset + pace().piece_bytes());
+            run(api, script::write(&name, offset, &bytes[offset..end]), pace()).await?;
+            offset = end;
         }
         run(api, script::finish(&name), pace()).await
     }
