@@ -129,6 +129,7 @@ def test_a_desk_phone_fetches_the_switches_that_an_operator_prefers(machines):
 @pytest.mark.parametrize("lost", range(3), ids=["primary", "backup", "third"])
 def test_phones_survive_a_power_cut_and_reunite(router, machines, desks, app, mobile, lost):
     (one, two), machine = desks, machines[lost]
+    one.select_line()
     call(one, two, seconds=PERIOD_SECONDS)
     with router.unplugged(machine.host):
         start = time.monotonic()

@@ -40,7 +40,7 @@ class Phone:
         self.host, self.login, self.name, self.folder = host, login, host.name, host.folder
         # Above all call progress tones.
         self.tone = 700 + 70 * host.lab.hosts.index(host)
-        self.process = None
+        self.process, self.line_count = None, 1
         host.sh(f"sox -r {RATE} -n -b 16 tone.wav synth 1 sine {self.tone} vol 0.3 repeat 300")
 
     def start(self, server, **options):
@@ -73,6 +73,7 @@ class Phone:
             f'{user};outbound="sip:{proxy};transport={transport}"{parameters}\n'
             for proxy in filter(None, [server, backup])
         ]
+        self.line_count = len(lines)
         (self.folder / "accounts").write_text("".join(lines))
         self.process = self.host.start("phone", f"stdbuf -oL baresip -{family} -s -f {self.folder}")
         final = re.compile(r"SIP/2.0 (?!1|401)(\d+) .*\n(?:.+\n)*CSeq: \d+ REGISTER")
@@ -124,11 +125,19 @@ class Phone:
         self.do("reinvite")
         wait_for(f"{self.name} gets an answer", lambda: "ACK sip:" in self.log[mark:])
 
+    def _calls(self):
+        """Selects the line that has a call, if any: baresip's commands apply to that line only."""
+        for _ in range(self.line_count):
+            if "sip:" in (calls := self.do("listcalls")) or self.line_count == 1:
+                break
+            self.do("uanext")
+        return calls
+
     def is_talking(self):
-        return "ESTABLISHED" in self.do("listcalls")
+        return "ESTABLISHED" in self._calls()
 
     def is_idle(self):
-        return "sip:" not in self.do("listcalls")
+        return "sip:" not in self._calls()
 
     def recorded(self):
         """The size of each recording of what the phone has received."""
