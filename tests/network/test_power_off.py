@@ -74,6 +74,7 @@ def app(office, router, internet, machines):
 def restart(app):
     """baresip tries a dead SRV target for 32 s in each request, unless TCP fails to connect."""
     app.host.power_off()
+    app.host.sh("ip neighbor flush all")
     return app.start(app.proxy, transport="tcp", regint=app.login["expiry_seconds"])
 
 
