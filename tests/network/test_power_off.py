@@ -1,6 +1,7 @@
 """An office with three machines loses each in turn. Its phones know only what fipple printed."""
 
 import contextlib
+import json
 import re
 import time
 
@@ -86,6 +87,12 @@ def names(zone):
     return [zone[role]["switch"] for role in ("primary", "backup")]
 
 
+def legs(machine):
+    """The names of its channels, except for the test calls of tie lines."""
+    rows = json.loads(machine.api("show channels as json")).get("rows", [])
+    return [row["name"] for row in rows if row["dest"] != "fipple~echo"]
+
+
 def works_by(deadline, caller, number, callee):
     """Redials until a call connects, which must have audio. Returns when it connected."""
     while True:
@@ -111,20 +118,8 @@ def test_every_machine_names_the_same_servers(machines):
 
 def test_older_phones_are_listed_until_they_are_updated(machines):
     advice = machines[0].fipple("account switches Office")
-    assert "before the backup joined: 101" in advice and f"{machines[1].host.ip}:5060" in advice
-    assert "before the backup" not in machines[0].sh(advice.splitlines()[-1])
-
-
-def test_a_desk_phone_fetches_the_switches_that_an_operator_prefers(machines):
-    first, second, third = machines
-    url = first.fipple("account provision Office --url https://pbx.test")
-    assert second.host.ip in first.fipple("phone add Office 300 --mac 80:5e:c0:12:34:56")
-    url = url.replace("https://pbx.test", "http://127.0.0.1:8000") + "805ec0123456.cfg"
-    assert "no switch" in first.fipple("account switches Office --prefer typo", check=False)
-    for choice, expected in [(third.name, [third, first]), ("default", [first, second])]:
-        assert names(servers(first, f"--prefer {choice}")) == [it.name for it in expected]
-        proxies = re.findall(r"proxy\.\d\.address = (.*)", first.sh(f"curl -sSf {url}"))
-        assert proxies == [it.host.ip for it in expected]
+    assert "joined: 101" in advice and f"{machines[1].host.ip}:5060" in advice
+    assert "joined" not in machines[0].sh(advice.splitlines()[-1])
 
 
 @pytest.mark.parametrize("lost", range(3), ids=["primary", "backup", "third"])
@@ -150,13 +145,16 @@ def test_phones_survive_a_power_cut_and_reunite(router, machines, desks, app, mo
         works(one, two.extension, two)
         call(app, two, seconds=PERIOD_SECONDS)
         assert names(servers(machines[lost - 1])) == [it.name for it in machines[:2]]
+        lines = [it is not machine for it in machines[:2]]
+        wait_for("the phones notice", lambda: all(it.lines() == lines for it in desks), 100)
     machine.power_on()
     start, ids = time.monotonic(), {phone.login["id"] for phone in [*desks, app]}
 
     def is_reunited():
+        is_registered = all(all(desk.lines()) for desk in desks)
         time.sleep(2)
         at = {it["switch"] for it in machines[0].json("phones") if it["id"] in ids}
-        return at == {machines[0].name} and all(all(desk.lines()) for desk in desks)
+        return is_registered and at == {machines[0].name}
 
     wait_for("the phones are back on the primary", is_reunited, FAILBACK_SECONDS)
     print(f"reunited after {time.monotonic() - start:.0f} s")
@@ -164,5 +162,17 @@ def test_phones_survive_a_power_cut_and_reunite(router, machines, desks, app, mo
         caller.select_line()
         with connected(caller, callee.extension, callee):
             talk((caller, callee), seconds=PERIOD_SECONDS)
-            assert [it.api("show channels count").split()[0] for it in machines[1:]] == ["0", "0"]
+            assert [len(legs(it)) for it in machines] == [2, 0, 0], [legs(it) for it in machines]
     call(mobile, two, two.did, seconds=PERIOD_SECONDS)
+
+
+def test_a_desk_phone_fetches_the_switches_that_an_operator_prefers(machines):
+    first, second, third = machines
+    url = first.fipple("account provision Office --url https://pbx.test")
+    assert second.host.ip in first.fipple("phone add Office 300 --mac 80:5e:c0:12:34:56")
+    url = url.replace("https://pbx.test", "http://127.0.0.1:8000") + "805ec0123456.cfg"
+    assert "no switch" in first.fipple("account switches Office --prefer typo", check=False)
+    for choice, expected in [(third.name, [third, first]), ("default", [first, second])]:
+        assert names(servers(first, f"--prefer {choice}")) == [it.name for it in expected]
+        proxies = re.findall(r"proxy\.\d\.address = (.*)", first.sh(f"curl -sSf {url}"))
+        assert proxies == [it.host.ip for it in expected]

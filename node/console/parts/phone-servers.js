@@ -32,14 +32,15 @@ export function PhoneZoneField({ person }) {
 
 export function PhonesWithoutBackup() {
   const zones = useSwitches()?.zones.filter((zone) => zone.outdated_phones.length) ?? [];
-  const advice = (/** @type {ZoneServers} */ { backup, expiry_seconds, outdated_phones }) => html`
-    <p>${t`Set the backup proxy to ${backup?.address} and the registration expiry to
-      ${expiry_seconds} seconds on: ${outdated_phones.join(", ")}`}</p>`;
+  const advice = (/** @type {ZoneServers} */ zone) => html`
+    <p>${t`Enter the outbound proxy ${zone.primary?.address}, the backup proxy
+      ${zone.backup?.address} and a registration expiry of ${zone.expiry_seconds} seconds on:
+      ${zone.outdated_phones.join(", ")}`}</p>`;
   return (
     zones.length > 0 &&
     html`
     <section class="card">
-      <header><h2>${t`Some phones were set up before the backup joined`}</h2></header>
+      <header><h2>${t`Some phones were set up before a server joined`}</h2></header>
       <${Form} submit=${() => save({ phones_updated_ms: Date.now() })} button=${t`Mark as updated`}>
         ${zones.map(advice)}
       </${Form}>

@@ -18,6 +18,7 @@ use super::state::ApiState;
 use super::switches::ask_all;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Below, Query, Rejection, Rights};
+use crate::directory::places::places;
 use crate::directory::{
     UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
@@ -69,7 +70,7 @@ struct Binding {
 /// What the switches say about phones.
 pub(super) struct Registrations {
     /// By account and device.
-    found: BTreeMap<(String, String), Binding>,
+    found: BTreeMap<(String, String), Vec<Binding>>,
     /// The switches that have answered.
     answered: Vec<String>,
 }
@@ -77,7 +78,7 @@ pub(super) struct Registrations {
 impl Registrations {
     /// Asks each switch once, about one account or about all.
     pub(super) async fn ask(state: &ApiState, account: Option<&str>) -> Self {
-        let (mut found, mut answered) = (BTreeMap::new(), Vec::new());
+        let (mut found, mut answered) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
         let mut reports = state.notices.health.reports().await;
         for (switch, answer) in ask_about(state, account).await {
             let Some(Ok(answer)) = answer else { continue };
@@ -90,10 +91,11 @@ impl Registrations {
                     true => since_ms.map(|_| Absence { reason: "unreachable", since_ms }),
                     false => Some(Absence { reason: "sip_down", since_ms: None }),
                 };
-                // A phone that has moved leaves a dead registration behind.
-                if absence.is_none() || !found.contains_key(&phone) {
-                    found.insert(phone, Binding { switch: switch.clone(), address, absence });
-                }
+                found.entry(phone).or_default().push(Binding {
+                    switch: switch.clone(),
+                    address,
+                    absence,
+                });
             }
             answered.push(switch);
         }
@@ -115,7 +117,13 @@ impl Registrations {
         }
         let state_of = |(id, device): (&String, &Map<String, Value>)| {
             let device_id = id.clone();
-            if let Some(Binding { switch, address, absence }) = place(id).cloned() {
+            // A phone may be registered with its backup too, or have left a dead registration.
+            let order = places(device);
+            let rings_at = place(id).into_iter().flatten().rev().min_by_key(|it| {
+                let rank = order.iter().position(|switch| *switch == it.switch);
+                (it.absence.is_some(), rank.unwrap_or(usize::MAX))
+            });
+            if let Some(Binding { switch, address, absence }) = rings_at.cloned() {
                 let (switch, address) = (Some(switch), Some(address));
                 let registered = absence.is_none();
                 return PhoneState { device_id, registered, switch, address, absence };

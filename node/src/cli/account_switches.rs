@@ -122,12 +122,13 @@ fn table(shown: &Value) -> String {
 
 fn outdated(zone: &Value, command: &str) -> Option<String> {
     let phones: Vec<_> = list(&zone["outdated_phones"]).filter_map(Value::as_str).collect();
-    let (backup, seconds) = (text(&zone["backup"], "address"), &zone["expiry_seconds"]);
+    let [primary, backup] = ["primary", "backup"].map(|role| text(&zone[role], "address"));
+    let seconds = &zone["expiry_seconds"];
     (!phones.is_empty()).then(|| {
         format!(
-            "These phones were set up before the backup joined: {}\nSet their backup proxy to \
-             {backup} and their registration expiry to {seconds} seconds. Then run:\n  {command} \
-             --phones-updated",
+            "These phones were set up before a server joined: {}\nEnter the outbound proxy \
+             {primary}, the backup proxy {backup},\nand a registration expiry of {seconds} \
+             seconds. Then run:\n  {command} --phones-updated",
             phones.join(", ")
         )
     })
