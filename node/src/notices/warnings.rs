@@ -13,7 +13,7 @@ use crate::accounts::reviews::{Named, Review};
 use crate::calls::Calls;
 use crate::carriers::state::{FAILURES, resting};
 use crate::switch::{
-    EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
+    EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, is_trunk, states_of_gateways,
 };
 
 /// How long a request waits until the accounts have been read. The first time, 50,000 phones take
@@ -181,10 +181,11 @@ impl Notices {
         let all = catalog.controls(&members, self.cluster.local()).into_iter();
         let attached = all.filter(|it| !it.is_foreign && it.attached().is_some());
         let names: BTreeSet<_> = attached.map(|it| it.switch.name.clone()).collect();
-        let calls = self.calls.clone();
+        let (calls, is_cut_off) = (self.calls.clone(), !members.has_live_full_member());
         let ask = async move {
             let one = async |switch: String| {
-                let found = timeout(SWITCH_MAX, gateways_of(&calls, &switch, &sites)).await;
+                let found =
+                    timeout(SWITCH_MAX, gateways_of(&calls, &switch, &sites, is_cut_off)).await;
                 (switch, found.ok().flatten())
             };
             join_all(names.into_iter().map(one)).await
@@ -202,7 +203,12 @@ fn sentence(message: &str) -> String {
     }
 }
 
-async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Gateways> {
+async fn gateways_of(
+    calls: &Calls,
+    switch: &str,
+    sites: &[String],
+    is_cut_off: bool,
+) -> Option<Gateways> {
     let ask = async |command: String| {
         let answer = calls.switch_api(switch, &command).await.ok()?;
         // The switch says "-ERR no reply" instead of nothing.
@@ -227,8 +233,20 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
         found.states.extend(states_of_gateways(&xml));
     }
     let down = ask("sofia profile external gwlist down".to_owned()).await?;
-    let down = down.split_whitespace().filter(|name| is_trunk(name));
-    found.down = down.map(str::to_owned).collect();
+    found.down = down.split_whitespace().filter(|name| is_trunk(name)).map(str::to_owned).collect();
+    // A trunk that another switch registers always counts as up here, and some carriers answer no
+    // pings. But at a site that is cut off, their silence means that the trunk is gone too.
+    let silent: Vec<_> =
+        down.split_whitespace().filter_map(|name| name.strip_suffix(PROBE)).collect();
+    for gateway in if is_cut_off { silent } else { Vec::new() } {
+        let xml = ask(format!("sofia xmlstatus gateway {gateway}")).await?;
+        for (name, state) in states_of_gateways(&xml) {
+            if state.is_up && !state.registers() {
+                found.down.push(name.clone());
+                found.states.insert(name, GatewayState { is_up: false, ..state });
+            }
+        }
+    }
     let failures = ask(FAILURES.to_owned()).await?;
     if resting(&failures).next().is_some() {
         // The switch keeps the failures of a gateway that has been removed.
