@@ -13,7 +13,7 @@ from lab import freeswitch, own_switch
 from lab.calls import call, connected, talk
 from lab.office import Office
 from lab.pbx import Managed, Stock
-from waiting import wait_for
+from lab.ties import wait_for_line
 
 PREVIOUS = os.environ.get("FIPPLE_PREVIOUS")
 pytestmark = pytest.mark.skipif(not PREVIOUS, reason="FIPPLE_PREVIOUS is not set")
@@ -97,7 +97,6 @@ def test_each_node_and_the_scripts_upgrade_during_calls(nodes, desks):
 def test_it_gains_a_managed_switch(internet, office, nodes, desks):
     gamma = Managed(internet.host("gamma", 12)).join(nodes[1])
     newcomer = office.phone(internet, gamma.host.ip)
-    for pbx in (nodes[0], gamma):
-        wait_for("the switches meet", lambda pbx=pbx: "\tREGED" in pbx.api("sofia status"), 90)
+    wait_for_line(nodes[0], gamma)
     call(newcomer, desks[0], seconds=10)
     call(desks[0], newcomer)
