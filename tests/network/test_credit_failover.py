@@ -99,5 +99,5 @@ def test_the_share_of_a_removed_machine_is_reported_and_recovered(site):
     site.second.power_off()
     wait_for("it is down", lambda: "down" in site.first.fipple("members"))
     site.first.fipple("members remove second")
-    site.first.sh(notices.raised(site.first, "stranded_credit")["remedy"].split("`")[1])
+    site.first.sh(notices.raised(site.first, "stranded_credit")["remedy"].split("`")[1] + " --yes")
     affords(site, site.near.start(site.first.host.ip), 2)
