@@ -67,7 +67,8 @@ def without_node(pbx, pid, how=signal.SIGKILL):
 
 def add_ivr(office, callee):
     """Returns the number of an IVR whose option 1 rings this phone."""
-    target = next(it for it in office.rest("GET", "callflows") if callee.extension in it["numbers"])
+    callflows = office.rest("GET", "callflows")
+    target = next(it for it in callflows if callee.extension in it.get("numbers", []))
     menu = office.rest("PUT", "menus", {"name": callee.name, "timeout": 30_000, "hunt": False})
     option = {"module": "callflow", "data": {"id": target["id"]}}
     flow = {"module": "menu", "data": {"id": menu["id"]}, "children": {"1": option}}
