@@ -69,6 +69,7 @@ impl Catalog {
     }
 
     /// Tells the cluster where one of this node's own switches takes SIP.
+    #[cfg(managed)]
     pub(crate) fn announce(&self, switch: &str, sip: &Sip) {
         self.own.send_if_modified(|own| {
             let outdated = own.iter_mut().find(|own| own.name == switch && own.sip != *sip);

@@ -1,12 +1,13 @@
 //! An Event Socket connection through a keeper, at both ends.
 //!
 //! The node sends one byte, which names the service. The keeper logs in for it, so the password
-//! stays on the switch's machine, and replies with one byte. From then on it only copies.
+//! stays on the switch's machine, and replies with one byte. From then on it copies, and
+//! compresses what the switch sends.
 
 use std::io;
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, copy, split};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, copy, join, split};
 use tokio::time::timeout;
 
 use super::SwitchConfig;
@@ -14,7 +15,7 @@ use super::login::{SWITCH_CONNECT_TIMEOUT_MS, SWITCH_LOGIN_TIMEOUT_MS, connect_a
 use super::loss::Loss;
 use super::pace::Pace;
 use crate::cluster::SwitchTrouble::{NotRunning, Silent, Unusable};
-use crate::cluster::keeper::KeeperLink;
+use crate::cluster::keeper::{Decompressed, KeeperLink, copy_compressed};
 use crate::net::{BoxStream, Host};
 
 const EVENT_SOCKET: u8 = 1;
@@ -27,22 +28,16 @@ const FAILED: u8 = 2;
 const OPEN_TIMEOUT: Duration =
     Duration::from_millis(SWITCH_CONNECT_TIMEOUT_MS + SWITCH_LOGIN_TIMEOUT_MS);
 
-/// How long a node may take nothing once it is a megabyte behind. A reader that stalls freezes the
-/// switch, so the keeper hangs up on it.
-const STALL_MAX: Duration = Duration::from_secs(3);
-
-/// Two or three events.
-const CHUNK_BYTES: usize = 16 * 1024;
-
 /// The node's end: a connection that is logged in.
 pub(super) async fn open(keeper: &KeeperLink) -> Result<BoxStream, Loss> {
     let opening = async {
         let mut stream = keeper.tunnel().await?;
         stream.write_u8(EVENT_SOCKET).await?;
-        io::Result::Ok((stream.read_u8().await?, stream))
+        let (reply, (events, commands)) = (stream.read_u8().await?, split(stream));
+        io::Result::Ok((reply, join(Decompressed::new(events)?, commands)))
     };
     match timeout(OPEN_TIMEOUT, opening).await {
-        Ok(Ok((LOGGED_IN, stream))) => Ok(stream),
+        Ok(Ok((LOGGED_IN, stream))) => Ok(Box::new(stream)),
         Ok(Ok((NOT_RUNNING, _))) => Err(Loss::new(NotRunning, "its keeper is starting it")),
         Ok(Ok(_)) => Err(Loss::new(Unusable, "its keeper cannot log in: see that machine's log")),
         Ok(Err(_)) | Err(_) => Err(Loss::new(Silent, "its keeper does not respond")),
@@ -74,29 +69,6 @@ async fn relay(host: &Host, switch: &SwitchConfig, mut node: BoxStream) -> io::R
     tokio::select! {
         biased;
         copied = copy(&mut commands, &mut to_switch) => copied.map(drop),
-        copied = copy_unless_stalled(events, to_node) => copied,
-    }
-}
-
-async fn copy_unless_stalled(
-    mut from: impl AsyncRead + Unpin,
-    mut to: impl AsyncWrite + Unpin,
-) -> io::Result<()> {
-    let mut chunk = vec![0; CHUNK_BYTES];
-    while let length @ 1.. = from.read(&mut chunk).await? {
-        timeout(STALL_MAX, to.write_all(&chunk[..length])).await??;
-    }
-    Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn a_node_that_stops_reading_is_cut_off() {
-        let (to_node, _frozen) = tokio::io::duplex(1 << 20);
-        let ended = copy_unless_stalled(tokio::io::repeat(b'e'), to_node).await;
-        assert_eq!(ended.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        copied = copy_compressed(events, to_node) => copied,
     }
 }

@@ -6,6 +6,7 @@
 //! opens tunnels to the switch and answers the keeper's questions. It also keeps the keeper's
 //! `roster` current, so a revocation arrives even while the keeper's own node is dead.
 
+mod compression;
 mod link;
 mod pass;
 mod roster;
@@ -15,6 +16,7 @@ use fipple_protocol::NodeId;
 
 use crate::registry::{Registry, Role};
 
+pub use compression::{Decompressed, copy_compressed};
 pub use link::KeeperLink;
 pub(crate) use link::Lobby;
 pub use pass::PASS_FILE;

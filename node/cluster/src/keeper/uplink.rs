@@ -39,6 +39,11 @@ const ROUND: Duration = Duration::from_millis(500);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(8);
 const KEEP_ALIVE: Duration = Duration::from_secs(2);
 
+/// How late a packet may be before it counts as lost. With QUIC's defaults, a link that reorders
+/// packets keeps the congestion window at its minimum, and events fall seconds behind.
+const REORDERED_PACKETS: u32 = 32;
+const REORDERED_ROUND_TRIPS: f32 = 1.5;
+
 /// One member's concurrent tunnels. An attached node has three, and may be replacing them.
 const TUNNELS_MAX: u32 = 8;
 
@@ -156,7 +161,9 @@ fn dialing_config(pass: &Pass) -> Result<ClientConfig, crate::Error> {
     let mut transport = transport_config();
     transport
         .max_idle_timeout(IdleTimeout::try_from(IDLE_TIMEOUT).ok())
-        .keep_alive_interval(Some(KEEP_ALIVE));
+        .keep_alive_interval(Some(KEEP_ALIVE))
+        .packet_threshold(REORDERED_PACKETS)
+        .time_threshold(REORDERED_ROUND_TRIPS);
     let mut config = client_config(&pass.shown(), vec![PROTOCOL.to_vec()])?;
     config.transport_config(Arc::new(transport));
     Ok(config)
