@@ -136,7 +136,7 @@ mod tests {
     fn placed(origin: Origin, carrier: Value) -> String {
         let all =
             [("a", "hq"), ("b", "hq"), ("x", "branch"), ("y", "branch")].map(|(name, zone)| {
-                let edge = (zone == "branch").then(|| NodeId::from_bytes([1; 32]));
+                let edge = (zone == "branch").then(|| NodeId::from_bytes([1; 16]));
                 let (name, zone) = (name.to_owned(), zone.to_owned());
                 Listed { name, zone, origin, edge, since_ms: 0, sip: Sip::default() }
             });
