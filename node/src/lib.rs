@@ -85,7 +85,7 @@ mod webhooks;
 
 pub use error::Error;
 pub use fipple_cluster as cluster;
-pub(crate) use fipple_cluster::{boxed, request_id, spawn};
+pub(crate) use fipple_cluster::{Shared, boxed, request_id, spawn};
 pub use fipple_cluster::{counters as metrics, net};
 pub use node::Node;
 pub(crate) use node::Surroundings;

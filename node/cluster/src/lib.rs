@@ -44,6 +44,7 @@ mod requests;
 mod saved_file;
 mod scrape;
 mod seeds;
+mod shared;
 mod strangers;
 mod streams;
 mod table;
@@ -97,6 +98,7 @@ pub use naming::IfTaken;
 pub use newcomer::{Joined, Newcomer};
 pub use registry::{Enrolled, Exclusion, Registry, Role, Standing};
 pub use scrape::Scrape;
+pub use shared::Shared;
 pub use task::{boxed, spawn};
 pub use time::EARLIEST_UNIX_MS;
 pub use token::{InvalidToken, IssuedToken, JoinToken, Terms};
@@ -183,7 +185,7 @@ pub trait Handler: Send + Sync + 'static {
 /// This node's place in the cluster. Cloning is cheap and yields the same place.
 #[derive(Clone)]
 pub struct Cluster {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -302,7 +304,7 @@ impl Cluster {
             tasks,
             watchdog,
         };
-        Ok(Self { inner: Arc::new(inner) })
+        Ok(Self { inner: Shared::new(inner) })
     }
 
     /// This node.

@@ -60,11 +60,11 @@ use fipple_callflow::engine::text as text_in;
 use fipple_crdt::Entry;
 use fipple_protocol::NodeId;
 
-use crate::Error;
 use crate::documents::{Documents, database_of};
 use crate::hex::to_hex;
 use crate::net::Host;
 use crate::shares::Shares;
+use crate::{Error, Shared};
 
 pub use changes::{Changes, Feed};
 pub use collections::{Edit, Page, Place, Shown};
@@ -88,7 +88,7 @@ pub(crate) const GREGORIAN_S: u64 = 62_167_219_200;
 /// The accounts on this node. Cloning is cheap: clones share the same accounts.
 #[derive(Clone)]
 pub struct Accounts {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -140,7 +140,7 @@ impl Accounts {
             audited: AtomicU32::default(),
             node: node.to_string(),
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Shared::new(inner) }
     }
 
     fn documents(&self) -> &Documents {

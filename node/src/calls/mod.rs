@@ -35,7 +35,6 @@ use tokio::time::{Instant, sleep, timeout};
 use self::locations::Locations;
 use self::owned::{OwnedCalls, OwnerParts};
 use self::served::Served;
-use crate::Error;
 use crate::attached::deaths::Deaths;
 use crate::attached::peers::Peers;
 use crate::attached::standing::has_successor;
@@ -46,6 +45,7 @@ use crate::cluster::Cluster;
 use crate::net::{Host, Locked};
 use crate::switch::gateways::GatewayWatch;
 use crate::switch::service::{Services, SwitchService};
+use crate::{Error, Shared};
 
 pub use crate::attached::appoint::APPOINT_RETRY_MS;
 pub use callflow::{AccountCall, Callflows, SwitchStore};
@@ -69,7 +69,7 @@ pub const SHUTDOWN_TIMEOUT_MS: u64 = 3_000;
 /// with [`Calls::new`], give a clone to the cluster, then [`Calls::run`] it.
 #[derive(Clone)]
 pub struct Calls {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -114,7 +114,7 @@ impl Calls {
             tasks: Mutex::default(),
             control: OnceLock::new(),
         };
-        Ok(Self { inner: Arc::new(inner) })
+        Ok(Self { inner: Shared::new(inner) })
     }
 
     /// Lets accounts' callflows decide the steps of their calls. To be called before

@@ -46,9 +46,9 @@ use fipple_protocol::NodeId;
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot, watch};
 use tokio::task::AbortHandle;
 
-use crate::Error;
 use crate::cluster::{Cluster, EARLIEST_UNIX_MS, Identity};
 use crate::net::{Host, Locked, StoreJob, StoreThread};
+use crate::{Error, Shared};
 
 pub use backup::{BACKUP_FORMAT, Backup, Restored, SavedDocument};
 pub use format::FormatState;
@@ -99,7 +99,7 @@ const ROOM_FILE: &str = "documents.room";
 /// This node's documents. Cloning is cheap and yields the same documents.
 #[derive(Clone)]
 pub struct Documents {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -201,7 +201,7 @@ impl Documents {
         let mut said = inner.with_store(Said::read)?;
         said.former_zones = former_zones::load(host);
         inner.follow(said);
-        Ok(Self { inner: Arc::new(inner) })
+        Ok(Self { inner: Shared::new(inner) })
     }
 
     /// Begins to replicate with the other members, until [`Documents::shutdown`].

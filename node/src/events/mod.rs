@@ -24,6 +24,7 @@ use serde_json::{Value, json};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
+use crate::Shared;
 use crate::cluster::{Cluster, MemberState};
 use crate::documents::Documents;
 use crate::net::{Clock, Host, Locked};
@@ -55,7 +56,7 @@ const PAGES_MAX: usize = 20;
 /// The events of all calls and phones. Cloning is cheap: clones share their listeners.
 #[derive(Clone)]
 pub(crate) struct Events {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -126,7 +127,7 @@ impl Events {
             metrics: Metrics::default(),
             bugs: host.bugs(),
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Shared::new(inner) }
     }
 
     pub(crate) fn metrics(&self) -> &Metrics {

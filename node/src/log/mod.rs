@@ -39,10 +39,10 @@ use futures_util::future::{join, join_all};
 use tokio::sync::{Semaphore, oneshot, watch};
 use tokio::task::AbortHandle;
 
-use crate::Error;
 use crate::cluster::Cluster;
 use crate::net::{Host, Locked};
 use crate::shares::{Shares, Who};
+use crate::{Error, Shared};
 use days::Days;
 use follow::{Heard, Listening};
 use nodes::{Answer, Message, Others, Question, Questions, ask};
@@ -78,7 +78,7 @@ const SEARCHES_MAX: usize = 4;
 /// The log of the cluster. Cloning is cheap: clones are the same log.
 #[derive(Clone)]
 pub(crate) struct Log {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -143,7 +143,7 @@ impl Log {
             tasks: Mutex::default(),
             host,
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Shared::new(inner) }
     }
 
     /// Exchanges entries with the other nodes and deletes old ones, until [`Log::shutdown`].

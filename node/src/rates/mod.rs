@@ -10,17 +10,17 @@ mod exceptions;
 mod importing;
 mod stored;
 
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 use fipple_callflow::engine::text;
 use fipple_rates::{Deck, Price, Tariff};
 use serde_json::{Map, Value};
 use tokio::sync::oneshot;
 
-use crate::Error;
 use crate::documents::{Documents, database_of};
 use crate::net::Host;
 use crate::shares::Shares;
+use crate::{Error, Shared};
 use cache::Cache;
 
 #[cfg(feature = "rates")]
@@ -41,7 +41,7 @@ type Fields = Map<String, Value>;
 /// The prices in the documents. Cloning is cheap: clones share the lists in memory.
 #[derive(Clone)]
 pub(crate) struct Rates {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -75,7 +75,7 @@ impl Rates {
             #[cfg(feature = "rates")]
             importing: Shares::new("imports of price lists", 1, 0),
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Shared::new(inner) }
     }
 
     /// What an account pays for a call. `line` has the seller first and the caller's account last.

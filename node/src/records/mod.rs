@@ -39,11 +39,11 @@ use serde_json::Value;
 use tokio::sync::{Notify, watch};
 use tokio::task::AbortHandle;
 
-use crate::Error;
 use crate::cluster::Watchdog;
 use crate::log::{Key, Log, News, Search};
 use crate::net::{Host, Locked};
 use crate::sounds::Sounds;
+use crate::{Error, Shared};
 use lost::Lost;
 
 pub(crate) use events::ended;
@@ -55,7 +55,7 @@ pub(crate) const RECORDS_KEPT_DAYS: u16 = 90;
 /// The call records of the cluster. Cloning is cheap: clones are the same records.
 #[derive(Clone)]
 pub(crate) struct Records {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -133,7 +133,7 @@ impl Records {
             recorded: watch::Sender::default(),
             tasks: Mutex::default(),
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Shared::new(inner) }
     }
 
     /// Reports the messages that callers leave to these recordings. Call it before collecting.

@@ -37,7 +37,6 @@ use tokio::task::AbortHandle;
 
 use self::disk::SoundDisk;
 use self::others::{Answer, Message, Question};
-use crate::Error;
 use crate::catalog::Catalog;
 use crate::cluster::Cluster;
 use crate::documents::{ACCOUNT_DATABASE, Documents};
@@ -45,6 +44,7 @@ use crate::net::{Host, Locked};
 use crate::questions::{self, Questions};
 use crate::shares::Shares;
 use crate::switch::service::SwitchApi;
+use crate::{Error, Shared};
 
 pub(crate) use self::measuring::Length;
 #[cfg(test)]
@@ -69,7 +69,7 @@ const ACCOUNT_MAX_MB: u64 = 1_024;
 /// The recordings of the cluster. Cloning is cheap: clones are the same recordings.
 #[derive(Clone)]
 pub(crate) struct Sounds {
-    inner: Arc<Inner>,
+    inner: Shared<Inner>,
 }
 
 struct Inner {
@@ -143,7 +143,7 @@ impl Sounds {
             upkeep: Mutex::default(),
             converting: Shares::new("converting sound", 1, 0),
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Shared::new(inner) }
     }
 
     /// Exchanges recordings with the other nodes, until [`Sounds::shutdown`].

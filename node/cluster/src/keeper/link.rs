@@ -18,7 +18,7 @@ use crate::endpoint::make_room;
 use crate::membership::MEMBERS;
 use crate::net::BoxStream;
 use crate::peers::{Peers, refuse};
-use crate::{Cluster, encode, node_id, tls};
+use crate::{Cluster, Shared, encode, node_id, tls};
 
 /// A keeper's concurrent questions. Each takes milliseconds, and further ones wait at the keeper.
 const QUESTIONS_MAX: u32 = 32;
@@ -58,7 +58,7 @@ impl Peers {
             return Err(refuse(&quic, Close::Refused, "this node may not control that switch"));
         };
         self.strangers().forgive(quic.remote_address());
-        let link = KeeperLink(Arc::new(Shared { home, quic, _seat: self.lobby.seats.clone() }));
+        let link = KeeperLink(Shared::new(Inner { home, quic, _seat: self.lobby.seats.clone() }));
         self.lobby.entrance.try_send(link).map_err(|_| "too many keepers are waiting".to_owned())
     }
 }
@@ -72,9 +72,9 @@ impl Cluster {
 
 /// The connection from another machine's keeper. Clones share it, and are equal.
 #[derive(Clone)]
-pub struct KeeperLink(Arc<Shared>);
+pub struct KeeperLink(Shared<Inner>);
 
-struct Shared {
+struct Inner {
     home: NodeId,
     quic: quinn::Connection,
     _seat: Arc<()>,
@@ -82,7 +82,7 @@ struct Shared {
 
 impl PartialEq for KeeperLink {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
+        std::ptr::eq::<Inner>(&*self.0, &*other.0)
     }
 }
 
