@@ -15,7 +15,7 @@
 --   API: lua fipple_sounds.lua take <name> <copy>
 --          Makes the file <recordings_dir>/fipple/<name> the copy <recordings_dir>/<copy>.
 --   API: lua fipple_sounds.lua clean
---          Deletes copies that nobody has played or looked for in a week. Nodes have the recordings.
+--          Deletes copies that nobody has played or looked for in a week. Nodes have originals.
 --   API: lua fipple_sounds.lua version
 
 local VERSION = "fipple_sounds 1"

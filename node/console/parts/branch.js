@@ -17,7 +17,8 @@ export const OfficeFields = ({ chosen }) => html`
     <legend>${t`Offices with phones at this branch`}</legend>
     ${accounts.map(
       ({ id, name }) => html`
-      <${Field} key=${id} name=${id} type="checkbox" label=${name} initial=${chosen.includes(id)} />`,
+      <${Field} key=${id} name=${id} type="checkbox" label=${name}
+        initial=${chosen.includes(id)} />`,
     )}
   </fieldset>`;
 

@@ -34,7 +34,9 @@ export function AddMachine({ close }) {
           hint=${t`For a branch office. Leave it empty to add a full member for failover.`} />
         ${zone && html`<${OfficeFields} chosen=${accounts.length === 1 ? [accounts[0].id] : []} />`}
       </${Form}>
-      <div class="fields" role="status">${served && html`<b>${served}</b>`}${ways.map(commands)}</div>
+      <div class="fields" role="status">
+        ${served && html`<b>${served}</b>`}${ways.map(commands)}
+      </div>
     </${Dialog}>`;
 }
 

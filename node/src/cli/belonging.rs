@@ -95,7 +95,8 @@ fn hand_over(created: &Value, role: Role, out: Option<&Path>) -> Result<(), Erro
     write_secret(path, token.as_bytes())?;
     let (path, role) = (path.display(), role.word());
     print(&format!(
-        "wrote {path}, a token for a new node with the role {role}. Copy it to the new machine.\n{}",
+        "wrote {path}, a token for a new node with the role {role}. Copy it to the new \
+         machine.\n{}",
         instructions.replace(&format!("--token {token}"), &format!("--token-file {path}"))
     ))
 }

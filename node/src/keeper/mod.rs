@@ -4,7 +4,8 @@
 //! `installation`, the machine's `addresses` and the `public` one. The `supervisor` brings
 //! `freeswitch` in line with it, through the generated `configuration`. The keeper also relays
 //! `directory` lookups, connects the nodes of other machines to the switch, and without a service
-//! manager it restarts the `node`. Both other processes outlive it, and the next keeper adopts them.
+//! manager it restarts the `node`. Both other processes outlive it, and the next keeper adopts
+//! them.
 
 pub(crate) mod addresses;
 mod changes;

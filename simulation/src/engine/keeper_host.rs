@@ -59,7 +59,8 @@ impl KeeperHost {
 }
 
 impl World {
-    /// Makes a switch the managed one of the node with the same number, from that node's next start.
+    /// Makes a switch the managed one of the node with the same number, from that node's next
+    /// start.
     pub(crate) fn add_keeper(&mut self, number: usize, switch: SwitchConfig) {
         let name = format!("keeper{}", number + 1);
         let id = self.fabric.add_host(&name, Ipv4Addr::new(10, 0, 4, number as u8 + 1).into());
