@@ -9,7 +9,7 @@ from waiting import wait_for
 from lab.calls import talk
 from lab.internet import Router
 from lab.office import Office
-from lab.pbx import Managed
+from lab.pbx import Managed, Stock
 from lab.ties import both_ways, wait_for_line
 
 REFRESH_SECONDS = 6
@@ -29,7 +29,10 @@ def office(internet, kind):
 @pytest.fixture(scope="module")
 def dual(office):
     servers = {"server": office.pbx.host.ip, "backup": office.second.host.ip}
-    return office.phone(office.router, regint=REFRESH_SECONDS, **servers)
+    phone = office.phone(office.router, regint=REFRESH_SECONDS, **servers)
+    # Until it has refreshed, its backup may be the one that rings it.
+    time.sleep(2 * REFRESH_SECONDS)
+    return phone
 
 
 def device_of(office, phone):
@@ -56,7 +59,6 @@ def test_a_phone_from_before_the_second_switch_is_reachable(office):
 
 def test_a_phone_at_both_switches_rings_once_and_causes_no_writes(office, dual):
     command = f"docs get account.{office.id} {device_of(office, dual)}"
-    time.sleep(2 * REFRESH_SECONDS)
     settled, mark = office.pbx.json(command), len(dual.log)
     assert settled["data"]["pvt_switch"] == office.pbx.name
     rings_once(office.early, dual)
@@ -109,3 +111,12 @@ def test_an_address_alone_does_not_open_the_line(office):
 
 def test_probes_use_the_line(office):
     wait_for("a probe succeeds", lambda: '"good"' in office.pbx.fipple("probes --json"), 90)
+
+
+def test_scripts_without_tie_lines_exchange_calls_by_address(office, kind):
+    if kind is not Stock:
+        pytest.skip("a managed switch has the scripts of its node")
+    office.pbx.sh("sed -i '/^local FEATURES/s/ ties//' scripts/fipple_step.lua")
+    wait_for("the line is gone", lambda: "fipple_tie" not in office.second.api("sofia status"), 90)
+    office.pbx.sh("rm scripts/fipple_ties.lua")
+    both_ways(office.late, office.early)
