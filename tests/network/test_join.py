@@ -163,7 +163,9 @@ def test_a_dead_machine_is_removed_and_stays_out(first, second, third):
     notices.raised(first, "switch_down")
     first.fipple(f"members remove {second.name}")
     notices.cleared(first, "switch_down")
-    assert not re.search(rf"{second.name}|\beast\b", first.fipple("notices"))
+    # Probes are judged once a minute, so their notice clears later.
+    gone = re.compile(rf"{second.name}|\beast\b")
+    wait_for("no notice is left", lambda: not gone.search(first.fipple("notices")), 90)
     assert "for good" in third.fipple("up", check=False)
     wait_for("everything stops", lambda: not processes(third), 90)
 
