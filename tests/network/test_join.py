@@ -176,4 +176,4 @@ def test_the_other_line_adds_only_a_node(router, first):
     spare.host.start("node", spare.join_line(first, command="node"), root=False)
     status = f"api {first.name} status"
     wait_for("it reaches the switch", lambda: "is ready" in spare.fipple(status, check=False))
-    assert switches(spare) == {first.name}
+    wait_for("it has the list of switches", lambda: switches(spare) == {first.name})
