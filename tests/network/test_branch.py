@@ -269,3 +269,22 @@ def test_phones_with_one_username_both_reach_emergency_services(it):
         assert (reasons["Lobby"], reasons["Door"]) == (None, "username_conflict")
         with without_nodes(it.hq, it.branch):
             both_call()
+
+
+def test_a_backup_switch_is_prepared_like_a_branch(it):
+    backup = Managed(it.internet.host("backup", 11)).join(it.hq)
+    folder = backup.data / "switch"
+    wait_for("it has the phones", (folder / f"storage/fipple_phones.{it.office.id}.xml").exists, 60)
+    # Both messages belong to people at the branch.
+    wait_for("it has the media", lambda: len(list(folder.glob("recordings/*.wav"))) == 2, 60)
+    wait_for("it has the trunk", lambda: "-1\t" in backup.api("sofia status"), 60)
+    with without_nodes(it.hq, it.branch, backup):
+        call(it.hal.start(backup.host.ip), it.mobile, "911", seconds=5)
+
+
+def test_a_branch_cannot_keep_only_a_part_of_its_account(it):
+    it.branch.fipple("down")
+    file = it.branch.data / "fipple.toml"
+    settings = file.read_text() if file.exists() else ""
+    file.write_text(f'keep = ["account.{it.office.id} site=shop"]\n{settings}')
+    assert "a branch needs all of" in it.branch.sh("! fipple up")
