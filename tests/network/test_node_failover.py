@@ -114,6 +114,17 @@ def test_an_ivr_continues_and_a_new_phone_registers(router, office, machines, vi
         phone.stop()
 
 
+def test_a_standby_with_a_new_dhcp_lease_stands_by_again(router, machines):
+    first, moved = machines[0], machines[2]
+    moved.host.ip = f"{router.lan}.37"
+    moved.host.sh(f"""ip -4 addr flush eth0; ip addr add {moved.host.ip}/24 dev eth0
+                      ip route replace default via {router.lan}.1""")
+    wait_for("its address is known", lambda: f"{moved.host.ip}:7400" in first.fipple("members"))
+    # Until the keeper has given up the old address.
+    time.sleep(10)
+    wait_until_home(first, machines)
+
+
 def test_a_keeper_drops_a_revoked_member_while_its_node_is_dead(machines):
     operator, pbx, thief = machines
     wait_until_home(pbx, machines)

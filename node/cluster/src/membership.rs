@@ -75,6 +75,8 @@ pub(super) struct Membership {
     learns_address: bool,
     /// Whether only an edge has told so far, which may lie.
     is_address_hearsay: bool,
+    /// The machine's last address on the network of its default route.
+    default_address: Option<IpAddr>,
     /// The same, signed; none before the node knows where it is.
     signed: Option<Vec<u8>>,
     /// The switches that do not fit into those, and when all peers were last sent them.
@@ -118,6 +120,7 @@ impl Membership {
             down_since: BTreeMap::new(),
             learns_address: parts.own.address.is_empty(),
             is_address_hearsay: false,
+            default_address: None,
             own: parts.own,
             signed: None,
             annex: (Vec::new(), Instant::now()),
@@ -162,6 +165,7 @@ impl Membership {
                 }
                 _ = upkeep.tick() => {
                     self.keep_within_reach();
+                    self.follow_machine();
                     self.forget_the_long_gone();
                     self.tell_of_new_certificate();
                     let (annex, sent) = &self.annex;
@@ -256,6 +260,25 @@ impl Membership {
             self.introduce();
         }
         self.is_address_hearsay &= !is_full;
+    }
+
+    /// Follows a new DHCP lease. Connections migrate, so no peer's hello would report it.
+    fn follow_machine(&mut self) {
+        let network = &self.peers.endpoint().host().network;
+        let Some(new) = network.default_address() else { return };
+        let old = *self.default_address.get_or_insert(new);
+        // With two uplinks, the default route changes while both addresses stay.
+        if old == new || network.bind_udp(SocketAddr::new(old, 0)).is_ok() {
+            return;
+        }
+        self.default_address = Some(new);
+        let learned = self.learns_address.then_some(&mut self.own.address);
+        for text in learned.into_iter().chain(&mut self.own.site_address) {
+            if let Some(known) = text.parse::<SocketAddr>().ok().filter(|it| it.ip() == old) {
+                *text = SocketAddr::new(new, known.port()).to_string();
+            }
+        }
+        self.introduce();
     }
 
     fn is_now_at(&self, observed: SocketAddr, is_believed: bool) -> bool {
