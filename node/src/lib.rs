@@ -81,6 +81,7 @@ mod testing;
 mod text;
 mod ties;
 mod topic;
+mod udp;
 mod webhooks;
 
 pub use error::Error;

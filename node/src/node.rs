@@ -1,15 +1,18 @@
 //! A node, put together.
 
+mod chores;
+mod rooms;
+
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use fipple_protocol::NodeId;
-use fipple_protocol::peer::{CallEvent, Request, Response};
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 
+use self::chores::Chores;
+use self::rooms::Rooms;
 use crate::Error;
 use crate::accounts::Accounts;
 use crate::api::{
@@ -20,9 +23,7 @@ use crate::carriers::Carriers;
 use crate::catalog::stored::Announced;
 use crate::catalog::{Catalog, Sip};
 use crate::changes::Changes;
-use crate::cluster::{
-    Cluster, ClusterConfig, Exclusion, Handler, Identity, Scrape, Standing, Watchdog,
-};
+use crate::cluster::{Cluster, ClusterConfig, Exclusion, Identity, Scrape, Standing};
 use crate::config::Config;
 use crate::config::shown::{secrets, shown};
 #[cfg(feature = "stewards")]
@@ -65,7 +66,6 @@ use crate::streams::SoundNodes;
 use crate::streams::{Endpoint, Port, Transcriber};
 use crate::support::{RecentLog, Support};
 use crate::ties::Ties;
-use crate::topic::Topic;
 #[cfg(feature = "webhooks")]
 use crate::webhooks::WebClient;
 use crate::webhooks::{Announcer, LiveCalls};
@@ -186,7 +186,7 @@ impl Node {
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
         calls.add_service(Arc::new(Suspects::new(directory.clone())));
         let ties = Ties { catalog: catalog.clone(), random: host.random.clone() };
-        calls.add_service(Arc::new(Monitor::new(id, host.clock.clone(), ties)));
+        calls.add_service(Arc::new(Monitor::new(id, host.clone(), ties)));
         #[cfg(feature = "stewards")]
         let bells = Bells::default();
         #[cfg(feature = "stewards")]
@@ -391,8 +391,8 @@ impl Node {
         #[cfg(feature = "console")]
         {
             let (cluster, documents) = (cluster.clone(), documents.clone());
-            let reporter =
-                CopyReporter { cluster, documents, log: log.clone(), sounds: sounds.clone() };
+            let (catalog, log, sounds) = (catalog.clone(), log.clone(), sounds.clone());
+            let reporter = CopyReporter { cluster, documents, catalog, log, sounds };
             chores.start("single copies", reporter, CopyReporter::run);
         }
         #[cfg(feature = "webhooks")]
@@ -530,56 +530,6 @@ fn own_switches(config: &Config, managed: Option<&str>) -> Vec<Announced> {
     announced.collect()
 }
 
-/// Hands what other nodes send to the room that it concerns.
-struct Rooms {
-    #[cfg(managed)]
-    remote_switches: crate::managed::RemoteSwitches,
-    catalog: Catalog,
-    calls: Calls,
-    documents: Documents,
-    log: Log,
-    sounds: Sounds,
-    events: Events,
-    #[cfg(feature = "stewards")]
-    inbox: Inbox,
-}
-
-#[async_trait]
-impl Handler for Rooms {
-    async fn request(&self, from: NodeId, request: Request) -> Response {
-        self.calls.request(from, request).await
-    }
-
-    fn event(&self, from: NodeId, event: CallEvent) {
-        self.calls.event(from, event);
-    }
-
-    fn document(&self, from: NodeId, message: &[u8]) {
-        match Topic::split(message) {
-            Some((Topic::Events, rest)) => self.events.receive(from, rest),
-            Some((Topic::Log, rest)) => self.log.receive(from, rest),
-            Some((Topic::Sounds, rest)) => self.sounds.receive(from, rest),
-            #[cfg(feature = "stewards")]
-            Some((Topic::Texts, rest)) => self.inbox.receive(from, rest),
-            #[cfg(not(feature = "stewards"))]
-            Some((Topic::Texts, _)) => {}
-            #[cfg(managed)]
-            Some((Topic::Managed, rest)) => self.remote_switches.receive(from, rest),
-            #[cfg(not(managed))]
-            Some((Topic::Managed, _)) => {}
-            None => self.documents.receive(from, message),
-        }
-    }
-
-    fn has_switch(&self, name: &str) -> bool {
-        self.catalog.now().get(name).is_some()
-    }
-
-    fn is_zone_in_use(&self, zone: &str) -> bool {
-        self.documents.is_zone_in_use(zone)
-    }
-}
-
 impl Custody for Documents {
     fn keepers(&self, account: &str) -> Option<BTreeSet<NodeId>> {
         Self::keepers(self, &database_of(account))
@@ -587,31 +537,6 @@ impl Custody for Documents {
 
     fn may_report(&self, member: NodeId, account: &str, switch: &str) -> bool {
         Self::may_report(self, member, account, switch)
-    }
-}
-
-/// Starts the tasks that calls do not wait for.
-struct Chores<'a> {
-    host: &'a Host,
-    leaving: &'a watch::Receiver<bool>,
-    watchdog: Watchdog,
-}
-
-impl Chores<'_> {
-    /// Runs a task until the node leaves. After a panic it starts again with the same parts.
-    fn start<Parts, Work>(&self, name: &'static str, parts: Parts, run: fn(Parts) -> Work)
-    where
-        Parts: Clone + Send + 'static,
-        Work: Future<Output = ()> + Send + 'static,
-    {
-        let work = self.watchdog.clone().restarting(name, move || run(parts.clone()));
-        let mut leaving = self.leaving.clone();
-        self.host.store_thread.serve(Box::pin(async move {
-            tokio::select! {
-                _ = leaving.wait_for(|leaving| *leaving) => {}
-                () = work => {}
-            }
-        }));
     }
 }
 

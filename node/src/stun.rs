@@ -1,12 +1,9 @@
 //! Asks a STUN server for this machine's public IPv4 address (RFC 8489).
 
-use std::future::poll_fn;
-use std::io::{self, IoSliceMut};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::io;
+use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-use quinn::AsyncUdpSocket;
-use quinn::udp::{RecvMeta, Transmit};
 use stun_types::attribute::{AttributeType, MappedSocketAddr, XorMappedAddress};
 use stun_types::message::{
     BINDING, Message, MessageClass, MessageType, MessageWriteVec, TransactionId,
@@ -15,6 +12,7 @@ use stun_types::prelude::*;
 use tokio::time::timeout;
 
 use crate::net::Host;
+use crate::udp;
 
 /// The server in FreeSWITCH's stock configuration.
 pub(crate) const DEFAULT_SERVER: &str = "stun.freeswitch.org";
@@ -27,9 +25,6 @@ const DEFAULT_PORT: u16 = 3478;
 /// The limit for the DNS lookup and all retransmissions. Commands wait for it when the uplink is
 /// down.
 const TIMEOUT: Duration = Duration::from_secs(4);
-
-/// RFC 8489's initial RTO.
-const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// All that a server of RFC 3489 sends.
 const MAPPED_ADDRESS: AttributeType = AttributeType::new(0x0001);
@@ -58,29 +53,11 @@ async fn bind(host: &Host, server: &str) -> io::Result<Ipv4Addr> {
     let id = TransactionId::from(u128::from_be_bytes(random));
     let kind = MessageType::from_class_method(MessageClass::Request, BINDING);
     let contents = &Message::builder(kind, id, MessageWriteVec::new()).finish();
-    let socket = host.network.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into())?;
-    let mut poller = socket.clone().create_io_poller();
-    for destination in addresses.into_iter().filter(SocketAddr::is_ipv4).cycle() {
-        poll_fn(|context| poller.as_mut().poll_writable(context)).await?;
-        let request =
-            Transmit { destination, ecn: None, contents, segment_size: None, src_ip: None };
-        socket.try_send(&request)?;
-        if let Ok(response) = timeout(RETRANSMIT_INTERVAL, response(&*socket, id)).await {
-            return response;
-        }
-    }
-    Err(io::Error::other("the name has no IPv4 address"))
-}
-
-async fn response(socket: &dyn AsyncUdpSocket, id: TransactionId) -> io::Result<Ipv4Addr> {
-    let (mut buffer, mut metas) = ([0; 1_500], [RecvMeta::default()]);
-    loop {
-        let mut buffers = [IoSliceMut::new(&mut buffer)];
-        poll_fn(|context| socket.poll_recv(context, &mut buffers, &mut metas)).await?;
-        if let Some(IpAddr::V4(address)) = mapped(&buffer[..metas[0].len], id) {
-            return Ok(address);
-        }
-    }
+    let parse = |packet: &[u8]| match mapped(packet, id)? {
+        IpAddr::V4(address) => Some(address),
+        IpAddr::V6(_) => None,
+    };
+    udp::ask(host, addresses, contents, parse).await
 }
 
 fn mapped(packet: &[u8], id: TransactionId) -> Option<IpAddr> {

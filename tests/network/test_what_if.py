@@ -61,6 +61,23 @@ def test_phones_from_before_the_join_are_unknown_until_confirmed(office, second)
     predicts(second, office.pbx.name, node="ok", calls="limited", phones="ok", credit="limited")
 
 
+def test_a_backup_behind_a_firewall_is_not_green(office, second):
+    second.host.sh("""nft 'table inet wall {
+        chain input { type filter hook input priority 0; iif eth0 udp dport 5060 drop; }
+    }'""")
+    predicts(second, office.pbx.name, phones="unknown", emergency="unknown")
+    second.host.sh("nft delete table inet wall")
+    predicts(second, office.pbx.name, phones="ok", emergency="ok")
+
+
+def test_phones_are_unknown_again_when_their_backup_moves(office, second):
+    for address in ("backup.test", "default"):
+        second.fipple(f"switch set --phone-address {address}")
+        predicts(office.pbx, office.pbx.name, phones="unknown")
+        office.pbx.fipple("account switches Office --phones-updated")
+        predicts(office.pbx, office.pbx.name, phones="ok")
+
+
 def test_without_its_keeper_a_switch_has_no_standby(office, second):
     os.kill(second.json("up")["keeper_pid"], signal.SIGKILL)
     predicts(office.pbx, second.name, node="fails")

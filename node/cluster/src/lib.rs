@@ -435,6 +435,11 @@ impl Cluster {
         self.inner.peers.connection(node).map(|connection| connection.version)
     }
 
+    /// Whether a member's release lists its switches in its document, and not only in its facts.
+    pub fn announces_switches(&self, node: NodeId) -> bool {
+        node == self.inner.local || self.inner.peers.takes_annexes(node)
+    }
+
     /// Whether another machine runs with a copy of this node's data directory.
     pub fn is_copied(&self) -> bool {
         self.inner.peers.is_copied()

@@ -40,7 +40,7 @@ export function PhonesWithoutBackup() {
     zones.length > 0 &&
     html`
     <section class="card">
-      <header><h2>${t`Some phones were set up before a server joined`}</h2></header>
+      <header><h2>${t`Some phones were set up before a server joined or moved`}</h2></header>
       <${Form} submit=${() => save({ phones_updated_ms: Date.now() })} button=${t`Mark as updated`}>
         ${zones.map(advice)}
       </${Form}>

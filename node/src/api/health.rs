@@ -84,7 +84,10 @@ async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
         return Err(not_ready("The node is starting."));
     };
     if local.state != MemberState::Alive || state.is_leaving() {
-        return Err(not_ready("The node is leaving the cluster. Send new work to another node."));
+        return Err(not_ready(
+            "The node is drained or stopping, and takes no new work. `fipple drain --undo` ends a \
+             drain.",
+        ));
     }
     if let Some(task) = state.cluster.watchdog().failed() {
         return Err(not_ready(&format!("The node stops, because its task {task} has failed.")));

@@ -4,15 +4,12 @@ use fipple_protocol::NodeId;
 
 use super::stored::{Announced, Stored};
 use super::switches::{Listed, Origin, Sip};
-use crate::cluster::{MemberState, Members, Registry, Role, SwitchFact};
+use crate::cluster::{Cluster, MemberState, Registry, Role, SwitchFact};
 use crate::switch::commands::name as check_name;
 
-pub(super) fn all(
-    local: NodeId,
-    stored: &Stored,
-    members: &Members,
-    registry: &Registry,
-) -> Vec<Listed> {
+pub(super) fn all(cluster: &Cluster, stored: &Stored) -> Vec<Listed> {
+    let (local, members) = (cluster.local(), cluster.members().borrow().clone());
+    let registry = &cluster.registry().borrow().clone();
     let added = stored.added.iter().map(|(name, added)| Listed {
         name: name.clone(),
         zone: added.zone.clone(),
@@ -27,7 +24,7 @@ pub(super) fn all(
         claims.extend(switches.iter().filter_map(claim));
     }
     for member in members.all.values() {
-        let since_ms = match stored.announced.contains_key(&member.id) {
+        let since_ms = match cluster.announces_switches(member.id) {
             // Nodes of an earlier release announce nothing.
             false => 0,
             // Its last facts may name a switch that has been removed since.

@@ -89,8 +89,7 @@ impl Catalog {
                 tracing::debug!(%error, "cannot update the list of switches");
                 count = None;
             }
-            let claims =
-                claims::all(cluster.local(), &stored, &members.borrow(), &registry.borrow());
+            let claims = claims::all(&cluster, &stored);
             let mut all = Switches::of(claims);
             all.choices.clone_from(&stored.choices);
             all.add_observations(&stored.observed, &registry.borrow());

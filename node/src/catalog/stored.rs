@@ -126,12 +126,18 @@ impl Stored {
                 None if before.is_none() && !switch.is_managed => 0,
                 None => now_ms.unwrap_or_default(),
             };
-            if let Some(known) = known.filter(|_| switch.is_managed && switch.sip == Sip::default())
-            {
-                switch.sip = known.sip.clone();
+            let known = known.map(|known| &known.sip).filter(|sip| sip.phones.is_some());
+            let Some(known) = known.filter(|_| switch.is_managed) else { continue };
+            let given = |sip: &Sip| (sip.phone_host.clone(), sip.phones.map(|it| it.port()));
+            if switch.sip.phones.is_none() {
+                switch.sip = known.clone();
+            } else if given(&switch.sip) == given(known) {
+                switch.sip.moved_ms = known.moved_ms;
+            } else {
+                switch.sip.moved_ms = now_ms.unwrap_or_default();
             }
         }
-        let change = (before.as_ref() != Some(&own)).then(|| json!(own));
+        let change = (before.unwrap_or_default() != own).then(|| json!(own));
         self.announced.insert(node, own);
         match change {
             Some(switches) => documents.set_own_field(FIELD, switches).await,

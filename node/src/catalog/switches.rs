@@ -32,6 +32,8 @@ pub(crate) struct Sip {
     /// The host that phones are told to use.
     pub(crate) phone_host: Option<String>,
     pub(crate) tls_port: Option<u16>,
+    /// When the address for phones last changed, in Unix milliseconds; 0 if it never has.
+    pub(crate) moved_ms: u64,
 }
 
 /// One of the cluster's switches.
@@ -50,7 +52,6 @@ pub(crate) struct Listed {
 
 impl Listed {
     /// Whether two switches are at one site. An edge is a branch even if nobody gave it a zone.
-    #[cfg(managed)]
     pub(crate) fn shares_site(&self, other: &Self) -> bool {
         self.zone == other.zone
             && self.edge.is_some() == other.edge.is_some()

@@ -126,8 +126,8 @@ fn outdated(zone: &Value, command: &str) -> Option<String> {
     let seconds = &zone["expiry_seconds"];
     (!phones.is_empty()).then(|| {
         format!(
-            "These phones were set up before a server joined: {}\nEnter the outbound proxy \
-             {primary}, the backup proxy {backup},\nand a registration expiry of {seconds} \
+            "These phones were set up before a server joined or moved: {}\nEnter the outbound \
+             proxy {primary}, the backup proxy {backup},\nand a registration expiry of {seconds} \
              seconds. Then run:\n  {command} --phones-updated",
             phones.join(", ")
         )

@@ -105,7 +105,8 @@ fn instructions(JoinCommands { up, node, forward_to }: &JoinCommands) -> String 
     let how = match forward_to {
         None => "Run this on the new machine".to_owned(),
         Some(inside) => format!(
-            "If it connects over the internet, forward or open UDP port {} to {}, and run",
+            "If it connects over the internet, forward or open UDP port {} to {}.\nCalls between \
+             the sites also need the switch's trunk port and RTP ports. Then run",
             inside.port(),
             inside.ip()
         ),

@@ -60,7 +60,7 @@ fn wanted(data_dir: &Path, arguments: &Check) -> Result<SwitchConfig, Error> {
         let file = data_dir.join(CONFIG_FILE);
         return Err(Error::Usage(format!(
             "there is no switch {switch:?} in {}: give the address of its Event Socket instead, \
-             as HOST:PORT",
+             as HOST:PORT. A managed switch is checked on its own machine",
             file.display()
         )));
     }

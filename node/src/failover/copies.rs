@@ -10,6 +10,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use crate::Error;
+use crate::catalog::Catalog;
 use crate::cluster::Cluster;
 use crate::documents::{CLUSTER_DATABASE, Documents, document_of};
 use crate::log::Log;
@@ -41,6 +42,7 @@ impl SingleCopies {
 pub(crate) struct CopyReporter {
     pub(crate) cluster: Cluster,
     pub(crate) documents: Documents,
+    pub(crate) catalog: Catalog,
     pub(crate) log: Log,
     pub(crate) sounds: Sounds,
 }
@@ -59,7 +61,12 @@ impl CopyReporter {
         loop {
             sleep(ROUND).await;
             let is_alone = self.cluster.registry().borrow().members().count() == 1;
-            if !is_alone && let Err(error) = self.report(&mut count).await {
+            // Starting a node just to read its data must not change any document.
+            let has_switch = self.catalog.now().iter().next().is_some();
+            if !is_alone
+                && has_switch
+                && let Err(error) = self.report(&mut count).await
+            {
                 tracing::debug!(%error, "cannot report which data has one copy, retrying");
             }
         }

@@ -1,4 +1,4 @@
-//! Data with one copy, and branches that lose their link to the cluster.
+//! Data with one copy, and branches that lose their link to the cluster or their tie lines.
 
 use super::copies::SingleCopies;
 use super::outage::Topic::{Branches, Data};
@@ -27,6 +27,17 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
         };
         let text = "Branches are cut off from the cluster. Their local calls continue.";
         answers.add_for(&edge.name, Branches.fails(text, remedy));
+    }
+    for branch in outage.facts.switches.values().filter(|it| outage.leaves(&it.name)) {
+        if branch.hubs.iter().any(|hub| outage.hits(hub))
+            && branch.hubs.iter().all(|hub| outage.running(hub).is_none())
+        {
+            let answer = Branches.fails(
+                "Calls between these branches and other sites fail.",
+                "Open the trunk port and the RTP ports of a second switch to them.",
+            );
+            answers.add_for(&branch.name, answer);
+        }
     }
 }
 

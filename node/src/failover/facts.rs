@@ -48,6 +48,10 @@ pub(super) struct Switch {
     pub(super) nodes: Vec<NodeId>,
     /// Whom a self-managed switch asks about phones. None is an address of no known node.
     pub(super) asks: Vec<Option<NodeId>>,
+    /// The switches whose port for phones cannot be reached from it.
+    pub(super) silent_backups: BTreeSet<String>,
+    /// For a branch's switch: those at other sites that it has had a tie line to.
+    pub(super) hubs: Vec<String>,
     /// None if it did not reply.
     pub(super) gateways: Option<Gateways>,
 }

@@ -45,6 +45,8 @@ struct Offer {
     switches: Vec<String>,
     /// False if a server is a proxy or an unknown address, which may lead to any switch.
     is_direct: bool,
+    /// Whether a switch has changed its address, so that earlier registrations prove nothing.
+    has_moved: bool,
     /// When the backup joined, while provisioned phones may not have fetched it yet.
     recent_ms: Option<u64>,
 }
@@ -59,6 +61,7 @@ impl Offer {
         let recent_ms = servers.backup_since_ms.filter(|since_ms| now_ms < since_ms + REFETCH_MS);
         Self {
             recent_ms,
+            has_moved: preference.for_phones(zone).iter().any(|it| it.sip.moved_ms > 0),
             is_direct: named.is_some(),
             switches: named.unwrap_or_else(usual),
             servers,
@@ -69,7 +72,8 @@ impl Offer {
         let provisioned_ms = device.get("provision").and_then(|it| it["since_ms"].as_u64());
         let is_pending = provisioned_ms.is_some() && provisioned_ms < self.recent_ms;
         let is_on_both = self.switches.iter().all(|it| places(device).contains(&it.as_str()));
-        is_on_both || self.is_direct && !is_pending && !self.servers.is_unknown_to(id, device)
+        is_on_both && !self.has_moved
+            || self.is_direct && !is_pending && !self.servers.is_unknown_to(id, device)
     }
 }
 

@@ -94,7 +94,11 @@ impl Failover {
             (survey::of_all(calls, attached).await, health.reports().await);
         for control in &controls {
             let name = &control.switch.name;
-            let switch = switch(control, &places, surveys.remove(name), reports.get(name));
+            let mut switch = switch(control, &places, surveys.remove(name), reports.get(name));
+            if let Some(branch) = control.switch.edge.and(catalog.observed.get(name)) {
+                let is_hub = |it: &&String| catalog.get(it).is_some_and(|it| it.edge.is_none());
+                switch.hubs = branch.relays.iter().filter(is_hub).cloned().collect();
+            }
             facts.switches.insert(name.clone(), switch);
         }
         Ok(())
@@ -175,6 +179,8 @@ fn switch(
             None if is_managed => Vec::new(),
             None => vec![None],
         },
+        silent_backups: report.map(|it| it.silent_backups.clone()).unwrap_or_default(),
+        hubs: Vec::new(),
         gateways: survey.map(|survey| survey.gateways),
         is_managed,
         place,

@@ -41,6 +41,16 @@ fn remedy_without_backup(outage: &Outage<'_>, phones: &Phones) -> String {
     }
 }
 
+/// The answer if a backup may be behind a firewall. That could still admit the phones' network.
+fn firewalled(outage: &Outage<'_>, phones: &Phones, backup: &str, topic: Topic) -> Option<Answer> {
+    outage.facts.switches.get(&phones.switch)?.silent_backups.contains(backup).then(|| {
+        topic.unknown(
+            format!("Switch {backup} does not answer other machines on its SIP port."),
+            "Open its SIP and RTP ports in the firewall.",
+        )
+    })
+}
+
 fn registration(outage: &Outage<'_>, phones: &Phones) -> Answer {
     let topic = Topic::Phones;
     let Some(Switch { name, .. }) = destination(outage, phones) else {
@@ -52,6 +62,8 @@ fn registration(outage: &Outage<'_>, phones: &Phones) -> Answer {
             format!("Phones are left on switch {name}, which has no node."),
             "Connect a second node to that switch.",
         )
+    } else if let Some(answer) = firewalled(outage, phones, name, topic) {
+        answer
     } else if phones.is_given {
         topic.ok(format!("Phones move to switch {name}, which they have been given."))
     } else {
@@ -85,7 +97,9 @@ fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
         Some(own) => own == gateway,
         None => outage.facts.switches.get(&phones.switch).is_none_or(|it| it.zone == switch.zone),
     };
-    if state.is_silent {
+    if let Some(answer) = firewalled(outage, phones, name, Emergency) {
+        answer
+    } else if state.is_silent {
         Emergency.unknown(
             format!("The emergency gateway of switch {name} answers no OPTIONS requests."),
             "Call the carrier's test number through that switch.",

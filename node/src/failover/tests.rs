@@ -36,6 +36,8 @@ fn cluster(machines: u8) -> Facts {
             is_working: true,
             nodes: (1..=machines).map(id).collect(),
             asks: Vec::new(),
+            hubs: Vec::new(),
+            silent_backups: Default::default(),
             gateways: Some(Gateways { emergency: vec!["telco".into()], states: states.into() }),
         };
         facts.nodes.insert(id(number), node);
@@ -93,6 +95,12 @@ fn a_lone_machine_takes_everything_with_it() {
     let all = failing([Topic::Node, Calls, Topic::Phones, Trunks, Emergency, Credit, Data]);
     assert_eq!(cluster(1).bad("m1"), all);
     assert_eq!(with(|facts| facts.power_off(2)), all);
+}
+
+#[test]
+fn a_backup_behind_a_firewall_is_not_green() {
+    let found = with(|facts| facts.switch(1).silent_backups = [name(2)].into());
+    assert_eq!(found, [(Topic::Phones, Unknown), (Emergency, Unknown)]);
 }
 
 #[test]
@@ -208,6 +216,10 @@ fn a_branch_depends_on_the_full_members_that_it_reaches() {
     let mut facts = cluster(3);
     facts.node(3).is_edge = true;
     facts.node(3).relays = vec![id(1), id(2)];
+    assert_eq!(facts.bad("m1"), []);
+    facts.switch(3).hubs = vec![name(1)];
+    assert_eq!((facts.bad("m1"), facts.bad("m2")), (failing([Branches]).into(), vec![]));
+    facts.switch(3).hubs.push(name(2));
     assert_eq!(facts.bad("m1"), []);
     facts.node(3).relays.pop();
     assert_eq!((facts.bad("m1"), facts.bad("m2")), (failing([Branches]).into(), vec![]));

@@ -1,7 +1,7 @@
 //! Runs the checks on each attached switch, and stores their report there.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -11,8 +11,8 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::{Report, address, phones, profiles};
-use crate::net::{Clock, Locked};
+use super::{Report, address, backups, phones, profiles};
+use crate::net::{Host, Locked};
 use crate::switch::service::{SwitchApi, SwitchService};
 use crate::ties::Ties;
 
@@ -21,15 +21,15 @@ const RETRY_PAUSE: Duration = Duration::from_secs(10);
 
 pub(crate) struct Monitor {
     node: NodeId,
-    clock: Arc<dyn Clock>,
+    host: Host,
     ties: Ties,
     /// By switch.
     changes: Mutex<BTreeMap<String, phones::Changes>>,
 }
 
 impl Monitor {
-    pub(crate) fn new(node: NodeId, clock: Arc<dyn Clock>, ties: Ties) -> Self {
-        Self { node, clock, ties, changes: Mutex::default() }
+    pub(crate) fn new(node: NodeId, host: Host, ties: Ties) -> Self {
+        Self { node, host, ties, changes: Mutex::default() }
     }
 
     async fn publish(
@@ -69,9 +69,14 @@ impl SwitchService for Monitor {
             let _never_closed = reports.changed().await;
             tokio::join!(
                 retry(switch, || self.publish(&api, report.subscribe())),
-                retry(switch, || phones::watch(&api, &*self.clock, &report, take_changes)),
+                retry(switch, || phones::watch(&api, &*self.host.clock, &report, take_changes)),
                 retry(switch, || address::watch(&api, &report)),
                 profiles::revive(switch, &api, report.subscribe()),
+                backups::watch(&self.host, &self.ties.catalog, switch, |silent| {
+                    report.send_if_modified(|it| {
+                        std::mem::replace(&mut it.silent_backups, silent) != it.silent_backups
+                    });
+                }),
                 self.ties.keep(switch, &api, |all| report.send_modify(|it| it.tie_faults = all)),
             );
         };

@@ -1,5 +1,6 @@
 //! What the attached node has found on its switch, and how it is stored there.
 
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use fipple_protocol::NodeId;
@@ -30,6 +31,9 @@ pub(crate) struct Report {
     pub(crate) logins: LoginSettings,
     #[serde(skip_serializing_if = "Faults::is_empty")]
     pub(crate) tie_faults: Faults,
+    /// The switches at its site whose port for phones does not answer the attached node.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) silent_backups: BTreeSet<String>,
 }
 
 /// The switch gives carriers a public address that it no longer has.

@@ -46,6 +46,7 @@ impl Report {
             public,
             phone_host: Some(self.settings.as_ref()?.phone_host(local, public.unwrap_or(local))),
             tls_port: phones.tls_port,
+            moved_ms: 0,
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::notice::Notice;
+use super::notice::{Notice, Severity};
 
 /// How long a problem must last, or be gone, before people are notified, in milliseconds. A node
 /// that restarts for an upgrade is back sooner, and a flapping problem makes one notice.
@@ -11,7 +11,8 @@ pub(super) const HOLD_MS: u64 = 25_000;
 /// How often a notice is stored again while it lasts, in milliseconds.
 pub(super) const RENEWAL_MS: u64 = 86_400_000;
 
-/// How often it is stored again at most because its words have changed, such as a count.
+/// How often it is stored again at most because its words have changed, such as a count. A
+/// critical notice must not name the wrong switch for that long.
 const REWORDING_MS: u64 = 600_000;
 
 /// What is to be done with a notice.
@@ -59,7 +60,13 @@ impl Board {
                 continue;
             };
             let notice = Notice { since_ms: open.since_ms, ..finding };
-            let wait_ms = if notice == *open { RENEWAL_MS } else { REWORDING_MS };
+            let wait_ms = if notice == *open {
+                RENEWAL_MS
+            } else if notice.severity == Severity::Critical {
+                HOLD_MS
+            } else {
+                REWORDING_MS
+            };
             if notice.severity < open.severity {
                 updates.push(Update::Tell(notice));
             } else if now_ms.saturating_sub(*stored_ms) >= wait_ms {

@@ -39,7 +39,7 @@ pub(crate) struct Servers {
     pub(crate) backup: Option<Server>,
     /// The domain whose published SRV records name both.
     pub(crate) srv_domain: Option<String>,
-    /// When the newer of the two joined, unless an admin has updated the phones since.
+    /// When either of the two last joined or moved, unless an admin has updated the phones since.
     pub(crate) backup_since_ms: Option<u64>,
 }
 
@@ -114,7 +114,9 @@ impl Servers {
         };
         let backup = backup.filter(|backup| !is_primary(backup));
         let updated_ms = settings["phones_updated_ms"].as_u64().unwrap_or_default();
-        let joined_ms = |it: &Option<Server>| it.as_ref().and_then(listed).map(|it| it.since_ms);
+        let joined_ms = |it: &Option<Server>| {
+            it.as_ref().and_then(listed).map(|it| it.since_ms.max(it.sip.moved_ms))
+        };
         let since_ms = joined_ms(&backup).max(joined_ms(&primary)).filter(|_| backup.is_some());
         Self {
             primary,
@@ -131,7 +133,7 @@ impl Servers {
         }
     }
 
-    /// Whether a phone was set up by hand before one of the two joined, and so lacks it.
+    /// Whether a phone was set up by hand before one of the two joined or moved, and so lacks it.
     pub(crate) fn is_unknown_to(&self, id: &str, device: &Fields) -> bool {
         let field = |name: &str| device.get(name).unwrap_or(&Value::Null);
         let created_s = field("pvt_created").as_u64().unwrap_or(0).saturating_sub(GREGORIAN_S);
