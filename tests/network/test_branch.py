@@ -154,6 +154,7 @@ def test_a_branch_serves_only_its_own_accounts(it):
     it.register(guest)
 
     assert "has phones in zone shop" in it.hq.fipple("zones remove shop Office", check=False)
+    assert "has phones in zone shop" in it.branch.fipple("leave", check=False)
     it.hq.fipple("zones remove shop Tenant --force")
     wait_for("the copy is deleted", lambda: not it.files_with("tenant.example"))
     it.register(guest, 403)

@@ -131,6 +131,17 @@ impl Accounts {
         Ok(ids)
     }
 
+    /// Refuses to remove the last switch of a branch that has phones.
+    pub(crate) async fn check_spare(&self, switch: &str, switches: &Switches) -> Result<(), Error> {
+        let Some(own) = switches.get(switch).filter(|it| it.edge.is_some()) else { return Ok(()) };
+        if switches.iter().filter(|it| it.zone == own.zone).count() == 1 {
+            for account in self.ids_in(&own.zone) {
+                self.check_no_phones(&account, &own.zone, switches).await?;
+            }
+        }
+        Ok(())
+    }
+
     async fn check_no_phones(
         &self,
         account: &str,
@@ -154,7 +165,8 @@ impl Accounts {
         let name = self.name_or_id(account).await;
         Err(Error::Usage(format!(
             "account {name} has phones in zone {zone}, which would lose all service, including \
-             emergency calls: {phones}. Move or delete them first, or use `--force`"
+             emergency calls: {phones}. Move or delete them first, or run this on a full member: \
+             fipple zones remove {zone} {account} --force"
         )))
     }
 }

@@ -189,7 +189,9 @@ async fn remove(
 }
 
 /// Refuses to abandon calls, whose CDRs and voicemail nobody would collect. A dead switch has none.
+/// Nor may a branch's phones lose their only switch.
 pub(super) async fn check_idle(state: &ApiState, switch: &str) -> Result<(), Failure> {
+    state.accounts.check_spare(switch, &state.catalog.now()).await?;
     let name = switch.to_owned();
     let count = |calls: crate::calls::Calls| async move {
         calls.switch_api(&name, "show channels count").await.unwrap_or_default()

@@ -43,6 +43,7 @@ pub(super) fn all(cluster: &Cluster, stored: &Stored) -> Vec<Listed> {
             )
         }));
     }
+    claims.iter_mut().for_each(|claim| succeed(claim, &stored.retired));
     // This node's settings override the addresses that others give, such as from outside a NAT.
     let own = stored.announced.get(&local).into_iter().flatten();
     for own in own.filter(|own| !own.is_managed && own.sip != Sip::default()) {
@@ -53,6 +54,19 @@ pub(super) fn all(cluster: &Cluster, stored: &Stored) -> Vec<Listed> {
     let fits = SwitchFact::can_hold;
     claims.retain(|it| check_name("name", &it.name).is_ok() && fits(&it.name) && fits(&it.zone));
     claims
+}
+
+/// Gives a replacement the place of its predecessor, which is the one that phones know.
+fn succeed(new: &mut Listed, retired: &[Announced]) {
+    let joined_ms = new.since_ms;
+    for old in retired {
+        if new.home().is_some() && (&old.name, &old.zone) == (&new.name, &new.zone) {
+            new.since_ms = new.since_ms.min(old.since_ms);
+            let moved_ms =
+                if new.sip.is_same_for_phones(&old.sip) { old.sip.moved_ms } else { joined_ms };
+            new.sip.moved_ms = new.sip.moved_ms.max(moved_ms);
+        }
+    }
 }
 
 /// None for a former member, and for another edge's claim outside its zone.
@@ -67,4 +81,30 @@ fn claim(local: NodeId, member: NodeId, switch: Announced, registry: &Registry) 
     let origin = if is_managed { Origin::Managed(member) } else { Origin::Configured };
     let since_ms = since_ms.max(enrolled.enrolled_at_ms);
     Some(Listed { name, zone, origin, edge, since_ms, sip })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replacement_keeps_the_place_of_its_predecessor() {
+        let sip = |host: &str| Sip { phone_host: Some(host.into()), ..Sip::default() };
+        let old =
+            [Announced { name: "a".into(), since_ms: 5, sip: sip("old"), ..Default::default() }];
+        for (name, host, expected) in
+            [("a", "old", (5, 0)), ("a", "new", (5, 90)), ("b", "old", (90, 0))]
+        {
+            let mut new = Listed {
+                name: name.into(),
+                zone: String::new(),
+                origin: Origin::Managed(NodeId::from_bytes([1; 16])),
+                edge: None,
+                since_ms: 90,
+                sip: sip(host),
+            };
+            succeed(&mut new, &old);
+            assert_eq!((new.since_ms, new.sip.moved_ms), expected);
+        }
+    }
 }

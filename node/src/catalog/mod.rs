@@ -108,8 +108,8 @@ impl Catalog {
     }
 
     async fn refresh(&self, cluster: &Cluster, stored: &mut Stored) -> Result<(), crate::Error> {
-        let members = cluster.registry().borrow().members().map(|(id, _)| id).collect();
-        *stored = Stored::read(&self.documents, members).await?;
+        let registry = cluster.registry().borrow().clone();
+        *stored = Stored::read(&self.documents, &registry).await?;
         let own = self.own.borrow().clone();
         stored.announce(&self.documents, cluster.local(), own).await
     }

@@ -10,7 +10,7 @@ use super::choices::Choices;
 use super::observed::{self, Observations};
 use super::switches::Sip;
 use crate::Error;
-use crate::cluster::SwitchFact;
+use crate::cluster::{Registry, SwitchFact};
 use crate::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX, document_of};
 use crate::switch::Fallback;
 
@@ -87,15 +87,21 @@ pub(crate) async fn login(
 #[derive(Default)]
 pub(super) struct Stored {
     pub(super) announced: BTreeMap<NodeId, Vec<Announced>>,
+    /// The managed switches of former members.
+    pub(super) retired: Vec<Announced>,
     pub(super) added: BTreeMap<String, Added>,
     pub(super) observed: BTreeMap<NodeId, Observations>,
     pub(super) choices: Choices,
 }
 
 impl Stored {
-    pub(super) async fn read(documents: &Documents, members: Vec<NodeId>) -> Result<Self, Error> {
+    pub(super) async fn read(documents: &Documents, registry: &Registry) -> Result<Self, Error> {
         let mut stored = Self { choices: Choices::read(documents).await?, ..Self::default() };
-        for member in members {
+        for member in registry.excluded().map(|(id, _)| id).collect::<Vec<_>>() {
+            let all = announced_by(documents, member).await?.into_iter().flatten();
+            stored.retired.extend(all.filter(|switch| switch.is_managed).take(1));
+        }
+        for member in registry.members().map(|(id, _)| id).collect::<Vec<_>>() {
             stored.observed.insert(member, observed::read(documents, member).await?);
             stored
                 .announced
@@ -128,10 +134,9 @@ impl Stored {
             };
             let known = known.map(|known| &known.sip).filter(|sip| sip.phones.is_some());
             let Some(known) = known.filter(|_| switch.is_managed) else { continue };
-            let given = |sip: &Sip| (sip.phone_host.clone(), sip.phones.map(|it| it.port()));
             if switch.sip.phones.is_none() {
                 switch.sip = known.clone();
-            } else if given(&switch.sip) == given(known) {
+            } else if switch.sip.is_same_for_phones(known) {
                 switch.sip.moved_ms = known.moved_ms;
             } else {
                 switch.sip.moved_ms = now_ms.unwrap_or_default();

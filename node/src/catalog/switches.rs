@@ -36,6 +36,14 @@ pub(crate) struct Sip {
     pub(crate) moved_ms: u64,
 }
 
+impl Sip {
+    /// Whether phones are given the same host and port for both.
+    pub(super) fn is_same_for_phones(&self, other: &Self) -> bool {
+        let port = |sip: &Self| sip.phones.map(|address| address.port());
+        self.phone_host == other.phone_host && port(self) == port(other)
+    }
+}
+
 /// One of the cluster's switches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Listed {

@@ -14,6 +14,9 @@ use crate::Error;
 use crate::catalog::choices::{DRAINED_PREFIX, drained_switches};
 use crate::hex::to_hex;
 
+/// The wait before the first call to a managed switch, which may still be registering its lines.
+const TIE_LINE_SETUP: Duration = Duration::from_secs(30);
+
 /// The name of the work for which one node is chosen.
 const CALLING: &str = "probes";
 
@@ -119,7 +122,11 @@ impl Probes {
         let mut before = std::mem::take(schedule);
         for path in paths.into_iter().filter(|path| !path.is_paused) {
             let same = before.remove(&path.key()).filter(|(known, _)| *known == path);
-            schedule.insert(path.key(), same.unwrap_or((path, Instant::now())));
+            let all = self.routes.catalog.now();
+            let is_managed = |name: &String| all.get(name).is_some_and(|it| it.home().is_some());
+            let is_tied = path.switches.iter().flatten().any(is_managed);
+            let due = Instant::now() + if is_tied { TIE_LINE_SETUP } else { Duration::ZERO };
+            schedule.insert(path.key(), same.unwrap_or((path, due)));
         }
         self.latest.lock().retain(|key, _| schedule.contains_key(key));
         Ok(())
