@@ -6,12 +6,12 @@ import re
 import time
 
 import pytest
-from waiting import wait_for
 
 from lab.calls import PERIOD_SECONDS, call, connected, talk
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
+from waiting import wait_for
 
 FAILOVER_SECONDS = 120
 

@@ -7,7 +7,6 @@ import time
 from types import SimpleNamespace
 
 import pytest
-from waiting import wait_for
 
 from lab import notices
 from lab.calls import call, connected, talk
@@ -15,6 +14,7 @@ from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
 from lab.ties import both_ways, wait_for_line
+from waiting import wait_for
 
 # Past the first session refresh, a re-INVITE between the switches.
 REFRESHED_SECONDS = 70
@@ -76,9 +76,11 @@ def test_a_branch_behind_nat_calls_and_is_called(hq, east):
     hq.router.forward(hq.pbx.host, "5080, 16384-32768")
     wait_for_line(hq.pbx, east.pbx)
     near, far = (hq.office.phone(it.router, it.pbx.host.ip) for it in (hq, east))
-    with connected(hq.phone, east.phone.extension, east.phone):
-        with connected(far, near.extension, near):
-            talk((hq.phone, east.phone), (far, near), seconds=REFRESHED_SECONDS)
+    with (
+        connected(hq.phone, east.phone.extension, east.phone),
+        connected(far, near.extension, near),
+    ):
+        talk((hq.phone, east.phone), (far, near), seconds=REFRESHED_SECONDS)
     for caller, callee in ((near, far), (far, near)):
         with connected(caller, callee.extension, callee):
             caller.do("hangup")

@@ -1,13 +1,13 @@
 """A branch behind NAT, whose headquarters is in a data center."""
 
 import pytest
-from waiting import wait_for
 
 from lab.calls import connected, talk
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
 from lab.ties import wait_for_line
+from waiting import wait_for
 
 
 @pytest.fixture(scope="module", params=["public", "cloud"])

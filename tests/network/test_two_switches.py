@@ -4,13 +4,13 @@ import re
 import time
 
 import pytest
-from waiting import wait_for
 
 from lab.calls import talk
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed, Stock
 from lab.ties import both_ways, wait_for_line
+from waiting import wait_for
 
 REFRESH_SECONDS = 6
 

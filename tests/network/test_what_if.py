@@ -4,7 +4,6 @@ import os
 import signal
 
 import pytest
-from waiting import wait_for
 
 from lab import notices
 from lab.calls import call, talk
@@ -12,6 +11,7 @@ from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
 from lab.what_if import predicts
+from waiting import wait_for
 
 
 @pytest.fixture(scope="module")

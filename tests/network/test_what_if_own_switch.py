@@ -1,11 +1,11 @@
 """The predictions for a self-managed switch on its own machine, plain nodes, and an edge."""
 
 import pytest
-from waiting import wait_for
 
 from lab import freeswitch, own_switch
 from lab.pbx import Stock
 from lab.what_if import predicts
+from waiting import wait_for
 
 
 @pytest.fixture(scope="module")
