@@ -161,6 +161,22 @@ def test_a_branch_serves_only_its_own_accounts(it):
     guest.stop()
 
 
+def test_headquarters_takes_over_its_switch_and_leaks_no_other_account(it):
+    it.hq.fipple("account create Bank --realm bank.example")
+    trunk = "Bank own --server sip.telco.test --username banker"
+    it.hq.sh(f"FIPPLE_CARRIER_PASSWORD=hunter22 fipple carrier add {trunk}")
+    teller = Phone(it.router.host("teller", 89), it.hq.json("phone add Bank 400"))
+    with without_nodes(it.branch):
+        wait_for("it is attached", lambda: "UP" in it.hq.fipple("api shop status", check=False), 15)
+        call(it.ada, it.ben, seconds=10)
+        call(it.ben, it.mobile, "911", seconds=5)
+        assert teller.register(it.branch.host.ip) == 403
+        search = "grep -rlE 'banker|bank.example' data/switch/storage"
+        assert it.hq.sh(search) and not it.branch.sh(search, check=False)
+    teller.stop()
+    it.hq.fipple("carrier remove Bank own")
+
+
 def test_a_token_does_not_give_away_a_parents_other_customers(it):
     def create(flags):
         return it.hq.fipple(f"token create --role edge {flags}", check=False)
