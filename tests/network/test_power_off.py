@@ -1,7 +1,6 @@
 """An office with three machines loses each in turn. Its phones know only what fipple printed."""
 
 import contextlib
-import json
 import re
 import time
 
@@ -87,12 +86,6 @@ def names(zone):
     return [zone[role]["switch"] for role in ("primary", "backup")]
 
 
-def legs(machine):
-    """The names of its channels, except for the test calls of tie lines."""
-    rows = json.loads(machine.api("show channels as json")).get("rows", [])
-    return [row["name"] for row in rows if row["dest"] != "fipple~echo"]
-
-
 def works_by(deadline, caller, number, callee):
     """Redials until a call connects, which must have audio. Returns when it connected."""
     while True:
@@ -118,7 +111,7 @@ def test_every_machine_names_the_same_servers(machines):
 
 def test_older_phones_are_listed_until_they_are_updated(machines):
     advice = machines[0].fipple("account switches Office")
-    assert "joined: 101" in advice and f"{machines[1].host.ip}:5060" in advice
+    assert "joined or moved: 101" in advice and f"{machines[1].host.ip}:5060" in advice
     assert "joined" not in machines[0].sh(advice.splitlines()[-1])
 
 
@@ -162,7 +155,7 @@ def test_phones_survive_a_power_cut_and_reunite(router, machines, desks, app, mo
         caller.select_line()
         with connected(caller, callee.extension, callee):
             talk((caller, callee), seconds=PERIOD_SECONDS)
-            assert [len(legs(it)) for it in machines] == [2, 0, 0], [legs(it) for it in machines]
+            assert [len(it.legs()) for it in machines] == [2, 0, 0], [it.legs() for it in machines]
     call(mobile, two, two.did, seconds=PERIOD_SECONDS)
 
 

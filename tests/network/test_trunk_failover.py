@@ -62,7 +62,7 @@ def test_the_standby_calls_out_and_leaves_inbound_calls_to_the_primary(site):
     assert state(site.first) == "registered"
     call(site.far, site.mobile, MOBILE, seconds=5)
     with connected(site.mobile, site.near.did, site.near):
-        assert "0 total" in site.second.api("show channels count")
+        assert not site.second.legs()
 
 
 def test_the_second_machine_follows_the_emergency_settings(site):
@@ -97,7 +97,7 @@ def assert_primary_gets_calls(site):
     site.near.start(site.first.host.ip)
     with connected(site.mobile, site.near.did, site.near):
         talk((site.mobile, site.near), seconds=5)
-        assert "0 total" in site.second.api("show channels count")
+        assert not site.second.legs()
 
 
 def test_it_moves_back_during_a_call(site):

@@ -38,6 +38,11 @@ class Pbx:
         """Runs one of FreeSWITCH's API commands."""
         return self.fipple(f"api {self.name} '{command}'", check=False)
 
+    def legs(self):
+        """The names of its channels, except for the test calls between switches."""
+        rows = json.loads(self.api("show channels as json")).get("rows", [])
+        return [row["name"] for row in rows if row["dest"] != "fipple~echo"]
+
     def request(self, method, path, body=None, headers=None):
         """Returns the status and the body. Without other headers, it sends the admin key."""
         headers = headers or {"X-Auth-Token": (self.data / "admin.key").read_text().strip()}
