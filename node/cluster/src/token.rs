@@ -200,7 +200,7 @@ impl<'a> Tokens<'a> {
         let now_ms = host.clock.unix_ms();
         let all = all
             .into_iter()
-            .filter(|token| now_ms < token.terms.expires_at_ms + 86_400_000)
+            .filter(|token| now_ms < token.terms.expires_at_ms.saturating_add(86_400_000))
             .collect();
         Ok(Self { host, all, _turn: turn })
     }
