@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_crdt::{Edit, Write};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::body::{Data, RequestData};
 use super::idempotency::NoKey;
@@ -24,6 +24,7 @@ use crate::documents::{CLUSTER_DATABASE, TYPE_INDEX};
 use crate::switch::connection::{Connection, Traffic};
 use crate::switch::fallback::NAME_MAX_BYTES;
 use crate::switch::{Fallback, SHIPPED_PASSWORD, SwitchConfig, commands};
+use crate::ties::ECHO;
 
 const EVENT_SOCKET_PORT: u16 = 8_021;
 
@@ -193,17 +194,38 @@ async fn remove(
 pub(super) async fn check_idle(state: &ApiState, switch: &str) -> Result<(), Failure> {
     state.accounts.check_spare(switch, &state.catalog.now()).await?;
     let name = switch.to_owned();
-    let count = |calls: crate::calls::Calls| async move {
-        calls.switch_api(&name, "show channels count").await.unwrap_or_default()
+    let has_calls = |calls: crate::calls::Calls| async move {
+        let show = |what| calls.switch_api(&name, what);
+        let count = show("show channels count").await.unwrap_or_default();
+        matches!(count.split_whitespace().next().map(str::parse::<u32>), Some(Ok(1..)))
+            && !are_all_probes(&show("show channels as json").await.unwrap_or_default())
     };
-    match state.ask_calls(count).await.split_whitespace().next().map(str::parse::<u32>) {
-        Some(Ok(1..)) => Err(conflict(
-            "switch_busy",
-            format!(
-                "Switch {switch} has calls. Run `fipple switch drain {switch}`, and try again when \
-                 they have ended."
-            ),
-        )),
-        _ => Ok(()),
+    if state.ask_calls(has_calls).await {
+        let message = format!(
+            "Switch {switch} has calls. Run `fipple switch drain {switch}`, and try again when \
+             they have ended."
+        );
+        return Err(conflict("switch_busy", message));
+    }
+    Ok(())
+}
+
+/// False also for a list that did not arrive whole, as from a very busy switch.
+fn are_all_probes(channels: &str) -> bool {
+    serde_json::from_str::<Value>(channels).is_ok_and(|list| {
+        list["rows"].as_array().into_iter().flatten().all(|channel| channel["dest"] == ECHO)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn probes_alone_do_not_keep_a_switch_busy() {
+        assert!(are_all_probes(r#"{"rows": [{"dest": "fipple~echo"}]}"#));
+        assert!(are_all_probes(r#"{"row_count": 0}"#));
+        assert!(!are_all_probes(r#"{"rows": [{"dest": "fipple~echo"}, {"dest": "911"}]}"#));
+        assert!(!are_all_probes(""));
     }
 }

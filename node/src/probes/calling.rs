@@ -13,6 +13,7 @@ use super::{ID_PREFIX, Path, ProbeResult, Probes, Stored};
 use crate::Error;
 use crate::catalog::choices::{DRAINED_PREFIX, drained_switches};
 use crate::hex::to_hex;
+use crate::ties::ECHO;
 
 /// The wait before the first call to a managed switch, which may still be registering its lines.
 const TIE_LINE_SETUP: Duration = Duration::from_secs(30);
@@ -195,7 +196,7 @@ impl Probes {
         if let Some(both) = &path.switches {
             let far =
                 both.iter().find(|it| *it != from).and_then(|it| self.routes.between(from, it));
-            let leg = far.map(|route| route.dial_string("fipple~echo", "process_cdr=false", ""));
+            let leg = far.map(|route| route.dial_string(ECHO, "process_cdr=false", ""));
             return Ok(Ok(format!("- - {}", to_hex(leg.unwrap_or_default().as_bytes()))));
         }
         let owner = self.documents.get(&super::database_of(account), account).await?;

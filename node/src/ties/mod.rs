@@ -25,6 +25,9 @@ use peers::{Peer, Secret};
 
 pub(crate) use peers::{are_tied, direct_address};
 
+/// The extension that answers probes from other switches.
+pub(crate) const ECHO: &str = "fipple~echo";
+
 /// How often the lines are checked and, if they are down, retried.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
