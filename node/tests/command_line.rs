@@ -348,8 +348,8 @@ fn a_second_node_joins_by_a_token_file() {
     let (status, said) = refused(fipple(&first, &["call", "none", "park"]));
     assert!(status == 3 && said.contains("`fipple calls`") && !said.contains("GET"), "{said}");
     let (status, said) = refused(fipple(&first, &["originate", "user/1001"]));
-    assert!(status == 5 && said.contains("--switch NAME=HOST:PORT"), "{said}");
-    assert!(printed(&first, &["status"]).contains("--switch NAME=HOST:PORT"));
+    assert!(status == 5 && said.contains("`fipple switch add`"), "{said}");
+    assert!(printed(&first, &["status"]).contains("`fipple switch add`"));
     let members: Value = serde_json::from_str(&printed(&first, &["members", "--json"])).unwrap();
     let seed = members[0]["address"].as_str().unwrap();
     let join = ["--name", "second", "--seed", seed, "--token-file", token.to_str().unwrap()];

@@ -535,7 +535,7 @@ impl Running {
                 let detail = match switch {
                     Some(_) => "no node is attached to it",
                     None if names.is_empty() => {
-                        "this cluster has no switch. Start a node with --switch NAME=HOST:PORT"
+                        "this cluster has no switch. Run `fipple up` or `fipple switch add`"
                     }
                     None => "no node is attached to any switch",
                 };

@@ -75,7 +75,7 @@ async fn without_a_switch(client: &Client, error: Error) -> Error {
         Ok(switches) if list(&switches).next().is_none() => Error::Answer {
             status: *status,
             code: code.clone(),
-            message: "this cluster has no switch: start a node with --switch NAME=HOST:PORT".into(),
+            message: "this cluster has no switch: run `fipple up` or `fipple switch add`".into(),
         },
         _ => error,
     }
