@@ -1,0 +1,217 @@
+//! SIP trunks: the documents of type `resource`, which the command line calls carriers.
+
+use serde_json::Value;
+
+use crate::fields::{Fields, flag, is_enabled, list, nonempty, number, object, text, texts};
+
+/// A SIP trunk to a carrier or another PBX.
+#[derive(Clone, Copy, Debug)]
+pub struct Trunk<'a> {
+    /// The document's ID.
+    pub id: &'a str,
+    /// The document.
+    pub fields: &'a Fields,
+}
+
+impl<'a> Trunk<'a> {
+    /// Views a document.
+    pub fn new(id: &'a str, fields: &'a Fields) -> Self {
+        Self { id, fields }
+    }
+
+    /// Whether it is in service.
+    pub fn is_enabled(self) -> bool {
+        is_enabled(self.fields)
+    }
+
+    /// Its display name.
+    pub fn name(self) -> &'a str {
+        nonempty(self.fields, "name").unwrap_or(self.id)
+    }
+
+    /// The ID of the account that it belongs to.
+    pub fn owner_id(self) -> Option<&'a str> {
+        nonempty(self.fields, "pvt_account_id")
+    }
+
+    /// The country whose number formats it expects, if that is not the caller's.
+    pub fn country(self) -> Option<&'a str> {
+        nonempty(self.fields, "country")
+    }
+
+    /// Its rank: lower weights are tried first.
+    pub fn weight(self) -> Option<u64> {
+        number(self.fields, "weight_cost")
+    }
+
+    /// Patterns for the numbers that it takes. Without any, it takes all.
+    pub fn rules(self) -> impl Iterator<Item = &'a str> {
+        texts(self.fields, "rules")
+    }
+
+    /// The same for caller IDs.
+    pub fn caller_id_rules(self) -> impl Iterator<Item = &'a str> {
+        texts(self.fields, "cid_rules")
+    }
+
+    /// Whether it takes a call that asks for these flags.
+    pub fn matches_flags(self, wanted: &[&str]) -> bool {
+        if wanted.is_empty() {
+            return flag(self.fields, "require_flags") != Some(true);
+        }
+        wanted.iter().all(|wanted| texts(self.fields, "flags").any(|own| own == *wanted))
+    }
+
+    /// Its settings for a number class.
+    pub fn classifier(self, class: &str) -> Option<Classifier<'a>> {
+        object(object(self.fields, "classifiers")?, class).map(Classifier)
+    }
+
+    /// By how many percent the price must exceed its cost; none if calls may make a loss.
+    pub fn required_margin(self) -> Option<u64> {
+        (flag(self.fields, "allow_loss") != Some(true))
+            .then(|| number(self.fields, "margin_percent").unwrap_or(0))
+    }
+
+    /// The maximum number of concurrent calls; 0 if unlimited.
+    pub fn concurrent_calls(self) -> u64 {
+        number(self.fields, "calls").unwrap_or(0)
+    }
+
+    /// Its CPS limit; 0 if unlimited.
+    pub fn calls_per_second(self) -> u64 {
+        number(self.fields, "calls_per_second").unwrap_or(0)
+    }
+
+    /// The kind of caller ID that it wants, such as `internal`.
+    pub fn caller_id_type(self) -> Option<&'a str> {
+        nonempty(object(self.fields, "caller_id_options")?, "type")
+    }
+
+    /// The only caller ID that it accepts, if it has one.
+    pub fn fixed_caller_id(self) -> Option<&'a str> {
+        nonempty(self.fields, "caller_id_number")
+    }
+
+    /// Whether forwarded calls get a `Diversion` header.
+    pub fn wants_diversion(self) -> bool {
+        flag(self.fields, "diversion") != Some(false)
+    }
+
+    /// What it wants in `P-Asserted-Identity`.
+    pub fn asserted_identity(self) -> AssertedIdentity<'a> {
+        match text(self.fields, "asserted_identity") {
+            "" => AssertedIdentity::Account,
+            "caller" => AssertedIdentity::Caller,
+            number => AssertedIdentity::Fixed(number),
+        }
+    }
+
+    /// Its gateways in order, including the disabled ones.
+    pub fn gateways(self) -> impl Iterator<Item = Gateway<'a>> {
+        let all = list(self.fields, "gateways").iter().map(Value::as_object).enumerate();
+        all.filter_map(move |(index, fields)| Some(Gateway { trunk: self, index, fields: fields? }))
+    }
+
+    /// Whether calls start at a random gateway instead of the first.
+    pub fn balances_load(self) -> bool {
+        text(self.fields, "gateway_strategy") == "random"
+    }
+}
+
+/// Whose number a trunk wants in `P-Asserted-Identity`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AssertedIdentity<'a> {
+    /// The account's own, also on forwarded calls.
+    Account,
+    /// The original caller's.
+    Caller,
+    /// Always this one.
+    Fixed(&'a str),
+}
+
+/// A trunk's settings for one number class.
+#[derive(Clone, Copy, Debug)]
+pub struct Classifier<'a>(&'a Fields);
+
+impl Classifier<'_> {
+    /// Whether the trunk takes this class.
+    pub fn is_enabled(self) -> bool {
+        is_enabled(self.0)
+    }
+
+    /// The trunk's weight for this class.
+    pub fn weight(self) -> Option<u64> {
+        number(self.0, "weight_cost")
+    }
+
+    /// Adds the class's prefix and suffix to a number.
+    pub fn affix(self, number: &str) -> String {
+        affix(self.0, number)
+    }
+}
+
+/// One SIP server of a trunk.
+#[derive(Clone, Copy, Debug)]
+pub struct Gateway<'a> {
+    /// Its trunk.
+    pub trunk: Trunk<'a>,
+    /// Its position in the trunk's list, from 0.
+    pub index: usize,
+    /// Its entry in that list.
+    pub fields: &'a Fields,
+}
+
+impl<'a> Gateway<'a> {
+    /// Whether both it and its trunk are in service.
+    pub fn is_enabled(self) -> bool {
+        self.trunk.is_enabled() && is_enabled(self.fields)
+    }
+
+    /// Its name on the switch, if the operator has configured it there by hand.
+    pub fn custom_name(self) -> Option<&'a str> {
+        texts(self.trunk.fields, "pvt_gateways").nth(self.index)
+    }
+
+    /// The format of the called number, such as `strip_plus`.
+    pub fn number_format(self) -> &'a str {
+        nonempty(self.fields, "invite_format").unwrap_or("e164")
+    }
+
+    /// Adds its tech prefix and suffix to a number.
+    pub fn affix(self, number: &str) -> String {
+        affix(self.fields, number)
+    }
+
+    /// The format of the caller ID; none to send it as it is.
+    pub fn caller_id_format(self) -> Option<&'a str> {
+        nonempty(self.fields, "caller_id_format")
+    }
+
+    /// The kind of caller ID that it wants, or else its trunk.
+    pub fn caller_id_type(self) -> Option<&'a str> {
+        nonempty(self.fields, "caller_id_type").or_else(|| self.trunk.caller_id_type())
+    }
+
+    /// The longest post-dial delay, in seconds.
+    pub fn progress_timeout(self) -> Option<u64> {
+        number(self.fields, "progress_timeout")
+            .or_else(|| number(self.trunk.fields, "grace_period"))
+    }
+
+    /// The codecs to offer; none for the switch's default.
+    pub fn codecs(self) -> impl Iterator<Item = &'a str> {
+        texts(self.fields, "codecs")
+    }
+
+    /// The domains for SIP URIs in headers, best first.
+    pub fn domains(self) -> impl Iterator<Item = &'a str> {
+        ["from_uri_realm", "realm", "server"]
+            .into_iter()
+            .filter_map(move |name| nonempty(self.fields, name))
+    }
+}
+
+fn affix(fields: &Fields, number: &str) -> String {
+    format!("{}{number}{}", text(fields, "prefix"), text(fields, "suffix"))
+}
