@@ -1,10 +1,13 @@
 //! Callers who withhold their name or number.
 
 use crate::caller::{Caller, Party};
-use crate::engine::{Turn, object, text};
+use crate::engine::{Turn, Wanted, object, text};
 
 /// The variable of the module `privacy`, without [`PREFIX`](crate::PREFIX).
 pub(crate) const PRIVACY: &str = "caller_id_privacy";
+
+/// What phones and carriers put into `From` for a caller who withholds the number.
+const ANONYMOUS: [&str; 4] = ["anonymous", "private", "restricted", "withheld"];
 
 /// What the called party must not see.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -16,7 +19,8 @@ pub struct Privacy {
 impl Privacy {
     pub(crate) const FULL: Self = Self { hides_name: true, hides_number: true };
 
-    /// The channel variable with the mode.
+    /// The channel variable with the mode. If a step wants it, give the [`mode`](Self::mode) of
+    /// [`of_channel`](Self::of_channel).
     pub const VARIABLE: &str = "account_caller_id_privacy";
 
     /// Reads a mode of Kazoo. Other words hide nothing.
@@ -25,14 +29,59 @@ impl Privacy {
         Self { hides_name: is_full || mode == "name", hides_number: is_full || mode == "number" }
     }
 
-    /// What the caller has chosen for this call.
+    /// What a caller has asked for with `*67` or in the INVITE, given the channel's variables.
+    /// Keep in line with `fipple_privacy.lua`.
+    pub fn of_channel<'a>(variable: impl Fn(&str) -> Option<&'a str>) -> Self {
+        let value = |name: &str| variable(name).unwrap_or_default().to_ascii_lowercase();
+        let chosen = Self::of(&value(Self::VARIABLE));
+        // The headers of an outbound leg describe the other party.
+        if value("direction") == "outbound" {
+            return chosen;
+        }
+        let is_separator = |c: char| !c.is_ascii_alphabetic();
+        let (header, party) = (value("sip_Privacy"), value("sip_Remote-Party-ID"));
+        if header.split(is_separator).any(|word| ["id", "user", "header"].contains(&word))
+            || ANONYMOUS.contains(&value("sip_from_user").as_str())
+        {
+            return Self::FULL;
+        }
+        let mode = party.split_once(";privacy=").map_or("", |(_, rest)| rest);
+        let mode = mode.split(is_separator).next().unwrap_or_default();
+        chosen.or(Self::of(if mode == "uri" { "number" } else { mode }))
+    }
+
+    /// The mode that [`of`](Self::of) reads.
+    pub fn mode(self) -> &'static str {
+        match (self.hides_name, self.hides_number) {
+            (true, true) => "full",
+            (true, false) => "name",
+            (false, true) => "number",
+            (false, false) => "none",
+        }
+    }
+
+    /// Hides what either of the two hides.
+    pub(crate) fn or(self, other: Self) -> Self {
+        Self {
+            hides_name: self.hides_name || other.hides_name,
+            hides_number: self.hides_number || other.hides_number,
+        }
+    }
+
+    /// What the callflow has chosen. That is enough for phones: the switch hides the rest.
     pub(crate) fn of_call(turn: &Turn<'_>) -> Self {
         Self::of(turn.facts.variables.get(PRIVACY).map_or("", String::as_str))
     }
 
+    /// Everything that the caller has asked for. This takes a request to the switch.
+    pub(crate) fn of_caller(turn: &Turn<'_>) -> Self {
+        let found = turn.look(Wanted::Variable(Self::VARIABLE.to_owned())).first();
+        Self::of_call(turn).or(found.map_or_else(Self::default, |(mode, _)| Self::of(mode)))
+    }
+
     /// The same for a call to the public network, where a phone can always be anonymous.
     pub(crate) fn outside(turn: &Turn<'_>) -> Self {
-        let chosen = Self::of_call(turn);
+        let chosen = Self::of_caller(turn);
         if chosen != Self::default() || turn.facts.device.is_none() {
             return chosen;
         }
@@ -56,5 +105,38 @@ impl Privacy {
     pub(crate) fn hide(self, caller: Caller) -> Caller {
         let (name, number) = self.shown(caller.name, caller.number);
         Caller { name, number }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn mode(variables: &[(&str, &str)]) -> &'static str {
+        let find = |name: &str| variables.iter().find(|one| one.0 == name).map(|one| one.1);
+        Privacy::of_channel(find).mode()
+    }
+
+    #[test]
+    fn each_way_to_ask_for_privacy_is_read() {
+        for (name, value, expected) in [
+            ("sip_Privacy", "critical; ID", "full"),
+            ("sip_Privacy", "user", "full"),
+            ("sip_Privacy", "none", "none"),
+            ("sip_Privacy", "history", "none"),
+            ("sip_from_user", "Anonymous", "full"),
+            ("sip_from_user", "+13125550100", "none"),
+            ("sip_Remote-Party-ID", "<sip:1@a>;privacy=full;screen=yes", "full"),
+            ("sip_Remote-Party-ID", "<sip:1@a>;privacy=uri", "number"),
+            ("sip_Remote-Party-ID", "<sip:1@a>;privacy=off", "none"),
+            (Privacy::VARIABLE, "name", "name"),
+        ] {
+            assert_eq!(mode(&[(name, value)]), expected, "{name}: {value}");
+        }
+    }
+
+    #[test]
+    fn a_party_called_anonymously_is_not_anonymous() {
+        assert_eq!(mode(&[("direction", "outbound"), ("sip_from_user", "anonymous")]), "none");
     }
 }

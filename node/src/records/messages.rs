@@ -62,9 +62,9 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
     };
     let last_ms = variables.get("record_ms").and_then(Value::as_str);
     let last_ms = last_ms.and_then(|length| length.parse::<u64>().ok()).unwrap_or(0);
-    let privacy = variables.get(Privacy::VARIABLE).and_then(Value::as_str).unwrap_or_default();
+    let privacy = Privacy::of_channel(|name| variables.get(name)?.as_str());
     let (caller_id_name, caller_id_number) =
-        Privacy::of(privacy).shown(record.caller_id_name.clone(), record.caller_id_number.clone());
+        privacy.shown(record.caller_id_name.clone(), record.caller_id_number.clone());
     let shown = &Record { caller_id_name, caller_id_number, ..record.clone() };
     let messages = named(MESSAGE);
     let last = messages.last().map(|(step, _)| *step);

@@ -1,7 +1,7 @@
 //! Looks up what a step has to know at this moment.
 
 use fipple_callflow::engine::{Account, Fields, Wanted};
-use fipple_callflow::{has_conference_number, user_of};
+use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_rates::{Money, Rate, Tariff};
 use serde_json::Value;
 
@@ -88,6 +88,11 @@ impl Router {
             Wanted::Prompt(name) => all("media", "prompt_id", name).await?,
             Wanted::Carriers => self.carriers(account).await?,
             Wanted::Tariffs(number) => self.tariffs(account, number, Some(call)).await?,
+            Wanted::Variable(name) if name == Privacy::VARIABLE => {
+                let all = call.switch.variables("").await?;
+                let privacy = Privacy::of_channel(|name| all.get(name).map(String::as_str));
+                vec![(privacy.mode().to_owned(), Fields::new())]
+            }
             Wanted::Variable(name) => {
                 let value = call.switch.variable(name).await?;
                 value.map(|value| (value, Fields::new())).into_iter().collect()

@@ -7,6 +7,7 @@ use super::{Module, Refers};
 use crate::caller::Caller;
 use crate::engine::{Application, Move, Node, Turn, text};
 use crate::phones::{Member, ringing};
+use crate::privacy::Privacy;
 use crate::text::is_plain;
 
 pub(super) struct PageGroup;
@@ -49,7 +50,7 @@ fn call(turn: &Turn<'_>) -> Option<Move> {
     let realm = &turn.program.account.realm;
     let phones = ringing(turn, &members, false, 0).legs;
     let phones: Vec<_> = phones.iter().filter_map(|leg| leg.target.phone(realm)).collect();
-    let Caller { name, number } = Caller::inside(turn);
+    let Caller { name, number } = Privacy::of_caller(turn).hide(Caller::inside(turn));
     let flags = if text(turn.data, "audio") == "two-way" { "" } else { "mute" };
     let application = Application::new("conference_set_auto_outcall", phones.join(","))
         // These phones have no caller. If one of them forwards the call, the switch would otherwise
