@@ -44,6 +44,7 @@ mod hex;
 mod https;
 #[cfg(managed)]
 mod keeper;
+mod location;
 mod log;
 #[cfg(managed)]
 mod managed;
