@@ -27,12 +27,14 @@
 --
 --   fipple_open       the pot is open
 --   fipple_busy       it has holds
+--   fipple_reads      how often nodes have read the open pot
 --   fipple_attention  it needs a node: `closed`, `need` or `copy`. An event fipple::credit says so
 
 local VERSION = "fipple_credit 1"
 
--- How long a new call waits for nodes to bring money, in milliseconds.
-local PATIENCE_MS = 3000
+-- How long a new call waits for nodes to bring money, in milliseconds: the longer time while they
+-- are too busy to have tried. Each attempt begins by reading the pot, and so does each copy.
+local PATIENCE_MS, PATIENCE_MAX_MS, READS_ENOUGH = 3000, 10000, 4
 local LOOK_MS = 50
 
 -- A change takes milliseconds, and hundreds of legs can end at once.
@@ -179,7 +181,7 @@ local function change_locked(account, action)
     hash("insert/fipple_open/" .. account .. "/1")
   end
   for _, hold in ipairs(pot.holds) do
-    -- The timers of a leg that has got more must go, even if a recovery has cleared their note.
+    -- The timers of a leg whose time has changed must go, even if a recovery cleared their note.
     if paid_seconds[hold.leg] == hold.seconds then
       paid_seconds[hold.leg] = nil
     end
@@ -229,9 +231,13 @@ local function settle(accounts, leg, seconds)
   end
 end
 
+local function reads_of(account)
+  return tonumber(hash("select/fipple_reads/" .. account)) or 0
+end
+
 -- Waits until a pot has money for a new leg. Returns whether it has.
 local function reserve(account, hold, waiting)
-  local is_placed = false
+  local is_placed, reads = false, reads_of(account)
   repeat
     local pot
     if is_placed then
@@ -242,17 +248,20 @@ local function reserve(account, hold, waiting)
     else
       pot, is_placed = change(account, function(opened, is_open)
         if is_open then
-          table.insert(opened.holds, hold)
+          opened:admit(hold, now())
         end
       end)
     end
     local own = pot and pot:hold_of(hold.leg)
     if own and own.seconds > 0 then
       return true
+    elseif waiting.is_forbidden then
+      return false
     end
     freeswitch.msleep(LOOK_MS)
     waiting.ms = waiting.ms + LOOK_MS
-  until waiting.ms >= PATIENCE_MS
+  until waiting.ms >= PATIENCE_MAX_MS
+    or waiting.ms >= PATIENCE_MS and reads_of(account) >= reads + READS_ENOUGH
   return false
 end
 
@@ -260,7 +269,7 @@ local Credit = {}
 
 -- Reserves money for a leg in the pots of all its payers, or in none. `payers` has
 -- <account>/<the five numbers of a rate> for each, joined by +. Returns their accounts, or nil.
--- The legs of one step share the table `waiting`, and so the caller's patience.
+-- The table `waiting` says how long the caller has waited (`ms`), or that waiting `is_forbidden`.
 function Credit.hold(leg, number, payers, waiting)
   waiting.ms = waiting.ms or 0
   local accounts = {}
@@ -328,8 +337,14 @@ local function warn(account, leg)
   local pot = change(account, function() end)
   local hold = pot and pot:hold_of(leg)
   if hold and hold.answered + hold.seconds - Pot.GUARD - now() <= Pot.LEAD and pot.need > 0 then
-    local partner = api:execute("uuid_getvar", leg .. " signal_bond"):match("^[%x-]+$")
-    if partner then
+    local function variable(name)
+      return api:execute("uuid_getvar", leg .. " " .. name)
+    end
+    local partner, room = variable("signal_bond"):match("^[%x-]+$"), variable("conference_name")
+    -- Both variables stay when the leg moves on.
+    if room ~= "_undef_" and api:execute("conference", room .. " list"):find(leg, 1, true) then
+      api:execute("conference", room .. " play " .. WARNING .. " async")
+    elseif partner then
       api:execute("uuid_displace", partner .. " start " .. WARNING .. " 0 mux")
     end
   end
@@ -399,7 +414,9 @@ end
 -- What nodes ask of an open pot: the forms of the arguments, and the change.
 local NAME, AMOUNT = "^[%w_.+*#-]+$", "^%d+$"
 local CHANGES = {
-  read = { {}, function() end },
+  read = { {}, function()
+    hash(string.format("insert/fipple_reads/%s/%d", argv[2], reads_of(argv[2]) + 1))
+  end },
   pay = { { AMOUNT }, Pot.pay },
   give = { { NAME, AMOUNT }, Pot.give },
   take = { { NAME, AMOUNT }, Pot.take },

@@ -1,4 +1,4 @@
--- Dials without a caller. fipple_fax.lua and fipple_probe.lua load this file.
+-- Dials without a caller. fipple_fax.lua, fipple_probe.lua and fipple_standby.lua load this file.
 
 -- After these causes, another gateway would do no better.
 local FINAL = {
@@ -9,7 +9,7 @@ local FINAL = {
 
 local api = freeswitch.API()
 
-local Dial = {}
+local Dial = { FINAL = FINAL }
 
 function Dial.from_hex(hex)
   return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
@@ -26,23 +26,21 @@ function Dial.directly(variables, target)
 end
 
 -- fipple_outside.lua reads the account's limits from the caller's channel, and there is none.
-local function caller_of(account, places)
+function Dial.legs_of(account, places)
   local variables = { fipple_account = account, fipple_places = places }
-  local uuid = api:execute("create_uuid"):match("%S+")
-  return {
+  return dofile(api:execute("global_getvar", "script_dir") .. "/fipple_outside.lua").of({
     getVariable = function(_, name) return variables[name] end,
     setVariable = function(_, name, value) variables[name] = value end,
-    get_uuid = function() return uuid end,
-  }
+    get_uuid = function() return "t" .. api:execute("strepoch"):match("%d+") end,
+  })
 end
 
 -- The same through carriers, within the account's limits and credit. The dial strings are in hex,
 -- and are tried in turn. A third result says whether the switch has dialled at all.
 function Dial.outside(variables, account, places, dial_strings)
-  local legs = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_outside.lua")
   local leg, cause, has_dialled
   for _, hex in ipairs(dial_strings) do
-    local outside = legs.of(caller_of(account, places))
+    local outside = Dial.legs_of(account, places)
     local own, target = Dial.from_hex(hex):match("^%[(.-)%](.*)$")
     own, cause = outside:add(target, own, false)
     if own then

@@ -4,11 +4,14 @@
 --          Answers +OK, then a line for each leg to a carrier, and for those abroad that began in
 --          the last 15 minutes: <leg> <account> <number if abroad, or -> <age in seconds> <whether
 --          it exists>. A node looks for fraud in them.
+--   API: lua fipple_outside.lua free <slot>...
+--          A leg's hangup hook.
 --   API: lua fipple_outside.lua version
 --
 -- The switch sees every call to a carrier, whichever node decides it. So this script
 --
---   gives each leg one of the account's places, if their number is limited (fipple_places)
+--   gives each leg a slot in every account of its tree that limits concurrent calls, or in none
+--     (fipple_slots=<account>/<calls>+...). Older nodes send only the own limit (fipple_places)
 --   keeps to the carrier's limits (fipple_limits=<carrier>/<calls>/<calls a second>, 0 for none)
 --   reserves the money of prepaid accounts (fipple_credit=<payers>: see fipple_credit.lua)
 --   lets a gateway rest that keeps failing, if another one follows (fipple_may_rest)
@@ -23,6 +26,9 @@ local VERSION = "fipple_outside 1"
 
 -- How long a number outside rings if the step does not say it, in seconds.
 local RINGS_SECONDS = 120
+
+-- A leg exists this long after it has taken its slots at the latest. It may wait for credit.
+local BEGINS_SECONDS = 20
 
 -- After so many failures in a row, a gateway gets no calls for so long. Then one call tries it.
 local FAILURES_MAX = 5
@@ -73,8 +79,13 @@ end
 
 -- A leg frees its place when it ends. It does not exist yet when it takes the place, so its caller
 -- vouches for it. If there never was a leg, the place is free when both are gone.
+-- Without a caller, "t<Unix seconds>" vouches for a limited time.
 local function are_gone(holder)
   local leg, caller = holder:match("^([^_]+)_(.+)$")
+  local since = tonumber(holder:match("_t(%d+)$") or "")
+  if since and math.abs(now_ms() / 1000 - since) < BEGINS_SECONDS then
+    return false
+  end
   return leg and not exists(leg) and not exists(caller)
 end
 
@@ -97,6 +108,36 @@ end
 local function note_failures(gateway, count)
   local until_ms = count >= FAILURES_MAX and now_ms() + REST_MS or 0
   hash(string.format("insert/%s%s/%d %.0f", FAILURES, gateway, count, until_ms))
+end
+
+local function load_credit()
+  return dofile(api:execute("global_getvar", "script_dir") .. "/fipple_credit.lua")
+end
+
+local function free()
+  for index = 2, #argv do
+    hash("delete_ifmatch/" .. argv[index])
+  end
+  local report = env and env:getHeader("variable_fipple_report")
+  if report then
+    -- After an answer, the status is that of a challenge.
+    local was_answered = (tonumber(env:getHeader("Caller-Channel-Answered-Time") or "") or 0) > 0
+    local status = not was_answered and env:getHeader("variable_sip_invite_failure_status") or "0"
+    local cause = env:getHeader("variable_hangup_cause") or "NO_ANSWER"
+    api:execute("uuid_setvar", report .. " " .. status .. " " .. cause)
+  end
+end
+
+-- Frees the slots and the money of a leg that FreeSWITCH has not created, given its dial string.
+local function abandon(leg)
+  local uuid, hooks = leg:match(",origination_uuid=([%x-]+)(.*)$")
+  for slot in hooks:gmatch("fipple_%a+/[%w_-]+/[%w_-]+") do
+    hash("delete_ifmatch/" .. slot)
+  end
+  local payers = hooks:match(",fipple_payers=([^,]+)")
+  if payers then
+    load_credit().release(uuid, payers)
+  end
 end
 
 local Outside = {}
@@ -129,8 +170,7 @@ end
 
 -- Returns the accounts that pay for a leg, or nil if one of them has no money.
 function Outside:reserve(uuid, number, payers)
-  self.credit = self.credit
-    or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_credit.lua")
+  self.credit = self.credit or load_credit()
   self.paid[uuid] = self.credit.hold(uuid, number, payers, self.waiting)
   return self.paid[uuid]
 end
@@ -141,21 +181,38 @@ function Outside:release(uuid)
   end
 end
 
+-- Each limit on concurrent calls, as <account>/<calls>. All legs take their slots in the same
+-- order, so that two cannot refuse each other.
+function Outside:limits(own)
+  local limits, text = {}, own:match(",fipple_slots=([^,]*)")
+    or self:variable("fipple_account") .. "/" .. self:variable("fipple_places")
+  for limit in text:gmatch("[^+/]+/%d+") do
+    limits[#limits + 1] = limit
+  end
+  table.sort(limits)
+  return limits
+end
+
 -- Takes the places and the money that a leg needs. Returns the cause if something is missing.
-function Outside:take_places(uuid, own, variables)
+function Outside:take_places(uuid, own, variables, watcher)
   local holder, start = uuid .. "_" .. self.session:get_uuid(), tonumber(uuid:sub(1, 4), 16) or 0
   local function take(name, most)
     local place = take_place(name, most, holder, are_gone, start)
     self.taken[#self.taken + 1] = place
     return place
   end
-  local account, places = self:variable("fipple_account"), tonumber(self:variable("fipple_places"))
-  if places and account ~= "" then
-    local place = take("fipple_places/" .. account, places)
-    if not place then
+  local slots = {}
+  for index, limit in ipairs(self:limits(own)) do
+    local account, most = limit:match("^(.+)/(%d+)$")
+    slots[index] = take("fipple_places/" .. account, tonumber(most))
+    if not slots[index] then
       return "OUTGOING_CALL_BARRED"
     end
-    variables[#variables + 1] = "api_hangup_hook=hash delete_ifmatch/" .. place
+  end
+  if watcher or slots[1] then
+    -- Starting a script costs more than one command.
+    local hook = (watcher or slots[2]) and "lua fipple_outside.lua free " or "hash delete_ifmatch/"
+    variables[#variables + 1] = "api_hangup_hook=" .. hook .. table.concat(slots, " ")
   end
   local carrier, calls, per_second = own:match(",fipple_limits=([%w_-]+)/(%d+)/(%d+)")
   calls, per_second = tonumber(calls) or 0, tonumber(per_second) or 0
@@ -214,8 +271,8 @@ function Outside:watch(uuid, gateway, seconds, variables)
 end
 
 -- Returns the variables of a leg, or nil and the cause for which there is none. `own` are those
--- that the node has sent.
-function Outside:add(target, own, is_alone)
+-- that the node has sent. `watcher` is the channel on which fipple_standby.lua follows the leg.
+function Outside:add(target, own, is_alone, watcher)
   local seconds = tonumber(self:variable("call_timeout")) or RINGS_SECONDS
   if is_alone then
     local used = self:seconds_used(own:find(",fipple_retry=true", 1, true))
@@ -238,7 +295,7 @@ function Outside:add(target, own, is_alone)
   local uuid, held = api:execute("create_uuid"):match("%S+"), #self.taken
   local variables = own ~= "" and { own } or {}
   variables[#variables + 1] = "outbound_redirect_fatal=true,origination_uuid=" .. uuid
-  local refusal = self:take_places(uuid, own, variables)
+  local refusal = self:take_places(uuid, own, variables, watcher)
   if refusal then
     self:free_places(held + 1)
     return nil, refusal
@@ -251,6 +308,11 @@ function Outside:add(target, own, is_alone)
     if uuid:sub(1, 2) == "00" then
       list_legs()
     end
+  end
+  if watcher then
+    local report = watcher .. " fipple_standby_" .. uuid
+    variables[#variables + 1] =
+      "fipple_report=" .. report .. ",api_on_originate_report=uuid_setvar " .. report .. " dialing"
   end
   if failures > 0 then
     variables[#variables + 1] = "api_on_answer_fipple=hash delete/" .. FAILURES .. gateway
@@ -310,12 +372,17 @@ if argv and argv[1] == "version" then
 elseif argv and argv[1] == "legs" then
   stream:write(list_legs())
   return
+elseif argv and argv[1] == "free" then
+  free()
+  return
 end
 
 return {
-  -- The legs to carriers of one step of this channel.
-  of = function(session)
-    local outside = { session = session, taken = {}, paid = {}, waiting = {} }
+  abandon = abandon,
+  -- The legs to carriers of one step of this channel. A group does not wait for credit.
+  of = function(session, is_group)
+    local waiting = { is_forbidden = is_group }
+    local outside = { session = session, taken = {}, paid = {}, waiting = waiting }
     return setmetatable(outside, { __index = Outside })
   end,
 }

@@ -27,6 +27,9 @@ local LEAD = 20
 -- The shortest call that can be ended in time.
 local SHORTEST = GUARD + 1
 
+-- A call that gives up money for a new one keeps this many seconds, enough to hear the warning.
+local NOTICE = 10
+
 -- Bookings wait here until a node has stored them. Beyond this many, the oldest one is missing from
 -- the ledger, though not from the balance.
 local BOOKED_MAX = 2000
@@ -229,6 +232,44 @@ function Pot:extend(hold)
     best = best - math.max(1, hold.increment)
   end
   hold.seconds = best
+end
+
+-- The most seconds, between `least` and `most`, that an amount pays for.
+local function affordable(rate, amount, least, most)
+  while most > least and price(rate, most) > amount do
+    most = most - math.max(1, rate.increment)
+  end
+  return most
+end
+
+-- Adds the hold of a new leg. If less is free than its equal part of all unspent money, the legs
+-- that hold more than theirs give back seconds that have not begun.
+function Pot:admit(new, now)
+  local free, used = self:free(), {}
+  local unspent, others = free, #self.holds
+  for index, hold in ipairs(self.holds) do
+    used[index] = hold.answered > 0 and math.max(0, now - hold.answered) or 0
+    unspent = unspent + math.max(0, price(hold, hold.seconds) - price(hold, used[index]))
+  end
+  table.insert(self.holds, new)
+  local part, least, most = unspent / #self.holds, charged(new, SHORTEST), charged(new, SLICE)
+  local wanted = price(new, affordable(new, part, least, most))
+  if free >= wanted then
+    return
+  end
+  local kept = {}
+  for index = 1, others do
+    local hold = self.holds[index]
+    local floor = charged(hold, used[index] + GUARD + NOTICE)
+    kept[index] = affordable(hold, price(hold, used[index]) + part, floor, hold.seconds)
+    free = free + price(hold, hold.seconds) - price(hold, kept[index])
+  end
+  if free >= price(new, least) then
+    for index = 1, others do
+      self.holds[index].seconds = kept[index]
+    end
+    new.seconds = affordable(new, math.min(free, wanted), least, most)
+  end
 end
 
 -- Gives free money to the legs that wait for it, in the same change in which it arrives: otherwise

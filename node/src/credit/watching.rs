@@ -44,10 +44,12 @@ impl Credit {
 
     async fn watch(&self, switch: String) {
         let mut bell = self.stewards.bells.credit.subscribe();
+        let ever_rung = bell.clone();
         let (mut attending, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         loop {
-            // A cluster without prepaid accounts asks its switches nothing.
-            let is_used = !self.accounts().is_empty();
+            // A cluster without prepaid accounts asks its switches nothing. A call before the first
+            // payment needs its answer too, or it would wait as long as for a busy node.
+            let is_used = !self.accounts().is_empty() || ever_rung.has_changed().unwrap_or(false);
             let mut look = pin!(async {
                 if is_used { self.attention(&switch).await } else { Some(Vec::new()) }
             });

@@ -45,6 +45,14 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         _ => text(name),
     };
 
+    // `fipple_privacy.lua` has taken a withheld caller ID out of the profile.
+    let caller_id = |part: &str| {
+        let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
+        let withheld = Some(text(&format!("fipple_withheld_{part}_{end}")));
+        let withheld = withheld.filter(|real| !real.is_empty());
+        withheld.unwrap_or_else(|| of(profile, &format!("caller_id_{part}")))
+    };
+
     let ended_at_ms = time_ms("end_uepoch").unwrap_or(now_ms);
     let mut record = Record {
         ended_at_ms,
@@ -58,8 +66,8 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         other_leg: first_of(&["last_bridge_to", "bridge_uuid", "originator"]).unwrap_or_default(),
         switch: switch.to_owned(),
         direction: text("direction"),
-        caller_id_name: of(profile, "caller_id_name"),
-        caller_id_number: of(profile, "caller_id_number"),
+        caller_id_name: caller_id("name"),
+        caller_id_number: caller_id("number"),
         callee_id_name: first_of(&["effective_callee_id_name"]).or(own_name).unwrap_or_default(),
         destination_number: dialed.unwrap_or_else(|| called.clone()),
         callee_id_number: called,

@@ -4,10 +4,13 @@ use crate::packed::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 29] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 31] = [
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
+    ("fipple_dial.lua", packed!("fipple_dial.lua")),
+    ("fipple_standby.lua", packed!("fipple_standby.lua")),
+    ("fipple_privacy.lua", packed!("fipple_privacy.lua")),
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
     ("fipple_legs.lua", packed!("fipple_legs.lua")),
     ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
@@ -30,7 +33,6 @@ pub(crate) const SCRIPTS: [(&str, Packed); 29] = [
     ("fipple_lamps.lua", packed!("fipple_lamps.lua")),
     ("fipple_sounds.lua", packed!("fipple_sounds.lua")),
     ("fipple_messages.lua", packed!("fipple_messages.lua")),
-    ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_fax.lua", packed!("fipple_fax.lua")),
     ("fipple_signal.lua", packed!("fipple_signal.lua")),
     ("fipple_probe.lua", packed!("fipple_probe.lua")),

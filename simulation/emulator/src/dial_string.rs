@@ -47,8 +47,9 @@ impl DialString {
             take_variables(&mut rest, open, close, &mut variables);
         }
         let groups = split_outside(rest, '|').into_iter();
-        let groups =
-            groups.map(|group| split_outside(group, ',').into_iter().map(DialLeg::parse).collect());
+        let groups = groups.map(|group| group.replace("\\|", "|"));
+        let groups = groups
+            .map(|group| split_outside(&group, ',').into_iter().map(DialLeg::parse).collect());
         Self { variables, groups: groups.collect() }
     }
 

@@ -78,6 +78,7 @@ pub(crate) const KNOWN: &[&str] = &[
     "sched_hangup",
     "sched_transfer",
     "set",
+    "set_profile_var",
     "sleep",
     "socket",
     "stop_record_session",

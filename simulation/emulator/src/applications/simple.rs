@@ -29,6 +29,14 @@ impl Switch {
                     self.assign(uuid, assignment);
                 }
             }
+            "set_profile_var" => self.modify(uuid, |channel| {
+                let Some(profile) = &mut channel.profile else { return };
+                match argument.split_once('=') {
+                    Some(("caller_id_name", name)) => profile.caller_id_name = name.into(),
+                    Some(("caller_id_number", number)) => profile.caller_id_number = number.into(),
+                    _ => {}
+                }
+            }),
             "export" => self.export(uuid, argument),
             "unset" => self.modify(uuid, |channel| channel.variables.unset(argument.trim())),
             "push" => {

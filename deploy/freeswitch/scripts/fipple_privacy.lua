@@ -1,0 +1,63 @@
+-- Hides a caller who withholds the name or number. fipple_step.lua loads this file before a step
+-- that can connect the caller with a phone.
+--
+-- FreeSWITCH takes the caller ID from P-Asserted-Identity, and shows it in many places: queues,
+-- parking, pickup, BLF, and display updates after transfers. All of them read the caller profile,
+-- so that is what this script changes. The CDR gets the real values from
+-- fipple_withheld_<name or number>_<end of the uuid>.
+
+-- Keep in line with node/callflow/src/privacy.rs.
+local MODE = "account_caller_id_privacy"
+local ANONYMOUS = { anonymous = true, private = true, restricted = true, withheld = true }
+local PRIVATE = { id = true, user = true, header = true }
+local MODES = { full = "full", yes = "full", name = "name", number = "number", uri = "number" }
+
+-- Returns full, name, number or nil.
+local function mode_of(variable)
+  local chosen = MODES[variable(MODE)]
+  -- The headers of an outbound leg describe the other party.
+  if variable("direction") == "outbound" then
+    return chosen
+  elseif ANONYMOUS[variable("sip_from_user"):lower()] then
+    return "full"
+  end
+  for word in variable("sip_Privacy"):lower():gmatch("%a+") do
+    if PRIVATE[word] then
+      return "full"
+    end
+  end
+  local sent = MODES[variable("sip_Remote-Party-ID"):lower():match(";privacy=(%a+)") or ""]
+  return chosen and sent and chosen ~= sent and "full" or chosen or sent
+end
+
+-- Returns the `name` and `number` that phones see instead of the withheld ones.
+return function(session)
+  local function variable(name)
+    return session:getVariable(name) or ""
+  end
+  local mode = mode_of(variable)
+  if not mode then
+    return {}
+  end
+  local name, number = variable("caller_id_name"), variable("caller_id_number")
+  -- A caller without a name has the number in its place.
+  local hides_name = mode ~= "number" or name == number or name == "Anonymous"
+  local shown = {
+    name = hides_name and "Anonymous" or nil, number = mode ~= "name" and "anonymous" or nil,
+  }
+  for part, value in pairs(shown) do
+    local real = variable("caller_id_" .. part)
+    if real ~= value then
+      session:setVariable("fipple_withheld_" .. part .. "_" .. session:get_uuid():sub(-8), real)
+      session:execute("set_profile_var", "caller_id_" .. part .. "=" .. value)
+    end
+  end
+  -- An attended transfer can overwrite the variables with the INVITE's headers.
+  session:setVariable(MODE, mode)
+  -- Headers such as P-Charge-Info have the number too.
+  session:setVariable("sip_copy_custom_headers", "false")
+  -- What the callflow says about the call, such as "Sales", reveals nothing.
+  shown.name = shown.name and (session:getVariable("account_caller_id_name")
+    or variable("account_caller_id_name_prefix") .. shown.name)
+  return shown
+end

@@ -1,0 +1,155 @@
+-- Adds an outside number to a ring group that is already ringing: through the next gateway if the
+-- first one fails, or when its credit has arrived. fipple_legs.lua loads this file.
+--
+-- FreeSWITCH cannot add a leg to a running `bridge`. So the bridge gets a placeholder, a `pickup/`
+-- leg. This script dials in its own thread, and the leg that answers replaces the placeholder.
+--
+-- For the switch itself:
+--
+--   luarun fipple_standby.lua dial <caller> <placeholder>
+--   luarun fipple_standby.lua cancel <placeholder> <leg>
+--
+-- The caller's variables fipple_standby_<uuid> have what a placeholder is to dial, and for each leg
+-- `dialing`, and then "<SIP status or 0> <cause>".
+
+-- The longest delay of a failover, and of the CANCEL after somebody else has answered.
+local POLL_MS = 100
+
+local api = freeswitch.API()
+
+local function script(name)
+  return dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
+end
+
+local function exists(uuid)
+  return api:execute("uuid_exists", uuid) == "true"
+end
+
+local function now()
+  return tonumber(api:execute("strepoch"))
+end
+
+local function get(uuid, name)
+  local value = api:execute("uuid_getvar", uuid .. " " .. name)
+  return value ~= "_undef_" and value:sub(1, 4) ~= "-ERR" and value or ""
+end
+
+local function set(uuid, name, value)
+  api:execute("uuid_setvar", uuid .. " " .. name .. " " .. value)
+end
+
+-- One of the variables between a leg's brackets.
+local function setting(leg, name)
+  return leg:match("[%[,]" .. name .. "=([^,%]]*)")
+end
+
+local function seconds(leg, name)
+  return tonumber(setting(leg, name) or "") or 0
+end
+
+-- Waits until a leg has ended. Returns its cause, and whether the next gateway should be tried.
+local function outcome(caller, placeholder, leg)
+  local name = "fipple_standby_" .. setting(leg, "origination_uuid")
+  if get(caller, name) == "" then
+    script("fipple_outside.lua").abandon(leg)
+    return "GATEWAY_DOWN", true
+  end
+  while get(caller, name) == "dialing" and exists(placeholder) do
+    freeswitch.msleep(POLL_MS)
+  end
+  local status, cause = get(caller, name):match("^(%d+) (%S+)$")
+  local final = "+0+" .. (setting(leg, "fipple_final") or "") .. "+"
+  return cause, status and not final:find("+" .. status .. "+", 1, true)
+end
+
+-- Returns whether somebody has taken the call.
+local function originate(caller, placeholder, leg, rings)
+  local ringback = "uuid_ring_ready " .. placeholder
+  local variables = table.concat({
+    "ignore_early_media=true", "codec_string=^^:PCMU:PCMA",
+    "originate_timeout=" .. rings + seconds(leg, "group_confirm_timeout"),
+    "fipple_account=" .. get(caller, "fipple_account"),
+    "fipple_call=" .. caller, "originator=" .. caller,
+    "api_on_ring_standby=" .. ringback, "api_on_pre_answer_standby=" .. ringback,
+    ("api_on_originate_cancel=luarun fipple_standby.lua cancel %s %s")
+      :format(placeholder, setting(leg, "origination_uuid")),
+  }, ",")
+  -- Tabs separate the arguments, because the dial string has spaces.
+  local arguments = ("^^\t{%s}%s\t&pickup(%s)"):format(variables, leg, placeholder)
+  return api:execute("originate", arguments):sub(1, 3) == "+OK"
+end
+
+local function dial(caller, placeholder)
+  local first, spares = get(caller, "fipple_standby_" .. placeholder):match("^([^|]*)(.*)$")
+  set(caller, "fipple_standby_" .. placeholder, "")
+  local timeout, delay = seconds(spares, "leg_timeout"), seconds(spares, "leg_delay_start")
+  local Dial, begins, cause, tries_next = script("fipple_dial.lua"), now() + delay, nil, true
+  if first ~= "" then
+    cause, tries_next = outcome(caller, placeholder, first)
+  end
+  -- FreeSWITCH holds the placeholder back for as long as the member's delay lasts.
+  while api:execute("eval", "uuid:" .. placeholder .. " ${Channel-State}") == "CS_NEW" do
+    freeswitch.msleep(POLL_MS)
+  end
+  local ends = math.min(begins, now()) + timeout
+  for own, target in spares:gmatch("|%[(.-)%]([^|]*)") do
+    local rings = ends - now()
+    if not (tries_next and rings > 0 and exists(placeholder)) then
+      break
+    end
+    -- Otherwise the node would try this gateway again when the group has stopped ringing.
+    set(caller, "sip_invite_failure_status", "")
+    own = own:gsub(",leg_delay_start=%d+", ""):gsub("^leg_timeout=%d+", "leg_timeout=" .. rings)
+    local outside = Dial.legs_of(get(caller, "fipple_account"), get(caller, "fipple_places"))
+    own, cause = outside:add(target, own, false, caller)
+    local leg = own and "[" .. own .. "]" .. target
+    if not leg then
+      tries_next = not Dial.FINAL[cause]
+    elseif exists(placeholder) and originate(caller, placeholder, leg, rings) then
+      return
+    else
+      cause, tries_next = outcome(caller, placeholder, leg)
+    end
+  end
+  api:execute("uuid_kill", placeholder .. " " .. (cause or "NO_ANSWER"))
+end
+
+local function cancel(placeholder, leg)
+  while exists(placeholder) and exists(leg) do
+    freeswitch.msleep(POLL_MS)
+  end
+  -- The leg that replaces the placeholder gets its variables.
+  if get(leg, "fipple_standby") == "" then
+    api:execute("uuid_kill", leg .. " LOSE_RACE")
+  end
+end
+
+if argv and (argv[0] or ""):find("fipple_standby.lua", 1, true) then
+  local action = ({ dial = dial, cancel = cancel })[argv[1]]
+  if action and argv[3] then
+    action(argv[2], argv[3])
+  end
+  return
+end
+
+-- Returns the variables and the target of a placeholder. `first` is the leg that rings before it in
+-- the same bridge, if any. `spares` are the node's dial strings, each after a |.
+return function(session, first, spares)
+  local uuid = api:execute("create_uuid"):match("%S+")
+  local number = spares:match("%]sofia/gateway/[^/]*/([^|]*)")
+  session:setVariable("fipple_standby_" .. uuid, (first or "") .. spares)
+  local variables = {
+    "origination_uuid=" .. uuid, "fipple_standby=true",
+    "leg_timeout=" .. seconds(spares, "leg_timeout") + seconds(spares, "group_confirm_timeout"),
+    "leg_delay_start=" .. seconds(spares, "leg_delay_start"),
+    ("api_on_originate_dial=luarun fipple_standby.lua dial %s %s"):format(session:get_uuid(), uuid),
+  }
+  -- `pickup` expects an inbound leg, and swaps the caller ID and the callee ID.
+  for _, part in ipairs({ "name", "number" }) do
+    local name = "origination_caller_id_" .. part
+    variables[#variables + 1] = name .. "=" .. (setting(spares, name) or "")
+    variables[#variables + 1] =
+      ("execute_on_pickup_%s=set_profile_var callee_id_%s=%s"):format(part, part, number)
+  end
+  return table.concat(variables, ","), "pickup/" .. uuid
+end
