@@ -62,7 +62,7 @@ impl Routing {
         };
         for (id, fields) in callflows {
             for number in texts(fields, "numbers") {
-                let number = normalized_in(number, &routing.home);
+                let number = normalized_in(number, routing.home);
                 // If two callflows have one number, the one with the lower ID takes it, on every
                 // node.
                 let taker = routing.numbers.entry(number).or_insert_with(|| id.to_owned());
@@ -81,7 +81,7 @@ impl Routing {
     /// to a number that the account itself chose: only they get `no_match`, because it usually
     /// leads to an outside line.
     pub fn select(&self, dialled: &str, is_trusted: bool) -> Option<Selected> {
-        let number = normalized_in(dialled, &self.home);
+        let number = normalized_in(dialled, self.home);
         // Carriers often leave out the +.
         let with_plus = format!("+{number}");
         let forms = [number.as_str(), with_plus.as_str()];

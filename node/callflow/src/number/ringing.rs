@@ -2,7 +2,7 @@
 //!
 //! Source: ITU-T, "Various tones used in national networks" (supplement 2 to recommendation E.180).
 
-use super::countries::country;
+use super::plan::country;
 
 /// 425 Hz for a second, then silence for four: most of the world.
 const USUAL: &str = "%(1000,4000,425)";
