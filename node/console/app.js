@@ -10,6 +10,7 @@ import { Charges } from "./pages/charges.js";
 import { Conferences } from "./pages/conferences.js";
 import { Credit } from "./pages/credit.js";
 import { Email } from "./pages/email.js";
+import { Emergency } from "./pages/emergency.js";
 import { Faxes } from "./pages/faxes.js";
 import { FirstRun } from "./pages/first-run.js";
 import { Fraud } from "./pages/fraud.js";
@@ -34,6 +35,7 @@ import { SwitchSettings } from "./pages/switch.js";
 import { Texts } from "./pages/texts.js";
 import { Updates } from "./pages/updates.js";
 import { Webhooks } from "./pages/webhooks.js";
+import { EmergencyBanner } from "./parts/emergency-banner.js";
 import { Frame, Silence } from "./parts/frame.js";
 import { account, isAdmin, isOperator, keepSession, session } from "./session.js";
 import { html, render, useEffect } from "./ui.js";
@@ -68,6 +70,7 @@ function pages() {
     { path: "/conferences", icon: "room", name: t`Conferences`, Content: Conferences },
     { path: "/call-buttons", icon: "outside", name: t`Call buttons`, Content: CallButtons },
     { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },
+    { path: "/emergency", icon: "warning", name: t`Emergency calls`, Content: Emergency },
     { path: "/probes", icon: "pulse", name: t`Up-time`, Content: Probes },
     { path: "/prices", icon: "price", name: t`Prices`, Content: Prices },
     { path: "/charges", icon: "sum", name: t`Charges`, Content: Charges },
@@ -90,7 +93,7 @@ function App() {
   if (!session.role || code) return html`<${Login} key=${code ?? ""} code=${code} />`;
   if (isOperator() && (!account || location.pathname === "/welcome")) return html`<${FirstRun} />`;
   const [, queue] = /^\/wallboard\/(.+)/.exec(location.pathname) ?? [];
-  if (queue) return html`<${Wallboard} id=${queue} />`;
+  if (queue) return html`<${EmergencyBanner} /><${Wallboard} id=${queue} />`;
   return html`<${Frame} pages=${pages()} />`;
 }
 

@@ -11,6 +11,7 @@ const RETRY_MS = 3000;
 /** The paths that each event concerns. @type {Record<string, RegExp>} */
 const CONCERNS = {
   notice: /\/notices/,
+  emergency_call: /\/emergency_calls/,
   call_record: /\/calls(?!\/live)|\/recordings|\/messages/,
   missed: /./,
 };

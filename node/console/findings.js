@@ -34,7 +34,12 @@ export function conditionOf({ attached_to, profiles_down }, members) {
 
 /** The page that mends each kind of notice. */
 const buttons = () => ({
-  emergency_caller_id: { text: t`Enter the number`, href: "/office" },
+  emergency_route: { text: t`Open Carriers`, href: "/carriers" },
+  emergency_callback: { text: t`Enter the address`, href: "/emergency" },
+  emergency_address: { text: t`Enter the address`, href: "/emergency" },
+  emergency_site: { text: t`Enter the address`, href: "/emergency" },
+  emergency_recipients: { text: t`Choose people`, href: "/emergency" },
+  emergency_caller_id: { text: t`Enter the number`, href: "/emergency" },
   external_caller_id: { text: t`Enter the number`, href: "/office" },
   unlimited_calls: { text: t`Set a limit`, href: "/office" },
   conflicts: { text: t`Decide`, href: "/machines" },
@@ -51,7 +56,7 @@ const buttons = () => ({
 });
 
 /** @param {Notice} notice @returns {Finding} */
-const ofNotice = ({ key, severity, title, effect, remedy }) => ({
+export const ofNotice = ({ key, severity, title, effect, remedy }) => ({
   key,
   tone: severity === "critical" ? "bad" : "warn",
   title: told(title),
@@ -59,6 +64,17 @@ const ofNotice = ({ key, severity, title, effect, remedy }) => ({
   remedy: capital(told(remedy)),
   button: buttons()[key.split("/")[0]],
 });
+
+/**
+ * Replaces an account's stored notices about emergency calls with the current ones.
+ * @param {Notice[]} stored @param {Notice[]} current @param {string} account
+ */
+export function withEmergency(stored, current, account) {
+  const isReplaced = (/** @type {Notice} */ { key }) =>
+    [`emergency_route/${account}`, `emergency_alerts/${account}`].includes(key);
+  const all = [...current, ...stored.filter((notice) => !isReplaced(notice))];
+  return all.sort((one, other) => one.severity.localeCompare(other.severity));
+}
 
 /** @param {Person[]} people @param {Map<string, PhoneState>} states @returns {Finding[]} */
 function ofPhones(people, states) {

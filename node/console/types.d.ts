@@ -19,6 +19,33 @@ interface Account {
   realm?: string;
   language?: string;
   music_on_hold?: { media_id?: string };
+  emergency_location?: Address;
+  emergency_sites?: Record<string, Address>;
+  emergency_alerts?: { users?: string[]; emails?: string[] };
+}
+
+type Address = Record<string, string | undefined>;
+
+interface PhoneLocation {
+  site: string;
+  address: string;
+  callback_number: string;
+}
+
+interface EmergencyCall extends PhoneLocation {
+  call_id: string;
+  started_at_ms: number;
+  number: string;
+  is_test: boolean;
+  user_name: string;
+  device_name: string;
+  caller_number: string;
+}
+
+interface EmergencyStatus {
+  problems: Notice[];
+  switches: { name: string; test_number: string | null }[];
+  phones: (PhoneLocation & { id: string; name: string })[];
 }
 
 interface Person {

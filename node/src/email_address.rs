@@ -19,7 +19,6 @@ pub(crate) fn is_address(text: &str) -> bool {
 const NAME_MAX_BYTES: usize = 64;
 
 /// The addresses in a field. Earlier releases and imports accept several, as mail programs do.
-#[cfg(feature = "email")]
 pub(crate) fn addresses(text: &str) -> impl Iterator<Item = &str> {
     text.split([',', ';']).map(str::trim).filter(|one| !one.is_empty())
 }

@@ -7,6 +7,7 @@
 
 pub mod accounts;
 mod address;
+mod alerts;
 pub mod api;
 mod attached;
 pub mod calls;

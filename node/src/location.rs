@@ -5,8 +5,11 @@
 
 use fipple_callflow::engine::{Fields, text};
 use fipple_callflow::number::normalized;
+use fipple_callflow::user_of;
 use serde::Serialize;
 use serde_json::Value;
+
+use crate::catalog::preference::zone_of_phone;
 
 /// The field with an account's main address, or with a device's site or own address.
 pub(crate) const LOCATION: &str = "emergency_location";
@@ -24,6 +27,9 @@ pub(crate) struct Location {
     /// On one line, with floor and room.
     pub(crate) address: String,
     pub(crate) callback_number: String,
+    /// Whether this is the account's main address.
+    #[serde(skip)]
+    pub(crate) is_main: bool,
 }
 
 /// Whether a number is long enough to be reached from the PSTN.
@@ -36,19 +42,27 @@ fn object<'a>(fields: &'a Fields, name: &str) -> Option<&'a Fields> {
 }
 
 fn filled<'a>(fields: &'a Fields, name: &str) -> Option<&'a str> {
-    Some(text(fields, name).trim()).filter(|text| !text.is_empty())
+    Some(text(fields, name)).filter(|text| !text.trim().is_empty())
 }
 
 fn has_street(address: &&Fields) -> bool {
     filled(address, "street_address").is_some()
 }
 
+/// The site that a device names, or else the one that is named after its zone.
+fn site_of<'a>(device: &'a Fields, owner: Option<&'a Fields>, account: &Fields) -> Option<&'a str> {
+    let own = object(device, LOCATION);
+    let owner = owner.filter(|_| user_of(device) == text(device, "owner_id"));
+    let is_site = |zone: &&str| object(account, SITES).is_some_and(|all| all.contains_key(*zone));
+    let zone = zone_of_phone(device, owner).filter(is_site);
+    own.and_then(|own| filled(own, "site")).or(zone).filter(|_| own.filter(has_street).is_none())
+}
+
 /// The address that a device was given: its site's, or its own.
-fn assigned<'a>(device: &'a Fields, account: &'a Fields) -> Option<&'a Fields> {
-    let own = object(device, LOCATION)?;
-    match filled(own, "site") {
+fn assigned<'a>(device: &'a Fields, site: Option<&str>, account: &'a Fields) -> Option<&'a Fields> {
+    match site {
         Some(site) => object(object(account, SITES)?, site),
-        None => Some(own).filter(has_street),
+        None => object(device, LOCATION).filter(has_street),
     }
 }
 
@@ -68,7 +82,7 @@ pub(crate) fn callback_number(
 ) -> Option<String> {
     let mut levels = [Some(device), owner, Some(account)].into_iter().flatten();
     callback_in(object(device, LOCATION))
-        .or_else(|| callback_in(assigned(device, account)))
+        .or_else(|| callback_in(assigned(device, site_of(device, owner, account), account)))
         .or_else(|| caller_id(device, "emergency"))
         .or_else(|| caller_id(owner?, "emergency"))
         .or_else(|| callback_in(object(account, LOCATION)))
@@ -81,13 +95,15 @@ pub(crate) fn callback_number(
 /// number's document.
 pub(crate) fn locate(
     device: &Fields,
+    owner: Option<&Fields>,
     account: &Fields,
     number: &str,
     e911: Option<&Fields>,
 ) -> Location {
     let own = object(device, LOCATION);
     let main = object(account, LOCATION).filter(has_street).map(|main| ("", main));
-    let found = match (own.and_then(|own| filled(own, "site")), assigned(device, account)) {
+    let site = site_of(device, owner, account);
+    let found = match (site, assigned(device, site, account)) {
         (site, Some(address)) => Some((site.unwrap_or_default(), address)),
         // The site was deleted. No address is better than the wrong one.
         (Some(_), None) => None,
@@ -105,6 +121,7 @@ pub(crate) fn locate(
         site: found.map(|(site, _)| site.to_owned()).unwrap_or_default(),
         address: found.map(|(_, address)| one_line(address, room)).unwrap_or_default(),
         callback_number: number.to_owned(),
+        is_main: found == main,
     }
 }
 
@@ -159,7 +176,8 @@ mod tests {
         let [device, account] = [device, account].map(|it| it.as_object().unwrap());
         let number = callback_number(device, None, account).unwrap_or_default();
         let e911 = address("9 Kazoo St", "");
-        let found = locate(device, account, &number, e911.as_object().filter(|_| number == "+19"));
+        let found =
+            locate(device, None, account, &number, e911.as_object().filter(|_| number == "+19"));
         format!("{} {}", found.callback_number, found.address)
     }
 
@@ -177,6 +195,7 @@ mod tests {
             ),
             (json!({ LOCATION: address("3 Elm St", "+13") }), "+13 3 Elm St, Chicago"),
             (json!({ LOCATION: { "site": "Deleted" } }), "+11 "),
+            (json!({ "zone": "Shop" }), "+12 2 Oak St, Chicago"),
             (shows("+12"), "+12 2 Oak St, Chicago"),
             (shows("+19"), "+19 9 Kazoo St, Chicago"),
         ] {

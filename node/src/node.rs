@@ -15,6 +15,7 @@ use self::chores::Chores;
 use self::rooms::Rooms;
 use crate::Error;
 use crate::accounts::Accounts;
+use crate::alerts::Alerts;
 use crate::api::{
     AdminKey, Api, ApiParts, Listening, Phones, PublishedApi, TlsMaterial, read_admin_key,
 };
@@ -191,6 +192,9 @@ impl Node {
         let bells = Bells::default();
         #[cfg(feature = "stewards")]
         calls.add_service(Arc::new(bells.clone()));
+        let stores = (documents.clone(), catalog.clone());
+        let alerts = Alerts::new(stores, log.clone(), events.clone(), announcer.clone());
+        calls.add_service(Arc::new(alerts.clone()));
         let sound_nodes = SoundNodes::default();
         calls.add_service(Arc::new(sound_nodes.clone()));
         let provisioning = Provisioning::new(host.clone(), documents.clone());
@@ -266,7 +270,7 @@ impl Node {
             Chores { host: &host, leaving: &leaving_receiver, watchdog: cluster.watchdog() };
         chores
             .start("catalog", (catalog.clone(), cluster.clone()), |(it, cluster)| it.run(cluster));
-        let parts = (carriers, catalog.clone(), cluster.clone(), calls.clone());
+        let parts = (carriers.clone(), catalog.clone(), cluster.clone(), calls.clone());
         chores.start("trunks", parts, |(it, catalog, cluster, calls)| {
             it.fail_over(catalog, cluster, calls)
         });
@@ -359,6 +363,8 @@ impl Node {
             log: log.clone(),
             events: events.clone(),
             announcer,
+            carriers,
+            alerts,
             directory,
             sounds: sounds.clone(),
             health: Health::new(cluster.clone(), calls.clone()),

@@ -95,6 +95,7 @@ export async function buildPeople({ lab, step, page, real, node }) {
     await press(page, "Add a carrier");
     const Server = real?.carrier ?? "127.0.0.1:9";
     await fill(page, { Name: "Telco", Server, Username: "telco", Password: "carrier secret" });
+    await choose(page, { "Emergency calls": "They take another route" });
     await press(page, "Save");
     await sees(page, "Test call");
     await fill(page, { Name: "Stadtnetz" });

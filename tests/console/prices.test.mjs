@@ -23,6 +23,7 @@ browserTest("a seller", async ({ lab, open, step }) => {
     await visit(page, "Carriers");
     await press(page, "Add a carrier");
     await fill(page, { Name: "telco", Server: "192.0.2.10" });
+    await choose(page, { "Emergency calls": "They take another route" });
     await page.getByText("Outbound calls").click();
     await fill(page, { "Most calls at a time": "30", "Fixed caller ID": "+44 20 7946 0100" });
     await choose(page, { "Format of called numbers": "49 30 123456" });

@@ -72,7 +72,7 @@ function Details({ document: carrier, saved }) {
   return html`
     ${gateways.length > 0 && html`<ul class="rows">${gateways.map(row)}</ul>`}
     <${CarrierForm} carrier=${carrier} addresses=${stored?.pvt_addresses ?? []} saved=${saved}
-      takesEmergencies=${gateways.some((one) => one.is_for_emergencies)} />
+      isPinned=${gateways.some((one) => one.is_for_emergencies)} />
     ${
       carrier &&
       html`
@@ -86,16 +86,21 @@ function Details({ document: carrier, saved }) {
 }
 
 /**
- * @param {{ carrier?: Doc, addresses: string[], takesEmergencies: boolean,
+ * `isPinned`: an operator has made it the account's emergency gateway.
+ * @param {{ carrier?: Doc, addresses: string[], isPinned: boolean,
  *   saved: (carrier: Doc) => void }} properties
  */
-function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
+function CarrierForm({ carrier, addresses, isPinned, saved }) {
   const [[gateway = {}, ...others], id] = [carrier?.gateways ?? [], useRef(carrier?.id)];
-  const setEmergencies = (/** @type {string | null} */ name) =>
+  const isFirst = useDocuments("resources")?.length === 0;
+  const takesEmergencies = isPinned || Boolean(carrier?.emergency);
+  const pin = (/** @type {string | null} */ name) =>
     ask("PATCH", storedPath(account.id), { pvt_emergency_gateway: name });
   const submit = async (/** @type {Record<string, any>} */ values) => {
     const [{ server, port }, smpp] = [hostAndPort(values.server), smscIn(values)];
     if (!server && !smpp) throw new Error(t`Enter a server for calls, or a host for SMS.`);
+    if (server && values.emergencies === "")
+      throw new Error(t`Choose whether this carrier takes emergency calls.`);
     const username = values.username.trim() || undefined;
     const password = username && (values.password || gateway.password);
     const [invite_format, caller_id_format] = FORMATS.map((name) => values[name] || undefined);
@@ -106,21 +111,23 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
       caller_id_number: values.caller_id_number.replace(/\(0\)|[^+\d]/g, "") || null,
       name: values.name,
       enabled: values.enabled,
+      emergency: [true, "yes"].includes(values.emergencies),
       gateways: server ? [own, ...others] : others,
       smpp: smpp ?? (carrier?.smpp && null),
     };
     const written = await save("resources", id.current, fields);
     id.current = written.id;
     await ensureCallflow("no_match", "Outside", { module: "resources", data: {} });
-    if (isOperator() && (server || takesEmergencies)) {
+    if (isOperator() && server) {
       const allowed = new Set([...entriesIn(values.addresses), ...(username ? [] : [server])]);
       await ask("PATCH", storedPath(written.id), { pvt_addresses: [...allowed] });
+    }
+    if (isOperator() && isPinned && !fields.emergency) await pin(null);
+    if (isOperator() && server && fields.emergency && !takesEmergencies) {
       const states = await ask("GET", below("resources/status"));
       const name = states.find(({ resource_id }) => resource_id === written.id)?.gateway;
-      if (values.emergencies && !name)
-        throw new Error(t`No switch is attached to take emergency calls.`);
-      if (values.emergencies !== takesEmergencies)
-        await setEmergencies(values.emergencies ? name : null);
+      if (!name) throw new Error(t`No switch is attached to take emergency calls.`);
+      await pin(name);
     }
     await reread("resources|notices");
     saved(written);
@@ -128,7 +135,7 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
   const about = takesEmergencies ? t`Emergency calls go through it.` : "";
   const deletion = html`<${Deletion} collection="resources" document=${carrier} back="/carriers"
     about=${about}
-    afterwards=${takesEmergencies && isOperator() ? () => setEmergencies(null) : undefined} />`;
+    afterwards=${isPinned && isOperator() ? () => pin(null) : undefined} />`;
   const present = gateway.server && [gateway.server, gateway.port].filter(Boolean).join(":");
   return html`
     <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
@@ -147,10 +154,10 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
         html`
         <${Field} name="addresses" label=${t`Addresses that its calls come from`}
           initial=${addresses.join(", ")}
-          hint=${t`Needed without a username. Such as 198.51.100.0/24.`} />
-        <${Field} name="emergencies" type="checkbox" initial=${takesEmergencies}
-          label=${t`Send the emergency calls of this office through it`} />`
+          hint=${t`Needed without a username. Such as 198.51.100.0/24.`} />`
       }
+      <${EmergencyField} key=${`${isFirst} ${isPinned}`} isFirst=${isFirst}
+        initial=${takesEmergencies} disabled=${isPinned && !isOperator()} />
       <${Field} name="ping" type="checkbox" label=${t`Check regularly whether it answers`}
         initial=${gateway.ping !== false} />
       <${Field} name="enabled" type="checkbox" label=${t`Use this carrier`}
@@ -158,6 +165,24 @@ function CarrierForm({ carrier, addresses, takesEmergencies, saved }) {
       <${OutboundFields} carrier=${carrier ?? {}} gateway=${gateway} />
       <${SmscFields} smpp=${carrier?.smpp} />
     </${Form}>`;
+}
+
+/**
+ * With the first carrier, it is a question that needs an answer.
+ * @param {{ isFirst: boolean, initial: boolean, disabled: boolean }} properties
+ */
+function EmergencyField({ isFirst, ...box }) {
+  const hint = t`The carrier must provide emergency service for your address. A route that the
+    operator has set is tried first.`;
+  const options = [
+    ["", t`Choose…`],
+    ["yes", t`Send them through this carrier`],
+    ["no", t`They take another route`],
+  ];
+  const field = isFirst
+    ? { label: t`Emergency calls`, options }
+    : { label: t`Send the emergency calls of this office through it`, type: "checkbox", ...box };
+  return html`<${Field} name="emergencies" hint=${hint} ...${field} />`;
 }
 
 /** @param {{ carrier: Doc, gateway: Doc }} properties */

@@ -2,13 +2,13 @@
 import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
 import { useDocuments } from "../documents.js";
-import { conditionOf, findingsOf } from "../findings.js";
+import { conditionOf, findingsOf, withEmergency } from "../findings.js";
 import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
 import { summaryOf, useFailover } from "../parts/failover.js";
 import { FindingRow } from "../parts/finding.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
-import { below, isOperator } from "../session.js";
+import { account, below, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, isToday, span } from "../times.js";
 import { html } from "../ui.js";
@@ -18,12 +18,15 @@ import { t } from "../words.js";
 const ROWS = 5;
 
 export function Home() {
-  const { data: notices, refusal } = useAnswer(isOperator() ? "/v2/notices" : below("notices"), 10);
+  const { data: stored, refusal } = useAnswer(isOperator() ? "/v2/notices" : below("notices"), 10);
   const [people, states, { members, switches }] = [usePeople(), usePhoneStates(), useMachines()];
   const numbers = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
   const [greetings = [], mailboxes = []] = [useDocuments("media"), useDocuments("vmboxes")];
   const reserve = summaryOf(useFailover(60));
-  if (!notices || !people || !states) return html`<${Waiting} refusal=${refusal} />`;
+  const emergency = useAnswer(below("emergency"), 10);
+  if (!stored || !people || !states || !emergency.data)
+    return html`<${Waiting} refusal=${refusal ?? emergency.refusal} />`;
+  const notices = withEmergency(stored, emergency.data.problems, account.id);
   const found = findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes });
   const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone)) ?? "good";
   return html`

@@ -49,7 +49,7 @@ export function Office() {
           <${Field} name="number" type="tel" label=${t`Main number`}
             pattern=${"\\+[\\d \\(\\)\\/\\-]{6,}"}
             initial=${account.caller_id?.external?.number}
-            hint=${t`People outside and emergency services see it.
+            hint=${t`The caller ID of outside calls.
               Write it like +44 20 7946 0100.`} />
           <${Field} name="registrar" label=${t`Address of the switch`}
             initial=${account.provision?.registrar} pattern=${"[\\w.:\\[\\]\\-]+"}

@@ -103,7 +103,7 @@ function PersonForm({ person, save, beside }) {
           hint=${person ? unchanged : t`Leave it empty to get one.`} />
       </div>
       <${Field} name="may_call" label=${t`May call`} options=${destinations}
-        initial=${person?.may_call} hint=${t`Emergency calls always work.`} />
+        initial=${person?.may_call} hint=${t`This does not restrict emergency calls.`} />
       <div class="pair">
         <${Field} name="username" label=${t`Login name`} initial=${person?.username}
           autocomplete="off" autocapitalize="none" hint=${t`For a login to this console.`} />

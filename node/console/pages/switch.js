@@ -53,6 +53,11 @@ const sections = () => [
       ["emergency_gateway", t`Emergency gateway`, t`A carrier’s name. An office can have its own.`],
       ["second_emergency_gateway", t`Backup gateway`],
       ["emergency_numbers", t`Additional emergency numbers`],
+      [
+        "emergency_test_number",
+        t`Test number`,
+        t`Ask the carrier for it. In the US, it is often 933.`,
+      ],
     ],
   ],
   [

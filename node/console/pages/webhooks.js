@@ -22,6 +22,7 @@ const events = () => ({
   channel_bridge: t`Two parties are connected`,
   object: t`A setting has changed`,
   notice: t`Something needs attention`,
+  emergency_call: t`Someone dials an emergency number`,
   tax: t`Calls wait for their taxes`,
   all: t`Everything but taxes`,
 });

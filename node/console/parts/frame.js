@@ -14,6 +14,7 @@ import {
 import { clock } from "../times.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { LANGUAGES, language, list, t } from "../words.js";
+import { EmergencyBanner } from "./emergency-banner.js";
 import { Refused, useAction } from "./form.js";
 import { Icon } from "./icon.js";
 import { Search } from "./search.js";
@@ -54,6 +55,7 @@ export function Frame({ pages }) {
     <div class=${isOpen ? "frame open" : "frame"}>
       <${Side} pages=${pages} page=${page} search=${() => setSearching(true)} />
       <main id="main" tabindex="-1" ref=${main}>
+        <${EmergencyBanner} />
         <${Silence} />
         <${page.Content} key=${account.id + page.path} id=${id && decodeURIComponent(id)} />
       </main>

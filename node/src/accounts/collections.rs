@@ -22,6 +22,7 @@ use super::{
 };
 use crate::Error;
 use crate::documents::{HIDDEN, SECRET_FIELDS, TYPE_INDEX, database_of, newly_sealed, redacted};
+use crate::location;
 
 /// How many documents a list reads at a time. This takes less than a millisecond, so that calls do
 /// not have to wait longer.
@@ -309,6 +310,7 @@ impl Accounts {
         fill_in(place.kind.fields, &mut fields);
         check(place.kind, &Map::new(), &fields)?;
         check_claims(place.kind, &Map::new(), &fields)?;
+        self.check_site(place.account, &Map::new(), &fields).await?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
         self.tidy_new_numbers(place, &Map::new(), &mut fields).await?;
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
@@ -397,6 +399,7 @@ impl Accounts {
             self.check_may_permit(&requester.caller, &before, &after).await?;
             self.check_ratedeck(&requester.caller, place, &before, &after).await?;
             check_claims(place.kind, &before, &after)?;
+            self.check_site(place.account, &before, &after).await?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
             self.tidy_new_numbers(place, &before, &mut after).await?;
             self.complete(place.account, place.kind.name, Some(&before), &mut after).await?;
@@ -504,7 +507,12 @@ fn check(
         let (field, why) = webhook_problem(&before, &after).filter(|_| kind.name == "webhook")?;
         Some(Problems::one(field, "invalid", why))
     };
+    let unlocatable = || {
+        let (field, why) = location::problem(&before, &after)?;
+        Some(Problems::one(&field, "invalid", why))
+    };
     problems
+        .or_else(unlocatable)
         .or_else(unheard)
         .or_else(useless)
         .or_else(ignored)

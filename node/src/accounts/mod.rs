@@ -33,6 +33,7 @@ mod rejection;
 pub(crate) mod reviews;
 mod rights;
 pub(crate) mod sessions;
+mod sites;
 mod star_codes;
 mod token;
 mod transfer;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::MutexGuard;
 
-use fipple_callflow::number::{emergency_numbers, normalized};
+use fipple_callflow::number::emergency_numbers;
 use fipple_callflow::user_of;
 use serde_json::{Map, Value};
 
@@ -17,6 +17,7 @@ use super::{Accounts, text_in};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::emergency;
+use crate::location::{callback_number, is_callable};
 use crate::net::Locked;
 
 /// How many accounts, phones or extensions a finding names. The rest is counted.
@@ -24,9 +25,6 @@ const NAMED: usize = 3;
 
 /// How many emergency gateways of phones are looked at. A company has one for each site.
 pub(crate) const SITE_GATEWAYS_MAX: usize = 50;
-
-/// The fewest digits of a number that can be called back. Extensions are shorter.
-const NUMBER_DIGITS: usize = 7;
 
 /// Some things by their names, the first few of them, and how many there are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -99,7 +97,6 @@ pub(super) struct Reviews {
 /// What phones inherit from their user or account.
 #[derive(Clone, Default)]
 struct Shown {
-    emergency: bool,
     external: bool,
     gateway: String,
 }
@@ -109,11 +106,9 @@ impl Shown {
         let has_number = |which: &str| {
             let number =
                 fields.get("caller_id").and_then(|id| id.get(which)?.get("number")?.as_str());
-            let number = normalized(number.unwrap_or_default(), country);
-            number.bytes().filter(u8::is_ascii_digit).count() >= NUMBER_DIGITS
+            is_callable(number.unwrap_or_default(), country)
         };
         Self {
-            emergency: has_number("emergency"),
             external: has_number("external"),
             gateway: text_in(fields, "pvt_emergency_gateway").to_owned(),
         }
@@ -121,11 +116,7 @@ impl Shown {
 
     fn or(&self, above: &Self) -> Self {
         let gateway = if self.gateway.is_empty() { &above.gateway } else { &self.gateway };
-        Self {
-            emergency: self.emergency || above.emergency,
-            external: self.external || above.external,
-            gateway: gateway.clone(),
-        }
+        Self { external: self.external || above.external, gateway: gateway.clone() }
     }
 }
 
@@ -153,6 +144,21 @@ impl Accounts {
             }
         }
         all
+    }
+
+    /// Each `pvt_emergency_gateway` of an account's phones, and none for the phones without one.
+    pub(crate) fn emergency_gateways(&self, account: &str) -> Vec<Option<String>> {
+        let reviews = self.reviews();
+        let Some((_, review)) = reviews.known.get(account) else { return vec![None] };
+        let has_others = review.gateways.values().sum::<usize>() < review.phones.max(1);
+        review.gateways.keys().cloned().map(Some).chain(has_others.then_some(None)).collect()
+    }
+
+    /// The IDs of the accounts with phones, as far as they have been read.
+    pub(crate) fn with_phones(&self) -> Vec<String> {
+        let reviews = self.reviews();
+        let found = reviews.known.iter().filter(|(_, (_, review))| review.phones > 0);
+        found.map(|(id, _)| id.clone()).collect()
     }
 
     /// Reads the accounts that have changed since the last time; all the first time. If it is
@@ -229,10 +235,12 @@ impl Accounts {
                 review.emergency_extensions.add(|| number.to_owned());
             }
         }
-        let account = Shown::of(&fields, &country);
+        let (account, account_fields) = (Shown::of(&fields, &country), &fields);
         let mut users = BTreeMap::new();
         self.each(id, "user", |user, fields| {
-            users.insert(user.to_owned(), Shown::of(fields, &country));
+            let caller_id = fields.get("caller_id").map(|it| ("caller_id".to_owned(), it.clone()));
+            let caller_id: Map<_, _> = caller_id.into_iter().collect();
+            users.insert(user.to_owned(), (Shown::of(fields, &country), caller_id));
         })
         .await?;
         self.each(id, "device", |_, fields| {
@@ -243,9 +251,10 @@ impl Accounts {
             }
             review.phones += 1;
             let own = Shown::of(fields, &country);
-            let user = users.get(user_of(fields)).map(|user| own.or(user)).unwrap_or(own);
-            let shown = user.or(&account);
-            if !shown.emergency && !shown.external {
+            let user = users.get(user_of(fields));
+            let shown = user.map(|(user, _)| own.or(user)).unwrap_or(own).or(&account);
+            let callback = callback_number(fields, user.map(|(_, user)| user), account_fields);
+            if !callback.is_some_and(|number| is_callable(&number, &country)) {
                 review.without_number.add(|| login.to_owned());
             } else if !shown.external {
                 review.without_external.add(|| login.to_owned());

@@ -79,13 +79,14 @@ const WRITABLE_FOR_USERS: [&str; 3] = [USER, "device", "vmbox"];
 
 /// The fields that users may not change even there, because they define rights, the caller ID, and
 /// names and numbers that nobody else can have then.
-const READ_ONLY_FOR_USERS: [&str; 9] = [
+const READ_ONLY_FOR_USERS: [&str; 10] = [
     "priv_level",
     "enabled",
     "owner_id",
     "username",
     "call_restriction",
     "caller_id",
+    crate::location::LOCATION,
     "realm",
     "numbers",
     "mailbox",

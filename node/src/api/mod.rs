@@ -35,6 +35,7 @@ mod cors;
 mod crossbar;
 mod dispatcher;
 pub(crate) mod documents;
+mod emergency;
 mod envelope;
 #[cfg(feature = "server")]
 mod erasing;

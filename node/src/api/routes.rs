@@ -20,6 +20,7 @@ pub(super) fn all() -> Vec<Route> {
         super::belonging::routes(),
         super::zones::routes(),
         super::notices::routes(),
+        super::emergency::routes(),
         super::phone_states::routes(),
         super::channels::routes(),
         super::calls::routes(),

@@ -44,7 +44,7 @@ impl Catalog {
     }
 
     /// Whether the switch is one of the account's branches, or a primary or backup of its phones.
-    fn expects(&self, switch: &str, account: &str) -> bool {
+    pub(crate) fn expects(&self, switch: &str, account: &str) -> bool {
         let all = self.now();
         let Some(listed) = all.get(switch) else { return false };
         if listed.edge.is_some() {

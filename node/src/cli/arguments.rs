@@ -259,6 +259,10 @@ pub(super) enum Command {
     #[cfg(feature = "stewards")]
     #[command(subcommand)]
     Fraud(super::credit::Fraud),
+    /// Emergency calls: addresses, callback numbers and whom to alert
+    #[cfg(feature = "console")]
+    #[command(subcommand, after_help = super::emergency::EXAMPLES)]
+    Emergency(Box<super::emergency::Command>),
     /// Test calls: the up-time, delay and loss of each path
     #[cfg(feature = "stewards")]
     #[command(after_help = super::probes::EXAMPLES)]

@@ -24,6 +24,8 @@ mod daemon;
 pub(crate) mod documents;
 mod drain;
 mod edit;
+#[cfg(feature = "console")]
+mod emergency;
 #[cfg(feature = "server")]
 mod erasing;
 mod events;
@@ -246,6 +248,8 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Credit(wanted) => credit::run(&client()?, wanted, json).await,
         #[cfg(feature = "stewards")]
         Command::Fraud(command) => credit::fraud(&client()?, command, json).await,
+        #[cfg(feature = "console")]
+        Command::Emergency(command) => emergency::run(&client()?, *command, json).await,
         #[cfg(feature = "stewards")]
         Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
         #[cfg(feature = "fax")]

@@ -134,6 +134,12 @@ async fn path_of(client: &Client, account: &str) -> Result<String, Error> {
     Ok(format!("/v2/accounts/{}/people", segment(text(&account, "id"))))
 }
 
+/// The ID of the person with this ID, extension or name.
+pub(super) async fn id_of(client: &Client, account: &str, person: String) -> Result<String, Error> {
+    let path = Who { account: account.to_owned(), person }.path(client).await?;
+    Ok(path.rsplit('/').next().unwrap_or_default().to_owned())
+}
+
 impl Who {
     async fn path(&self, client: &Client) -> Result<String, Error> {
         let (Self { account, person }, path) = (self, path_of(client, &self.account).await?);

@@ -92,10 +92,17 @@ impl Office {
             "realm": "harbor.example",
             "timezone": "America/New_York",
             "caller_id": { "external": { "number": MAIN_NUMBER } },
+            "emergency_location": {
+                "street_address": "1 Harbor St",
+                "locality": "New York",
+                "callback_number": MAIN_NUMBER,
+            },
         });
         let Created { id } = parse(client.put("/v2/accounts", account).await?)?;
         let mut account = Account { client, path: format!("/v2/accounts/{id}"), staff: Vec::new() };
         account.add_staff().await?;
+        let alerted: Vec<_> = account.team(Team::Other).collect();
+        client.patch(&account.path, json!({ "emergency_alerts": { "users": alerted } })).await?;
         let callflow = account.add_main_number().await?;
         let last_document = format!("{}/callflows/{callflow}", account.path);
         Ok(Self { staff: account.staff, last_document })

@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 use super::admission::leg_variables;
 use super::routes::Route;
 use super::tickets::{self, ticket};
+use crate::location::callback_number;
 
 /// The dialplan context in which the calls of phones begin: see `deploy/freeswitch/phones.xml`.
 const CONTEXT: &str = "fipple_phones";
@@ -129,7 +130,7 @@ impl Phone<'_> {
             ),
             (
                 "emergency_caller_id_number",
-                caller("emergency", "number").or_else(|| caller("external", "number")),
+                callback_number(self.device.1, self.owner, self.account.1).as_deref().map(shown),
             ),
             (
                 "fipple_emergency_gateway",

@@ -31,6 +31,8 @@ pub(crate) enum Kind {
     Sms,
     /// The result of a probe's call.
     Probe,
+    /// An emergency call.
+    Alert,
 }
 
 impl Kind {
@@ -58,6 +60,7 @@ impl Kind {
             Self::Booking => "booking",
             Self::Sms => "sms",
             Self::Probe => "probe",
+            Self::Alert => "alert",
         }
     }
 }
@@ -127,8 +130,10 @@ mod tests {
     #[test]
     fn kinds_are_called_by_their_names() {
         use Kind::*;
-        let all =
-            [Change, Story, Attempt, Notice, Click, Event, Mail, Tax, Pot, Booking, Sms, Probe];
+        let all = [
+            Change, Story, Attempt, Notice, Click, Event, Mail, Tax, Pot, Booking, Sms, Probe,
+            Alert,
+        ];
         for kind in all {
             assert_eq!(serde_json::to_value(kind).unwrap(), kind.name());
         }

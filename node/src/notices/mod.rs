@@ -15,6 +15,7 @@ mod deliveries;
 #[cfg(feature = "server")]
 mod documents;
 mod dropped_calls;
+mod emergency;
 #[cfg(feature = "stewards")]
 mod fraud;
 #[cfg(feature = "console")]
@@ -43,7 +44,9 @@ use tokio::time::sleep;
 
 use crate::Error;
 use crate::accounts::Accounts;
+use crate::alerts::Alerts;
 use crate::calls::Calls;
+use crate::carriers::Carriers;
 use crate::catalog::Catalog;
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
 use crate::directory::Directory;
@@ -80,6 +83,8 @@ pub(crate) struct Notices {
     pub(crate) log: Log,
     pub(crate) events: Events,
     pub(crate) announcer: Announcer,
+    pub(crate) carriers: Carriers,
+    pub(crate) alerts: Alerts,
     pub(crate) directory: Directory,
     pub(crate) health: Health,
     #[cfg(feature = "stewards")]
@@ -121,7 +126,9 @@ impl Notices {
         &self,
         account: Option<String>,
     ) -> Result<(Vec<Notice>, Vec<NodeId>), Error> {
-        let (stored, unanswered) = self.stored(Search::all(account)).await?;
+        let (mut stored, unanswered) = self.stored(Search::all(account.clone())).await?;
+        // The operator has one notice for the switch, instead of one for each tenant.
+        stored.retain(|(it, _)| account.is_some() || !it.key.starts_with(emergency::ROUTE_KEY));
         let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
         notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
         Ok((notices, unanswered))
@@ -216,6 +223,7 @@ impl Notices {
 
     async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
         let mut findings = self.about_accounts().await?;
+        findings.extend(self.about_emergency_calls().await?);
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_branches().await);
         findings.extend(self.about_collisions().await?);

@@ -40,6 +40,8 @@ struct Gateways {
     /// Those for emergency calls, in the order in which they are tried. None on a switch without
     /// phones.
     emergency: Vec<String>,
+    /// Whether all accounts have working emergency routes without these.
+    needs_none: bool,
     /// The states of these and of the sites' own ones; missing if the switch does not have one.
     states: BTreeMap<String, GatewayState>,
     /// Those that the switch does not use, because the carrier does not answer or refuses it.
@@ -92,7 +94,15 @@ impl Notices {
             return Err(error);
         }
         let review = self.accounts.reviewed();
-        let switches = self.examine(review.gateways.keys().cloned().collect()).await;
+        let mut switches = self.examine(review.gateways.keys().cloned().collect()).await;
+        for (switch, gateways) in &mut switches {
+            if let Some(Gateways { emergency, states, needs_none, .. }) = gateways
+                && !emergency.is_empty()
+                && emergency_problem(emergency, states).is_some()
+            {
+                *needs_none = self.has_routes_for_all(switch).await?;
+            }
+        }
         let carriers = self.named(&switches, |gateways| &gateways.down).await;
         let resting = self.named(&switches, |gateways| &gateways.resting).await;
         let mut warnings = about_calls(&review, &switches);
@@ -174,13 +184,17 @@ impl Notices {
         Ok(found)
     }
 
-    /// The gateways of all attached switches; none of a switch that does not answer in time.
-    async fn examine(&self, sites: Vec<String>) -> Vec<(String, Option<Gateways>)> {
+    pub(super) fn attached_switches(&self) -> BTreeSet<String> {
         let members = self.cluster.members().borrow().clone();
         let catalog = self.catalog.now();
         let all = catalog.controls(&members, self.cluster.local()).into_iter();
         let attached = all.filter(|it| !it.is_foreign && it.attached().is_some());
-        let names: BTreeSet<_> = attached.map(|it| it.switch.name.clone()).collect();
+        attached.map(|it| it.switch.name.clone()).collect()
+    }
+
+    /// The gateways of all attached switches; none of a switch that does not answer in time.
+    async fn examine(&self, sites: Vec<String>) -> Vec<(String, Option<Gateways>)> {
+        let (members, names) = (self.cluster.members().borrow().clone(), self.attached_switches());
         let (calls, is_cut_off) = (self.calls.clone(), !members.has_live_full_member());
         let ask = async move {
             let one = async |switch: String| {
@@ -265,7 +279,7 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
         return warnings;
     }
     for (switch, gateways) in switches {
-        let Some(Gateways { is_managed, emergency, states, .. }) = gateways else {
+        let Some(Gateways { is_managed, emergency, states, needs_none, .. }) = gateways else {
             warnings.push(warning(format!(
                 "{switch} does not answer in time, so nobody knows whether emergency calls work \
                  there: check its load"
@@ -276,7 +290,7 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
             // The switch has no phones.
             continue;
         }
-        if let Some(why) = emergency_problem(emergency, states) {
+        if let Some(why) = emergency_problem(emergency, states).filter(|_| !needs_none) {
             let verb = if *is_managed { "set" } else { "install" };
             warnings.push(warning(format!(
                 "emergency calls fail on {switch}: {why}. To use another gateway, run there:  \

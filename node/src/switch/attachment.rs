@@ -120,6 +120,11 @@ impl Attachment {
         Ok(())
     }
 
+    /// Whether the switch's scripts name a feature.
+    pub(crate) fn has_feature(&self, feature: &str) -> bool {
+        self.features.has(feature)
+    }
+
     /// Whether one run of the switch's script can take several steps.
     pub(crate) fn has_runs(&self) -> bool {
         self.features.has("run")

@@ -4,7 +4,8 @@ use crate::packed::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 31] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 32] = [
+    ("fipple_alert.lua", packed!("fipple_alert.lua")),
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),

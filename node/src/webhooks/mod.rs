@@ -43,6 +43,9 @@ const ENDED: &str = "channel_destroy";
 /// The hook for what needs attention.
 pub(crate) const NOTICE: &str = "notice";
 
+/// The hook for emergency calls.
+pub(crate) const EMERGENCY_CALL: &str = "emergency_call";
+
 /// The hooks for text messages: one has come for the account, and one has a new state.
 pub(crate) const INBOUND_SMS: &str = "inbound_sms";
 pub(crate) const SMS_STATE: &str = "sms_state";
@@ -54,13 +57,14 @@ const TAX: &str = "tax";
 const ALL: &str = "all";
 
 /// The events that webhooks can subscribe to: the name in `hook`, the label and the description.
-pub(crate) const HOOKS: [(&str, &str, &str); 10] = [
+pub(crate) const HOOKS: [(&str, &str, &str); 11] = [
     ("channel_create", "Channel Create", "A leg of a call begins"),
     ("channel_answer", "Channel Answer", "A leg is answered"),
     ("channel_bridge", "Channel Bridge", "Two legs are connected"),
     (ENDED, "Channel Destroy", "A leg has ended"),
     (OBJECT, "Object", "A document was created, edited or deleted"),
     (NOTICE, "Notice", "Something needs attention, or has cleared"),
+    (EMERGENCY_CALL, "Emergency Call", "Someone has dialed an emergency number"),
     (INBOUND_SMS, "Inbound SMS", "A text message has arrived for a number or extension"),
     (SMS_STATE, "SMS State", "A text message was sent or delivered, or has failed"),
     (TAX, "Tax", "Rated calls are ready to be taxed"),
@@ -160,7 +164,7 @@ impl Announcer {
     }
 
     /// Whether a webhook of the account may want such events. A disabled one may be enabled again.
-    async fn has_hook(&self, account: &str, hook: &str) -> Result<bool, Error> {
+    pub(crate) async fn has_hook(&self, account: &str, hook: &str) -> Result<bool, Error> {
         let database = database_of(account);
         if !self.documents.keeps_whole(&database) {
             // The node that sends the event keeps the account, and decides.
@@ -207,6 +211,19 @@ pub(crate) fn sample(hook: &str, now_ms: u64) -> Option<Value> {
             "remedy": "Start it.",
             "since_ms": now_ms,
             "is_cleared": false,
+        })),
+        EMERGENCY_CALL => Some(json!({
+            "hook_event": EMERGENCY_CALL,
+            "call_id": "5c1d4f0a-9b3e-47d2-a6c0-8f1e2d3c4b5a",
+            "started_at_ms": now_ms,
+            "number": "933",
+            "is_test": true,
+            "device_name": "Front desk",
+            "user_name": "",
+            "caller_number": "100",
+            "site": "",
+            "address": "1 Main St, Floor 2, Chicago, IL, 60601",
+            "callback_number": "+13125550100",
         })),
         INBOUND_SMS | SMS_STATE => Some(json!({
             "hook_event": hook,

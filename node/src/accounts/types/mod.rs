@@ -5,6 +5,7 @@
 
 mod callflows;
 mod carriers;
+mod emergency;
 mod numbers;
 mod people;
 mod prices;

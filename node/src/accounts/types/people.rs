@@ -1,5 +1,6 @@
 //! Users, their phones and their mailboxes.
 
+use super::emergency::DEVICE_LOCATION;
 use super::shared::{
     ACCESS_LISTS, ANY_TEXT, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
     ID, INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, OWNER, TIMEZONE, name,
@@ -90,7 +91,7 @@ const CALL_FORWARD: Field = object(
         ),
     ],
 );
-static DEVICE_FIELDS: [Field; 22] = [
+static DEVICE_FIELDS: [Field; 23] = [
     name("The name"),
     object(
         "sip",
@@ -156,6 +157,7 @@ static DEVICE_FIELDS: [Field; 22] = [
         ],
     ),
     CALLER_ID,
+    DEVICE_LOCATION,
     CALL_FORWARD,
     CALL_RESTRICTION,
     MUSIC_ON_HOLD,

@@ -30,13 +30,14 @@ pub(super) const WEBHOOKS: Type = kind(
 );
 
 /// What a webhook can have in `hook`.
-pub(crate) const HOOK_NAMES: [&str; 10] = [
+pub(crate) const HOOK_NAMES: [&str; 11] = [
     "channel_create",
     "channel_answer",
     "channel_bridge",
     "channel_destroy",
     "object",
     "notice",
+    "emergency_call",
     "inbound_sms",
     "sms_state",
     "tax",

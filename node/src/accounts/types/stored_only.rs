@@ -31,7 +31,7 @@ const STORED_ONLY: [(&str, &[&str]); 9] = [
     ),
     ("lists", &["org"]),
     ("media", &["streamable"]),
-    ("phone_numbers", &["carrier_name", "cnam", "e911"]),
+    ("phone_numbers", &["carrier_name", "cnam"]),
     ("webhooks", &["retries"]),
 ];
 

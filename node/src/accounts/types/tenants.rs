@@ -1,5 +1,6 @@
 //! The account itself, and what limits, brands and watches it.
 
+use super::emergency::{ALERTED, MAIN_ADDRESS, OTHER_SITES};
 use super::shared::{
     ACCESS_LISTS, ANY_TEXT, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
     ID, INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
@@ -15,7 +16,7 @@ static APP_PERMISSION: Kind = Kind::Object(&[
 ]);
 static APP_USER: Kind = Kind::Object(&[text_of("id", "The ID of the user", 1, 64)]);
 const EMAIL_WORDS: &[Field] = &[text("subject", "The subject"), text("text", "The text")];
-static ACCOUNT_FIELDS: [Field; 24] = [
+static ACCOUNT_FIELDS: [Field; 27] = [
     name("The name, unique in the cluster"),
     formed("realm", "The SIP realm of its phones, unique in the cluster", 4, 253, Form::Realm),
     ENABLED,
@@ -30,6 +31,9 @@ static ACCOUNT_FIELDS: [Field; 24] = [
     ),
     text("org", "The full name of the organization"),
     CALLER_ID,
+    MAIN_ADDRESS,
+    OTHER_SITES,
+    ALERTED,
     CALL_RESTRICTION,
     MUSIC_ON_HOLD,
     DO_NOT_DISTURB,

@@ -1,0 +1,194 @@
+//! `fipple emergency`: an account's addresses, whom it alerts, and its emergency calls.
+
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+
+use super::client::{Client, segment};
+use super::listings::list;
+use super::output::{print, print_json};
+use super::phones::{find_account, find_phone, text};
+use super::table::{Table, or_dash};
+use crate::Error;
+use crate::location::{LOCATION, SITES};
+use crate::log::time_text;
+
+pub(super) const EXAMPLES: &str = "\
+fipple sends the callback number as the caller ID. Register its address with your carrier.
+
+Examples:
+  fipple emergency show Office
+  fipple emergency address Office --street '1 Main St' --city Chicago --callback +13125550100
+  fipple emergency phone Office 101 --site Warehouse --room 'Dock 2'
+  fipple emergency notify Office 100 security@example.com";
+
+#[derive(Subcommand)]
+pub(super) enum Command {
+    /// Show what would go wrong, whom a call alerts, and each phone's address
+    Show(Account),
+    /// Set the main address, that of another site, or a phone's own
+    Address(Address),
+    /// Place a phone at a site, or without --site at the main address
+    Phone {
+        #[command(flatten)]
+        account: Account,
+        /// The phone's username, name or ID
+        phone: String,
+        /// The site's name
+        #[arg(long)]
+        site: Option<String>,
+        /// Floor and room
+        #[arg(long)]
+        room: Option<String>,
+    },
+    /// Replace the list of people to alert
+    Notify {
+        #[command(flatten)]
+        account: Account,
+        /// Email addresses, and people by name or extension
+        #[arg(required_unless_present = "nobody")]
+        recipients: Vec<String>,
+        /// Empty the list
+        #[arg(long, conflicts_with = "recipients")]
+        nobody: bool,
+    },
+    /// List the emergency calls of the last 30 days
+    Calls(Account),
+}
+
+#[derive(Args, Default)]
+pub(super) struct Account {
+    /// The account's name or ID
+    account: String,
+}
+
+#[derive(Args, Default)]
+pub(super) struct Address {
+    #[command(flatten)]
+    account: Account,
+    /// The name of another site
+    #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    site: Option<String>,
+    /// A phone with its own address, such as in a home office
+    #[arg(long, conflicts_with = "site")]
+    phone: Option<String>,
+    /// Street and number
+    #[arg(long, required_unless_present = "remove")]
+    street: Option<String>,
+    /// Floor, suite or room
+    #[arg(long)]
+    room: Option<String>,
+    /// The city
+    #[arg(long, required_unless_present = "remove")]
+    city: Option<String>,
+    /// The state or region
+    #[arg(long)]
+    region: Option<String>,
+    /// The postal code
+    #[arg(long)]
+    postal_code: Option<String>,
+    /// The DID that the carrier has registered for this address, such as +13125550100
+    #[arg(long, required_unless_present = "remove")]
+    callback: Option<String>,
+    /// Delete the address
+    #[arg(long, conflicts_with_all = ["street", "room", "city", "region", "callback"])]
+    remove: bool,
+}
+
+pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result<(), Error> {
+    let (Command::Show(named)
+    | Command::Calls(named)
+    | Command::Phone { account: named, .. }
+    | Command::Address(Address { account: named, .. })
+    | Command::Notify { account: named, .. }) = &command;
+    let account = find_account(client, &named.account).await?;
+    let path = format!("/v2/accounts/{}", segment(text(&account, "id")));
+    let place_phone = async |phone: &str, location: Value| {
+        let phone = find_phone(client, &account, phone).await?;
+        let path = format!("{path}/devices/{}", segment(text(&phone, "id")));
+        client.patch(&path, json!({ LOCATION: location })).await
+    };
+    match command {
+        Command::Show(_) => {}
+        Command::Calls(_) => {
+            let calls = client.get(&format!("{path}/emergency_calls")).await?;
+            return if json { print_json(&calls) } else { print(&calls_text(&calls)) };
+        }
+        Command::Address(address) => {
+            let fields = if address.remove { Value::Null } else { address.fields() };
+            match (address.phone, address.site) {
+                (Some(phone), _) => place_phone(&phone, fields).await?,
+                (_, Some(site)) => client.patch(&path, json!({ SITES: { site: fields } })).await?,
+                _ => client.patch(&path, json!({ LOCATION: fields })).await?,
+            };
+        }
+        Command::Phone { phone, site, room, .. } => {
+            let mut fields = Address { room, ..Address::default() }.fields();
+            fields["site"] = site.into();
+            place_phone(&phone, fields).await?;
+        }
+        Command::Notify { recipients, .. } => {
+            let (emails, people): (Vec<_>, Vec<_>) =
+                recipients.into_iter().partition(|one| one.contains('@'));
+            let mut users = Vec::new();
+            for person in people {
+                users.push(super::people::id_of(client, text(&account, "id"), person).await?);
+            }
+            let change = json!({ "emergency_alerts": { "emails": emails, "users": users } });
+            client.patch(&path, change).await?;
+        }
+    }
+    let status = client.get(&format!("{path}/emergency")).await?;
+    if json { print_json(&status) } else { print(&status_text(&status)) }
+}
+
+impl Address {
+    /// A patch that leaves nothing of the old address.
+    fn fields(&self) -> Value {
+        json!({
+            "site": null,
+            "street_address": self.street,
+            "extended_address": self.room,
+            "locality": self.city,
+            "region": self.region,
+            "postal_code": self.postal_code,
+            "callback_number": self.callback,
+        })
+    }
+}
+
+/// Tenants write these texts, and a terminal obeys control characters.
+fn cell(row: &Value, field: &str) -> String {
+    or_dash(Some(text(row, field).replace(char::is_control, " ")).filter(|it| !it.is_empty()))
+}
+
+fn status_text(status: &Value) -> String {
+    let mut table = Table::new(["PHONE", "SITE", "CALLBACK", "ADDRESS"]);
+    for phone in list(&status["phones"]) {
+        table.row(["name", "site", "callback_number", "address"].map(|field| cell(phone, field)));
+    }
+    let emails: Vec<_> = list(&status["emails"]).filter_map(Value::as_str).collect();
+    let mut paragraphs = vec![table.render()];
+    paragraphs.extend((!emails.is_empty()).then(|| format!("Alerts go to {}", emails.join(", "))));
+    paragraphs.extend(list(&status["problems"]).map(|problem| {
+        let [severity, title, remedy] = ["severity", "title", "remedy"].map(|it| cell(problem, it));
+        format!("{severity}: {title}\n  {remedy}")
+    }));
+    paragraphs.join("\n\n")
+}
+
+fn calls_text(calls: &Value) -> String {
+    if list(calls).next().is_none() {
+        return "No emergency calls in the last 30 days.".to_owned();
+    }
+    let mut table = Table::new(["TIME (UTC)", "DIALED", "PHONE", "CALLBACK", "ADDRESS"]);
+    for call in list(calls) {
+        table.row([
+            time_text(call["started_at_ms"].as_u64().unwrap_or_default()),
+            cell(call, "number") + if call["is_test"] == true { " (test)" } else { "" },
+            cell(call, "device_name"),
+            cell(call, "callback_number"),
+            cell(call, "address"),
+        ]);
+    }
+    table.render()
+}
