@@ -1,0 +1,174 @@
+"""Each emergency call alerts the office once, with who called, from where, and the callback."""
+
+import contextlib
+import json
+import os
+import signal
+import time
+
+import pytest
+
+from lab.calls import call, connected, talk
+from lab.hosts import USER, run
+from lab.internet import Router
+from lab.office import Office
+from lab.pbx import Managed
+from lab.receivers import Receivers
+from waiting import wait_for
+
+MAIN, SHOP = "+13125550100", "+13125550199"
+GUARD = "guard@office.test"
+
+
+@pytest.fixture(scope="module")
+def kind():
+    return Managed
+
+
+class Company:
+    def __init__(self, internet, hq):
+        self.internet, self.hq, self.office = internet, hq, Office(hq)
+        self.receivers, self.calls = Receivers(internet.host("receivers", 70)), 0
+        self.ada = self.office.phone(internet)
+
+    def problems(self, account="Office"):
+        found = self.hq.json(f"emergency show {account}")["problems"]
+        return {one["key"].split("/")[0].removeprefix("emergency_") for one in found}
+
+    def shown(self, pbx):
+        return pbx.rest("GET", f"accounts/{self.office.id}/emergency_calls")
+
+    def counts(self):
+        lists = self.receivers.events, self.receivers.emails(GUARD), self.shown(self.hq)
+        return [len(one) for one in lists]
+
+    def alert(self, seconds=15):
+        """Waits for exactly one more alert each way, and returns the webhook's and the email."""
+        self.calls += 1
+        wait_for("the alert arrives", lambda: min(self.counts()) >= self.calls, seconds)
+        assert self.counts() == [self.calls] * 3
+        event = self.receivers.events[-1]
+        print(f"alerted {time.time() - event['started_at_ms'] / 1000:.1f} s after dialing")
+        return event, self.receivers.emails(GUARD)[-1]
+
+
+@pytest.fixture(scope="module")
+def it(internet, request):
+    hq = Managed(internet.host("hq", 10))
+    hq.data.mkdir()
+    run("mount", "-t", "tmpfs", "-o", f"size=100m,mode=700,uid={USER}", "tmpfs", hq.data)
+    request.addfinalizer(lambda: run("umount", "--lazy", hq.data))
+    return Company(internet, hq)
+
+
+@contextlib.contextmanager
+def dialing(phone, number):
+    phone.do("dial", number)
+    try:
+        yield
+    finally:
+        phone.do("hangup")
+
+
+def test_the_admin_is_told_what_is_missing(it):
+    assert it.problems() >= {"route", "callback", "recipients"}
+    address = "emergency address Office --street '1 Main St' --city Chicago --callback"
+    assert "E.164" in it.hq.fipple(f"{address} 101", check=False)
+    it.hq.fipple(f"{address} {MAIN}")
+    place = f"emergency phone Office {it.ada.extension}"
+    assert "no site" in it.hq.fipple(f"{place} --site nowhere", check=False)
+    it.hq.fipple(f"{place} --room 'Büro 4'")
+    it.hq.fipple(f"person change Office {it.ada.extension} --email ada@office.test")
+    print(it.hq.fipple(f"emergency notify Office {GUARD} {it.ada.extension}"))
+    assert it.problems() == {"route", "alerts"}
+
+    server = it.receivers.host.ip
+    mail = {"server": f"{server}:25", "encryption": "none", "from": "pbx@office.test"}
+    it.hq.fipple(f"docs put cluster email '{json.dumps(mail)}'")
+    it.hq.fipple(f"account allow Office {server}:80")
+    hook = {"name": "Siren", "uri": f"http://{server}/", "hook": "emergency_call", "format": "json"}
+    it.office.rest("PUT", "webhooks", hook)
+    it.hq.rest("PATCH", f"accounts/{it.office.id}", {"notice_email": "admin@office.test"})
+    assert it.problems() == {"route"}
+
+    it.hq.rest("PUT", f"accounts/{it.office.id}", {"name": "Tenant", "realm": "tenant.test"})
+    it.hq.fipple("person add Tenant 'Front Desk'")
+    assert it.problems("Tenant") == {"route", "callback", "recipients"}
+
+
+def test_a_call_that_cannot_connect_alerts_too(it):
+    with dialing(it.ada, "911"):
+        event, mail = it.alert()
+    assert (event["number"], event["is_test"], event["user_name"]) == ("911", False, "Desk 110")
+    assert (event["address"], event["callback_number"]) == ("1 Main St, Büro 4, Chicago", MAIN)
+    assert mail["Subject"] == "EMERGENCY CALL: Desk 110 dialed 911 at Office"
+    assert event["address"] in mail.get_content() and MAIN in mail.get_content()
+    wait_for("the named user gets it", lambda: it.receivers.emails("ada@office.test"))
+
+
+def test_a_test_call_is_marked(it):
+    it.hq.fipple("switch set --emergency-test-number 933")
+    it.mobile = it.office.connect_carrier(it.internet)
+    assert it.hq.json("emergency show Office")["switches"][0]["test_number"] == "933"
+    assert it.problems() == set()
+    assert it.problems("Tenant") == {"callback", "recipients"}, "only the route is inherited"
+    with dialing(it.ada, "933"):
+        event, mail = it.alert()
+    assert event["is_test"] and mail["Subject"].startswith("TEST")
+    wait_for("the call ends", it.mobile.is_idle)
+
+
+def test_a_full_disk_stops_neither_the_call_nor_the_console(it):
+    assert "No space left" in it.hq.sh("cat /dev/zero >data/filler", check=False)
+    with connected(it.ada, "911", it.mobile):
+        talk((it.ada, it.mobile), seconds=5)
+        assert len(it.shown(it.hq)) == it.calls + 1
+    it.hq.sh("rm data/filler")
+    it.alert(60)
+
+
+def test_a_call_without_nodes_alerts_after_a_power_cut(it):
+    # What a node has sent in its last two seconds is sent again.
+    time.sleep(3)
+    started = it.hq.json("up")
+    for name in ("keeper_pid", "node_pid"):
+        os.kill(started[name], signal.SIGKILL)
+    mark = len(it.mobile.log)
+    call(it.ada, it.mobile, "911", seconds=5)
+    assert MAIN[1:] in it.mobile.log[mark:]
+    assert len(it.receivers.events) == it.calls
+    it.hq.power_off()
+    it.hq.power_on()
+    it.alert(40)
+
+
+def test_a_branch_alerts_with_its_own_address_even_while_cut_off(it):
+    router = Router(it.internet, "router", 30, "192.168.20")
+    branch = Managed(router.host("shop", 10))
+    branch.join(it.hq, "--role edge --zone shop --account Office", "--name shop")
+    ben = it.office.person(router)
+    it.hq.fipple(f"person change Office {ben.extension} --zone shop")
+    wait_for("the branch lacks both", lambda: it.problems() == {"route", "site"})
+    address = f"--street '2 Oak St' --city Evanston --callback {SHOP}"
+    it.hq.fipple(f"emergency address Office --site shop {address}")
+    assert it.problems() == {"route"}
+    wait_for("Ben registers", lambda: ben.register(branch.host.ip) == 200)
+    with dialing(ben, "112"):
+        event, _ = it.alert()
+    assert (event["address"], event["callback_number"]) == ("2 Oak St, Evanston", SHOP)
+
+    router.cut()
+    with dialing(ben, "911"):
+        wait_for("the branch shows it", lambda: it.shown(branch)[0]["number"] == "911", 15)
+    wait_for("it is stored", lambda: branch.api("lua fipple_alert.lua list") == "+OK", 40)
+    router.heal()
+    assert it.alert(150)[0]["site"] == "shop"
+    print(it.hq.fipple("emergency calls Office"))
+
+
+def test_the_admin_gets_an_email_about_the_missing_route(it):
+    def subjects():
+        return " ".join(mail["Subject"] for mail in it.receivers.emails("admin@office.test"))
+
+    wait_for("the notice arrives", lambda: "Emergency calls fail on" in subjects(), 150)
+    assert it.counts() == [it.calls] * 3
