@@ -72,7 +72,9 @@ export const ofNotice = ({ key, severity, title, effect, remedy }) => ({
 export function withEmergency(stored, current, account) {
   const isReplaced = (/** @type {Notice} */ { key }) =>
     [`emergency_route/${account}`, `emergency_alerts/${account}`].includes(key);
-  const all = [...current, ...stored.filter((notice) => !isReplaced(notice))];
+  const kept = stored.filter((notice) => !isReplaced(notice));
+  // An operator has some of them for all accounts together.
+  const all = [...current.filter(({ key }) => kept.every((one) => one.key !== key)), ...kept];
   return all.sort((one, other) => one.severity.localeCompare(other.severity));
 }
 

@@ -29,6 +29,7 @@ class Company:
     def __init__(self, internet, hq):
         self.internet, self.hq, self.office = internet, hq, Office(hq)
         self.receivers, self.calls = Receivers(internet.host("receivers", 70)), 0
+        hq.rest("PATCH", f"accounts/{self.office.id}", {"country": "US"})
         self.ada = self.office.phone(internet)
 
     def problems(self, account="Office"):
@@ -71,7 +72,7 @@ def dialing(phone, number):
 
 
 def test_the_admin_is_told_what_is_missing(it):
-    assert it.problems() >= {"route", "callback", "recipients"}
+    assert it.problems() == {"route", "callback", "recipients"}
     address = "emergency address Office --street '1 Main St' --city Chicago --callback"
     assert "E.164" in it.hq.fipple(f"{address} 101", check=False)
     it.hq.fipple(f"{address} {MAIN}")
@@ -91,7 +92,7 @@ def test_the_admin_is_told_what_is_missing(it):
     it.hq.rest("PATCH", f"accounts/{it.office.id}", {"notice_email": "admin@office.test"})
     assert it.problems() == {"route"}
 
-    it.hq.rest("PUT", f"accounts/{it.office.id}", {"name": "Tenant", "realm": "tenant.test"})
+    it.hq.rest("PUT", f"accounts/{it.office.id}", {"name": "Tenant", "country": "US"})
     it.hq.fipple("person add Tenant 'Front Desk'")
     assert it.problems("Tenant") == {"route", "callback", "recipients"}
 

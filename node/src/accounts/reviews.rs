@@ -146,12 +146,9 @@ impl Accounts {
         all
     }
 
-    /// Each `pvt_emergency_gateway` of an account's phones, and none for the phones without one.
-    pub(crate) fn emergency_gateways(&self, account: &str) -> Vec<Option<String>> {
-        let reviews = self.reviews();
-        let Some((_, review)) = reviews.known.get(account) else { return vec![None] };
-        let has_others = review.gateways.values().sum::<usize>() < review.phones.max(1);
-        review.gateways.keys().cloned().map(Some).chain(has_others.then_some(None)).collect()
+    /// What there was to say about one account when it was last read.
+    pub(crate) fn review_of(&self, account: &str) -> Review {
+        self.reviews().known.get(account).map(|(_, review)| review.clone()).unwrap_or_default()
     }
 
     /// The IDs of the accounts with phones, as far as they have been read.

@@ -96,7 +96,11 @@ impl Alerts {
         let recipients = office.emails(std::slice::from_ref(&phone)).await?;
         let Phone { name: device_name, user_name, location, .. } = phone;
         let (site, address) = (location.site, location.address);
-        let alert = Alert { device_name, user_name, site, address, ..call };
+        let mut alert = Alert { device_name, user_name, site, address, ..call };
+        if alert.callback_number.is_empty() {
+            // A call that no phone has made shows the account's number.
+            alert.callback_number = location.callback_number;
+        }
         let is_new = self.unstored.locked().insert(id.clone(), alert.clone()).is_none();
         if is_new {
             self.events.publish(EMERGENCY_CALL, &account, &id, json!(alert));

@@ -11,6 +11,8 @@ use super::route::Content::{Data, List};
 use super::route::{Route, account_route};
 use crate::accounts::Rights;
 use crate::alerts::Office;
+use crate::carriers::emergency::standard_test_number;
+use crate::emergency::country;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -42,7 +44,11 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let surveyed = notices.survey(Some(account)).await;
     let problems = notices.emergency_problems(&office, &phones, &surveyed).await?;
     let emails = office.emails(&phones).await?;
-    let tests = surveyed.iter().map(|it| (&it.name, &it.site.test_number));
+    let standard = match standard_test_number(&country(&office.fields)) {
+        Some(number) if !notices.accounts.has_callflow(account, number).await? => Some(number),
+        _ => None,
+    };
+    let tests = surveyed.iter().map(|it| (&it.name, it.site.test_number.as_deref().or(standard)));
     let switches: Vec<_> =
         tests.map(|(name, number)| json!({ "name": name, "test_number": number })).collect();
     let status =

@@ -4,14 +4,17 @@
 use std::collections::BTreeSet;
 
 use fipple_callflow::engine::text;
+use fipple_callflow::number::has_emergency_numbers;
 use futures_util::future::{join, join_all};
 
+use super::warnings::{about_accounts, as_notices};
 use super::{Notice, Notices};
 use crate::Error;
-use crate::accounts::reviews::Named;
+use crate::accounts::reviews::{Named, Review};
 use crate::alerts::{Office, Phone, spool};
 use crate::carriers::emergency::{Route, Site};
 use crate::documents::{CLUSTER_DATABASE, MAIL_SERVER};
+use crate::emergency::country;
 use crate::log::{MAIL, receiver_of};
 use crate::webhooks::EMERGENCY_CALL;
 
@@ -58,8 +61,19 @@ impl Notices {
     }
 
     async fn survey_one(&self, name: String) -> Option<Surveyed> {
-        let (site, alerts) = join(Site::ask(&self.calls, &name), self.raises_alerts(&name)).await;
+        let (site, alerts) = join(self.site(&name), self.raises_alerts(&name)).await;
         Some(Surveyed { name, site: site?, raises_alerts: alerts != Some(false) })
+    }
+
+    async fn site(&self, switch: &str) -> Option<Site> {
+        let mut site = Site::ask(&self.calls, switch).await?;
+        if !self.cluster.members().borrow().has_live_full_member() {
+            // Only the full check sees that a trunk on standby is gone with the site's link.
+            for gateway in self.gateways_down(switch).await {
+                site.states.entry(gateway).and_modify(|state| state.is_up = false);
+            }
+        }
+        Some(site)
     }
 
     async fn raises_alerts(&self, switch: &str) -> Option<bool> {
@@ -106,6 +120,14 @@ impl Notices {
         let switches: Vec<_> = switches.iter().collect();
         let mut found = Vec::from_iter(self.about_routes(office, &switches).await?);
         found.extend(self.about_locations(office.id, phones));
+        let review = self.accounts.review_of(office.id);
+        let mut own =
+            Review { emergency_extensions: review.emergency_extensions, ..Review::default() };
+        if !has_emergency_numbers(&country(&office.fields)) {
+            own.without_emergency_numbers.add(|| text(&office.fields, "name").to_owned());
+        }
+        let numbers = as_notices(&about_accounts(&own)).into_iter();
+        found.extend(numbers.map(|notice| notice.of_account(office.id)));
         if self.names_anyone(office, phones).await? {
             found.extend(self.about_alerts(office, phones, &switches).await?);
         } else {
@@ -122,7 +144,7 @@ impl Notices {
 
     /// Whether each account on a switch has a working route, although the switch has none itself.
     pub(super) async fn has_routes_for_all(&self, switch: &str) -> Result<bool, Error> {
-        let Some(site) = Site::ask(&self.calls, switch).await else { return Ok(false) };
+        let Some(site) = self.site(switch).await else { return Ok(false) };
         for account in self.accounts.with_phones() {
             if self.catalog.may_serve(switch, &account)
                 && self.outlook(&site, &account).await? != Outlook::Works
@@ -136,7 +158,11 @@ impl Notices {
     /// The best route of the phone that is worst off.
     async fn outlook(&self, site: &Site, account: &str) -> Result<Outlook, Error> {
         let mut worst = Outlook::Works;
-        for own in self.accounts.emergency_gateways(account) {
+        let Review { gateways, phones, .. } = self.accounts.review_of(account);
+        let some_have_none = gateways.values().sum::<usize>() < phones.max(1);
+        let mut all: Vec<_> = gateways.into_keys().map(Some).collect();
+        all.extend(some_have_none.then_some(None));
+        for own in all {
             let routes = self.carriers.emergency_routes(site, account, own.as_deref()).await?;
             worst = worst.max(routes.iter().map(Outlook::of).min().unwrap_or(Outlook::NoRoute));
         }

@@ -162,15 +162,7 @@ impl Notices {
     pub(super) async fn about_accounts(&self) -> Result<Vec<Notice>, Error> {
         // With accounts unread, notices would be cleared that still apply.
         self.accounts.review().await?;
-        let (warnings, mut found) = (self.warnings().await?, Vec::new());
-        for (subject, title, effect) in NOTICES {
-            let own = warnings.iter().filter(|warning| warning.subject == subject);
-            let remedy = own.map(|warning| sentence(&warning.message)).collect::<Vec<_>>();
-            if !remedy.is_empty() {
-                let notice = Notice::new(subject, title, effect, remedy.join("\n"));
-                found.push(if subject == "emergency_calls" { notice.critical() } else { notice });
-            }
-        }
+        let mut found = as_notices(&self.warnings().await?);
         let mut values = Named::default();
         self.documents.conflicts().await?.into_iter().for_each(|one| values.add(|| one.value));
         found.extend((values.count > 0).then(|| {
@@ -182,6 +174,11 @@ impl Notices {
             )
         }));
         Ok(found)
+    }
+
+    pub(super) async fn gateways_down(&self, switch: &str) -> Vec<String> {
+        let found = self.examine(Vec::new()).await.into_iter().find(|(name, _)| name == switch);
+        found.and_then(|(_, gateways)| gateways).map(|it| it.down).unwrap_or_default()
     }
 
     pub(super) fn attached_switches(&self) -> BTreeSet<String> {
@@ -206,6 +203,20 @@ impl Notices {
         };
         self.calls.on_control_thread(ask).await
     }
+}
+
+/// One notice for each subject.
+pub(super) fn as_notices(warnings: &[Warning]) -> Vec<Notice> {
+    let mut found = Vec::new();
+    for (subject, title, effect) in NOTICES {
+        let own = warnings.iter().filter(|warning| warning.subject == subject);
+        let remedy = own.map(|warning| sentence(&warning.message)).collect::<Vec<_>>();
+        if !remedy.is_empty() {
+            let notice = Notice::new(subject, title, effect, remedy.join("\n"));
+            found.push(if subject == "emergency_calls" { notice.critical() } else { notice });
+        }
+    }
+    found
 }
 
 /// A warning with a capital at its start, unless it starts with a name.
@@ -352,7 +363,7 @@ fn about_branches(
 }
 
 /// What is wrong in the accounts.
-fn about_accounts(review: &Review) -> Vec<Warning> {
+pub(super) fn about_accounts(review: &Review) -> Vec<Warning> {
     let Review { emergency_extensions, without_number, without_external, unlimited, .. } = review;
     let found = [
         (

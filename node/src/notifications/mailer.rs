@@ -140,7 +140,8 @@ fn as_written(entry: &Entry, sender: &Mailbox) -> Result<Letters, Problem> {
     let [to, subject, words] = ["to", "subject", "text"].map(|name| text(&entry.content, name));
     let receiver: Mailbox =
         to.parse().map_err(|_| Problem::Final(format!("{to:?} is not an email address")))?;
-    let email = Message::builder().from(sender.clone()).to(receiver).header(ContentType::TEXT_PLAIN);
+    let email =
+        Message::builder().from(sender.clone()).to(receiver).header(ContentType::TEXT_PLAIN);
     let message = email.subject(subject.replace(['\r', '\n'], " ")).body(words.to_owned());
     let message = message.map_err(|error| Problem::Final(error.to_string()))?;
     Ok(Letters { letters: vec![Letter { receiver: to.to_owned(), message }], ..Letters::default() })
