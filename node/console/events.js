@@ -10,7 +10,7 @@ const RETRY_MS = 3000;
 
 /** The paths that each event concerns. @type {Record<string, RegExp>} */
 const CONCERNS = {
-  notice: /\/notices/,
+  notice: /\/(notices|emergency$)/,
   emergency_call: /\/emergency_calls/,
   call_record: /\/calls(?!\/live)|\/recordings|\/messages/,
   missed: /./,

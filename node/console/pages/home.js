@@ -23,11 +23,15 @@ export function Home() {
   const numbers = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
   const [greetings = [], mailboxes = []] = [useDocuments("media"), useDocuments("vmboxes")];
   const reserve = summaryOf(useFailover(60));
-  const emergency = useAnswer(below("emergency"), 10);
-  if (!stored || !people || !states || !emergency.data)
-    return html`<${Waiting} refusal=${refusal ?? emergency.refusal} />`;
-  const notices = withEmergency(stored, emergency.data.problems, account.id);
+  const emergency = useAnswer(below("emergency"), 30);
+  if (!stored || !people || !states || !(emergency.data || emergency.refusal))
+    return html`<${Waiting} refusal=${refusal} />`;
+  const notices = emergency.data ? withEmergency(stored, emergency.data.problems, account.id) : stored;
   const found = findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes });
+  if (!emergency.data) {
+    const [title, effect] = [t`Emergency calls could not be checked`, emergency.refusal.message];
+    found.push({ key: "emergency", tone: "warn", title, effect });
+  }
   const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone)) ?? "good";
   return html`
     <div class="page">

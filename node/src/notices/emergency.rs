@@ -11,7 +11,7 @@ use super::warnings::{about_accounts, as_notices};
 use super::{Notice, Notices};
 use crate::Error;
 use crate::accounts::reviews::{Named, Review};
-use crate::alerts::{Office, Phone, spool};
+use crate::alerts::{Alert, Office, Phone, spool};
 use crate::carriers::emergency::{Route, Site};
 use crate::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 use crate::emergency::country;
@@ -28,8 +28,8 @@ const UNCOLLECTED_MAX_MS: u64 = 30_000;
 pub(crate) struct Surveyed {
     pub(crate) name: String,
     pub(crate) site: Site,
-    /// False if its scripts are too old, or calls are not collected.
-    raises_alerts: bool,
+    /// The calls that wait for a node; none if its scripts are too old to record them.
+    waiting: Option<Vec<Alert>>,
 }
 
 /// How an account's emergency calls would fare on a switch, the worst last.
@@ -61,8 +61,8 @@ impl Notices {
     }
 
     async fn survey_one(&self, name: String) -> Option<Surveyed> {
-        let (site, alerts) = join(self.site(&name), self.raises_alerts(&name)).await;
-        Some(Surveyed { name, site: site?, raises_alerts: alerts != Some(false) })
+        let (site, waiting) = join(self.site(&name), self.waiting(&name)).await;
+        Some(Surveyed { name, site: site?, waiting })
     }
 
     async fn site(&self, switch: &str) -> Option<Site> {
@@ -76,15 +76,14 @@ impl Notices {
         Some(site)
     }
 
-    async fn raises_alerts(&self, switch: &str) -> Option<bool> {
-        let features = self.health.run(switch, "lua fipple_step.lua features".to_owned()).await?;
-        if !features.split_whitespace().any(|word| word == spool::FEATURE) {
-            return Some(false);
+    /// A switch that is only slow counts as having no calls.
+    async fn waiting(&self, switch: &str) -> Option<Vec<Alert>> {
+        let features = self.health.run(switch, "lua fipple_step.lua features".to_owned()).await;
+        if features.is_some_and(|all| !all.split_whitespace().any(|it| it == spool::FEATURE)) {
+            return None;
         }
-        let answer = self.health.run(switch, spool::LIST.to_owned()).await?;
-        let since_ms = self.log.now_ms().saturating_sub(UNCOLLECTED_MAX_MS);
-        let waiting = spool::waiting(&answer, switch);
-        Some(waiting.is_some_and(|calls| calls.iter().all(|call| call.started_at_ms > since_ms)))
+        let answer = self.health.run(switch, spool::LIST.to_owned()).await;
+        answer.map_or(Some(Vec::new()), |answer| spool::waiting(&answer, switch))
     }
 
     /// The outages of all accounts.
@@ -260,7 +259,13 @@ impl Notices {
         // An edge does not know the mail server.
         let needs_email =
             self.cluster.is_full(self.cluster.local()) && !office.emails(phones).await?.is_empty();
-        let remedy = if let Some(switch) = switches.iter().find(|it| !it.raises_alerts) {
+        let before_ms = self.log.now_ms().saturating_sub(UNCOLLECTED_MAX_MS);
+        let is_stuck =
+            |call: &Alert| call.account_id == office.id && call.started_at_ms < before_ms;
+        let failing = switches
+            .iter()
+            .find(|it| it.waiting.as_ref().is_none_or(|all| all.iter().any(is_stuck)));
+        let remedy = if let Some(switch) = failing {
             format!(
                 "Ask your operator to upgrade the scripts and nodes of {}, and to check their disk \
                  space.",
