@@ -1,0 +1,57 @@
+"""Prepaid credit is shared fairly, and never overspent."""
+
+import time
+
+from company import hears, talk
+from tenant import MOBILE, step
+from waiting import wait_for
+
+
+def test_no_credit_before_any_payment(tenant):
+    office = tenant(cents=0)
+    call = office.call("101", MOBILE)
+    wait_for("the prompt begins", lambda: {183, 402} & set(call.progress), 6)
+    assert wait_for("the call ends", lambda: call.status) == 402
+
+
+def test_second_call_gets_its_part_of_the_last_credit(tenant):
+    office = tenant(cents=55)
+    callers, mobiles = zip(*(office.connect(name, MOBILE) for name in ["101", "102"]), strict=True)
+    seconds = office.check_money(*mobiles)
+    assert min(seconds) >= 20 and sum(seconds) >= 49, seconds
+    for caller in callers:
+        hears(caller, "warning", 0.2, within=0)
+
+
+def test_burst_does_not_overspend(tenant, provider):
+    office = tenant(cents=40)
+    calls = [office.call("101", MOBILE) for _ in range(8)]
+    wait_for("all calls are decided", lambda: all(call.status for call in calls))
+    assert len(office.check_money(*provider.trunk.received)) >= 3
+
+
+def test_conference_is_warned(tenant):
+    office = tenant(cents=28)
+    room = office.add("conferences", member={"join_muted": False})
+    number = office.flow(step("conference", id=room))
+    member = office.call("102", number)
+    caller, mobile = office.connect("101", MOBILE)
+    caller.transfer(number)
+    hears(member, "mobile")
+    mobile.sound.is_muted = True
+    office.check_money(mobile)
+    hears(member, "warning", 0.2, within=0)
+
+
+def test_call_waits_for_a_slow_node_to_open_the_balance(tenant, provider):
+    office, switch = tenant(cents=500), provider.switch
+    # While the test holds the lock, the commands of nodes do not finish.
+    lock = f"fipplelock/credit.{office.id}"
+    switch.ask(f"hash insert/{lock}/test")
+    switch.ask(f"hash delete/fipple_open/{office.id}")
+    caller = office.call("101", MOBILE)
+    wait_for("the call asks for credit", provider.slots)
+    time.sleep(5)
+    assert not provider.trunk.received
+    switch.ask(f"hash delete/{lock}")
+    talk(caller, provider.trunk.gets_call())

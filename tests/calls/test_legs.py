@@ -1,0 +1,93 @@
+"""A ring group and its mobile do not wait for each other, and legs get their variables."""
+
+import re
+import time
+
+import pytest
+
+from company import accept, talk
+from peer import RINGS, SILENT, Answer, refuses
+from tenant import CUSTOMER
+from waiting import wait_for
+
+OUT_OF_SERVICE = [Answer(0, 503)]
+
+
+def ring_group(office, **times):
+    """Returns the customer's call to the group, and the one at the desk phone."""
+    office.phones["101"].script = [RINGS]
+    return office.call("customer", office.group(**times)), office.phones["101"].gets_call()
+
+
+def test_desk_phone_does_not_wait_for_credit(tenant, provider):
+    customer, desk = ring_group(tenant(cents=0))
+    assert desk.sound.began - customer.sound.began < 2
+    time.sleep(5)
+    desk.answer(Answer(0, 200))
+    talk(customer, desk)
+    assert not provider.trunk.received + provider.backup.received
+
+
+@pytest.mark.parametrize("delay", [0, 4])
+def test_mobile_joins_when_the_credit_arrives(tenant, provider, delay):
+    office = tenant(cents=500)
+    provider.switch.ask(f"lua fipple_credit.lua close {office.id}")
+    customer, _ = ring_group(office, delay=delay)
+    mobile = provider.trunk.gets_call()
+    assert mobile.sound.began - customer.sound.began > delay
+    accept(mobile)
+    talk(customer, mobile)
+    customer.hang_up()
+    office.check_money(mobile)
+
+
+@pytest.mark.parametrize("script, within", [(OUT_OF_SERVICE, 2), (SILENT, 8)], ids=["503", "silent"])
+def test_failover_while_the_group_rings(tenant, provider, script, within):
+    office = tenant(cents=500, limits={"resource_consuming_calls": 1})
+    provider.trunk.script = script
+    customer, desk = ring_group(office)
+    mobile = provider.backup.gets_call(within)
+    assert CUSTOMER in mobile.request.header("From")
+    wait_for("the mobile answers", mobile.is_up)
+    time.sleep(1)
+    assert not desk.has_ended and not customer.status, "a mailbox could take the call"
+    accept(mobile)
+    talk(customer, mobile)
+    assert desk.has_ended and not office.phones["101"].received
+    mobile.hang_up()
+    wait_for("the customer's call ends", lambda: customer.has_ended)
+    office.check_money(mobile)
+    wait_for("four legs have CDRs", lambda: len(office.records()) == 4)
+    assert len({record["call"] for record in office.records()}) == 1
+
+
+def test_failover_is_canceled(tenant, provider):
+    office = tenant(cents=500)
+    provider.trunk.script, provider.backup.script = OUT_OF_SERVICE, [RINGS]
+    customer, desk = ring_group(office)
+    mobile = provider.backup.gets_call()
+    desk.answer(Answer(0, 200))
+    talk(customer, desk)
+    assert mobile.status == 487
+    office.check_money()
+
+
+@pytest.mark.parametrize("script, attempts", [(refuses(486), 0), (OUT_OF_SERVICE, 1)])
+def test_failover_rings_nobody_twice(tenant, provider, script, attempts):
+    provider.trunk.script, provider.backup.script = script, [RINGS]
+    customer, _ = ring_group(tenant(), timeout=4)
+    wait_for("the group gives up", lambda: customer.has_ended, 8)
+    assert len(provider.backup.received) == attempts
+
+
+def test_called_phone_gets_its_variables_unchanged(tenant, provider):
+    switch = provider.switch
+    office = tenant()
+    for phone, name in [("101", "Müller, R&D (a=b; 1|2: 東)"), ("102", "O'Brien [sales")]:
+        office.change(f"users/{office.users[phone]}", caller_id={"emergency": {"name": name}})
+        office.connect("customer", phone)
+        leg = re.findall(r"^([\w-]+),outbound,", switch.ask("show channels"), re.MULTILINE)[-1]
+        for variable in ["fipple_emergency_numbers", "emergency_caller_id_name"]:
+            expected = switch.ask(f"user_data {phone}@{office.realm} var {variable}").split("\n")[0]
+            print(expected)
+            assert switch.ask(f"uuid_getvar {leg} {variable}").split("\n")[0] == expected
