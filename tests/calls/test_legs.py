@@ -89,5 +89,5 @@ def test_called_phone_gets_its_variables_unchanged(tenant, provider):
         leg = re.findall(r"^([\w-]+),outbound,", switch.ask("show channels"), re.MULTILINE)[-1]
         for variable in ["fipple_emergency_numbers", "emergency_caller_id_name"]:
             expected = switch.ask(f"user_data {phone}@{office.realm} var {variable}").split("\n")[0]
-            print(expected)
+            assert re.search(r"110\||Müller|Brien", expected)
             assert switch.ask(f"uuid_getvar {leg} {variable}").split("\n")[0] == expected
