@@ -2,7 +2,7 @@
 
 use super::super::phone::{Function, Key, Phone};
 use super::super::transport::KEEPALIVE_SECONDS;
-use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
+use super::{FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [&str; 9] = ["cs", "de", "en", "es", "fr", "it", "nl", "pl", "pt"];
 
@@ -21,6 +21,14 @@ const FIXED_KEYS: [(&str, u32); 8] = [
 
 /// Every other model has at least so many.
 const USUAL_FIXED_KEYS: u32 = 2;
+
+/// Numbers and star codes. The phone refuses to dial what its dial plan lacks.
+const DIAL_PLAN: [&str; 5] = ["x+", r"\+x+", "*x+", "**x+", "*xx*x+"];
+
+/// The rules for keys whose target has letters. Old firmware knows none, so only phones with such a
+/// key get them.
+const KEY_RULES: [(&str, &str); 3] =
+    [("park+", r"\p\a\r\k\+x+"), ("conf+", r"\c\o\n\f\+X+\-X+"), ("queue+", r"\q\u\e\u\e\+X+\-X+")];
 
 fn file(settings: impl IntoIterator<Item = (u32, String)>) -> String {
     // P145 lets DHCP name another server.
@@ -57,6 +65,8 @@ pub(super) fn configuration(phone: &Phone) -> String {
         (52, "2"),
         (84, &KEEPALIVE_SECONDS.to_string()),
         (33, MAILBOX),
+        (290, &dial_plan(&phone.keys)),
+        (85, INTERDIGIT_SECONDS),
         (212, protocol),
         (237, url),
         // Ask again every so many minutes.
@@ -95,6 +105,12 @@ pub(super) fn configuration(phone: &Phone) -> String {
         }
     }
     file(settings)
+}
+
+fn dial_plan(keys: &[Key]) -> String {
+    let is_used = |start: &str| keys.iter().any(|key| key.target.starts_with(start));
+    let for_keys = KEY_RULES.into_iter().filter_map(|(start, rule)| is_used(start).then_some(rule));
+    format!("{{ {} }}", DIAL_PLAN.into_iter().chain(for_keys).collect::<Vec<_>>().join(" | "))
 }
 
 /// The P-values of a key: its function, account, label and target.

@@ -15,6 +15,10 @@ use super::phone::Phone;
 /// How to listen to messages: see `fipple account features`.
 const MAILBOX: &str = "*97";
 
+/// Off-hook, phones send the digits after this pause, without the Send key. Sending an emergency
+/// number at once would cut off longer ones, such as extension 1120, or 911 234 567 in Madrid.
+const INTERDIGIT_SECONDS: &str = "4";
+
 /// How often phones ask for changes.
 const FETCH_MINUTES: u32 = 60;
 

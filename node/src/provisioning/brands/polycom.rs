@@ -4,7 +4,7 @@ use super::super::clock::{Clock, LAST_WEEK};
 use super::super::dns::{Record, records};
 use super::super::phone::{Function, Phone};
 use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS, Proxy, TLS_PORT, Transport};
-use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
+use super::{FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped};
 
 /// What follows the MAC address in the name of the file with the settings.
 pub(super) const SETTINGS: &str = "-fipple.cfg";
@@ -17,6 +17,9 @@ const CACHED_DOMAIN: &str = "fipple.invalid";
 
 /// How long it uses the cache before it tries DNS again, which is slow while the uplink is down.
 const CACHE_SECONDS: u32 = 86_400;
+
+/// Any number or star code. The factory map is North American, and sends 112 as `11`.
+const DIGIT_MAP: [&str; 3] = ["xx.T", "*xx.T", "**xx.T"];
 
 const LANGUAGES: [(&str, &str); 8] = [
     ("de", "German_Germany"),
@@ -66,6 +69,10 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("reg.1.server.1.expires", &phone.transport.servers.expiry_seconds().to_string()),
         ("voIpProt.SIP.rport", "1"),
         ("nat.keepalive.interval", &KEEPALIVE_SECONDS.to_string()),
+        ("dialplan.digitmap", &DIGIT_MAP.join("|")),
+        ("dialplan.digitmap.timeOut", &DIGIT_MAP.map(|_| INTERDIGIT_SECONDS).join("|")),
+        // Anything else waits for the Send key.
+        ("dialplan.impossibleMatchHandling", "2"),
         ("msg.mwi.1.callBackMode", "contact"),
         ("msg.mwi.1.callBack", MAILBOX),
         ("call.directedCallPickupString", &phone.pickup),

@@ -5,6 +5,9 @@ use super::super::phone::{Function, Phone};
 use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS, Proxy};
 use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
 
+/// By default, these phones wait for the OK key forever. They offer 2, 5, 10 or 15 seconds.
+const AUTO_DIAL_SECONDS: &str = "5";
+
 const LANGUAGES: [(&str, &str); 7] = [
     ("de", "Deutsch"),
     ("en", "English"),
@@ -69,6 +72,7 @@ pub(super) fn configuration(phone: &Phone) -> String {
         settings += &of_identity(1, "user_failover_identity", "2");
         settings += &setting("retry_after_failed_register", &FAILBACK_SECONDS.to_string());
     }
+    settings += &setting("auto_dial", AUTO_DIAL_SECONDS);
     // The phone fills in its MAC address.
     settings += &setting("setting_server", &format!("{}snom-{{mac}}.xml", phone.url));
     settings += &setting("settings_refresh_timer", &(FETCH_MINUTES * 60).to_string());

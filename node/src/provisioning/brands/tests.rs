@@ -206,3 +206,17 @@ fn each_brand_turns_encryption_on_and_off() {
     ];
     each_has(Some(&secured(phone(), Security::Plain)), off);
 }
+
+#[test]
+fn each_brand_dials_any_number_off_hook_after_a_pause() {
+    let keys = vec![Key { target: "park+1".into(), ..key(2, Function::Lamp) }];
+    each_has(
+        Some(&Phone { keys, ..phone() }),
+        [
+            &["phone_setting.inter_digit_time = 4\n"],
+            &["<P85>4</P85>", "<P290>{ x+ | ", r" | \p\a\r\k\+x+ }</P290>"],
+            &["<auto_dial perm=\"RW\">5</auto_dial>"],
+            &["digitmap=\"xx.T|", "timeOut=\"4|4|4\"", "impossibleMatchHandling=\"2\""],
+        ],
+    );
+}

@@ -3,7 +3,7 @@
 use super::super::clock::{Change, Clock, hours};
 use super::super::phone::{Function, Phone};
 use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS};
-use super::{BOOK, FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
+use super::{BOOK, FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped};
 
 const LANGUAGES: [(&str, &str); 7] = [
     ("de", "German"),
@@ -45,6 +45,7 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("account.1.nat.udp_update_enable", "1"),
         ("account.1.nat.udp_update_time", &KEEPALIVE_SECONDS.to_string()),
         ("account.1.subscribe_mwi", "1"),
+        ("phone_setting.inter_digit_time", INTERDIGIT_SECONDS),
         ("voice_mail.number.1", MAILBOX),
         ("static.auto_provision.server.url", &phone.url),
         ("static.auto_provision.repeat.enable", "1"),
