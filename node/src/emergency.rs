@@ -1,12 +1,15 @@
-//! The numbers of the emergency services. No extension may have one: who dials it would reach the
-//! wrong party.
+//! Emergency numbers. No new extension may have one: callers would reach the wrong party.
 
-use fipple_callflow::number::{country_of, emergency_numbers, normalized};
+pub(crate) use fipple_callflow::number::is_emergency;
+use fipple_callflow::number::{ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, country_of};
 use serde_json::{Map, Value};
 
 /// What every switch sends to its emergency gateway, whatever the country: see `site.xml` and
 /// `phones.xml` in `deploy/freeswitch`.
-pub(crate) const EVERYWHERE: [&str; 6] = ["911", "112", "999", "000", "9911", "0112"];
+pub(crate) const EVERYWHERE: [&str; 6] = {
+    let (plain, prefixed) = (ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY);
+    [plain[0], plain[1], plain[2], plain[3], prefixed[0], prefixed[1]]
+};
 
 /// The country of an account, such as `US`; empty if neither its country nor its time zone tells.
 pub(crate) fn country(account: &Map<String, Value>) -> String {
@@ -15,14 +18,6 @@ pub(crate) fn country(account: &Map<String, Value>) -> String {
         "" => country_of(text("timezone")),
         country => country.to_owned(),
     }
-}
-
-/// Whether calls from this country to a number go to the emergency services, however it is written.
-pub(crate) fn is_emergency(number: &str, country: &str) -> bool {
-    let number = normalized(number, country);
-    // A carrier that wants no + would get the emergency number.
-    let number = number.trim_start_matches('+');
-    EVERYWHERE.into_iter().chain(emergency_numbers(country)).any(|one| one == number)
 }
 
 /// Why a number cannot be an extension, and what to do instead; none if it can.
@@ -36,7 +31,7 @@ pub(crate) fn refusal(number: &str, country: &str) -> Option<String> {
     })
 }
 
-/// A similar number. Nowhere does an emergency number begin with 2.
+/// A similar number. No emergency number is a 2 followed by another one.
 fn instead_of(number: &str) -> String {
     format!("2{}", number.chars().filter(char::is_ascii_digit).collect::<String>())
 }
@@ -57,6 +52,7 @@ mod tests {
             ("0112", "DE"),
             ("110", "DE"),
             ("101", "IN"),
+            ("105", "PE"),
         ] {
             let said = refusal(number, country).unwrap_or_default();
             assert!(said.contains("emergency"), "{country} {number}");

@@ -98,8 +98,8 @@ function Example({ close }) {
         menu, a group, a queue and a mailbox. Then you change what does not fit.`}</p>
       <${Form} submit=${submit} button=${t`Add`} beside=${cancel}>
         <div class="pair">
-          <${Field} name="extension" label=${t`Extension`} initial="100" inputmode="numeric"
-            pattern=${"\\d{2,6}"} required />
+          <${Field} name="extension" label=${t`Extension`} placeholder=${t`Automatic`}
+            inputmode="numeric" pattern=${"\\d{2,6}"} />
           <${Field} name="number" type="tel" label=${t`Outside number`}
             initial=${account.caller_id?.external?.number} />
         </div>

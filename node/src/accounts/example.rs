@@ -65,8 +65,9 @@ impl Accounts {
         let fields = self.stored(&Rights::All, Place::of_account(account)).await?;
         let country = crate::emergency::country(&fields);
         let mut regions = REGIONS.iter().map(|(code, _)| *code);
+        let usual = if crate::emergency::is_emergency("100", &country) { "200" } else { "100" };
         let company = Company {
-            extension: extension.unwrap_or_else(|| "100".to_owned()),
+            extension: extension.filter(|it| !it.is_empty()).unwrap_or_else(|| usual.to_owned()),
             number,
             region: regions.find(|code| code.split('-').next() == Some(&country)).unwrap_or(""),
             users: self.all_of(&Rights::All, account, kind("users")?).await?.into_keys().collect(),

@@ -73,6 +73,8 @@ pub(crate) struct Review {
     pub(crate) phones: usize,
     /// Extensions that are emergency numbers.
     pub(crate) emergency_extensions: Named,
+    /// Accounts with phones whose country is unknown, or has no listed emergency numbers.
+    pub(crate) without_emergency_numbers: Named,
     /// Phones whose emergency calls show no number that can be called back.
     pub(crate) without_number: Named,
     /// Phones that show an extension to everybody else outside.
@@ -143,6 +145,9 @@ impl Accounts {
             all.emergency_extensions.extend(&review.emergency_extensions, name);
             all.without_number.extend(&review.without_number, name);
             all.without_external.extend(&review.without_external, name);
+            if review.phones > 0 && review.without_emergency_numbers.count > 0 {
+                all.without_emergency_numbers.add(|| name.clone());
+            }
             if review.unlimited.count > 0 {
                 all.unlimited.add(|| name.clone());
             }
@@ -221,6 +226,9 @@ impl Accounts {
         let limits = limits.map(|entry| entry.fields()).unwrap_or_default();
         if limits.get(PAID_CALLS).and_then(Value::as_u64).is_none() {
             review.unlimited.add(String::new);
+        }
+        if !fipple_callflow::number::has_emergency_numbers(&country) {
+            review.without_emergency_numbers.add(String::new);
         }
         let own = emergency_numbers(&country);
         let numbers: BTreeSet<&str> = own.chain(emergency::EVERYWHERE).collect();

@@ -652,6 +652,7 @@ async fn the_operator_learns_what_to_mend_in_accounts_and_only_changed_ones_are_
     let found = review().await;
     assert_eq!((found.phones, found.unread), (3, 0));
     assert_eq!(found.emergency_extensions.to_string(), "112 (Old)");
+    assert!(found.without_emergency_numbers.to_string().contains("Old"));
     assert_eq!(found.without_number.to_string(), "201 (Old)");
     assert_eq!(found.without_external.to_string(), "202 (Old)");
     assert_eq!(found.unlimited.to_string(), "Old");

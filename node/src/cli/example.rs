@@ -1,7 +1,7 @@
 //! `fipple account example`.
 
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::client::{Client, segment};
 use super::output::{print, print_json};
@@ -21,9 +21,10 @@ Examples:
 pub(super) struct Example {
     /// The account's name or ID
     account: String,
-    /// The extension of the main number and its mailbox
-    #[arg(long, default_value = "100")]
-    extension: String,
+    /// The extension of the main number and its mailbox [default: 100, or 200 where 100 is an
+    /// emergency number]
+    #[arg(long)]
+    extension: Option<String>,
     /// The number that people outside call
     #[arg(long)]
     number: Option<String>,
@@ -37,6 +38,9 @@ pub(super) async fn add(client: &Client, wanted: Example, json: bool) -> Result<
     if json {
         return print_json(&callflow);
     }
+    let mut numbers =
+        callflow["numbers"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let extension = numbers.find(|number| !number.starts_with('+')).unwrap_or_default();
     print(&format!(
         "added the main number {extension}. Dial it to try it.\nDial *80 for night service, and \
          *81 to end it.\nRecord the greetings and check the hours in the console:  fipple console"

@@ -49,7 +49,7 @@ struct Gateways {
 }
 
 /// The title of the notice for each subject of warnings, and what people notice.
-const NOTICES: [(&str, &str, &str); 8] = [
+const NOTICES: [(&str, &str, &str); 9] = [
     (
         "open_loopback",
         "All accounts can reach the nodes' machines",
@@ -61,6 +61,11 @@ const NOTICES: [(&str, &str, &str); 8] = [
         "resting_carriers",
         "Calls through carriers keep failing",
         "Calls use another route, or fail.",
+    ),
+    (
+        "emergency_numbers",
+        "Local emergency numbers are unknown",
+        "Only 911, 112, 999 and 000 are treated as emergency calls.",
     ),
     (
         "emergency_extensions",
@@ -340,7 +345,17 @@ fn about_branches(
 /// What is wrong in the accounts.
 fn about_accounts(review: &Review) -> Vec<Warning> {
     let Review { emergency_extensions, without_number, without_external, unlimited, .. } = review;
+    let unknown = &review.without_emergency_numbers;
     let found = [
+        (
+            "emergency_numbers",
+            unknown,
+            format!(
+                "local emergency numbers are unknown: {unknown}. Set the account's country or time \
+                 zone. If it is set, ask the carrier whether 112 or 911 reaches emergency services \
+                 there"
+            ),
+        ),
         (
             "emergency_extensions",
             emergency_extensions,

@@ -23,7 +23,7 @@ const DECISIVE_DIGITS: usize = 11;
 /// The lengths of directory assistance codes, such as 11833 and 118118.
 const DIRECTORY_LENGTHS: [usize; 2] = [5, 6];
 
-/// A destination. Send a trunk its `digits` or `e164`, not the dialed text: they are what was judged.
+/// A destination. Send a trunk its `digits` or `e164`, which were judged, not the dialed text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Dialed {
     /// An emergency number.
@@ -64,7 +64,7 @@ impl Dialed {
     }
 }
 
-/// Reads a dialed or [normalized](super::normalized) string as a carrier in the `home` country would.
+/// Reads a dialed or [normalized](super::normalized) string as a carrier in `home` would.
 pub fn read(text: &str, home: &str) -> Dialed {
     if let Some(digits) = emergency_digits(text, home) {
         return Dialed::Emergency { digits: digits.to_owned() };
@@ -90,7 +90,8 @@ fn brief_national(digits: &str, home: &Plan) -> Option<String> {
     let number = National::split(&e164)?;
     let is_subscriber = matches!(number.kind()?, Kind::Fixed | Kind::Mobile);
     let is_full = match is_subscriber {
-        true => home.usual_lengths.contains(digits),
+        // Luxembourg's landlines have as few as four digits, but so have its extensions.
+        true => home.usual_lengths.contains(digits) || (home.trunk.is_empty() && digits.len() == 6),
         false => Cost::of(digits, home).is_none(),
     };
     is_full.then_some(e164)

@@ -40,6 +40,8 @@ impl Cost {
     /// Three-digit codes are public services, except for directory assistance.
     fn presumed(digits: &str, home: &Plan) -> Option<Self> {
         match (home.code, digits.as_bytes()) {
+            // Canada's 310-XXXX numbers have no area code.
+            (NANP, [b'3', b'1', b'0', _, _, _, _]) if home.country == "CA" => Some(Self::Standard),
             _ if !home.short.contains(digits) => None,
             (NANP, b"411") | (_, [b'1', b'1', b'8', ..]) => Some(Self::Unlisted),
             // The relay service for deaf callers.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::number::Class;
+use fipple_callflow::number::{self, Class, Dialed};
 use serde_json::{Map, Value, json};
 
 use super::{below, kind};
@@ -158,7 +158,14 @@ async fn classify(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
     let number = accounts.number_meant(account, written).await?;
     let country = accounts.country(account).await?;
-    let class = Class::of(&number, &country);
+    let is_extension = !number.starts_with('+')
+        && !crate::emergency::EVERYWHERE.contains(&number.as_str())
+        && accounts.has_callflow(account, &number).await?;
+    let (class, number) = match number::read(&number, &country) {
+        _ if is_extension => (Class::Internal, number),
+        Dialed::Public { e164, class } => (class, e164),
+        other => (other.class().unwrap_or_else(|| Class::of(&number, &country)), number),
+    };
     let mut data = classifier(class, &country);
     data["name"] = class.name().into();
     data["number"] = written.into();
