@@ -5,12 +5,13 @@
 //! not fit the dial string is left out, together with its leg.
 
 use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
-use crate::caller::{Caller, Party};
+use crate::caller::Caller;
 use crate::carriers::Codes;
-use crate::engine::{Application, Turn, number};
+use crate::engine::{Application, Turn};
 use crate::flow::STEP_MAX_BYTES;
 use crate::music::{HOLD_MUSIC, music};
 use crate::number::ringing_tone;
+use crate::policy::Outside;
 use crate::recording::Recording;
 use crate::text::{dial_string_name, is_plain};
 
@@ -41,7 +42,7 @@ pub(crate) enum Target {
     /// A phone, by its SIP user name. The directory knows where it is registered.
     Phone(String),
     /// A number, through a carrier's gateway.
-    Outside { gateway: String, number: String },
+    Outside(Outside),
 }
 
 /// One phone that rings.
@@ -86,7 +87,7 @@ pub(crate) struct Bridge {
     pub(crate) fails_on_reject: bool,
     /// Whether the phones answer by themselves.
     pub(crate) answers_itself: bool,
-    /// Whether this is an emergency call, to which no limit applies.
+    /// Whether this is an emergency call.
     pub(crate) is_emergency: bool,
 }
 
@@ -103,9 +104,7 @@ impl Bridge {
         let mut legs = Vec::new();
         let mut length = 0;
         for leg in &self.legs {
-            let Some(target) = leg.target.text(realm) else { continue };
-            let Some(variables) = leg.variables(recording.is_none()) else { continue };
-            let text = variables + &target;
+            let Some(text) = leg.dial_string(realm, recording.is_none()) else { continue };
             length += text.len() + 1;
             if legs.len() == LEGS_MAX || length > DIAL_STRING_MAX_BYTES {
                 break;
@@ -158,7 +157,7 @@ impl Bridge {
             .with("effective_caller_id_name", self.caller.name.as_str())
             .with("effective_caller_id_number", self.caller.number.as_str())
             .with("fipple_forwards", flag(has_phones))
-            .with("fipple_places", self.places(turn))
+            .with("fipple_places", self.places())
             .with_some(HOLD_MUSIC, self.caller_music(turn));
         Some(application)
     }
@@ -167,18 +166,16 @@ impl Bridge {
     fn caller_music(&self, turn: &Turn<'_>) -> Option<String> {
         // An emergency call must not wait until a file is on the switch.
         let device = turn.facts.device.as_deref().filter(|_| !self.is_emergency)?;
-        music(turn, Party::of_device(turn, turn.document(device)).settings)
+        music(turn, turn.party(Some(device)).settings())
     }
 
-    /// How many calls to the public network the account may have at the same time; empty if there
-    /// is no limit.
-    fn places(&self, turn: &Turn<'_>) -> String {
-        if self.is_emergency || !self.legs.iter().any(Leg::is_outside) {
-            return String::new();
-        }
-        let limits = turn.document("limits");
-        let most = limits.and_then(|limits| number(limits, "resource_consuming_calls"));
-        most.map(|most| most.to_string()).unwrap_or_default()
+    /// The limit on concurrent calls for scripts that do not read `fipple_slots`; empty if none.
+    fn places(&self) -> String {
+        let limit = self.legs.iter().find_map(|leg| match &leg.target {
+            Target::Outside(outside) => outside.tightest_limit(),
+            Target::Phone(_) => None,
+        });
+        limit.map(|calls| calls.to_string()).unwrap_or_default()
     }
 
     /// What records the conversation because the phone that calls wants it. Otherwise it is left to
@@ -186,7 +183,7 @@ impl Bridge {
     fn caller_recording(&self, turn: &Turn<'_>) -> Option<String> {
         turn.facts.device.as_ref()?;
         let is_inside = !self.legs.iter().any(Leg::is_outside);
-        let recording = Recording::wanted_by(&Party::calling(turn), "outbound", is_inside);
+        let recording = Recording::wanted_by(&turn.calling_party(), "outbound", is_inside);
         let is_left = self.legs.iter().any(|leg| leg.recording.is_some());
         recording.application(turn).filter(|_| recording.is_automatic() || !is_left)
     }
@@ -204,10 +201,7 @@ impl Target {
                 let is_safe = is_plain(name, "+._-") && is_plain(realm, "._-");
                 is_safe.then(|| format!("user/{name}@{realm}"))
             }
-            Self::Outside { gateway, number } => {
-                let is_safe = is_plain(gateway, "_-") && is_number(number);
-                is_safe.then(|| format!("sofia/gateway/{gateway}/{number}"))
-            }
+            Self::Outside(outside) => Some(outside.dial_string().to_owned()),
         }
     }
 }
@@ -232,13 +226,18 @@ impl Leg {
 
     /// Whether it goes to the public network.
     pub(crate) fn is_outside(&self) -> bool {
-        matches!(self.target, Target::Outside { .. })
+        matches!(self.target, Target::Outside(_))
     }
 
     /// How long the switch has to wait for this leg, in seconds.
     fn longest(&self) -> u64 {
         let confirms = if self.asks_for_key { CONFIRM_S } else { 0 };
         self.delay + self.timeout + confirms
+    }
+
+    /// The leg with its variables; none if it does not fit into a dial string.
+    pub(crate) fn dial_string(&self, realm: &str, is_recorded: bool) -> Option<String> {
+        Some(self.variables(is_recorded)? + &self.target.text(realm)?)
     }
 
     /// The variables of this leg alone; none if they cannot name who pays.

@@ -1,9 +1,10 @@
 //! Which phones ring when somebody calls a device or a user: not those that are disabled, do not
 //! want to be disturbed, or make the call. Others forward their calls.
 
-use crate::caller::Party;
+use fipple_model::{Device, Party};
+
 use crate::dial::{Leg, Target};
-use crate::engine::{Fields, Turn, Wanted, flag, object, text};
+use crate::engine::{Turn, Wanted};
 use crate::forwarding::Forwarding;
 use crate::music::music;
 use crate::recording::Recording;
@@ -42,63 +43,41 @@ pub(crate) fn ringing(
 ) -> Ringing {
     let mut ringing = Ringing::default();
     for member in members {
-        let device = turn.document(&member.device);
-        let Some(device) = device.filter(|_| turn.facts.device.as_ref() != Some(&member.device))
-        else {
-            continue;
-        };
-        let party = Party::of_device(turn, Some(device));
-        if !is_enabled(&party) {
-            continue;
-        }
-        if wants_quiet(&party) {
+        let Some(party) = callable(turn, &member.device) else { continue };
+        if party.is_on_dnd() {
             ringing.is_busy = true;
             continue;
         }
-        let settings = forwarding(&party, member.is_direct);
-        let is_on_failure = settings.is_some_and(|one| flag(one, "failover") == Some(true));
-        let is_replaced = match settings {
-            Some(settings) if is_on_failure == is_failover => {
-                let number = text(settings, "number");
-                let forwarding = Forwarding { member, party: &party, settings, number, gateway };
-                forwarding.follow(turn, &mut ringing) && flag(settings, "substitute") != Some(false)
+        let is_replaced = match party.active_forwarding(member.is_direct) {
+            Some(settings) if settings.is_failover() == is_failover => {
+                let forwarding =
+                    Forwarding { member, settings, number: settings.number(), gateway };
+                forwarding.follow(turn, &mut ringing) && settings.replaces_phone()
             }
             _ => false,
         };
         if !is_replaced && !is_failover {
-            add(&mut ringing.legs, phone(turn, device, &party, member));
+            add(&mut ringing.legs, phone(turn, &party, member));
         }
     }
     ringing
 }
 
-pub(crate) fn is_enabled(party: &Party<'_>) -> bool {
-    party.settings.iter().all(|one| flag(one, "enabled") != Some(false))
-}
-
-pub(crate) fn wants_quiet(party: &Party<'_>) -> bool {
-    let is_quiet = |one: &&Fields| flag(object(one, "do_not_disturb")?, "enabled");
-    party.settings.iter().filter_map(is_quiet).any(|is_quiet| is_quiet)
-}
-
-/// The forwarding that applies: the device's own, or else its owner's.
-fn forwarding<'a>(party: &Party<'a>, is_direct: bool) -> Option<&'a Fields> {
-    let mut all = party.settings.iter().filter_map(|one| object(one, "call_forward"));
-    all.find(|forward| {
-        flag(forward, "enabled") == Some(true)
-            && !text(forward, "number").is_empty()
-            && (is_direct || flag(forward, "direct_calls_only") != Some(true))
-    })
+/// The party of a device that exists, is enabled and is not the one that calls.
+pub(crate) fn callable<'a>(turn: &Turn<'a>, device: &'a str) -> Option<Party<'a>> {
+    let party = turn.party(Some(device));
+    let exists = turn.document(device).is_some();
+    (exists && party.is_enabled() && turn.facts.device.as_deref() != Some(device)).then_some(party)
 }
 
 /// The leg to a device's phone.
-pub(crate) fn phone(turn: &Turn<'_>, device: &Fields, party: &Party<'_>, member: &Member) -> Leg {
-    let name = object(device, "sip").map_or("", |sip| text(sip, "username"));
+pub(crate) fn phone(turn: &Turn<'_>, party: &Party<'_>, member: &Member) -> Leg {
+    let name = party.device.and_then(Device::sip_username).unwrap_or_default();
     Leg {
         delay: member.delay,
         recording: Recording::wanted_by(party, "inbound", turn.facts.device.is_some())
             .application(turn),
-        music: music(turn, party.settings.iter().copied()),
+        music: music(turn, party.settings()),
         ..Leg::new(Target::Phone(name.to_owned()), member.timeout)
     }
 }

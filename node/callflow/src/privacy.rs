@@ -1,7 +1,9 @@
 //! Callers who withhold their name or number.
 
-use crate::caller::{Caller, Party};
-use crate::engine::{Turn, Wanted, object, text};
+use fipple_model::Party;
+
+use crate::caller::Caller;
+use crate::engine::{Turn, Wanted};
 
 /// The variable of the module `privacy`, without [`PREFIX`](crate::PREFIX).
 pub(crate) const PRIVACY: &str = "caller_id_privacy";
@@ -85,10 +87,12 @@ impl Privacy {
         if chosen != Self::default() || turn.facts.device.is_none() {
             return chosen;
         }
-        let settings = Party::calling(turn).settings.into_iter();
-        let options = settings.filter_map(|one| object(one, "caller_id_options"));
-        let mut modes = options.map(|options| text(options, "outbound_privacy"));
-        Self::of(modes.find(|mode| !mode.is_empty()).unwrap_or_default())
+        Self::of_party(turn.calling_party())
+    }
+
+    /// What a party withholds on all its outbound calls.
+    pub(crate) fn of_party(party: Party<'_>) -> Self {
+        Self::of(party.outbound_privacy().unwrap_or_default())
     }
 
     /// The name and the number that the called party sees.

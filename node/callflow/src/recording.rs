@@ -3,7 +3,8 @@
 //!
 //! When somebody answers, the switch runs `fipple_record.lua`.
 
-use crate::caller::Party;
+use fipple_model::{Account, Device, Party, User};
+
 use crate::engine::{Fields, Turn, flag, number, object, text};
 use crate::sound::{folder, playlist, prompt};
 use crate::text::is_plain;
@@ -24,10 +25,10 @@ impl<'a> Recording<'a> {
     /// What a party wants for its calls in this direction, `inbound` or `outbound`.
     pub(crate) fn wanted_by(party: &Party<'a>, direction: &str, is_inside: bool) -> Self {
         let network = if is_inside { "onnet" } else { "offnet" };
-        let mut settings = party.settings.iter();
+        let mut settings = party.settings();
         let setting =
             settings.find_map(|one| setting(object(one, "call_recording")?, direction, network));
-        let mut settings = party.settings.iter();
+        let mut settings = party.settings();
         Self {
             automatic: setting.filter(|setting| flag(setting, "enabled") == Some(true)),
             key: settings.find_map(|one| key(object(object(one, "metaflows")?, "numbers")?)),
@@ -92,8 +93,12 @@ pub(crate) fn script(path: &str, settings: &Fields, rest: &str) -> String {
 /// How the switch records a call that an agent takes from a queue: the arguments of
 /// `fipple_record.lua` after the path. None if it does not.
 pub fn queue_recording(phone: &Fields, user: Option<&Fields>, account: &Fields) -> Option<String> {
-    let settings = [Some(phone), user, Some(account)].into_iter().flatten().collect();
-    let recording = Recording::wanted_by(&Party { settings }, "inbound", false);
+    let party = Party {
+        device: Some(Device::new("", phone)),
+        user: user.map(|user| User::new("", user)),
+        account: Account::new("", account),
+    };
+    let recording = Recording::wanted_by(&party, "inbound", false);
     let announcement = || "misc/call_monitoring_blurb.wav".to_owned();
     let script = recording.script("-", announcement);
     (recording != Recording::default())

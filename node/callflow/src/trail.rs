@@ -3,9 +3,8 @@
 
 use std::fmt;
 
-use crate::caller::Party;
 use crate::dial::Leg;
-use crate::engine::{FORWARDINGS_MAX, Fields, Turn, Wanted};
+use crate::engine::{FORWARDINGS_MAX, Turn, Wanted};
 use crate::forwarding::Forwarding;
 use crate::phones::{Member, Ringing};
 use crate::text::{is_plain, number};
@@ -89,11 +88,10 @@ fn forwarded_by(
 ) -> Ringing {
     let mut ringing = Ringing::default();
     let called = members.iter().find(|member| member.device == device).or(members.first());
-    let (Some(called), Some(fields)) = (called, turn.document(device)) else { return ringing };
+    let (Some(called), Some(_)) = (called, turn.document(device)) else { return ringing };
     let member = Member { device: device.to_owned(), delay: 0, ..called.clone() };
-    let (party, nothing) = (Party::of_device(turn, Some(fields)), Fields::new());
-    let settings = party.forwarding().unwrap_or(&nothing);
-    let forwarding = Forwarding { member: &member, party: &party, settings, number, gateway };
+    let settings = turn.party(Some(device)).forwarding();
+    let forwarding = Forwarding { member: &member, settings, number, gateway };
     forwarding.follow(turn, &mut ringing);
     ringing
 }

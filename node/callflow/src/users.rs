@@ -1,17 +1,18 @@
 //! Who uses a phone, and what lamps on other phones call it.
 
+use fipple_model::Device;
+
 use crate::engine::{Fields, object, text};
 use crate::text::is_plain;
 
 /// The user of a device: the one who is logged in there, or else its owner. Empty if it has none.
 pub fn user_of(device: &Fields) -> &str {
-    guest(device).unwrap_or_else(|| text(device, "owner_id"))
+    Device::new("", device).user_id().unwrap_or_default()
 }
 
 /// The user who has logged in at a device that he does not own.
 pub(crate) fn guest(device: &Fields) -> Option<&str> {
-    let (user, _) = object(object(device, "hotdesk")?, "users")?.iter().next()?;
-    Some(user)
+    Device::new("", device).guest_id()
 }
 
 /// The address that lamps on other phones watch, such as `101@acme.example`. Both documents can set

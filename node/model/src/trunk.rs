@@ -39,6 +39,21 @@ impl<'a> Trunk<'a> {
         nonempty(self.fields, "country")
     }
 
+    /// Whether it is marked for emergency calls.
+    pub fn takes_emergency_calls(self) -> bool {
+        flag(self.fields, "emergency") == Some(true)
+    }
+
+    /// Further SIP statuses after which the next gateway is tried.
+    pub fn failover_codes(self) -> impl Iterator<Item = u64> + use<'a> {
+        list(self.fields, "next_codes").iter().filter_map(Value::as_u64)
+    }
+
+    /// Further SIP statuses that end the call.
+    pub fn final_codes(self) -> impl Iterator<Item = u64> + use<'a> {
+        list(self.fields, "final_codes").iter().filter_map(Value::as_u64)
+    }
+
     /// Its rank: lower weights are tried first.
     pub fn weight(self) -> Option<u64> {
         number(self.fields, "weight_cost")

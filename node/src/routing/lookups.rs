@@ -86,6 +86,17 @@ impl Router {
                 path.map(|path| (path, Fields::new())).into_iter().collect()
             }
             Wanted::Prompt(name) => all("media", "prompt_id", name).await?,
+            Wanted::Accounts => {
+                let mut found = Vec::new();
+                for id in line_of(account) {
+                    for name in [id, "limits", "fraud-alarm"] {
+                        let key = if name == id { id.to_owned() } else { format!("{id}/{name}") };
+                        let entry = self.documents.get(&database_of(id), name).await?;
+                        found.extend(entry.map(|entry| (key, entry.fields())));
+                    }
+                }
+                found
+            }
             Wanted::Carriers => self.carriers(account).await?,
             Wanted::Tariffs(number) => self.tariffs(account, number, Some(call)).await?,
             Wanted::Variable(name) if name == Privacy::VARIABLE => {

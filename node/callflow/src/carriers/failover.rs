@@ -1,8 +1,8 @@
 //! Whether the next gateway gets a call that one has not put through.
 
-use serde_json::Value;
+use fipple_model::Trunk;
 
-use crate::engine::{Fields, Outcome};
+use crate::engine::Outcome;
 
 /// The cause with which `fipple_outside.lua` refuses a prepaid account that has no money.
 pub const NO_CREDIT: &str = "FACILITY_NOT_SUBSCRIBED";
@@ -29,12 +29,8 @@ pub(crate) struct Codes {
 }
 
 impl Codes {
-    pub(super) fn of(carrier: &Fields) -> Self {
-        let codes = |name: &str| -> Vec<u64> {
-            let list = carrier.get(name).and_then(Value::as_array).into_iter().flatten();
-            list.filter_map(Value::as_u64).collect()
-        };
-        Self { next: codes("next_codes"), last: codes("final_codes") }
+    pub(crate) fn of(trunk: Trunk<'_>) -> Self {
+        Self { next: trunk.failover_codes().collect(), last: trunk.final_codes().collect() }
     }
 }
 

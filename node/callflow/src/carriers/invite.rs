@@ -1,15 +1,12 @@
-//! What a gateway is sent: the numbers, headers and codecs. The leg also carries its price and cost
-//! into its record.
+//! What a gateway is sent: the numbers, headers and codecs.
 
+use fipple_model::{AssertedIdentity, Classifier, Gateway};
 use serde_json::Value;
 
-use super::choice::{Offer, Outgoing};
-use super::failover::Codes;
 use super::numbers::{CALLED, CALLING, in_format, rewritten};
 use crate::caller::Caller;
-use crate::dial::{Leg, Target, is_number};
-use crate::engine::{Fields, Turn, flag, number, object, text, texts};
-use crate::number::{Class, normalized};
+use crate::engine::{Fields, object};
+use crate::number::normalized;
 use crate::privacy::Privacy;
 use crate::text::{self, is_plain};
 
@@ -27,139 +24,94 @@ pub const RATED_NUMBER: &str = "fipple_number";
 pub(super) const HEADERS_MAX: usize = 8;
 const HEADER_MAX_BYTES: usize = 200;
 
-/// A gateway that can take a call.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Gateway {
-    target: Target,
-    /// How long it may take to ring, in seconds, if the carrier has such a limit.
-    patience: Option<u64>,
-    variables: Vec<String>,
-    pub(crate) codes: Codes,
-    /// Who seems to call.
-    pub(crate) caller: Caller,
-}
-
-impl Gateway {
-    /// The leg that rings for so many seconds. It does not name the caller.
-    pub(crate) fn leg(self, timeout: u64, payer: Option<String>) -> Leg {
-        let Self { target, patience, variables, codes, .. } = self;
-        Leg { payer, patience, variables, codes, ..Leg::new(target, timeout) }
-    }
-
-    /// Tells the switch whether other gateways came before this one, and whether some follow.
-    pub(super) fn take_place(&mut self, place: usize, count: usize) {
-        self.variables.extend((place > 0).then(|| "fipple_retry=true".to_owned()));
-        self.variables.extend((place + 1 < count).then(|| "fipple_may_rest=true".to_owned()));
-    }
-}
-
 /// A call through one gateway.
-pub(super) struct Invite<'a> {
-    pub(super) offer: &'a Offer<'a>,
-    pub(super) call: &'a Outgoing<'a>,
-    pub(super) name: String,
-    pub(super) settings: &'a Fields,
-    /// An emergency call keeps its caller ID, and no limit applies to it.
-    pub(super) is_emergency: bool,
+pub(crate) struct Invite<'a> {
+    pub(crate) gateway: Gateway<'a>,
+    /// The trunk's settings for the number's class.
+    pub(crate) classifier: Option<Classifier<'a>>,
+    /// The called number, normalized.
+    pub(crate) number: &'a str,
+    /// The part of it that the trunk's rules want.
+    pub(crate) captured: &'a str,
+    pub(crate) caller: &'a Caller,
+    /// The account's own number, if it sends an outside caller on.
+    pub(crate) diverted_by: Option<&'a str>,
+    pub(crate) privacy: Privacy,
+    /// The account's country.
+    pub(crate) home: &'a str,
+    /// No formatter changes the number or the caller ID of an emergency call.
+    pub(crate) is_emergency: bool,
 }
 
 impl Invite<'_> {
-    /// None if the number cannot be sent.
-    pub(super) fn gateway(self, turn: &Turn<'_>) -> Option<Gateway> {
-        let (carrier, settings) = (self.offer.carrier, self.settings);
-        let number = Some(self.called(turn)).filter(|number| is_number(number))?;
-        let mut caller = (self.call.caller)(match text(settings, "caller_id_type") {
-            "" => self.offer.caller_id_type(),
-            kind => kind,
-        });
-        let mut variables = Vec::new();
-        let mut patience = None;
-        if !self.is_emergency {
-            let privacy = Privacy::outside(turn);
-            variables = self.identity(turn, &caller, privacy);
-            variables.extend(self.limits(turn).into_iter().chain(self.charges()));
-            if Class::of(self.call.number, &turn.program.account.country).attracts_fraud() {
-                variables.push(format!("fipple_abroad={}", text::number(self.call.number)));
-            }
-            caller.number = self.calling(turn, self.fixed_caller().unwrap_or(&caller.number));
-            caller = privacy.hide(caller);
-            patience = self::number(settings, "progress_timeout");
-            patience = patience.or(self::number(carrier, "grace_period"));
+    /// The called number in the trunk's format, without prefixes and suffixes.
+    pub(crate) fn rewritten(&self) -> String {
+        let number = in_format(self.captured, self.gateway.number_format(), self.country());
+        if self.is_emergency {
+            number
+        } else {
+            rewritten(self.gateway.trunk.fields, CALLED, number)
         }
-        let codecs: Vec<_> = texts(settings, "codecs").filter(|name| is_codec(name)).collect();
+    }
+
+    /// The called number as it is sent.
+    pub(crate) fn called(&self) -> String {
+        let number = self.rewritten();
+        self.gateway.affix(&self.classifier.map(|class| class.affix(&number)).unwrap_or(number))
+    }
+
+    /// The caller in `From`.
+    pub(crate) fn shown_caller(&self) -> Caller {
+        let mut caller = self.privacy.hide(self.caller.clone());
+        if !self.is_emergency && !self.privacy.hides_number {
+            let fixed = self.gateway.trunk.fixed_caller_id();
+            caller.number = self.calling(fixed.unwrap_or(&caller.number));
+        }
+        caller
+    }
+
+    /// The variables that the gateway's own settings add.
+    pub(crate) fn codecs_and_headers(&self) -> Vec<String> {
+        let mut variables = Vec::new();
+        let codecs: Vec<_> = self.gateway.codecs().filter(|name| is_codec(name)).collect();
         if !codecs.is_empty() {
             variables.push(format!("absolute_codec_string=^^:{}", codecs.join(":")));
         }
-        let is_withheld = variables.contains(&header("Privacy", "id"));
-        let headers = headers(settings).filter(|(name, value)| {
+        let is_withheld = self.privacy.hides_number;
+        let headers = headers(self.gateway.fields).filter(|(name, value)| {
             is_header(name, value) && !(is_withheld && name.eq_ignore_ascii_case("privacy"))
         });
         variables.extend(headers.take(HEADERS_MAX).map(|(name, value)| header(name, value)));
-        let target = Target::Outside { gateway: self.name, number };
-        Some(Gateway { target, patience, variables, codes: Codes::of(carrier), caller })
-    }
-
-    fn country<'b>(&'b self, turn: &Turn<'b>) -> &'b str {
-        let own = Some(text(self.offer.carrier, "country")).filter(|own| !own.is_empty());
-        own.unwrap_or(&turn.program.account.country)
-    }
-
-    fn called(&self, turn: &Turn<'_>) -> String {
-        let Offer { carrier, classifier, number, .. } = *self.offer;
-        let mut number =
-            in_format(number, text(self.settings, "invite_format"), self.country(turn));
-        if !self.is_emergency {
-            number = rewritten(carrier, CALLED, number);
-        }
-        let around =
-            |number, one| format!("{}{number}{}", text(one, "prefix"), text(one, "suffix"));
-        classifier.into_iter().chain([self.settings]).fold(number, around)
-    }
-
-    fn calling(&self, turn: &Turn<'_>, number: &str) -> String {
-        let number = match text(self.settings, "caller_id_format") {
-            "" => number.to_owned(),
-            format => {
-                let number = normalized(number, &turn.program.account.country);
-                in_format(&number, format, self.country(turn))
-            }
-        };
-        text::number(&rewritten(self.offer.carrier, CALLING, number))
-    }
-
-    /// The only caller ID that the carrier accepts, if it has one.
-    fn fixed_caller(&self) -> Option<&str> {
-        Some(text(self.offer.carrier, "caller_id_number")).filter(|number| !number.is_empty())
+        variables
     }
 
     /// The headers that tell the carrier whose call it is. Without any, the switch asserts the
     /// caller ID, and carriers refuse one that does not belong to their customer.
-    fn identity(&self, turn: &Turn<'_>, caller: &Caller, privacy: Privacy) -> Vec<String> {
+    pub(crate) fn identity(&self) -> Vec<String> {
         const NOT_ASSERTED: &str = "sip_cid_type=none";
-        let (carrier, mut variables) = (self.offer.carrier, Vec::new());
-        let uri = |number: &str| format!("<sip:{}@{}>", self.calling(turn, number), self.domain());
+        let (trunk, caller, mut variables) = (self.gateway.trunk, self.caller, Vec::new());
+        let (fixed, is_withheld) = (trunk.fixed_caller_id(), self.privacy.hides_number);
+        let uri = |number: &str| format!("<sip:{}@{}>", self.calling(number), self.domain());
         // The switch dials the account's own number if a call leaves as it came.
-        let forwarder = self.call.forwarder.as_deref().filter(|own| *own != self.call.number);
-        let forwarder = forwarder.map(|own| self.fixed_caller().unwrap_or(own));
-        if let Some(own) = forwarder.filter(|_| flag(carrier, "diversion") != Some(false)) {
+        let forwarder = self.diverted_by.filter(|own| *own != self.number);
+        let forwarder = forwarder.map(|own| fixed.unwrap_or(own));
+        if let Some(own) = forwarder.filter(|_| trunk.wants_diversion()) {
             variables.push(header("Diversion", &format!("{};reason=unknown;counter=1", uri(own))));
         }
-        let asserted = match text(carrier, "asserted_identity") {
-            "caller" if !privacy.hides_number => return variables,
-            "caller" => None,
-            "" => forwarder,
-            number => Some(number),
+        let asserted = match trunk.asserted_identity() {
+            AssertedIdentity::Caller if !is_withheld => return variables,
+            AssertedIdentity::Caller => None,
+            AssertedIdentity::Account => forwarder,
+            AssertedIdentity::Fixed(number) => Some(number),
         };
         // The carrier still has to know who calls, and keeps it to itself (RFC 3325).
-        let own = self.fixed_caller().or((!caller.is_extension()).then_some(&caller.number));
-        let asserted = asserted.or(own.filter(|_| privacy.hides_number));
-        variables.extend(privacy.hides_number.then(|| header("Privacy", "id")));
+        let own = fixed.or(caller.public_number()).or(forwarder);
+        let asserted = asserted.or(own.filter(|_| is_withheld));
+        variables.extend(is_withheld.then(|| header("Privacy", "id")));
         if let Some(number) = asserted {
             variables.extend([NOT_ASSERTED.into(), header("P-Asserted-Identity", &uri(number))]);
-        } else if privacy.hides_number
-            || self.fixed_caller().is_none()
-                && self.call.number.starts_with('+')
-                && caller.is_extension()
+        } else if is_withheld
+            || fixed.is_none() && self.number.starts_with('+') && caller.is_extension()
         {
             // The carrier then shows the number of the login.
             variables.push(NOT_ASSERTED.to_owned());
@@ -167,33 +119,21 @@ impl Invite<'_> {
         variables
     }
 
+    fn country(&self) -> &str {
+        self.gateway.trunk.country().unwrap_or(self.home)
+    }
+
+    fn calling(&self, number: &str) -> String {
+        let number = match self.gateway.caller_id_format() {
+            Some(format) => in_format(&normalized(number, self.home), format, self.country()),
+            None => number.to_owned(),
+        };
+        text::number(&rewritten(self.gateway.trunk.fields, CALLING, number))
+    }
+
     /// The domain of the addresses in headers.
     fn domain(&self) -> &str {
-        let names = ["from_uri_realm", "realm", "server"].map(|name| text(self.settings, name));
-        let found = names.into_iter().find(|name| is_plain(name, ".-_"));
-        found.unwrap_or("unknown.invalid")
-    }
-
-    /// The carrier's name for the switch, how many calls it takes, and how many in a second.
-    fn limits(&self, turn: &Turn<'_>) -> Option<String> {
-        let most = |name: &str| number(self.offer.carrier, name).unwrap_or(0);
-        let (calls, per_second) = (most("calls"), most("calls_per_second"));
-        let carrier = format!("{}-{}", self.offer.owner(turn), self.offer.id);
-        let has_limits = (calls > 0 || per_second > 0) && is_plain(&carrier, "-_");
-        has_limits.then(|| format!("fipple_limits={carrier}/{calls}/{per_second}"))
-    }
-
-    fn charges(&self) -> Vec<String> {
-        let tariffs = [(PRICE, &self.offer.price), (COST, &self.offer.cost)].into_iter();
-        let known = tariffs.filter_map(|(name, tariff)| Some((name, tariff.as_ref()?)));
-        let mut variables: Vec<_> = known.map(|(name, one)| format!("{name}={one}")).collect();
-        if !variables.is_empty() {
-            variables.push(format!("{RATED_NUMBER}={}", text::number(self.call.number)));
-        }
-        if is_plain(&self.offer.payers, "-_/+") {
-            variables.push(format!("fipple_credit={}", self.offer.payers));
-        }
-        variables
+        self.gateway.domains().find(|name| is_plain(name, ".-_")).unwrap_or("unknown.invalid")
     }
 }
 

@@ -53,6 +53,9 @@ pub enum Wanted {
     Pivot(String),
     /// An encrypted setting of a step, as JSON. Give its plain text as the ID.
     Secret(String),
+    /// The account and its ancestors. Give each one's document as `ID`, its limits as `ID/limits`
+    /// and its fraud alarm as `ID/fraud-alarm`. Outbound calls are refused if an `ID` is missing.
+    Accounts,
 }
 
 /// The caller, the time, and the current state of documents that people change during calls.

@@ -17,7 +17,9 @@ mod values;
 
 use serde_json::Value;
 
+use crate::dialplan::emergency_step;
 use crate::modules::{Module, module};
+use crate::policy::Verdict;
 
 pub use check::{Problem, check, references};
 pub use compile::Compiler;
@@ -184,16 +186,38 @@ pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
 /// Decides the next step of a call. `cursor` and `outcome` are those of its last step; a new call
 /// has [`Cursor::start`] and no outcome.
 pub fn next(program: &Program, cursor: &Cursor, outcome: &Outcome, facts: &Facts) -> Decision {
-    next_among(program, cursor, outcome, facts, |_| true)
+    explain(program, cursor, outcome, facts).0
 }
 
-/// The same, but gives up at a module that may not decide.
+/// The same, with the verdicts of the outbound policy that led to the decision.
+pub fn explain(
+    program: &Program,
+    cursor: &Cursor,
+    outcome: &Outcome,
+    facts: &Facts,
+) -> (Decision, Vec<Verdict>) {
+    let mut verdicts = Vec::new();
+    let decision = next_among(program, cursor, outcome, facts, |_| true, &mut verdicts);
+    (decision, verdicts)
+}
+
+/// Sends an emergency call out before its callflow starts, so that none can delay or refuse it.
+fn divert_emergency(program: &Program, cursor: &Cursor, facts: &Facts) -> Option<Then> {
+    let first = program.nodes.first().filter(|_| cursor.node == 0 && cursor.memory.is_empty())?;
+    let nothing = Outcome::default();
+    let turn = Turn::new(program, first, &cursor.route, "", &nothing, facts, "");
+    let step = emergency_step(&turn)?;
+    Some(turn.finish().map_or_else(Then::Look, |_| Then::Follow(step, cursor.route.clone())))
+}
+
+/// Decides like [`explain`], but gives up at a module that may not decide.
 fn next_among(
     program: &Program,
     cursor: &Cursor,
     outcome: &Outcome,
     facts: &Facts,
     may_decide: fn(&dyn Module) -> bool,
+    verdicts: &mut Vec<Verdict>,
 ) -> Decision {
     let nothing = Outcome::default();
     let (mut node, mut memory) = (cursor.node, cursor.memory.as_str());
@@ -207,6 +231,9 @@ fn next_among(
     };
     if memory == END {
         return Decision { writes, then: hang_up(node, "NORMAL_CLEARING".to_owned()) };
+    }
+    if let Some(then) = divert_emergency(program, cursor, facts) {
+        return Decision { writes, then };
     }
     let route = |number, is_trusted, hops| {
         let has_variables = uses_variables(program, cursor);
@@ -223,9 +250,12 @@ fn next_among(
             // `fipple flow check` reports modules that do not exist.
             _ => Move::next(),
         };
-        let missing = turn.missing();
-        if !missing.is_empty() {
-            return Decision { writes: Vec::new(), then: Then::Look(missing) };
+        match turn.finish() {
+            Ok(found) => verdicts.extend(found),
+            Err(missing) => {
+                verdicts.clear();
+                return Decision { writes: Vec::new(), then: Then::Look(missing) };
+            }
         }
         while let Move::Write(write, then) = decided {
             writes.push(write);

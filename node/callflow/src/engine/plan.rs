@@ -37,7 +37,8 @@ pub fn planned_after(
             if is_at_once { |_| true } else { |module| module.is_predictable() };
         facts.is_answered |= answers;
         facts.step = facts.step.saturating_add(1);
-        match next_among(program, cursor, &Outcome::default(), &facts, may_decide) {
+        match next_among(program, cursor, &Outcome::default(), &facts, may_decide, &mut Vec::new())
+        {
             Decision { writes, then: Then::Run(application, cursor) } if writes.is_empty() => {
                 planned.push((application, cursor));
             }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-/// The fields of a document.
-pub type Fields = Map<String, Value>;
+pub use fipple_model::fields::{Fields, text};
+pub(crate) use fipple_model::fields::{flag, number, object, texts};
 
 /// The most steps of one callflow, with all callflows that it leads to. People draw them by hand.
 pub const PROGRAM_MAX_NODES: usize = 2_000;
@@ -74,31 +74,4 @@ impl Node {
     pub(crate) fn child(&self, key: &str) -> Option<u32> {
         self.children.get(key).or_else(|| self.children.get("_")).copied()
     }
-}
-
-/// The text in a field; empty if there is none.
-pub fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
-    fields.get(name).and_then(Value::as_str).unwrap_or_default()
-}
-
-/// The number in a field, also if it was written as text.
-pub(crate) fn number(fields: &Fields, name: &str) -> Option<u64> {
-    let value = fields.get(name)?;
-    value.as_u64().or_else(|| value.as_str()?.trim().parse().ok())
-}
-
-/// The flag in a field, also if it was written as text.
-pub(crate) fn flag(fields: &Fields, name: &str) -> Option<bool> {
-    let value = fields.get(name)?;
-    value.as_bool().or_else(|| value.as_str()?.trim().parse().ok())
-}
-
-/// The object in a field.
-pub(crate) fn object<'a>(fields: &'a Fields, name: &str) -> Option<&'a Fields> {
-    fields.get(name)?.as_object()
-}
-
-/// The texts in a list.
-pub(crate) fn texts<'a>(fields: &'a Fields, name: &str) -> impl Iterator<Item = &'a str> {
-    fields.get(name).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str)
 }

@@ -3,7 +3,10 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use super::{Facts, Fields, Node, Outcome, Program, Route, Wanted};
+use fipple_model::{Account, Device, Party, User};
+
+use super::{Facts, Fields, Node, Outcome, Program, Route, Wanted, text};
+use crate::policy::Verdict;
 
 /// One decision of one module.
 #[derive(Debug)]
@@ -25,10 +28,11 @@ pub(crate) struct Turn<'a> {
     /// Why the step before did not reach anybody, if the call has only just arrived from there.
     pub(crate) failure: &'a str,
     missing: RefCell<BTreeSet<Wanted>>,
+    verdicts: RefCell<Vec<Verdict>>,
 }
 
 impl<'a> Turn<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         program: &'a Program,
         node: &'a Node,
         route: &'a Route,
@@ -37,8 +41,8 @@ impl<'a> Turn<'a> {
         facts: &'a Facts,
         failure: &'a str,
     ) -> Self {
-        let missing = RefCell::default();
-        Self { program, node, data: &node.data, route, memory, outcome, facts, failure, missing }
+        let (data, missing, verdicts) = (&node.data, RefCell::default(), RefCell::default());
+        Self { program, node, data, route, memory, outcome, facts, failure, missing, verdicts }
     }
 
     /// Whether the call has only just arrived at this step.
@@ -80,8 +84,37 @@ impl<'a> Turn<'a> {
         !self.missing.borrow().is_empty()
     }
 
-    /// What [`Turn::look`] did not find in the facts.
-    pub(super) fn missing(self) -> Vec<Wanted> {
-        self.missing.into_inner().into_iter().collect()
+    /// The party of the device or user with this ID. Without one, it is the account itself.
+    pub(crate) fn party<'b>(&self, id: Option<&'b str>) -> Party<'b>
+    where
+        'a: 'b,
+    {
+        let account = Account::new(&self.program.account.id, &self.program.account.fields);
+        let device = id.and_then(|id| Some(Device::new(id, self.document(id)?)));
+        let (device, user) = match device {
+            Some(found) if text(found.fields, "pvt_type") == "user" => (None, id),
+            _ => (device, device.and_then(Device::user_id)),
+        };
+        let user = user.and_then(|id| Some(User::new(id, self.document(id)?)));
+        Party { device, user, account }
+    }
+
+    /// The party that calls: a device of the account, or the account itself for calls from outside.
+    pub(crate) fn calling_party(&self) -> Party<'a> {
+        self.party(self.facts.device.as_deref())
+    }
+
+    /// Keeps a verdict of the outbound policy.
+    pub(crate) fn note(&self, verdict: &Verdict) {
+        let mut verdicts = self.verdicts.borrow_mut();
+        if !verdicts.contains(verdict) {
+            verdicts.push(verdict.clone());
+        }
+    }
+
+    /// The policy's verdicts, or what [`Turn::look`] did not find in the facts.
+    pub(crate) fn finish(self) -> Result<Vec<Verdict>, Vec<Wanted>> {
+        let missing = Vec::from_iter(self.missing.into_inner());
+        if missing.is_empty() { Ok(self.verdicts.into_inner()) } else { Err(missing) }
     }
 }

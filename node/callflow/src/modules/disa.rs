@@ -7,7 +7,7 @@ use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
 use super::pins::{self, TRIES, Verdict};
 use super::{Module, PREFIX};
-use crate::caller::{CID_NAME, CID_NUMBER, Party};
+use crate::caller::{CID_NAME, CID_NUMBER, Caller};
 use crate::carriers::meant;
 use crate::engine::{Fields, Move, Node, Turn, Wanted, flag, number};
 use crate::sound::{prompt, question};
@@ -95,7 +95,7 @@ fn ask_number(turn: &Turn<'_>) -> Move {
     let digits_max = number(turn.data, "max_digits").unwrap_or(DIGITS_MAX);
     let mut application = Question::new(DIAL_TONE, digits_max, FIRST_DIGIT_MS).application();
     if flag(turn.data, "use_account_caller_id") == Some(true) {
-        let own = Party::of_device(turn, None).caller_id("external");
+        let own = Caller::of(turn.party(None), "external");
         for (name, text) in [(CID_NAME, own.name), (CID_NUMBER, own.number)] {
             application = application.with(&format!("{PREFIX}{name}"), value(&text));
         }

@@ -1,17 +1,44 @@
 //! `resources`: calls a number in the public telephone network, through the account's carriers.
 
+use fipple_model::fields::nonempty;
+
 use super::{Module, is_failure};
-use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
-use crate::caller::{Caller, Party};
-use crate::carriers::{NO_CREDIT, Outgoing, gateways, is_barred, is_final, meant};
+use crate::carriers::{NO_CREDIT, is_final};
 use crate::dial::Bridge;
 use crate::engine::{Application, Move, Node, Turn, flag, number, text, texts};
-use crate::number::Class;
+use crate::policy::{Actor, Call, Permit, Purpose, Verdict, ask};
 use crate::sound::{is_stored, playlist, prompt, sound};
 
-/// How long a number rings, in seconds. Its own voicemail answers earlier. Emergency calls ring as
-/// long as a step can.
-const TIMEOUT_S: u64 = 120;
+/// What the module has done last. Nodes of earlier releases use the same words in the cursor.
+#[derive(Clone, Copy)]
+enum State {
+    Arrived,
+    /// It has tried the permit's route with this index.
+    Tried(usize),
+    /// It has announced that the credit is used up.
+    Told,
+    /// It has responded with 402.
+    Refused,
+}
+
+impl State {
+    fn of(memory: &str) -> Self {
+        match memory {
+            "told" => Self::Told,
+            "refused" => Self::Refused,
+            index => index.parse().map_or(Self::Arrived, Self::Tried),
+        }
+    }
+
+    fn memory(self) -> String {
+        match self {
+            Self::Arrived => String::new(),
+            Self::Tried(index) => index.to_string(),
+            Self::Told => "told".to_owned(),
+            Self::Refused => "refused".to_owned(),
+        }
+    }
+}
 
 /// Kazoo has the same module under two names.
 pub(super) struct Resources(pub(super) &'static str);
@@ -25,67 +52,24 @@ impl Module for Resources {
         &["caller_id_type", "ignore_early_media", "outbound_flags", "ringback", "timeout", "to_did"]
     }
 
-    /// The memory is the place of the gateway that has been tried.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let outcome = turn.outcome;
         if outcome.was_answered() {
             return Move::HangUp("NORMAL_CLEARING".to_owned());
         }
-        if let Some(refusal) = without_credit(turn) {
-            return refusal;
-        }
-        let is_fixed = !text(turn.data, "to_did").is_empty();
-        let payer = turn.acting_device();
-        // Somebody from outside could otherwise call the whole world at the account's expense. It
-        // pays for numbers that it has chosen itself.
-        if !is_fixed && payer.is_none() && !turn.route.is_trusted {
-            return Move::Failed("CALL_REJECTED".to_owned());
-        }
-        let dialled = if is_fixed { text(turn.data, "to_did") } else { &turn.route.number };
-        let dialled = meant(turn, dialled);
-        let is_emergency = Class::of(&dialled, &turn.program.account.country) == Class::Emergency;
-        let party = Party::acting(turn);
-        if is_barred(turn, &party, &dialled) {
-            return Move::Failed("OUTGOING_CALL_BARRED".to_owned());
-        }
-        let caller = |of_carrier: &str| match (text(turn.data, "caller_id_type"), of_carrier) {
-            _ if is_emergency => Caller::outside(turn, "emergency"),
-            ("", "") => Caller::outside(turn, "external"),
-            ("", kind) | (kind, _) => Caller::outside(turn, kind),
-        };
-        let timeout = if is_emergency {
-            u64::from(BRIDGE_TIMEOUT_MAX_SECONDS)
-        } else {
-            number(turn.data, "timeout").unwrap_or(TIMEOUT_S)
-        };
-        let flags: Vec<_> = texts(turn.data, "outbound_flags").collect();
-        let forwarder = party.forwarding_number(turn);
-        let call = Outgoing { number: &dialled, flags: &flags, caller: &caller, forwarder };
-        let (all, last) = (gateways(turn, &call), turn.memory.parse::<usize>().ok());
-        let codes = last.and_then(|last| all.get(last)).map(|gateway| gateway.codes.clone());
-        // Whatever the first gateway says, the next one may reach the emergency service.
-        if is_final(outcome, &codes.unwrap_or_default()) && !is_emergency {
-            return Move::Failed(outcome.disposition.clone());
-        }
-        let untried = all.into_iter().enumerate().skip(last.map_or(0, |last| last + 1));
-        let bridges = untried.filter_map(|(place, gateway)| {
-            let bridge = Bridge {
-                caller: gateway.caller.clone(),
-                legs: vec![gateway.leg(timeout, payer.map(str::to_owned))],
-                ringback: sound(turn, text(turn.data, "ringback")),
-                hears_network: flag(turn.data, "ignore_early_media") != Some(true),
-                fails_on_reject: false,
-                answers_itself: false,
-                is_emergency,
-            };
-            Some((place, bridge.application(turn)?))
-        });
-        match { bridges }.next() {
-            Some((place, application)) => Move::run(application, place.to_string()),
-            None if outcome.disposition.is_empty() => {
-                Move::Failed("NO_ROUTE_DESTINATION".to_owned())
+        let lacks_credit = outcome.disposition == NO_CREDIT && outcome.status.is_none();
+        match State::of(turn.memory) {
+            State::Arrived => dial(turn, None),
+            State::Tried(_) if lacks_credit && turn.node.child(NO_CREDIT).is_none() => {
+                let prompt = playlist(&prompt(turn, "no_credit"));
+                Move::run(Application::new("playback", prompt), State::Told.memory())
             }
-            None => Move::Failed(outcome.disposition.clone()),
+            State::Tried(index) => dial(turn, Some(index)),
+            State::Told if !turn.facts.is_answered => {
+                let response = Application::new("respond", "402 Payment Required");
+                Move::run(response, State::Refused.memory())
+            }
+            State::Told | State::Refused => Move::HangUp(NO_CREDIT.to_owned()),
         }
     }
 
@@ -98,17 +82,52 @@ impl Module for Resources {
     }
 }
 
-/// Tells a caller that the prepaid credit is used up, unless the callflow has a branch for that.
-fn without_credit(turn: &Turn<'_>) -> Option<Move> {
-    let is_refused = turn.outcome.disposition == NO_CREDIT && turn.outcome.status.is_none();
-    Some(match turn.memory {
-        "told" if !turn.facts.is_answered => {
-            Move::run(Application::new("respond", "402 Payment Required"), "refused")
-        }
-        "told" | "refused" => Move::HangUp(NO_CREDIT.to_owned()),
-        _ if is_refused && turn.node.child(NO_CREDIT).is_none() => {
-            Move::run(Application::new("playback", playlist(&prompt(turn, "no_credit"))), "told")
-        }
-        _ => return None,
+fn verdict(turn: &Turn<'_>) -> Verdict {
+    let fixed = nonempty(turn.data, "to_did");
+    let actor = match turn.acting_device() {
+        Some(device) => Actor::Member(device),
+        None if fixed.is_some() || turn.route.is_trusted => Actor::Account,
+        None => Actor::Outsider,
+    };
+    let call = match fixed {
+        Some(number) => Call::new(actor, Purpose::Fixed, number),
+        None => Call::new(actor, Purpose::Dialed, &turn.route.number),
+    };
+    let flags: Vec<_> = texts(turn.data, "outbound_flags").collect();
+    ask(turn, Call { flags: &flags, caller_id_type: nonempty(turn.data, "caller_id_type"), ..call })
+}
+
+/// Tries the route after the one that has failed.
+fn dial(turn: &Turn<'_>, failed: Option<usize>) -> Move {
+    let permit = match verdict(turn) {
+        Ok(permit) => permit,
+        Err(denial) => return Move::Failed(denial.cause().to_owned()),
+    };
+    let (outcome, is_emergency) = (turn.outcome, permit.is_emergency());
+    let timeout = number(turn.data, "timeout").unwrap_or(Permit::TIMEOUT_S);
+    let last = failed.and_then(|index| permit.leg(index, timeout));
+    // Whatever one gateway says, the next one may reach emergency services.
+    if !is_emergency && last.is_some_and(|leg| is_final(outcome, &leg.codes)) {
+        return Move::Failed(outcome.disposition.clone());
+    }
+    let mut untried = failed.map_or(0, |index| index.saturating_add(1))..permit.routes.len();
+    let next = untried.find_map(|index| {
+        let mut leg = permit.leg(index, timeout)?;
+        // A channel variable keeps the punctuation of a name. The emergency path needs the leg's.
+        let caller = if is_emergency { leg.caller.clone() } else { leg.caller.take() }?;
+        let bridge = Bridge {
+            caller,
+            legs: vec![leg],
+            ringback: if is_emergency { None } else { sound(turn, text(turn.data, "ringback")) },
+            hears_network: is_emergency || flag(turn.data, "ignore_early_media") != Some(true),
+            fails_on_reject: false,
+            answers_itself: false,
+            is_emergency,
+        };
+        Some(Move::run(bridge.application(turn)?, State::Tried(index).memory()))
+    });
+    next.unwrap_or_else(|| match outcome.disposition.as_str() {
+        "" => Move::Failed("NO_ROUTE_DESTINATION".to_owned()),
+        cause => Move::Failed(cause.to_owned()),
     })
 }

@@ -1,11 +1,10 @@
 //! `transfer`: sends the call to another extension or phone number.
 
 use super::{Module, Nature};
-use crate::caller::Party;
-use crate::carriers::{is_barred, meant};
+use crate::carriers::meant;
+use crate::dialplan::{self, outside_number};
 use crate::engine::{Fields, Move, Node, Turn, text};
-use crate::routing::{captured, pattern};
-use crate::text::number;
+use crate::policy::{Actor, Call, Purpose, ask};
 
 pub(super) struct Transfer;
 
@@ -43,19 +42,20 @@ impl Module for Transfer {
 
 /// Dials the number that the caller has dialled after a star code. Continues if there is none.
 pub(super) fn dial_captured(turn: &Turn<'_>) -> Move {
-    match capture(turn) {
-        Some(number) if !number.is_empty() => {
-            let number = meant(turn, &number);
-            let is_transferred = turn.acting_device() != turn.facts.device.as_deref();
-            // The caller's own rights count there. A phone that may not call a number cannot
-            // let him do it.
-            if is_transferred && is_barred(turn, &Party::acting(turn), &number) {
-                return Move::Failed("OUTGOING_CALL_BARRED".to_owned());
-            }
-            Move::Route(number, turn.route.is_trusted)
+    let Some(number) = capture(turn) else { return Move::next() };
+    let number = meant(turn, &number);
+    let mut is_trusted = turn.route.is_trusted;
+    // The next callflow applies the caller's own rights, so the transferor's are checked here.
+    if let Some(transferor) = turn.acting_device()
+        && turn.facts.device.as_deref() != Some(transferor)
+        && let Some(outside) = outside_number(turn, &number)
+    {
+        match ask(turn, Call::new(Actor::Member(transferor), Purpose::Dialed, &outside)) {
+            Ok(permit) => is_trusted |= permit.is_emergency(),
+            Err(denial) => return Move::Failed(denial.cause().to_owned()),
         }
-        _ => Move::next(),
     }
+    Move::Route(number, is_trusted)
 }
 
 fn has_target(data: &Fields) -> bool {
@@ -64,10 +64,5 @@ fn has_target(data: &Fields) -> bool {
 
 /// The part of the dialled number that the callflow's pattern captures: `101` in `*72101`.
 pub(super) fn capture(turn: &Turn<'_>) -> Option<String> {
-    let patterns = turn.program.patterns.iter().filter_map(|text| pattern(text));
-    let captures = patterns.filter(|pattern| pattern.captures_len() > 1);
-    let found = captures.filter_map(|pattern| {
-        captured(&pattern, &turn.route.number).map(number).filter(|number| !number.is_empty())
-    });
-    found.max_by_key(String::len)
+    dialplan::capture(turn.program.patterns.iter().map(String::as_str), &turn.route.number)
 }

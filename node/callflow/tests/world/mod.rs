@@ -117,6 +117,17 @@ impl World {
                 let digits: String = sealed.chars().filter(char::is_ascii_digit).collect();
                 (!digits.is_empty()).then(|| (digits, Default::default())).into_iter().collect()
             }
+            // The documents of an ancestor have IDs such as `top/limits`.
+            Wanted::Accounts => {
+                let all = self.documents.iter().filter_map(|(id, one)| match id.as_str() {
+                    "limits" | "fraud-alarm" => Some((format!("acme/{id}"), one.clone())),
+                    _ if id == "acme" || id.contains('/') || one["type"] == "account" => {
+                        Some((id.clone(), one.clone()))
+                    }
+                    _ => None,
+                });
+                all.collect()
+            }
             Wanted::Speaker => Vec::new(),
             // A document simulates a web server: it returns its `answer` if the request matches
             // `asked`.

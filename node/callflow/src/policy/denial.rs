@@ -1,0 +1,175 @@
+//! Why a call is refused.
+
+use std::fmt;
+
+use fipple_model::FraudAlarm;
+
+use crate::number::Class;
+
+/// A refused call.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{reason}")]
+pub struct Denial {
+    /// The normalized number.
+    pub number: String,
+    /// Its class; [`Class::Internal`] if it is not in the numbering plan.
+    pub class: Class,
+    /// Why.
+    pub reason: Reason,
+}
+
+/// The device, user or account that a denial comes from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Holder {
+    /// `device`, `user` or `account`.
+    pub kind: &'static str,
+    /// Its ID.
+    pub id: String,
+    /// Whether it is an account above the caller's.
+    pub is_ancestor: bool,
+}
+
+/// The rule that refuses a call. Tenants see its text, so that has no IDs, trunk names or costs.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Reason {
+    /// Nobody in the account has chosen the number.
+    #[error("outside callers cannot dial out")]
+    NoActor,
+    /// Nobody on the call has asked for help.
+    #[error("call forwarding, faxes and probes cannot call an emergency number")]
+    AutomaticEmergency,
+    /// The restrictions of a deleted device or user are unknown.
+    #[error("{0} has been deleted")]
+    Deleted(Holder),
+    /// So are those of an account that this node does not have.
+    #[error("the settings of {0} are unavailable")]
+    Unreadable(Holder),
+    /// It is suspended.
+    #[error("{0} is disabled")]
+    Disabled(Holder),
+    /// Its `call_restriction` denies the class with this name.
+    #[error("{1} calls are barred for {0}")]
+    Restricted(Holder, &'static str),
+    /// An expensive class.
+    #[error("the operator has not allowed {class} calls for {0}", class = .1.name())]
+    NotAllowed(Holder, Class),
+    /// Its fraud alarm stops such calls.
+    #[error("a fraud alarm blocks this call for {0}")]
+    FraudAlarm(Holder),
+    /// Nobody can tell where the call would end up.
+    #[error("the number is not valid, and no route is configured for it")]
+    UnknownNumber,
+    /// The call could not be charged.
+    #[error("the account's rate deck has no rate for this number")]
+    NoPrice,
+    /// Its cost on the trunk with this name is unknown.
+    #[error("no trunk has a rate for this number")]
+    NoCost(String),
+    /// The trunk with this name is too expensive.
+    #[error("no trunk takes this call at the account's rate")]
+    NoMargin(String),
+    /// No enabled trunk matches the number, the caller ID and the flags.
+    #[error("no trunk takes calls to this number")]
+    NoTrunk,
+}
+
+impl Reason {
+    /// A stable name for applications.
+    pub fn code(&self) -> &'static str {
+        match self {
+            Self::NoActor => "no_actor",
+            Self::AutomaticEmergency => "automatic_emergency",
+            Self::Deleted(_) => "deleted",
+            Self::Unreadable(_) => "unreadable",
+            Self::Disabled(_) => "disabled",
+            Self::Restricted(..) => "restricted",
+            Self::NotAllowed(..) => "not_allowed",
+            Self::FraudAlarm(_) => "fraud_alarm",
+            Self::UnknownNumber => "unknown_number",
+            Self::NoPrice => "no_price",
+            Self::NoCost(_) => "no_cost",
+            Self::NoMargin(_) => "no_margin",
+            Self::NoTrunk => "no_trunk",
+        }
+    }
+
+    /// The hangup cause, which is also the branch that a callflow takes.
+    pub fn cause(&self) -> &'static str {
+        match self {
+            Self::NoActor => "CALL_REJECTED",
+            Self::UnknownNumber
+            | Self::NoPrice
+            | Self::NoCost(_)
+            | Self::NoMargin(_)
+            | Self::NoTrunk => "NO_ROUTE_DESTINATION",
+            _ => "OUTGOING_CALL_BARRED",
+        }
+    }
+
+    /// The setting that refuses the call, if one does.
+    pub fn rule(&self) -> Option<String> {
+        let name = match self {
+            Self::Restricted(_, class) => return Some(format!("call_restriction.{class}")),
+            Self::Disabled(_) => "enabled",
+            Self::NotAllowed(..) => "pvt_allowed_classes",
+            Self::FraudAlarm(_) => FraudAlarm::ID,
+            Self::NoPrice | Self::NoCost(_) => "ratedeck_id",
+            Self::NoMargin(_) => "margin_percent",
+            _ => return None,
+        };
+        Some(name.to_owned())
+    }
+
+    /// Whose setting it is.
+    pub fn holder(&self) -> Option<&Holder> {
+        match self {
+            Self::Deleted(holder)
+            | Self::Unreadable(holder)
+            | Self::Disabled(holder)
+            | Self::Restricted(holder, _)
+            | Self::NotAllowed(holder, _)
+            | Self::FraudAlarm(holder) => Some(holder),
+            _ => None,
+        }
+    }
+}
+
+impl Denial {
+    /// See [`Reason::code`].
+    pub fn code(&self) -> &'static str {
+        self.reason.code()
+    }
+
+    /// See [`Reason::cause`].
+    pub fn cause(&self) -> &'static str {
+        self.reason.cause()
+    }
+
+    /// See [`Reason::rule`].
+    pub fn rule(&self) -> Option<String> {
+        self.reason.rule()
+    }
+
+    /// See [`Reason::holder`].
+    pub fn holder(&self) -> Option<&Holder> {
+        self.reason.holder()
+    }
+}
+
+impl Holder {
+    pub(super) fn new(kind: &'static str, id: &str) -> Self {
+        Self { kind, id: id.to_owned(), is_ancestor: false }
+    }
+
+    /// A level of the tree, as seen from the caller's account.
+    pub(super) fn of(kind: &'static str, id: &str, account: &str) -> Self {
+        Self { is_ancestor: kind == "account" && id != account, ..Self::new(kind, id) }
+    }
+}
+
+impl fmt::Display for Holder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", if self.is_ancestor { "a parent" } else { "the" }, self.kind)
+    }
+}

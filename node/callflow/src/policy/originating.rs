@@ -1,0 +1,55 @@
+//! Calls that the switch makes without a caller: faxes and probes.
+
+use std::collections::BTreeMap;
+
+use super::{Actor, Call, Denial, Permit, Purpose, ask};
+use crate::engine::{Account, Compiler, Facts, Fields, Node, Outcome, Route, Turn, Wanted};
+
+/// A call without a caller.
+#[derive(Clone, Copy, Debug)]
+pub struct Origination<'a> {
+    /// What calls, such as `fax`. The CDR names it in place of a device.
+    pub device: &'a str,
+    /// The caller ID; empty for the account's.
+    pub from: &'a str,
+    /// The called number.
+    pub to: &'a str,
+    /// The ID of the only trunk that may take it; empty for any.
+    pub through: &'a str,
+}
+
+/// How to make such a call.
+#[derive(Clone, Debug)]
+pub struct Originated {
+    /// Its terms.
+    pub permit: Permit,
+    /// One for each route, such as `[variables]sofia/gateway/NAME/NUMBER`.
+    pub dial_strings: Vec<String>,
+    /// The tightest limit on concurrent calls; empty if there is none.
+    pub places: String,
+}
+
+/// Asks the policy about a call without a caller.
+///
+/// # Errors
+/// What to add to [`Facts::live`] before asking again.
+pub fn originate(
+    account: &Account,
+    call: &Origination<'_>,
+    facts: &Facts,
+) -> Result<Result<Originated, Denial>, Vec<Wanted>> {
+    let program = Compiler::new(account.clone(), "", &Fields::new()).finish();
+    let node = Node { module: String::new(), data: Fields::new(), children: BTreeMap::new() };
+    let (route, outcome) = (Route::default(), Outcome::default());
+    let turn = Turn::new(&program, &node, &route, "", &outcome, facts, "");
+    let trunk = Some(call.through).filter(|trunk| !trunk.is_empty());
+    let call = Call::new(Actor::Service(call.device), Purpose::Unattended(call.from), call.to);
+    let verdict = ask(&turn, Call { trunk, ..call });
+    turn.finish()?;
+    Ok(verdict.map(|permit| {
+        let legs = (0..).map_while(|index| permit.leg(index, Permit::TIMEOUT_S));
+        let dial_strings = legs.filter_map(|leg| leg.dial_string(&account.realm, false)).collect();
+        let places = permit.tightest_limit().map(|calls| calls.to_string()).unwrap_or_default();
+        Originated { permit, dial_strings, places }
+    }))
+}

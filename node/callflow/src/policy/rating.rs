@@ -1,0 +1,74 @@
+//! What a call costs, and who pays.
+
+use fipple_model::fields::text;
+use fipple_model::{Fields, Trunk};
+use fipple_rates::Tariff;
+
+use super::Reason;
+use super::destination::Destination;
+use crate::carriers::{COST, PRICE, RATED_NUMBER};
+use crate::number::Class;
+use crate::text::{is_plain, number};
+
+/// The answer to [`Wanted::Tariffs`](crate::engine::Wanted::Tariffs).
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Rates<'a>(pub(super) &'a [(String, Fields)]);
+
+/// The terms of a call on one trunk. The default is a free call.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Charge<'a> {
+    pub(super) price: Option<Tariff>,
+    pub(super) cost: Option<Tariff>,
+    /// The prepaid accounts that pay, each with its rate, as `fipple_credit.lua` reads them.
+    payers: &'a str,
+}
+
+impl<'a> Rates<'a> {
+    pub(super) fn charge(self, to: &Destination, trunk: Trunk<'_>) -> Result<Charge<'a>, Reason> {
+        let deck = |key: &str| self.0.iter().find(|(id, _)| id == key).map(|(_, found)| found);
+        let tariff = |found: &Fields| text(found, "tariff").parse::<Tariff>().ok();
+        let (prices, costs) = (deck(""), deck(trunk.id));
+        let (price, cost) = (prices.and_then(tariff), costs.and_then(tariff));
+        if prices.is_some() && price.is_none() && !to.may_be_unrated() {
+            return Err(Reason::NoPrice);
+        }
+        // Carriers rarely list short codes.
+        if costs.is_some() && cost.is_none() && !to.may_be_unrated() && !to.is_short() {
+            return Err(Reason::NoCost(trunk.name().to_owned()));
+        }
+        let payers = prices.map_or("", |found| text(found, "payers"));
+        if to.class() == Class::TollFree && !payers.is_empty() {
+            // The call needs no credit, so its CDR must not show a price.
+            return Ok(Charge { cost, ..Charge::default() });
+        }
+        let charge = Charge { price, cost, payers };
+        if trunk.required_margin().is_some_and(|percent| !charge.leaves_margin(percent)) {
+            return Err(Reason::NoMargin(trunk.name().to_owned()));
+        }
+        Ok(charge)
+    }
+}
+
+impl Charge<'_> {
+    /// Amounts in different currencies cannot be compared, and pass.
+    fn leaves_margin(&self, percent: u64) -> bool {
+        let (Some(price), Some(cost)) = (&self.price, &self.cost) else { return true };
+        let amount = |tariff: &Tariff| u128::from(tariff.rate.typical_price().0);
+        !price.currency.is_empty() && price.currency != cost.currency
+            || 100 * amount(price) >= (100 + u128::from(percent)).saturating_mul(amount(cost))
+    }
+
+    /// The leg's variables for its CDR and for prepaid credit.
+    pub(super) fn variables(&self, to: &Destination) -> Vec<String> {
+        let tariffs = [(PRICE, &self.price), (COST, &self.cost)].into_iter();
+        let known = tariffs.filter_map(|(name, tariff)| Some((name, tariff.as_ref()?)));
+        let mut variables: Vec<_> = known.map(|(name, one)| format!("{name}={one}")).collect();
+        if !variables.is_empty() {
+            variables.push(format!("{RATED_NUMBER}={}", number(&to.rated_number())));
+        }
+        if is_plain(self.payers, "-_/+") {
+            variables.push(format!("fipple_credit={}", self.payers));
+        }
+        variables
+    }
+}
