@@ -28,7 +28,7 @@ interface Person {
   email: string;
   extension: string;
   numbers: string[];
-  zone: string;
+  zone?: string;
   voicemail: boolean;
   may_call: "inside" | "national" | "everywhere";
   is_admin: boolean;

@@ -23,7 +23,7 @@ export function PhoneZoneField({ person }) {
   const switches = useSwitches();
   if (!switches || switches.zones.length < 2) return undefined;
   const options = switches.zones.map(({ zone }, place) => [place ? zone : "", zone]);
-  const zone = person ? person.zone : switches.default_zone;
+  const zone = person ? (person.zone ?? "") : switches.default_zone;
   return html`
     <${Field} name="zone" label=${t`Zone`} options=${options}
       initial=${options.some(([value]) => value === zone) ? zone : ""}

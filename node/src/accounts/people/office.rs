@@ -131,14 +131,13 @@ impl Person<'_> {
             json!({ "id": id, "name": text_in(phone, "name"), "username": username })
         });
         let is_on = |setting: &str| at(self.user, &[setting, "enabled"]) == true;
-        json!({
+        let mut shown = json!({
             "id": self.id,
             "first_name": text_in(self.user, "first_name"),
             "last_name": text_in(self.user, "last_name"),
             "email": text_in(self.user, "email"),
             "extension": self.extension().unwrap_or_default(),
             "numbers": self.numbers().filter(|number| is_outside(number)).collect::<Vec<_>>(),
-            "zone": text_in(self.user, "zone"),
             "voicemail": self.has_voicemail(),
             "may_call": MayCall::of(self.user),
             "is_admin": text_in(self.user, "priv_level") == "admin",
@@ -147,6 +146,11 @@ impl Person<'_> {
             "is_forwarded": is_on("call_forward"),
             "do_not_disturb": is_on("do_not_disturb"),
             "phones": phones.collect::<Vec<_>>(),
-        })
+        });
+        let zone = text_in(self.user, "zone");
+        if !zone.is_empty() {
+            shown["zone"] = zone.into();
+        }
+        shown
     }
 }
