@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use fipple_model::is_enabled;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::hmac;
 use serde_json::{Map, Value, json};
@@ -130,7 +131,6 @@ impl Accounts {
         before: Option<&Map<String, Value>>,
         after: &mut Map<String, Value>,
     ) -> Result<(), Error> {
-        let is_enabled = |fields: &Map<String, Value>| fields.get("enabled") != Some(&false.into());
         if [ACCOUNT, USER, API_KEY].contains(&kind)
             && before.is_some_and(|before| !is_enabled(before))
             && is_enabled(after)

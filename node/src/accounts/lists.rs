@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fipple_model::is_enabled;
 use serde_json::{Map, Value, json};
 
 use super::types::{ACCOUNT, RATEDECK, Type, USER};
@@ -46,8 +47,7 @@ fn computed(kind: &str, fields: &Map<String, Value>) -> Value {
         "media" => json!({ "is_prompt": fields.contains_key("prompt_id") }),
         RATEDECK => Stored::shown(fields),
         "webhook" => {
-            let is_disabled = field("enabled") == Some(false.into());
-            json!({ "disable_reason": field("last_problem").filter(|_| is_disabled) })
+            json!({ "disable_reason": field("last_problem").filter(|_| !is_enabled(fields)) })
         }
         _ => Value::Null,
     }

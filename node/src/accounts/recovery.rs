@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use fipple_crdt::{Edit, Write};
+use fipple_model::is_enabled;
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -62,9 +63,8 @@ impl Accounts {
         let found = documents.find_entries(&database, "plain_username", &username, None, 1).await?;
         let Some(user) = found.first() else { return Ok(false) };
         let fields = user.fields();
-        let is_enabled = fields.get("enabled") != Some(&Value::Bool(false));
         if text_in(&fields, TYPE_INDEX) != USER
-            || !is_enabled
+            || !is_enabled(&fields)
             || text_in(&fields, "email").is_empty()
         {
             return Ok(false);

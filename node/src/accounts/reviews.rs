@@ -9,6 +9,7 @@ use std::sync::MutexGuard;
 
 use fipple_callflow::number::{emergency_numbers, normalized};
 use fipple_callflow::user_of;
+use fipple_model::is_enabled;
 use serde_json::{Map, Value};
 
 use super::collections::LIST_BATCH_ROWS;
@@ -218,7 +219,7 @@ impl Accounts {
     async fn review_one(&self, id: &str) -> Result<Option<(String, Review)>, Error> {
         let entry = self.documents().get(&database_of(id), id).await?;
         let fields = entry.map(|entry| entry.fields()).unwrap_or_default();
-        if fields.is_empty() || fields.get("enabled") == Some(&Value::Bool(false)) {
+        if fields.is_empty() || !is_enabled(&fields) {
             return Ok(None);
         }
         let (mut review, country) = (Review::default(), emergency::country(&fields));
@@ -246,7 +247,7 @@ impl Accounts {
         self.each(id, "device", |_, fields| {
             let sip = fields.get("sip").and_then(|sip| sip.get("username")?.as_str());
             let login = sip.unwrap_or_default();
-            if login.is_empty() || fields.get("enabled") == Some(&Value::Bool(false)) {
+            if login.is_empty() || !is_enabled(fields) {
                 return;
             }
             review.phones += 1;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
+use fipple_model::is_enabled;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -161,10 +162,6 @@ impl Registrations {
 pub(super) async fn unknown_logins(state: &ApiState, account: Option<&str>) -> Vec<UnknownLogin> {
     let answers = ask_all(state, &unknown_logins_command(account)).await.into_values();
     answers.flatten().flatten().flat_map(|answer| read_unknown_logins(account, &answer)).collect()
-}
-
-fn is_enabled(device: &Map<String, Value>) -> bool {
-    device.get("enabled") != Some(&Value::Bool(false))
 }
 
 /// Selects phones.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::is_enabled;
 use serde_json::Value;
 use tokio::time::Instant;
 
@@ -17,7 +18,7 @@ use crate::notifications::Mailer;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
 use crate::webhooks::WebClient;
-use crate::webhooks::{is_enabled, wants};
+use crate::webhooks::wants;
 
 /// What sends to each kind of receiver.
 #[derive(Clone)]

@@ -5,6 +5,7 @@
 
 use fipple_callflow::engine::text;
 use fipple_callflow::number::country_of;
+use fipple_model::is_enabled;
 use ring::hmac;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -179,8 +180,7 @@ impl Directory {
         let database = database_of(account);
         let read = async |id: &str, kind: &str| {
             let fields = self.documents.get(&database, id).await?.map(|entry| entry.fields());
-            let is_on = |it: &Fields| it.get("enabled") != Some(&Value::Bool(false));
-            Ok::<_, Error>(fields.filter(|it| text(it, TYPE_INDEX) == kind && is_on(it)))
+            Ok::<_, Error>(fields.filter(|it| text(it, TYPE_INDEX) == kind && is_enabled(it)))
         };
         let found = read(account, "account").await?.zip(read(id, "call_button").await?);
         let Some((account, button)) = found else { return Ok(None) };

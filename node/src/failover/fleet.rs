@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use fipple_callflow::user_of;
+use fipple_model::is_enabled;
 use serde_json::{Map, Value};
 
 use super::facts::Phones;
@@ -135,10 +136,6 @@ impl Fleets {
         };
         Ok(Arc::new(Fleet { groups: groups.into_iter().map(group).collect(), account, offers }))
     }
-}
-
-fn is_enabled(fields: &Fields) -> bool {
-    fields.get("enabled") != Some(&Value::Bool(false))
 }
 
 fn text(fields: &Fields, name: &str) -> Option<String> {

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use fipple_model::is_enabled;
 use serde_json::Value;
 
 use super::Fields;
@@ -140,7 +141,7 @@ impl Servers {
         let fetches = id.starts_with(BROWSER_DEVICE) || !field("provision")["secret"].is_null();
         let registers = field("sip")["username"].is_string()
             && field("sip")["method"] != "ip"
-            && *field("enabled") != false;
+            && is_enabled(device);
         registers && !fetches && self.backup_since_ms.is_some_and(|ms| created_s <= ms / 1_000)
     }
 

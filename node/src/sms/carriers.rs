@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use fipple_model::is_enabled;
 use serde_json::Value;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
@@ -36,8 +37,7 @@ impl Carrier {
     /// None if it is disabled, or has no SMSC.
     pub(super) fn of(account: &str, id: &str, fields: &Fields) -> Option<Self> {
         let smpp = fields.get("smpp")?.as_object()?.clone();
-        let is_enabled = fields.get("enabled") != Some(&Value::Bool(false));
-        is_enabled.then(|| Self { account: account.to_owned(), id: id.to_owned(), smpp })
+        is_enabled(fields).then(|| Self { account: account.to_owned(), id: id.to_owned(), smpp })
     }
 
     pub(super) fn name(&self) -> String {

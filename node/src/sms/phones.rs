@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_callflow::user_of;
+use fipple_model::is_enabled;
 use serde_json::Value;
 
 use super::message::Direction;
@@ -70,8 +71,7 @@ impl Sms {
         }
         let mut devices = self.all(account, "device").await?;
         devices.retain(|(id, device)| {
-            device.get("enabled") != Some(&Value::Bool(false))
-                && wanted.iter().any(|one| one == id || one == user_of(device))
+            is_enabled(device) && wanted.iter().any(|one| one == id || one == user_of(device))
         });
         Ok(Some(devices))
     }

@@ -114,12 +114,6 @@ fn covers(own: &str, hook: &str) -> bool {
     own == hook || own == ALL && hook != TAX
 }
 
-/// Whether a webhook is switched on.
-#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
-pub(crate) fn is_enabled(webhook: &Map<String, Value>) -> bool {
-    webhook.get("enabled") != Some(&Value::Bool(false))
-}
-
 /// Whether a webhook wants an event. With the hook `object`, its `custom_data` can name the type of
 /// documents, and the action.
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::normalized;
+use fipple_model::is_enabled;
 use serde_json::{Map, Value, json};
 
 use super::secrets::reveal;
@@ -241,7 +242,7 @@ fn device_of(
     };
     let device = json!({
         "name": name.map_or_else(|| format!("PBX {}", place + 1), str::to_owned),
-        "enabled": options.get("enabled") != Some(&Value::Bool(false)),
+        "enabled": is_enabled(options),
         "sip": {
             "method": if has_address { "ip" } else { "password" },
             "ip": auth.get("ip").filter(|_| has_address),

@@ -3,6 +3,7 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::is_enabled;
 use serde_json::{Map, Value, json};
 
 use super::{below, kind};
@@ -137,10 +138,9 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
     for account in &all {
         let webhooks = accounts.all_of(&Rights::All, account, kind).await?;
         // Those that somebody has disabled on purpose have no problem.
-        let broken = webhooks.iter().filter(|(_, webhook)| {
-            webhook.get("enabled") == Some(&Value::Bool(false))
-                && webhook.contains_key("last_problem")
-        });
+        let broken = webhooks
+            .iter()
+            .filter(|(_, webhook)| !is_enabled(webhook) && webhook.contains_key("last_problem"));
         for (id, _) in broken {
             let change = json!({ "enabled": true, "last_problem": null, "lost_events": 0 });
             let change = change.as_object().cloned().unwrap_or_default();
