@@ -201,7 +201,7 @@ impl Target {
                 let is_safe = is_plain(name, "+._-") && is_plain(realm, "._-");
                 is_safe.then(|| format!("user/{name}@{realm}"))
             }
-            Self::Outside(outside) => Some(outside.dial_string().to_owned()),
+            Self::Outside(to) => Some(format!("sofia/gateway/{}/{}", to.gateway(), to.number())),
         }
     }
 }

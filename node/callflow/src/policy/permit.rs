@@ -69,13 +69,18 @@ pub struct TrunkRoute {
 /// The target of an outside leg. Its fields are private, so that only a [`Permit`] can make one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Outside {
-    dial_string: String,
+    gateway: String,
+    number: String,
     tightest_limit: Option<u64>,
 }
 
 impl Outside {
-    pub(crate) fn dial_string(&self) -> &str {
-        &self.dial_string
+    pub(crate) fn gateway(&self) -> &str {
+        &self.gateway
+    }
+
+    pub(crate) fn number(&self) -> &str {
+        &self.number
     }
 
     pub(crate) fn tightest_limit(&self) -> Option<u64> {
@@ -99,8 +104,11 @@ impl Permit {
     /// The leg for the route with this index, which rings for `timeout` seconds.
     pub(crate) fn leg(&self, index: usize, timeout: u64) -> Option<Leg> {
         let route = self.routes.get(index)?.clone();
-        let dial_string = format!("sofia/gateway/{}/{}", route.gateway, route.number);
-        let target = Outside { dial_string, tightest_limit: self.tightest_limit() };
+        let target = Outside {
+            gateway: route.gateway,
+            number: route.number,
+            tightest_limit: self.tightest_limit(),
+        };
         let mut leg = Leg {
             caller: Some(Caller { name: route.caller_name, number: route.caller_number }),
             payer: self.payer.clone(),
