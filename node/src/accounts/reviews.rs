@@ -9,6 +9,7 @@ use std::sync::MutexGuard;
 
 use fipple_callflow::number::emergency_numbers;
 use fipple_callflow::user_of;
+use fipple_model::is_enabled;
 use serde_json::{Map, Value};
 
 use super::collections::LIST_BATCH_ROWS;
@@ -71,6 +72,8 @@ pub(crate) struct Review {
     pub(crate) phones: usize,
     /// Extensions that are emergency numbers.
     pub(crate) emergency_extensions: Named,
+    /// Accounts with phones whose country is unknown, or has no listed emergency numbers.
+    pub(crate) without_emergency_numbers: Named,
     /// Phones whose emergency calls show no number that can be called back.
     pub(crate) without_number: Named,
     /// Phones that show an extension to everybody else outside.
@@ -134,6 +137,9 @@ impl Accounts {
             all.emergency_extensions.extend(&review.emergency_extensions, name);
             all.without_number.extend(&review.without_number, name);
             all.without_external.extend(&review.without_external, name);
+            if review.phones > 0 && review.without_emergency_numbers.count > 0 {
+                all.without_emergency_numbers.add(|| name.clone());
+            }
             if review.unlimited.count > 0 {
                 all.unlimited.add(|| name.clone());
             }
@@ -216,7 +222,7 @@ impl Accounts {
     async fn review_one(&self, id: &str) -> Result<Option<(String, Review)>, Error> {
         let entry = self.documents().get(&database_of(id), id).await?;
         let fields = entry.map(|entry| entry.fields()).unwrap_or_default();
-        if fields.is_empty() || fields.get("enabled") == Some(&Value::Bool(false)) {
+        if fields.is_empty() || !is_enabled(&fields) {
             return Ok(None);
         }
         let (mut review, country) = (Review::default(), emergency::country(&fields));
@@ -224,6 +230,9 @@ impl Accounts {
         let limits = limits.map(|entry| entry.fields()).unwrap_or_default();
         if limits.get(PAID_CALLS).and_then(Value::as_u64).is_none() {
             review.unlimited.add(String::new);
+        }
+        if !fipple_callflow::number::has_emergency_numbers(&country) {
+            review.without_emergency_numbers.add(String::new);
         }
         let own = emergency_numbers(&country);
         let numbers: BTreeSet<&str> = own.chain(emergency::EVERYWHERE).collect();
@@ -243,7 +252,7 @@ impl Accounts {
         self.each(id, "device", |_, fields| {
             let sip = fields.get("sip").and_then(|sip| sip.get("username")?.as_str());
             let login = sip.unwrap_or_default();
-            if login.is_empty() || fields.get("enabled") == Some(&Value::Bool(false)) {
+            if login.is_empty() || !is_enabled(fields) {
                 return;
             }
             review.phones += 1;
