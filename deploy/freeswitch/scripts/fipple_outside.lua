@@ -131,7 +131,7 @@ end
 -- Frees the slots and the money of a leg that FreeSWITCH has not created, given its dial string.
 local function abandon(leg)
   local uuid, hooks = leg:match(",origination_uuid=([%x-]+)(.*)$")
-  for slot in hooks:gmatch("fipple_%a+/[%w_-]+/[%w_-]+") do
+  for slot in hooks:gmatch("fipple_%a+/[%w_.-]+/[%w_-]+") do
     hash("delete_ifmatch/" .. slot)
   end
   local payers = hooks:match(",fipple_payers=([^,]+)")

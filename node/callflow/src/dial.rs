@@ -21,6 +21,9 @@ const DIAL_STRING_MAX_BYTES: usize = STEP_MAX_BYTES - 1_024;
 /// The most phones that ring at once. FreeSWITCH has room for 128 (`MAX_PEERS`).
 const LEGS_MAX: usize = 100;
 
+/// How many more gateways a number in a ring group gets. Four silent ones take a whole 20 s.
+const SPARES_MAX: usize = 3;
+
 /// How long somebody who answers has to press the key that he is asked for, in seconds. The prompt
 /// takes five.
 const CONFIRM_S: u64 = 15;
@@ -71,6 +74,8 @@ pub(crate) struct Leg {
     pub(crate) variables: Vec<String>,
     /// What its carrier means by SIP statuses.
     pub(crate) codes: Codes,
+    /// The same number through the next gateways.
+    pub(crate) spares: Vec<Leg>,
 }
 
 /// A call to one or more phones, of which the first to answer gets the caller.
@@ -109,11 +114,14 @@ impl Bridge {
             if legs.len() == LEGS_MAX || length > DIAL_STRING_MAX_BYTES {
                 break;
             }
-            legs.push(text);
+            legs.push((leg, text));
         }
         if legs.is_empty() {
             return None;
         }
+        let room = DIAL_STRING_MAX_BYTES.saturating_sub(length);
+        let spares = add_spares(&mut legs, room, |leg| leg.dial_string(realm, recording.is_none()));
+        let legs: Vec<_> = legs.into_iter().map(|(_, text)| text).collect();
         let most = u64::from(BRIDGE_TIMEOUT_MAX_SECONDS);
         let timeout = self.legs.iter().map(Leg::longest).max().unwrap_or_default();
         // With several legs, it would also end those that have no limit.
@@ -139,7 +147,7 @@ impl Bridge {
         ];
         let everyone = everyone.into_iter().flatten().collect::<Vec<_>>().join(",");
         let everyone = if everyone.is_empty() { everyone } else { format!("{{{everyone}}}") };
-        let application = Application::new("bridge", everyone + &legs.join(","))
+        let mut application = Application::new("bridge", everyone + &legs.join(","))
             .with("continue_on_fail", "true")
             .with("hangup_after_bridge", "true")
             .with("call_timeout", timeout.clamp(1, most).to_string())
@@ -159,6 +167,7 @@ impl Bridge {
             .with("fipple_forwards", flag(has_phones))
             .with("fipple_places", self.places())
             .with_some(HOLD_MUSIC, self.caller_music(turn));
+        application.variables.extend(spares);
         Some(application)
     }
 
@@ -187,6 +196,40 @@ impl Bridge {
         let is_left = self.legs.iter().any(|leg| leg.recording.is_some());
         recording.application(turn).filter(|_| recording.is_automatic() || !is_left)
     }
+}
+
+/// Lets `fipple_standby.lua` fail over while the other legs ring: a node learns the outcome only
+/// afterward. Returns the variables with the spare dial strings that fit into `room` bytes. Older
+/// scripts ignore them.
+fn add_spares(
+    legs: &mut [(&Leg, String)],
+    mut room: usize,
+    dial_string: impl Fn(&Leg) -> Option<String>,
+) -> Vec<(String, String)> {
+    let marked = |leg: &Leg, mark: Option<String>| {
+        let mut leg = leg.clone();
+        leg.variables.push(format!("fipple_final={}", leg.codes.final_statuses()));
+        leg.variables.extend(mark);
+        dial_string(&leg)
+    };
+    let (is_group, mut variables) = (legs.len() > 1, Vec::new());
+    for (leg, text) in legs.iter_mut().filter(|(leg, _)| is_group && !leg.spares.is_empty()) {
+        let name = format!("fipple_spares_{}", variables.len() + 1);
+        let Some(first) = marked(leg, Some(format!("fipple_spares={name}"))) else { continue };
+        let (mut spares, overhead) = (String::new(), first.len() - text.len() + name.len());
+        for spare in leg.spares.iter().take(SPARES_MAX).filter_map(|spare| marked(spare, None)) {
+            if overhead + spares.len() + spare.len() >= room {
+                break;
+            }
+            spares.extend(["|", &spare]);
+        }
+        if !spares.is_empty() {
+            room -= overhead + spares.len();
+            *text = first;
+            variables.push((name, spares));
+        }
+    }
+    variables
 }
 
 impl Target {
@@ -221,6 +264,7 @@ impl Leg {
             music: None,
             variables: Vec::new(),
             codes: Codes::default(),
+            spares: Vec::new(),
         }
     }
 

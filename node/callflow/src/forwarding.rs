@@ -60,10 +60,12 @@ impl Forwarding<'_> {
 
     fn call_outside(&self, turn: &Turn<'_>, ringing: &mut Ringing, number: &str) -> bool {
         let Member { delay, timeout, .. } = *self.member;
-        let leg = self.permit(turn, number).and_then(|permit| permit.leg(self.gateway, timeout));
-        let Some(leg) = leg else { return false };
+        let Some(permit) = self.permit(turn, number) else { return false };
         let asks_for_key = self.settings.requires_keypress();
-        add(&mut ringing.legs, Leg { delay, asks_for_key, ..leg });
+        let legs = (self.gateway..).map_while(|index| permit.leg(index, timeout));
+        let mut legs = legs.map(|leg| Leg { delay, asks_for_key, ..leg });
+        let Some(first) = legs.next() else { return false };
+        add(&mut ringing.legs, Leg { spares: legs.collect(), ..first });
         true
     }
 

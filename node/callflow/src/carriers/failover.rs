@@ -29,6 +29,13 @@ pub(crate) struct Codes {
 }
 
 impl Codes {
+    /// The statuses after which no other gateway is tried, joined by `+`. SIP has none above 608.
+    pub(crate) fn final_statuses(&self) -> String {
+        let outcome = |status| Outcome { status: Some(status), ..Outcome::default() };
+        let statuses = (300..=608).filter(|status| is_final(&outcome(*status), self));
+        statuses.map(|status| status.to_string()).collect::<Vec<_>>().join("+")
+    }
+
     pub(crate) fn of(trunk: Trunk<'_>) -> Self {
         Self { next: trunk.failover_codes().collect(), last: trunk.final_codes().collect() }
     }
