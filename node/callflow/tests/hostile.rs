@@ -39,12 +39,14 @@ const VARIABLES: [&str; 19] = [
 ];
 
 /// The variables of single legs.
-const LEG_VARIABLES: [&str; 13] = [
+const LEG_VARIABLES: [&str; 15] = [
     "execute_on_pre_bridge_fipple",
     "fipple_abroad",
+    "fipple_final",
     "fipple_may_rest",
     "fipple_payer",
     "fipple_retry",
+    "fipple_spares",
     "group_confirm_file",
     "group_confirm_key",
     "group_confirm_timeout",
@@ -214,7 +216,13 @@ fn check(application: &Application) {
     for text in variables.iter().map(|(_, value)| value).chain([argument]) {
         assert!(!text.contains("${") && !text.contains(char::is_control), "{application:?}");
     }
-    for (name, _) in variables {
+    for (name, value) in variables {
+        if name.starts_with("fipple_spares_") {
+            for leg in without_identities(value).strip_prefix('|').unwrap().split('|') {
+                check_dial_string(&format!("{{force_transfer_context=fipple}}{leg}"));
+            }
+            continue;
+        }
         let own = name.strip_prefix(PREFIX);
         let is_own =
             own.is_some_and(|own| own.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_'));
