@@ -2,6 +2,7 @@
      gateway, an address in fipple_carriers in dialplan/fipple/site.xml, or an address of an
      account's carrier. All other calls go on through the context "public". -->
 <include>
+  <X-PRE-PROCESS cmd="include" data="../fipple/overload.xml"/>
   <extension name="fipple_carriers">
     <condition field="${sip_gateway}:${acl(${sip_network_ip} ${fipple_carriers})}" expression="^.+:|:true$"/>
     <X-PRE-PROCESS cmd="include" data="../fipple/carrier_call.xml"/>

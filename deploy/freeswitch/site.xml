@@ -8,11 +8,14 @@
      site, the field pvt_emergency_gateway of the account, user or device names another one. If the
      gateway does not take the call, fipple_second_emergency_gateway gets it.
 
+     fipple_emergency_test_number: the carrier's test number. It takes the same path.
+
      fipple_carriers: the addresses of carriers that send calls without logging in, separated by
      commas, such as 192.0.2.10/32,198.51.100.0/24. -->
 <include>
   <X-PRE-PROCESS cmd="set" data="fipple_emergency_numbers=911|112|999|000"/>
   <X-PRE-PROCESS cmd="set" data="fipple_emergency_gateway=emergency"/>
   <X-PRE-PROCESS cmd="set" data="fipple_second_emergency_gateway="/>
+  <X-PRE-PROCESS cmd="set" data="fipple_emergency_test_number="/>
   <X-PRE-PROCESS cmd="set" data="fipple_carriers="/>
 </include>

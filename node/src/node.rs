@@ -20,6 +20,7 @@ use crate::api::{
 };
 use crate::calls::{Calls, CallsConfig};
 use crate::carriers::Carriers;
+use crate::carriers::emergency::EmergencyService;
 use crate::catalog::stored::Announced;
 use crate::catalog::{Catalog, Sip};
 use crate::changes::Changes;
@@ -154,6 +155,8 @@ impl Node {
         let catalog = Catalog::new(documents.clone(), own_switches);
         let carriers = Carriers::new(documents.clone());
         calls.add_service(Arc::new(carriers.clone()));
+        let emergency = EmergencyService { carriers: carriers.clone(), catalog: catalog.clone() };
+        calls.add_service(Arc::new(emergency));
         let sounds = Sounds::new(host.clone(), documents.clone(), catalog.clone());
         calls.add_service(Arc::new(sounds.clone()));
         let events = Events::new(&host, documents.clone());

@@ -12,6 +12,8 @@
 -- STORAGE_DIR/fipple_<name>.xml. sip_profiles/external/fipple.xml includes the gateways, and
 -- dialplan/public/00_fipple_carriers.xml the addresses. FreeSWITCH reads them when it starts, and
 -- with `reloadxml`.
+--
+-- Emergency calls read routes.<account>, trunk.<gateway> and resolved.<gateway>, which end in .txt.
 
 local VERSION = "fipple_carriers 1"
 
@@ -26,11 +28,14 @@ local function quoted(path)
   return "'" .. path:gsub("'", "'\\''") .. "'"
 end
 
+local ENDINGS = {
+  gateways = ".xml", addresses = ".xml", routes = ".txt", trunk = ".txt", resolved = ".txt",
+}
+
 -- Returns nil for the name of any other file.
 local function path_of(name)
   local kind = name and #name <= 160 and name:match("^(%l+)%.[%w_-]+$")
-  local is_own = kind == "gateways" or kind == "addresses"
-  return is_own and folder .. "/fipple_" .. name .. ".xml" or nil
+  return ENDINGS[kind] and folder .. "/fipple_" .. name .. ENDINGS[kind] or nil
 end
 
 local function read(path)
@@ -48,8 +53,8 @@ local function list()
     or "ls -f " .. quoted(folder)
   local names, output = {}, io.popen(command)
   for file in output:lines() do
-    local name = file:match("^fipple_(.+)%.xml$")
-    if path_of(name) then
+    local name = file:match("^fipple_(.+)%.%l+$")
+    if path_of(name) == folder .. "/" .. file then
       names[#names + 1] = name .. "\n"
     end
   end

@@ -36,8 +36,8 @@ pub use action::{
     DIGITS_TRIES_MAX, InvalidField, RECORD_MAX_SECONDS,
 };
 pub use carriers::{
-    COST, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER, carrier_problems,
-    gateway_name,
+    COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER,
+    carrier_problems, gateway_name,
 };
 pub use cause::is_cause;
 pub use flow::{FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, Flow, InvalidFlow, STEP_MAX_BYTES, Step};

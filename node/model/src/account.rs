@@ -28,6 +28,11 @@ impl<'a> Account<'a> {
         texts(self.fields, "pvt_tree")
     }
 
+    /// The gateway that the operator has chosen for its emergency calls.
+    pub fn emergency_gateway(self) -> Option<&'a str> {
+        Some(text(self.fields, "pvt_emergency_gateway")).filter(|name| !name.is_empty())
+    }
+
     /// The expensive number classes that the operator has unblocked. Tenants cannot write these.
     pub fn allowed_classes(self) -> impl Iterator<Item = &'a str> {
         texts(self.fields, "pvt_allowed_classes")

@@ -14,6 +14,9 @@ pub struct Trunk<'a> {
 }
 
 impl<'a> Trunk<'a> {
+    /// The weight of a trunk that has none.
+    pub const USUAL_WEIGHT: u64 = 50;
+
     /// Views a document.
     pub fn new(id: &'a str, fields: &'a Fields) -> Self {
         Self { id, fields }

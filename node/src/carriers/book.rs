@@ -4,11 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use fipple_callflow::gateway_name;
+use fipple_model::{Account, Gateway, Trunk, is_enabled};
 use serde_json::{Map, Value};
 
 use super::gateway::networks;
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
+use crate::emergency::country;
+use crate::location::callback_number;
 
 /// The kind of documents that describe carriers.
 const KIND: &str = "resource";
@@ -20,14 +24,46 @@ const BATCH_ROWS: usize = 100;
 /// The IDs of an account and a carrier.
 pub(super) type Id = (String, String);
 
+/// What trunks and emergency routes need to know about an account.
+#[derive(PartialEq, Eq)]
+pub(super) struct Tenant {
+    is_enabled: bool,
+    /// From the top.
+    pub(super) ancestors: Vec<String>,
+    pub(super) country: String,
+    /// The emergency gateway that the operator has given it.
+    pub(super) gateway: Option<String>,
+    /// The callback number of emergency calls in which no phone takes part.
+    pub(super) callback: Option<String>,
+}
+
+impl Tenant {
+    fn new(account: Account<'_>) -> Self {
+        Self {
+            is_enabled: is_enabled(account.fields),
+            ancestors: account.ancestors().map(str::to_owned).collect(),
+            country: country(account.fields),
+            gateway: account.emergency_gateway().map(str::to_owned),
+            callback: callback_number(&Map::new(), None, account.fields),
+        }
+    }
+}
+
+/// A gateway's name on the switches.
+pub(super) fn name_of(account: &str, gateway: Gateway<'_>) -> String {
+    let usual = || gateway_name(account, gateway.trunk.id, gateway.index);
+    gateway.custom_name().map_or_else(usual, str::to_owned)
+}
+
 /// What is known about all carriers.
 #[derive(Default)]
 pub(super) struct Book {
     /// Up to which change of the documents it is current; none if nothing has been read yet.
     count: Option<u64>,
     carriers: BTreeMap<Id, Map<String, Value>>,
-    /// The accounts that have carriers and are disabled.
-    disabled: BTreeSet<String>,
+    pub(super) accounts: BTreeMap<String, Tenant>,
+    /// The emergency gateways of the switches that this node has been attached to.
+    sites: BTreeMap<String, Vec<String>>,
     /// How often any of this has changed.
     changes: u64,
 }
@@ -38,7 +74,8 @@ impl Book {
         let (count, places) = documents.changed_since(self.count);
         match places {
             None => {
-                *self = Self { changes: self.changes + 1, ..Self::default() };
+                let sites = std::mem::take(&mut self.sites);
+                *self = Self { sites, changes: self.changes + 1, ..Self::default() };
                 self.read_all(documents).await?;
             }
             Some(places) => {
@@ -86,30 +123,19 @@ impl Book {
     }
 
     async fn read_account(&mut self, documents: &Documents, account: &str) -> Result<(), Error> {
-        let has_carriers = self.carriers.keys().any(|(owner, _)| owner == account);
-        let is_disabled = has_carriers
-            && read(documents, account, account)
-                .await?
-                .is_some_and(|fields| fields.get("enabled") == Some(&Value::Bool(false)));
-        let is_new = match is_disabled {
-            true => self.disabled.insert(account.to_owned()),
-            false => self.disabled.remove(account),
-        };
-        self.changes += u64::from(is_new);
+        let fields = read(documents, account, account).await?;
+        let tenant = fields.map(|fields| Tenant::new(Account::new(account, &fields)));
+        self.changes += u64::from(self.accounts.remove(account) != tenant);
+        self.accounts.extend(tenant.map(|tenant| (account.to_owned(), tenant)));
         Ok(())
     }
 
     async fn read_carrier(&mut self, documents: &Documents, id: Id) -> Result<(), Error> {
         let fields = read(documents, &id.0, &id.1).await?;
-        let is_first = !self.carriers.keys().any(|(owner, _)| *owner == id.0);
         match fields.filter(|fields| fields.get(TYPE_INDEX).is_some_and(|kind| kind == KIND)) {
             Some(fields) => {
-                let account = id.0.clone();
                 self.carriers.insert(id, fields);
                 self.changes += 1;
-                if is_first {
-                    self.read_account(documents, &account).await?;
-                }
             }
             None => self.changes += u64::from(self.carriers.remove(&id).is_some()),
         }
@@ -121,17 +147,56 @@ impl Book {
         self.changes
     }
 
-    /// The carriers that exist. Those of a disabled account have no fields.
+    /// Counts a change that no document shows.
+    pub(super) fn outdate(&mut self) {
+        self.changes += 1;
+    }
+
+    pub(super) fn note_emergency_gateways(&mut self, switch: &str, gateways: &[String]) {
+        let before = self.sites.insert(switch.to_owned(), gateways.to_vec());
+        let matters = self.owners().any(|owner| self.is_suspended(owner));
+        self.changes += u64::from(matters && before.as_deref() != Some(gateways));
+    }
+
+    /// The carriers that exist. Those of a suspended account have no fields, unless emergency calls
+    /// need them.
     pub(super) fn carriers(&self) -> impl Iterator<Item = (&Id, Option<&Map<String, Value>>)> {
-        let fields = |account| !self.disabled.contains(account);
-        self.carriers.iter().map(move |(id, carrier)| (id, Some(carrier).filter(|_| fields(&id.0))))
+        self.carriers.iter().map(|(id, fields)| {
+            let is_needed = !self.is_suspended(&id.0)
+                || self.is_emergency_route(&id.0, Trunk::new(&id.1, fields));
+            (id, is_needed.then_some(fields))
+        })
+    }
+
+    fn is_suspended(&self, account: &str) -> bool {
+        self.accounts.get(account).is_some_and(|it| !it.is_enabled)
+    }
+
+    fn is_emergency_route(&self, owner: &str, trunk: Trunk<'_>) -> bool {
+        let own: Vec<_> = trunk.gateways().map(|it| name_of(owner, it)).collect();
+        let of_accounts = self.accounts.values().filter_map(|it| it.gateway.as_ref());
+        trunk.takes_emergency_calls()
+            || self.sites.values().flatten().chain(of_accounts).any(|name| own.contains(name))
+    }
+
+    /// The account of each carrier.
+    pub(super) fn owners(&self) -> impl Iterator<Item = &str> {
+        self.carriers.keys().map(|(owner, _)| owner.as_str())
+    }
+
+    /// The gateways of an account's own carriers that are in service.
+    pub(super) fn gateways<'a>(&'a self, account: &'a str) -> impl Iterator<Item = Gateway<'a>> {
+        self.carriers
+            .range((account.to_owned(), String::new())..)
+            .take_while(move |((owner, _), _)| owner == account)
+            .flat_map(|((_, id), fields)| Trunk::new(id, fields).gateways())
+            .filter(|gateway| gateway.is_enabled())
     }
 
     /// The accounts whose carriers send calls from this address.
     pub(super) fn senders(&self, address: IpAddr) -> BTreeSet<String> {
         let sends = |fields: &Map<String, Value>| {
-            fields.get("enabled") != Some(&Value::Bool(false))
-                && networks(fields).any(|network| network.contains(address))
+            is_enabled(fields) && networks(fields).any(|network| network.contains(address))
         };
         let senders = self.carriers().filter(|(_, fields)| fields.is_some_and(sends));
         senders.map(|((account, _), _)| account.clone()).collect()

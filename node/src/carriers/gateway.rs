@@ -7,12 +7,13 @@ use std::fmt::Write;
 use std::net::IpAddr;
 
 use fipple_callflow::gateway_name;
+use fipple_model::is_enabled;
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
 
 use super::addresses::Network;
 use crate::hex::to_hex;
-use crate::switch::PROBE;
+use crate::switch::{LIFELINE, PROBE};
 
 /// The most gateways of a carrier. The text of each has up to 4 KB.
 const GATEWAYS_MAX: usize = 10;
@@ -64,6 +65,18 @@ pub(super) struct Gateway {
     pub(super) standby: Option<Box<Gateway>>,
     /// What finds out whether the server answers, if it registers there: see [`PROBE`].
     pub(super) probe: Option<Box<Gateway>>,
+    /// Its parameters without registration and pings.
+    passive: Vec<(&'static str, String)>,
+}
+
+impl Gateway {
+    /// Its lifeline, which answers challenges from these networks.
+    pub(super) fn lifeline(&self, acl: &str, password: (&Value, &str)) -> Self {
+        let name = format!("{}{LIFELINE}", self.name);
+        // FreeSWITCH can pick credentials by realm, and must not pick these for other calls.
+        let own = [("realm", name.clone()), ("gw-auth-acl", acl.to_owned())];
+        written(&name, self.passive.iter().cloned().chain(own), password)
+    }
 }
 
 /// Why a switch does not get a gateway.
@@ -223,7 +236,7 @@ pub(super) fn gateway(
     is_emergency: bool,
 ) -> Result<Gateway, GatewayProblem> {
     let settings = gateways(carrier).nth(place.index).ok_or(GatewayProblem::Disabled)?;
-    if [carrier.get("enabled"), settings.get("enabled")].contains(&Some(&Value::Bool(false))) {
+    if !is_enabled(carrier) || !settings.as_object().is_none_or(is_enabled) {
         return Err(GatewayProblem::Disabled);
     }
     if place.index >= GATEWAYS_MAX {
@@ -281,7 +294,8 @@ pub(super) fn gateway(
     let gateway = written(&name, params(registers, is_pinged && !registers), password);
     let standby = (registers && is_verified(carrier, &proxy))
         .then(|| Box::new(written(&name, params(false, false), password)));
-    Ok(Gateway { probe, standby, server: proxy, ..gateway })
+    let passive = params(false, false).collect();
+    Ok(Gateway { probe, standby, passive, server: proxy, ..gateway })
 }
 
 /// A gateway with these settings. The password is given as the document has it and in plain text.

@@ -7,11 +7,15 @@
 //!
 //! Most carriers keep one registration per login. `trunk` says which switches may hold it, and
 //! `failover` moves it between them, by what its `survey` finds and by the timers in `standby`.
+//!
+//! `emergency` and `lifeline` let a switch connect emergency calls without nodes and without DNS.
 
 mod addresses;
 mod book;
+pub(crate) mod emergency;
 mod failover;
 mod gateway;
+mod lifeline;
 mod service;
 mod standby;
 pub(crate) mod state;
@@ -47,6 +51,12 @@ impl Carriers {
     /// The carriers in these documents.
     pub(crate) fn new(documents: Documents) -> Self {
         Self { documents, book: Arc::default(), duties: watch::Sender::default() }
+    }
+
+    /// Has all gateways compared again, although no document has changed.
+    async fn review_gateways(&self) {
+        self.book.lock().await.outdate();
+        self.duties.send_modify(|_| {});
     }
 
     /// The first gateway of each carrier with this name, in which hyphens stand for spaces.

@@ -16,19 +16,21 @@ use tokio::time::{Instant, sleep};
 use super::Carriers;
 use super::addresses::extension;
 use super::book::Id;
+use super::emergency::HAS_SCRIPT;
 use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, gateways, networks};
+use super::lifeline::Resolved;
 use super::trunk::is_for;
 use crate::Error;
 use crate::documents::database_of;
 use crate::hex::to_hex;
 use crate::switch::service::{SwitchApi, SwitchService};
-use crate::switch::{EMERGENCY_GATEWAYS, PROBE};
+use crate::switch::{EMERGENCY_GATEWAYS, LIFELINE, PROBE};
 
 /// The SIP profile that has the gateways. `fipple switch install` prepares it.
 pub(super) const PROFILE: &str = "external";
 
 /// The pause after a change, so that several edits in a row become one.
-const SETTLE_PAUSE: Duration = Duration::from_millis(500);
+pub(super) const SETTLE_PAUSE: Duration = Duration::from_millis(500);
 
 /// The pause after something failed. Trying costs the switch some 50 ms.
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
@@ -81,6 +83,13 @@ struct Configuration {
     /// Usernames and passwords that FreeSWITCH cannot use, by the places of their gateways. Only a
     /// node can check them: other problems are shown by `fipple carriers`.
     unusable: BTreeMap<String, GatewayProblem>,
+}
+
+/// What a switch says about emergency calls.
+#[derive(Default)]
+struct Emergency {
+    gateways: Vec<String>,
+    resolved: Resolved,
 }
 
 /// The carriers of one switch.
@@ -153,11 +162,12 @@ impl Carriers {
         &self,
         switch: &str,
         duties: &Duties,
-        emergency: &[String],
+        emergency: &Emergency,
     ) -> Result<(Configuration, BTreeSet<Id>), Error> {
         let (mut wanted, mut known) = (Configuration::default(), BTreeSet::new());
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;
+        book.note_emergency_gateways(switch, &emergency.gateways);
         for (id, fields) in book.carriers() {
             known.insert(id.clone());
             let Some(fields) = fields.filter(|fields| is_for(switch, fields)) else { continue };
@@ -172,7 +182,7 @@ impl Carriers {
         id: &Id,
         fields: &Map<String, Value>,
         duties: &Duties,
-        emergency: &[String],
+        emergency: &Emergency,
     ) -> Result<(), Error> {
         let (account, carrier) = id;
         let mut elements = String::new();
@@ -189,9 +199,12 @@ impl Carriers {
             let password = password.as_ref().and_then(Value::as_str);
             let name = gateway_name(account, carrier, index);
             let (place, is_emergency) =
-                (GatewayPosition { account, carrier, index }, emergency.contains(&name));
+                (GatewayPosition { account, carrier, index }, emergency.gateways.contains(&name));
             match gateway(fields, place, password, is_emergency) {
                 Ok(mut gateway) => {
+                    let login = (&settings["password"], password.unwrap_or_default());
+                    let acl = emergency.resolved.acl(&name, &gateway.server);
+                    let lifeline = acl.map(|acl| gateway.lifeline(acl, login));
                     let probe = gateway.probe.take().map(|probe| *probe);
                     let standby = gateway.standby.take().map(|standby| *standby);
                     let (gateway, other) = match duties.get(&name) {
@@ -203,7 +216,7 @@ impl Carriers {
                         }
                     };
                     wanted.other_marks.extend(other.map(|other| (name, other.mark)));
-                    for one in [gateway, probe].into_iter().flatten() {
+                    for one in [gateway, probe, lifeline].into_iter().flatten() {
                         elements.push_str(&one.xml);
                         wanted.gateways.insert(one.name.clone(), one);
                     }
@@ -231,7 +244,8 @@ fn id_of(name: &str) -> Option<Id> {
 }
 
 fn id_of_gateway(name: &str) -> Option<Id> {
-    let (carrier, number) = name.strip_suffix(PROBE).unwrap_or(name).rsplit_once('-')?;
+    let name = name.strip_suffix(PROBE).or(name.strip_suffix(LIFELINE)).unwrap_or(name);
+    let (carrier, number) = name.rsplit_once('-')?;
     number.parse::<usize>().ok()?;
     id_of(&format!("gateways.{carrier}"))
 }
@@ -282,7 +296,7 @@ where
             return Ok(());
         }
         self.done = None;
-        let emergency = self.emergency_gateways().await?;
+        let emergency = self.emergency().await?;
         let (wanted, known) = self.carriers.wanted(self.switch, &self.duties, &emergency).await?;
         for (gateway, problem) in &wanted.unusable {
             if !self.unusable.contains_key(gateway) {
@@ -334,14 +348,16 @@ where
         Ok(())
     }
 
-    /// The gateways to which the switch sends emergency calls.
-    async fn emergency_gateways(&self) -> Result<Vec<String>, Error> {
-        let mut gateways = Vec::new();
+    async fn emergency(&self) -> Result<Emergency, Error> {
+        let mut found = Emergency::default();
         for variable in EMERGENCY_GATEWAYS {
             let answer = self.run(format!("global_getvar {variable}")).await?;
-            gateways.push(answer.trim().to_owned());
+            found.gateways.push(answer.trim().to_owned());
         }
-        Ok(gateways)
+        if self.run(format!("global_getvar {HAS_SCRIPT}")).await?.trim() == "true" {
+            found.resolved = Resolved::read(&self.run(Resolved::COMMAND).await?);
+        }
+        Ok(found)
     }
 
     /// The files on the switch. They are forgotten until the update has succeeded. None if there is
@@ -477,7 +493,7 @@ fn set_of(names: &[String]) -> BTreeSet<String> {
 }
 
 /// The answer of the script, unless it reports an error.
-fn succeeded(answer: &str) -> Result<&str, Error> {
+pub(super) fn succeeded(answer: &str) -> Result<&str, Error> {
     if answer.starts_with("+OK") {
         return Ok(answer);
     }

@@ -372,3 +372,27 @@ async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
     let files = ask("lua fipple_carriers.lua list").await;
     assert!(!files.contains("fippletest"), "{files}");
 }
+
+#[tokio::test]
+async fn a_sub_account_inherits_emergency_routes_even_from_a_suspended_parent() {
+    let lab = Lab::new("carriers-inherited").await;
+    lab.telco("a", "sip.telco.example").await;
+    lab.telco("b", "sip.telco.example").await;
+    lab.patch("a", "telco", json!({ "emergency": true })).await;
+    lab.patch("a", "a", json!({ "enabled": false })).await;
+    lab.patch("b", "b", json!({ "pvt_tree": ["a"] })).await;
+    let switch = Switch::default();
+    lab.update(&switch).await;
+    let mut names: Vec<_> = switch.gateways.lock().unwrap().keys().cloned().collect();
+    names.extend(["site", "desk"].map(String::from));
+    let state = crate::switch::GatewayState::default;
+    let site = emergency::Site {
+        gateways: vec!["site".into(), "missing".into()],
+        states: names.into_iter().map(|name| (name, state())).collect(),
+        has_script: true,
+        ..emergency::Site::default()
+    };
+    let routes = lab.carriers.emergency_routes(&site, "b", Some("desk")).await.unwrap();
+    let routes: Vec<_> = routes.iter().map(|it| &*it.gateway).collect();
+    assert_eq!(routes, ["desk", "site", "a-telco-1"]);
+}

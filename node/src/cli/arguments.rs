@@ -547,6 +547,9 @@ pub(super) struct Install {
     /// The gateway of the switch that takes emergency calls
     #[arg(long, value_name = "NAME")]
     pub(super) emergency_gateway: Option<String>,
+    /// The carrier's test number, which takes the path of emergency calls. `none` removes it
+    #[arg(long, value_name = "NUMBER", conflicts_with_all = ["remove", "dialplan"])]
+    pub(super) emergency_test_number: Option<String>,
     /// The address of a SIP proxy in front of the switch. Repeat it for a second proxy. `none`
     /// removes them [default: as before]
     #[arg(long, value_name = "IP")]

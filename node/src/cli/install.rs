@@ -18,7 +18,7 @@ use super::output::print;
 use crate::Error;
 use crate::config::{Config, Settings, SwitchSettings};
 use crate::net::Host;
-use crate::switch::files::SCRIPTS;
+use crate::switch::files::{SCRIPTS, site_number};
 use crate::switch::{Folders, SwitchConfig};
 use disk::{Disk, read};
 use files::{DIALPLAN, FLOWS, Present};
@@ -41,6 +41,7 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
         dialplan,
         node,
         emergency_gateway,
+        emergency_test_number,
         proxy,
         public,
         remove,
@@ -48,6 +49,9 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
     } = arguments;
     // With these directories alone, only the files for them are written.
     if conf.is_none() && !remove && (scripts.is_some() || dialplan.is_some()) {
+        if emergency_test_number.is_some() {
+            return Err(Error::Usage("--emergency-test-number needs --conf too".into()));
+        }
         if public.is_some() {
             return Err(Error::Usage("--public needs --conf as well as --scripts".into()));
         }
@@ -66,6 +70,10 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
     if let Some(gateway) = emergency_gateway.as_ref().filter(|gateway| !is_name(gateway)) {
         return Err(Error::Usage(format!("{gateway:?} cannot be the name of a gateway")));
     }
+    let test_number = match emergency_test_number.as_deref() {
+        Some("none") => Some(String::new()),
+        number => number.map(site_number).transpose().map_err(Error::Usage)?,
+    };
     let proxies = proxies(&proxy)?;
     let host = Host::without_data().map_err(Error::io("prepare the switch"))?;
     let config = switch(data_dir, name.as_deref())?;
@@ -94,6 +102,7 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
                 name: &config.name,
                 nodes: &node,
                 emergency_gateway: gateway,
+                test_number: test_number.as_deref(),
                 proxies: proxies.as_deref(),
             };
             let address = address::install(&host, &folders.conf, public).await?;

@@ -30,7 +30,7 @@ pub(super) struct Book {
     names: BTreeMap<String, Names>,
     /// The emergency numbers that the phones of an account can dial: see `emergency`. They are
     /// forgotten at each change in the account, and found again without reading a document.
-    pub(super) emergency: BTreeMap<String, String>,
+    pub(super) emergency: BTreeMap<String, Vec<(&'static str, String)>>,
 }
 
 impl Book {

@@ -2,10 +2,13 @@
 //! phone, so that they work while no node does.
 
 use fipple_callflow::number::emergency_numbers;
+use fipple_model::is_enabled;
 use serde_json::{Map, Value};
 
-use super::Directory;
+use super::guessing::Attempt;
+use super::{Directory, Found};
 use crate::Error;
+use crate::carriers::emergency::standard_test_number;
 use crate::documents::{TYPE_INDEX, database_of};
 use crate::emergency;
 
@@ -14,30 +17,50 @@ use crate::emergency;
 pub(super) const NUMBER_INDEX: &str = "number";
 const LOOKED_AT: usize = 10;
 
+impl Found {
+    /// Lifts the account's suspension for a request that calls an emergency number. Returns whether
+    /// it did: the switch must not cache such an entry.
+    pub(super) fn lift_suspension_for(&mut self, attempt: Option<&Attempt<'_>>) -> bool {
+        let account = &mut self.account_fields;
+        let is_emergency = |it: String| emergency::is_emergency(&it, &emergency::country(account));
+        let is_lifted =
+            !is_enabled(account) && attempt.and_then(Attempt::dialed).is_some_and(is_emergency);
+        if is_lifted {
+            account.remove("enabled");
+        }
+        is_lifted
+    }
+}
+
 impl Directory {
-    /// The emergency numbers of the account's country as alternatives of a regular expression, such
-    /// as `110|112`. In some countries 101 is one of them: where a colleague has that number, it
-    /// stays his.
+    /// The variables with the emergency numbers of the account's country, such as `110|112`, and
+    /// with its test number. An extension that has such a number keeps it.
     pub(super) async fn emergency_numbers(
         &self,
         account: &str,
         fields: &Map<String, Value>,
-    ) -> Result<String, Error> {
+    ) -> Result<Vec<(&'static str, String)>, Error> {
         // Concurrent lookups wait for the lock, so no outdated result is cached.
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;
         if let Some(known) = book.emergency.get(account) {
             return Ok(known.clone());
         }
-        let mut free = Vec::new();
-        for number in emergency_numbers(&emergency::country(fields)) {
-            if !self.is_extension(account, number).await? {
-                free.push(number);
+        let (country, mut variables) = (emergency::country(fields), Vec::new());
+        for (name, numbers) in [
+            ("fipple_emergency_numbers", emergency_numbers(&country).collect()),
+            ("fipple_emergency_test_number", Vec::from_iter(standard_test_number(&country))),
+        ] {
+            let mut free = Vec::new();
+            for number in numbers {
+                if !self.is_extension(account, number).await? {
+                    free.push(number);
+                }
             }
+            variables.extend((!free.is_empty()).then(|| (name, free.join("|"))));
         }
-        let free = free.join("|");
-        book.emergency.insert(account.to_owned(), free.clone());
-        Ok(free)
+        book.emergency.insert(account.to_owned(), variables.clone());
+        Ok(variables)
     }
 
     /// Whether a call flow of the account has this number. It takes a look at the index, however
@@ -72,7 +95,9 @@ impl Directory {
             // A number can be part of the path or of the value.
             (field == "numbers").then(|| format!("{rest:?} {}", value.unwrap_or_default()))
         });
-        let is_one = |digits: &str| emergency_numbers(&country).any(|number| number == digits);
+        let is_one = |digits: &str| {
+            emergency_numbers(&country).chain(standard_test_number(&country)).any(|it| it == digits)
+        };
         Ok(numbers.any(|text| text.split(|c: char| !c.is_ascii_digit()).any(is_one)))
     }
 }

@@ -56,10 +56,6 @@ pub(crate) use phone::{device_of_registration, registered_name};
 pub(crate) use request::FETCH_MAX_BYTES;
 pub(crate) use routes::Routes;
 
-/// The variable of a phone's calls with the emergency numbers that the dialplan sends straight to
-/// the emergency gateway.
-const EMERGENCY_NUMBERS: &str = "fipple_emergency_numbers";
-
 /// The phones of all accounts that this node keeps. Cloning is cheap: clones share what they know.
 #[derive(Clone)]
 pub(crate) struct Directory {
@@ -177,7 +173,7 @@ impl Directory {
         if found.is_none() {
             found = self.choose(&account, devices, user).await?;
         }
-        let Some(found) = found else {
+        let Some(mut found) = found else {
             #[cfg(feature = "console")]
             if let found @ Some(_) =
                 self.browser_answer(&account, (user, realm), request.profile.as_deref()).await?
@@ -194,6 +190,7 @@ impl Directory {
             admit(None);
             return Ok(empty());
         };
+        let is_suspended = found.lift_suspension_for(request.attempt.as_ref());
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
         let elsewhere =
             self.routes.to_phone(switch, &found.device_fields, |it| self.routes.is_alive(it));
@@ -206,6 +203,7 @@ impl Directory {
         let is_cacheable = found.login() == Some((user, realm))
             && !is_ambiguous
             && !is_shared
+            && !is_suspended
             && !self.guard.is_watched(&found);
         let users = entry.iter().map(|entry| entry.user(user, is_cacheable));
         Ok(Some(document(&domain(realm, users))))
@@ -233,7 +231,7 @@ impl Directory {
         };
         let numbers = self.emergency_numbers(&found.account, &found.account_fields).await?;
         let mut variables = phone.variables();
-        variables.extend((!numbers.is_empty()).then_some((EMERGENCY_NUMBERS, numbers)));
+        variables.extend(numbers);
         Ok(Some(Entry { parameters, variables }))
     }
 

@@ -74,9 +74,7 @@ pub(super) fn a1_hash((user, realm): (&str, &str), password: &str) -> String {
 impl Phone<'_> {
     /// Whether the account, the user and the device are all enabled.
     pub(super) fn is_enabled(&self) -> bool {
-        let is_on =
-            |fields: &Map<String, Value>| fields.get("enabled") != Some(&Value::Bool(false));
-        is_on(self.account.1) && self.owner.is_none_or(is_on) && is_on(self.device.1)
+        [self.account.1, self.device.1].into_iter().chain(self.owner).all(fipple_model::is_enabled)
     }
 
     /// A setting of the device, or else of its user, or else of the account.

@@ -94,6 +94,8 @@ pub(super) struct Phones {
     pub(super) is_given: bool,
     /// Their site's own emergency gateway.
     pub(super) gateway: Option<String>,
+    /// The emergency gateways of their account and the accounts above it.
+    pub(super) fallbacks: Vec<String>,
 }
 
 pub(super) struct Prepaid {

@@ -133,6 +133,7 @@ impl Fleets {
             offered,
             is_given,
             gateway,
+            fallbacks: Vec::new(),
         };
         Ok(Arc::new(Fleet { groups: groups.into_iter().map(group).collect(), account, offers }))
     }

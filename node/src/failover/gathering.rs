@@ -112,7 +112,11 @@ impl Failover {
                 if let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) {
                     facts.lacks_accounts |= documents.keeps_part(&database);
                     if documents.keeps_whole(&database) {
-                        facts.phones.extend(self.fleets.phones(account).await?);
+                        let fallbacks = self.carriers.emergency_fallbacks(account).await?;
+                        for mut phones in self.fleets.phones(account).await? {
+                            phones.fallbacks.clone_from(&fallbacks);
+                            facts.phones.push(phones);
+                        }
                     }
                 }
                 let keepers = documents.keepers(&database).unwrap_or_default();

@@ -84,7 +84,7 @@ fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
     let Some(gateways) = &switch.gateways else {
         return Emergency.unreported(name);
     };
-    let mut tried = phones.gateway.iter().chain(&gateways.emergency);
+    let mut tried = phones.gateway.iter().chain(&gateways.emergency).chain(&phones.fallbacks);
     let working = tried.find_map(|it| Some((it, gateways.states.get(it).filter(|it| it.is_up)?)));
     let Some((gateway, state)) = working else {
         let verb = if switch.is_managed { "set" } else { "install" };

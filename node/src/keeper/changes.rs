@@ -177,7 +177,7 @@ impl<'a> Changes<'a> {
         configuration::write(folder, machine, &new)?;
         control.reload_xml(self.keeper.folder).await?;
         control.run(&format!("fsctl loglevel {}", new.settings.log_level)).await?;
-        control.run(&format!("fsctl max_sessions {}", new.settings.max_sessions)).await?;
+        control.run(&format!("fsctl max_sessions {}", new.settings.hard_session_limit())).await?;
         for listener in up {
             control.profile(listener.profile, "rescan").await?;
         }

@@ -81,7 +81,7 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
     let core = params(&[
         ("switchname", &machine.name),
         ("loglevel", &settings.log_level),
-        ("max-sessions", &settings.max_sessions),
+        ("max-sessions", &settings.hard_session_limit()),
         ("rtp-start-port", &core.rtp_ports.0),
         ("rtp-end-port", &core.rtp_ports.1),
     ]);
@@ -125,6 +125,7 @@ fn variables(plan: &Plan) -> String {
     let has_music = core.installation.music.is_some();
     set(&[
         ("fipple_managed", &true),
+        ("fipple_max_sessions", &settings.max_sessions),
         ("local_ip_v4", &core.address),
         ("force_local_ip_v4", &core.address),
         ("domain", &core.address),
@@ -216,6 +217,7 @@ fn site(Plan { settings, .. }: &Plan) -> String {
         ("fipple_emergency_numbers", &numbers.join("|")),
         ("fipple_emergency_gateway", &settings.emergency_gateway.as_deref().unwrap_or("emergency")),
         ("fipple_second_emergency_gateway", &second.unwrap_or_default()),
+        ("fipple_emergency_test_number", &settings.emergency_test_number.as_deref().unwrap_or("")),
         ("fipple_carriers", &carriers.join(",")),
     ]);
     format!("<include>\n{variables}</include>\n")

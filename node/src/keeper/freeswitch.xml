@@ -11,8 +11,8 @@
     <configuration name="switch.conf">
       <settings>
 {{core}}
-        <!-- The default of 30 would refuse calls, emergency calls too, when a group is paged. -->
-        <param name="sessions-per-second" value="1000"/>
+        <!-- Out of reach, because this limit refuses emergency calls too. -->
+        <param name="sessions-per-second" value="100000"/>
         <!-- One for each registration thread, and FreeSWITCH's usual 50. -->
         <param name="max-db-handles" value="250"/>
       </settings>

@@ -16,7 +16,8 @@ use crate::catalog::{Catalog, Listed};
 use crate::documents::Documents;
 
 /// The inherited settings. Each is also a switch's global variable, with the prefix `fipple_`.
-const SETTINGS: [&str; 3] = [GATEWAY, "second_emergency_gateway", "emergency_numbers"];
+const SETTINGS: [&str; 4] =
+    [GATEWAY, "second_emergency_gateway", "emergency_numbers", "emergency_test_number"];
 
 /// The gateway of a switch on which nobody has named one.
 const PLACEHOLDER: &str = "emergency";

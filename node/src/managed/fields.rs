@@ -12,6 +12,7 @@ use ipnet::IpNet;
 use rustls::pki_types::DnsName;
 
 use super::settings::{Choice, PhoneAddress, Settings};
+use crate::switch::files::site_number;
 
 /// The codecs that FreeSWITCH's default modules can transcode.
 const CODECS: [&str; 5] = ["OPUS", "G722", "PCMU", "PCMA", "GSM"];
@@ -45,7 +46,7 @@ macro_rules! fields {
     };
 }
 
-pub(crate) const FIELDS: [Field; 21] = fields! {
+pub(crate) const FIELDS: [Field; 22] = fields! {
     address, "address", ipv4_address,
         "The local IPv4 address for SIP and RTP. `auto` follows the default route";
     ipv6_address, "ipv6-address", ipv6_address,
@@ -73,10 +74,12 @@ pub(crate) const FIELDS: [Field; 21] = fields! {
         "The gateway for emergency calls that the first one does not take";
     emergency_numbers, "emergency-numbers", emergency_numbers,
         "Emergency numbers in addition to the built-in ones";
+    emergency_test_number, "emergency-test-number", test_number,
+        "The carrier's test number, which takes the path of emergency calls";
     carrier_networks, "carrier-networks", networks,
         "The addresses of carriers that send calls for any account without authentication";
     proxies, "proxies", networks, "The addresses of SIP proxies in front of the switch";
-    max_sessions, "max-sessions", max_sessions, "The limit on concurrent call legs";
+    max_sessions, "max-sessions", max_sessions, "The number of call legs above which only emergency calls are accepted";
     log_level, "log-level", log_level, "FreeSWITCH's log level: warning, notice, info or debug";
     restart_hour, "restart-hour", restart_hour,
         "The hour, in the machine's time zone, for changes that restart SIP. With `none` they \
@@ -192,10 +195,11 @@ fn gateway(text: &str) -> Parsed<Option<String>> {
 }
 
 fn emergency_numbers(text: &str) -> Parsed<Vec<String>> {
-    list(text, |text| {
-        let is_number = (2..=15).contains(&text.len()) && text.bytes().all(|c| c.is_ascii_digit());
-        is_number.then(|| text.into()).ok_or(format!("{text:?} is not 2 to 15 digits"))
-    })
+    list(text, site_number)
+}
+
+fn test_number(text: &str) -> Parsed<Option<String>> {
+    optional(text, site_number)
 }
 
 fn max_sessions(text: &str) -> Parsed<u32> {

@@ -56,6 +56,7 @@ pub(crate) struct Settings {
     pub(crate) emergency_gateway: Option<String>,
     pub(crate) second_emergency_gateway: Option<String>,
     pub(crate) emergency_numbers: Vec<String>,
+    pub(crate) emergency_test_number: Option<String>,
     pub(crate) carrier_networks: Vec<IpNet>,
     pub(crate) proxies: Vec<IpNet>,
     pub(crate) max_sessions: u32,
@@ -83,6 +84,7 @@ impl Default for Settings {
             emergency_gateway: None,
             second_emergency_gateway: None,
             emergency_numbers: Vec::new(),
+            emergency_test_number: None,
             carrier_networks: Vec::new(),
             proxies: Vec::new(),
             max_sessions: 1_000,
@@ -104,6 +106,12 @@ pub(crate) struct Invalid {
 const RTP_PORTS_MIN: u16 = 100;
 
 impl Settings {
+    /// FreeSWITCH's own limit, which refuses emergency calls too. The dialplan refuses other calls
+    /// at `max_sessions`, and those that it has admitted can still ring whole groups.
+    pub(crate) fn hard_session_limit(&self) -> u32 {
+        2 * self.max_sessions + 100
+    }
+
     /// These settings with `changes`. Values may be written as on the command line, and a null or
     /// empty one restores the default.
     pub(crate) fn with(&self, changes: &Map<String, Value>) -> Result<Self, Invalid> {

@@ -4,7 +4,7 @@ use crate::packed::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 31] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 33] = [
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
@@ -14,6 +14,8 @@ pub(crate) const SCRIPTS: [(&str, Packed); 31] = [
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
     ("fipple_legs.lua", packed!("fipple_legs.lua")),
     ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
+    ("fipple_resolver.lua", packed!("fipple_resolver.lua")),
+    ("fipple_emergency.lua", packed!("fipple_emergency.lua")),
     ("fipple_ties.lua", packed!("fipple_ties.lua")),
     ("fipple_command.lua", packed!("fipple_command.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
@@ -39,7 +41,8 @@ pub(crate) const SCRIPTS: [(&str, Packed); 31] = [
 ];
 
 /// The XML that every switch has unchanged, by its path in the configuration directory.
-pub(crate) const FRAGMENTS: [(&str, Packed); 8] = [
+pub(crate) const FRAGMENTS: [(&str, Packed); 9] = [
+    ("dialplan/fipple/overload.xml", packed!("overload.xml")),
     ("dialplan/fipple/carrier_call.xml", packed!("carrier_call.xml")),
     ("dialplan/fipple_phones.xml", packed!("phones.xml")),
     ("dialplan/public/00_fipple_carriers.xml", packed!("carriers.xml")),
@@ -52,6 +55,12 @@ pub(crate) const FRAGMENTS: [(&str, Packed); 8] = [
 
 /// The path of the file with the site's emergency settings.
 pub(crate) const SITE: &str = "dialplan/fipple/site.xml";
+
+/// Checks an emergency or test number for that file.
+pub(crate) fn site_number(text: &str) -> Result<String, String> {
+    let is_number = (2..=15).contains(&text.len()) && text.bytes().all(|c| c.is_ascii_digit());
+    is_number.then(|| text.into()).ok_or(format!("{text:?} is not 2 to 15 digits"))
+}
 
 /// The dialplan for call buttons.
 #[cfg(feature = "console")]

@@ -22,6 +22,9 @@ pub(crate) const REASONS: &str = "fipple_gateway";
 /// again, and only a carrier that ignores this too is down.
 pub(crate) const PROBE: &str = "-ping";
 
+/// The name suffix of a gateway's copy for emergency calls: see `carriers::lifeline`.
+pub(crate) const LIFELINE: &str = "-lifeline";
+
 /// Whether a gateway or a realm belongs to a tie line between switches: see `fipple_ties.lua`.
 pub(crate) fn is_tie_line(name: &str) -> bool {
     name.starts_with("fipple_tie_") || name.ends_with(".tie.invalid")
@@ -29,7 +32,7 @@ pub(crate) fn is_tie_line(name: &str) -> bool {
 
 /// Whether a gateway carries a carrier's calls.
 pub(crate) fn is_trunk(gateway: &str) -> bool {
-    !gateway.ends_with(PROBE) && !is_tie_line(gateway)
+    !gateway.ends_with(PROBE) && !gateway.ends_with(LIFELINE) && !is_tie_line(gateway)
 }
 
 /// The SIP profile that has the gateways. `fipple switch install` prepares it.
@@ -166,7 +169,7 @@ impl SwitchService for GatewayWatch {
             return;
         }
         match state.as_str() {
-            _ if is_tie_line(&gateway) => {}
+            _ if !is_trunk(&gateway) => {}
             "REGED" | "NOREG" if is_up => {
                 tracing::info!(switch, gateway, "the gateway is up");
                 self.note(switch, &gateway, News::Up);

@@ -5,6 +5,7 @@
 //! see `fipple_outside.lua`.
 
 mod check;
+mod emergency;
 mod failover;
 mod invite;
 mod numbers;
@@ -13,6 +14,7 @@ use crate::engine::Turn;
 use crate::number::normalized;
 
 pub use check::carrier_problems;
+pub use emergency::EmergencyInvite;
 pub use failover::NO_CREDIT;
 pub(crate) use failover::{Codes, is_final, is_refused_by_carrier};
 pub(crate) use invite::Invite;

@@ -49,7 +49,7 @@ static RESOURCE_FIELDS: [Field; 28] = [
     list("rules", "Regular expressions for the numbers that it accepts", &ANY_TEXT),
     integer("weight_cost", "Carriers with a lower value are tried first", 0, 100)
         .or(Preset::Integer(50)),
-    flag("emergency", "Whether it accepts emergency calls"),
+    flag("emergency", "Whether it is an emergency route for this account and those below it"),
     integer("grace_period", "Seconds to wait before trying the next carrier", 1, 20),
     list("flags", "Flags that a call must have to use this carrier", &ANY_TEXT),
     flag("require_flags", "Whether calls without flags cannot use this carrier"),

@@ -28,6 +28,8 @@ pub(super) struct Choices<'a> {
     pub(super) nodes: &'a [String],
     /// The gateway for emergency calls.
     pub(super) emergency_gateway: Option<&'a str>,
+    /// The number that tests them; empty to remove it.
+    pub(super) test_number: Option<&'a str>,
     /// The SIP proxies in front of the switch; none if they stay as they are.
     pub(super) proxies: Option<&'a [IpAddr]>,
 }
@@ -71,16 +73,22 @@ pub(super) fn install(
             disk.put(&path, present, text, None)?;
         }
     }
-    if let Some(gateway) = choices.emergency_gateway {
-        disk.change(&conf.join(SITE), |text| Some(with_gateway(text, gateway)))?;
+    for (name, value) in [
+        ("fipple_emergency_gateway", choices.emergency_gateway),
+        ("fipple_emergency_test_number", choices.test_number),
+    ] {
+        if let Some(value) = value {
+            disk.change(&conf.join(SITE), |text| Some(with_variable(text, name, value)))?;
+        }
     }
     if let Some(proxies) = choices.proxies {
         disk.put(&conf.join(PROXIES), Present::Replace, &trusting(proxies), None)?;
         disk.report.extend((!proxies.is_empty()).then(|| FIREWALL.to_owned()));
     }
     for (name, change) in CHANGES {
-        // Many operators delete the profiles for IPv6.
-        if !name.ends_with("-ipv6.xml") || conf.join(name).exists() {
+        // Many operators delete the profiles for IPv6, and FreeSWITCH runs without core settings.
+        let is_optional = name.ends_with("-ipv6.xml") || name.ends_with("/switch.conf.xml");
+        if !is_optional || conf.join(name).exists() {
             disk.change(&conf.join(name), |text| Some(change(text)))?;
         }
     }
@@ -156,13 +164,17 @@ fn trusting(proxies: &[IpAddr]) -> String {
     format!("{head}\n<include>\n{}</include>\n", lines.collect::<String>())
 }
 
-/// The settings of the site with another gateway for emergency calls.
-fn with_gateway(site: &str, gateway: &str) -> String {
-    const SETTING: &str = "data=\"fipple_emergency_gateway=";
-    let lines = site.lines().map(|line| match line.split_once(SETTING) {
+/// The settings of the site with another value for a variable, which older files may lack.
+fn with_variable(site: &str, name: &str, value: &str) -> String {
+    let setting = format!("data=\"{name}=");
+    if !site.contains(&setting) {
+        let end = format!("  <X-PRE-PROCESS cmd=\"set\" {setting}{value}\"/>\n</include>");
+        return site.replace("</include>", &end);
+    }
+    let lines = site.lines().map(|line| match line.split_once(&setting) {
         Some((start, rest)) => {
             let end = rest.find('"').map_or("", |quote| &rest[quote..]);
-            format!("{start}{SETTING}{gateway}{end}\n")
+            format!("{start}{setting}{value}{end}\n")
         }
         None => format!("{line}\n"),
     });

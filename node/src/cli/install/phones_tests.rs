@@ -54,7 +54,13 @@ fn everything_is_installed_twice_and_removed() {
     let before = texts(&folders.conf);
     let nodes = ["http://127.0.0.1:8000".to_owned(), "https://other:8000/".to_owned()];
     let proxies = Some(&["192.0.2.9".parse().unwrap()][..]);
-    let choices = Choices { name: "fs2", nodes: &nodes, emergency_gateway: Some("telco"), proxies };
+    let choices = Choices {
+        name: "fs2",
+        nodes: &nodes,
+        emergency_gateway: Some("telco"),
+        test_number: Some("922"),
+        proxies,
+    };
     let report = install(&folders, &choices, &*random.random).unwrap();
     assert!(report.iter().any(|line| line.contains("1000 to 1019")), "{report:#?}");
 
@@ -64,6 +70,7 @@ fn everything_is_installed_twice_and_removed() {
     assert_eq!(curl.matches("value=\"fs2:a&amp;b\"").count(), 2, "{curl}");
     assert!(curl.contains("\"https://other:8000/fetch\""), "{curl}");
     assert!(text(SITE).contains("fipple_emergency_gateway=telco\""));
+    assert!(text(SITE).contains("fipple_emergency_test_number=922\""));
     assert!(!text("vars.xml").contains("1234"));
 
     // A second time, it changes nothing, and keeps what the operator has edited.

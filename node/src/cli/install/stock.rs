@@ -33,7 +33,7 @@ const STOCK_LOCAL_NETWORK: &str = "<param name=\"local-network-acl\" value=\"loc
 type Change = (&'static str, fn(&str) -> String);
 
 /// What changes in the files that FreeSWITCH ships with.
-pub(super) const CHANGES: [Change; 8] = [
+pub(super) const CHANGES: [Change; 9] = [
     ("sip_profiles/internal.xml", profile),
     ("sip_profiles/internal-ipv6.xml", profile),
     ("sip_profiles/external.xml", external),
@@ -42,6 +42,7 @@ pub(super) const CHANGES: [Change; 8] = [
     ("autoload_configs/sofia.conf.xml", sofia),
     ("autoload_configs/modules.conf.xml", modules),
     ("autoload_configs/lua.conf.xml", lua),
+    ("autoload_configs/switch.conf.xml", session_rate),
 ];
 
 /// Lets the dialplan choose the flow of a call, in the file that an earlier release has written and
@@ -109,6 +110,14 @@ fn sofia(text: &str) -> String {
     let line =
         |(name, value)| (parameter(name), format!("{} value=\"{value}\"/>", parameter(name)));
     insert_missing(&undo(text), "</global_settings>", settings.map(line))
+}
+
+/// The stock limit refuses calls, emergency calls too, when a group is paged. The operator's stays.
+fn session_rate(text: &str) -> String {
+    let line = |value| format!("{} value=\"{value}\"/>", parameter("sessions-per-second"));
+    let text = undo(text);
+    let is_stock = without_comments(&text).contains(&line(30));
+    if is_stock { insert(&text, "</settings>", &[line(1_000)]) } else { text }
 }
 
 /// Ends prepaid calls on time after a crash, even if no node is running.

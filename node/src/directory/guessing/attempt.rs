@@ -42,7 +42,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// The number that an INVITE calls, without parameters.
-    pub(super) fn dialed(&self) -> Option<String> {
+    pub(in crate::directory) fn dialed(&self) -> Option<String> {
         self.field("sip_auth_method").filter(|method| method == "INVITE")?;
         self.field("sip_request_user")?.split(';').next().map(str::to_owned)
     }

@@ -1,0 +1,252 @@
+-- Connects an emergency call. It needs no node, and no DNS.
+--
+--   Application: lua fipple_emergency.lua dial
+--          Calls fipple_emergency_number through each route in turn, until one answers. If this
+--          script fails, the dialplan goes on and dials the bare gateways.
+--   API: lua fipple_emergency.lua version
+--
+-- fipple_step.lua loads this file when a callflow dials an emergency number.
+--
+-- Nodes keep two kinds of files here, with lines of "<key> <value>". Either may be missing:
+--
+--   routes.<account>   gateway, fallbacks, callback
+--   trunk.<gateway>    owner, prefix, suffix, variables, caller_format, fixed_caller
+--
+-- No timer here ends an attempt: FreeSWITCH hides a 100 Trying from scripts, so it would cut off a
+-- slow PSAP. The profile's timer-T1X64 gives up on a silent address after 5 seconds.
+
+local VERSION = "fipple_emergency 1"
+
+if not session then
+  stream:write(argv[1] == "version" and "+OK " .. VERSION .. "\n" or "-ERR it runs in a channel\n")
+  return
+end
+
+-- How long DNS may take if the gateway can do without it. With timer-T1X64, that is under 6 s.
+local DNS_MS = 400
+-- And if it cannot.
+local DNS_NEEDED_MS = 3000
+local POLL_MS = 20
+
+-- Outlasts a router's reboot. After that, the caller had better find another phone.
+local RETRY_MS = 180000
+
+local RINGBACK = "%(2000,4000,440,480)"
+local PAUSE = "tone_stream://%(1000,2000,440,480)"
+local REORDER = "tone_stream://%(250,250,480,620);loops=40"
+
+-- A caller who was transferred may use a codec that the gateway lacks, or have withheld the number.
+local COMMON = "{no_throttle_limits=true,origination_privacy=screen}"
+local LEG = "outbound_redirect_fatal=true,media_mix_inbound_outbound_codecs=true,"
+  .. "codec_string='PCMU,PCMA'"
+
+local api, uuid = freeswitch.API(), session:get_uuid()
+
+local function global(name)
+  return api:execute("global_getvar", name) or ""
+end
+
+local resolver = dofile(global("script_dir") .. "/fipple_resolver.lua")
+
+local function variable(name)
+  return session:getVariable(name) or ""
+end
+
+local function now_ms()
+  return tonumber(api:execute("strmicroepoch", ""):match("%d+")) / 1000
+end
+
+local function settings(kind, name)
+  local all = {}
+  for key, value in resolver.read(kind, name):gmatch("([%l_]+) ([^\n]+)\n") do
+    all[key] = value
+  end
+  return all
+end
+
+local account = settings("routes", variable("fipple_account"))
+
+-- The gateways in order, those of the caller's own site first. Nodes predict this order in
+-- carriers/emergency/mod.rs.
+local function routes()
+  -- getVariable falls back to the global variable of the same name.
+  local has_own = api:execute("uuid_dump", uuid):find("\nvariable_fipple_emergency_gateway:")
+  local names = table.concat({
+    not has_own and account.gateway or variable("fipple_emergency_gateway"),
+    global("fipple_emergency_gateway"),
+    variable("fipple_second_emergency_gateway"),
+    account.fallbacks or "",
+    variable("fipple_emergency_last_gateway"),
+  }, " ")
+  local all, seen = {}, {}
+  for name in names:gmatch("%S+") do
+    if not seen[name] then
+      seen[name] = true
+      all[#all + 1] = { name = name, result = "fipple_dns_" .. #all, attempts = 0 }
+    end
+  end
+  return all
+end
+
+local function has_gateway(all)
+  for _, route in ipairs(all) do
+    if resolver.find(route.name) then
+      return true
+    end
+  end
+  return false
+end
+
+-- The gateway's addresses; nil if DNS does not answer in time. A late answer serves the next round.
+local function look_up(route, wait_ms)
+  local result = variable(route.result)
+  if not result:find("%d") then
+    session:setVariable(route.result, "")
+    api:execute("luarun", table.concat(
+      { "fipple_resolver.lua lookup", route.name, uuid, route.result }, " "))
+    local deadline = now_ms() + wait_ms
+    repeat
+      freeswitch.msleep(POLL_MS)
+      result = variable(route.result)
+    until result ~= "" or now_ms() >= deadline or not session:ready()
+  end
+  session:setVariable(route.result, "")
+  return result ~= "" and resolver.words(result:sub(2)) or nil
+end
+
+local function via_proxy(gateway, address)
+  return "sip_route_uri=sip:" .. address .. ";transport=" .. gateway.transport
+end
+
+-- Unlike a proxy, a Route header leaves the rest of the dialog to the carrier.
+local function via_route(gateway, address)
+  return "sip_invite_route_uri=<sip:" .. address .. ";transport=" .. gateway.transport .. ";lr>"
+end
+
+-- Returns the gateway to dial, and the variable that sends the INVITE to one address. Returns nil
+-- if the attempt would hang in DNS.
+local function next_hop(route)
+  local own, lifeline = resolver.find(route.name), resolver.find(route.name .. "-lifeline")
+  local gateway = own and own.is_up and own or lifeline
+  if not (own and gateway) then
+    return route.name
+  elseif not own.needs_dns then
+    return gateway.name
+  end
+  -- Before it answers a challenge, any gateway but a lifeline looks up its server again.
+  local known = (lifeline or not own.has_password) and resolver.remembered(own) or {}
+  local found = look_up(route, known[1] and DNS_MS or DNS_NEEDED_MS)
+  if known[1] and not (found and found[1]) then
+    return (lifeline or own).name, via_proxy(own, known[route.attempts % #known + 1])
+  elseif found then
+    -- FreeSWITCH would wait for each silent address in turn. The name itself comes last.
+    local address = found[2] and found[route.attempts % (#found + 1) + 1]
+    local via = own.has_outbound_proxy and via_proxy or via_route
+    return gateway.name, address and via(own, address)
+  end
+end
+
+local function caller_id(route, trunk)
+  local number = variable("emergency_caller_id_number")
+  number = number ~= "" and number or account.callback or ""
+  -- The callback number comes first, even if the carrier is known to accept only its own. That one
+  -- stands for its owner's address, so no other account gets it.
+  if trunk.owner == variable("fipple_account") and (number == "" or route.attempts % 2 == 1) then
+    number = trunk.fixed_caller or number
+  end
+  for from, to in (trunk.caller_format or ""):gmatch("(%S+)=(%S*)") do
+    if number:sub(1, #from) == from then
+      return to .. number:sub(#from + 1)
+    end
+  end
+  return number
+end
+
+-- Returns whether the call is over.
+local function attempt(route, gateway, via)
+  local trunk, variables = settings("trunk", route.name), { LEG }
+  variables[#variables + 1] = trunk.variables
+  variables[#variables + 1] = via
+  local number = (trunk.prefix or "") .. variable("fipple_emergency_number") .. (trunk.suffix or "")
+  session:setVariable("effective_caller_id_number", caller_id(route, trunk))
+  session:setVariable("fipple_emergency_route", route.name)
+  session:setVariable("sip_invite_failure_status", "")
+  route.attempts = route.attempts + 1
+  session:execute("bridge",
+    COMMON .. "[" .. table.concat(variables, ",") .. "]sofia/gateway/" .. gateway .. "/" .. number)
+  -- Early media counts as a success, and the gateway can still refuse the call after it.
+  local cause, status = variable("originate_disposition"), variable("sip_invite_failure_status")
+  if cause == "SUCCESS" and status == "" then
+    return true
+  end
+  session:setVariable("fipple_emergency_route", "")
+  freeswitch.consoleLog("WARNING", string.format(
+    "fipple: emergency call %s through %s: %s %s\n", uuid, route.name, cause, status))
+  return not session:ready()
+end
+
+-- Tries each route once. Returns whether the call is over.
+local function round(all)
+  local unresolved, has_others = nil, false
+  for _, route in ipairs(all) do
+    local gateway, via = next_hop(route)
+    if not gateway then
+      unresolved = unresolved or route
+    elseif resolver.find(gateway) then
+      has_others = true
+      if attempt(route, gateway, via) then
+        return true
+      end
+    end
+  end
+  -- With no other route to hold up, it may hang: FreeSWITCH could still have the name in its cache.
+  return unresolved and not has_others and attempt(unresolved, unresolved.name)
+end
+
+local function dial()
+  session:setVariable("ringback", RINGBACK)
+  session:setVariable("transfer_ringback", RINGBACK)
+  session:setVariable("instant_ringback", "true")
+  local all, deadline = routes(), nil
+  repeat
+    if round(all) then
+      return
+    end
+    deadline = deadline or now_ms() + RETRY_MS
+    session:execute("playback", PAUSE)
+  until not session:ready() or now_ms() > deadline or not has_gateway(all)
+  if session:ready() then
+    session:execute("playback", REORDER)
+  end
+  if session:ready() then
+    session:hangup("NORMAL_TEMPORARY_FAILURE")
+  end
+end
+
+-- Moves a callflow's call to the emergency extension. Returns false if there is no route: the
+-- callflow then tries the account's ordinary trunks.
+local function take_over(number, dial_string)
+  for _, part in ipairs({ "name", "number" }) do
+    if variable("emergency_caller_id_" .. part) == "" then
+      local own = part == "number" and account.callback or variable("effective_caller_id_" .. part)
+      session:setVariable("emergency_caller_id_" .. part, own)
+    end
+  end
+  if variable("fipple_emergency_script") ~= "true" or not has_gateway(routes()) then
+    session:setVariable("fipple_emergency_number", number)
+    session:execute("lua", "fipple_alert.lua")
+    session:setVariable("fipple_emergency_number", "")
+    return false
+  end
+  session:setVariable("fipple_emergency_last_gateway", dial_string:match("sofia/gateway/([^/]+)"))
+  session:setVariable("fipple_emergency_numbers", number)
+  -- The hook would forget which phone has sent the caller here.
+  session:setVariable("execute_on_blind_transfer_fipple", "")
+  session:execute("transfer", number .. " XML fipple_phones")
+  return true
+end
+
+if argv[1] ~= "dial" then
+  return { take_over = take_over }
+end
+dial()

@@ -1,0 +1,197 @@
+-- Remembers the addresses of gateways, so that emergency calls do not depend on DNS. No SIP timer
+-- runs while FreeSWITCH looks up a name, and a silent DNS server holds a call for minutes.
+--
+--   API: luarun fipple_resolver.lua refresh
+--          Looks up the servers of all gateways that are up, and stores their addresses. The global
+--          variable fipple_resolved changes whenever these do.
+--   API: luarun fipple_resolver.lua lookup <gateway> <uuid> <variable>
+--          Does so for one gateway, and sets the channel's variable to "+" and the addresses.
+--   API: lua fipple_resolver.lua list
+--          Answers +OK, then "<gateway> <server> <address>..." for each gateway that has been up
+--          with its present server.
+--   API: lua fipple_resolver.lua version
+--
+-- fipple_emergency.lua loads this file.
+
+local VERSION = "fipple_resolver 1"
+
+-- A call tries one address per round, and has no time for more.
+local ADDRESSES_MAX = 16
+
+-- A refresh that has made no progress for this long has died.
+local REFRESH_SECONDS_MAX = 900
+local REFRESHING = "fipple_resolver/refreshing"
+
+local api = freeswitch.API()
+
+local function file_name(kind, name)
+  return kind .. "." .. name:gsub("[^%w_-]", "_")
+end
+
+-- A file of fipple_carriers.lua; empty if it is missing.
+local function read(kind, name)
+  local folder = api:execute("global_getvar", "storage_dir")
+  local file = io.open(folder .. "/fipple_" .. file_name(kind, name) .. ".txt", "rb")
+  local text = file and file:read("*a")
+  if file then
+    file:close()
+  end
+  return text or ""
+end
+
+local function words(text)
+  local all = {}
+  for word in text:gmatch("%S+") do
+    all[#all + 1] = word
+  end
+  return all
+end
+
+local configuration
+
+-- Only the operator's own gateways can have one, and their status does not show it.
+local function outbound_proxy(name)
+  if api:execute("sofia_gateway_data", name .. " ivar fipple_settings"):find("^%x+%s*$") then
+    return nil
+  end
+  configuration = configuration
+    or api:execute("xml_locate", "configuration configuration name sofia.conf")
+  local start = configuration:find('<gateway name="' .. name .. '"', 1, true)
+  local settings = start and configuration:match(".-</gateway>", start) or ""
+  return settings:match('name="outbound%-proxy" value="([^"]+)"')
+end
+
+-- A gateway, from its XML status. `server` is the next hop: `host` or `host:port`.
+local function parse(name, status)
+  local proxy = status:match("<proxy>(.-)</proxy>")
+  local contact = status:match("<contact>(.-)</contact>") or ""
+  local outbound = proxy and outbound_proxy(name)
+  local server = (outbound or proxy or ""):gsub("^sips?:", ""):match("^[%w._:%[%]-]*")
+  return {
+    name = name,
+    server = server,
+    needs_dns = server:find("^[^%[]*%a") ~= nil,
+    has_outbound_proxy = outbound ~= nil,
+    has_password = status:find("<password>yes<") ~= nil,
+    is_up = not status:find("<status>DOWN<"),
+    transport = contact:match("transport=(%a+)") or "udp",
+    family = contact:find("@%[") and "-6" or "-4",
+  }
+end
+
+-- Returns nil if the switch has no such gateway.
+local function find(name)
+  local status = api:execute("sofia", "xmlstatus gateway " .. name)
+  return not status:find("^Invalid") and parse(name, status) or nil
+end
+
+-- The addresses that a gateway had when it was last up.
+local function remembered(gateway)
+  local addresses = words(read("resolved", gateway.name))
+  return table.remove(addresses, 1) == gateway.server and addresses or {}
+end
+
+if session then
+  return { read = read, words = words, find = find, remembered = remembered }
+end
+
+local answers = {}
+
+-- Each `address:port`, best first (RFC 3263). Blocks while DNS is silent.
+local function resolve(gateway)
+  if not gateway.needs_dns then
+    return { gateway.server .. (gateway.server:find(":%d+$") and "" or ":5060") }
+  end
+  local question = gateway.family .. " --" .. gateway.transport .. " sip:" .. gateway.server
+  answers[question] = answers[question] or api:execute("sofia_dig", question)
+  local addresses = {}
+  for port, ip in answers[question]:gmatch("%a\t *(%d+)\t *([%x.:]+)\n") do
+    if #addresses < ADDRESSES_MAX then
+      addresses[#addresses + 1] = (ip:find(":") and "[" .. ip .. "]" or ip) .. ":" .. port
+    end
+  end
+  return addresses
+end
+
+-- Round-robin DNS changes the order with each answer.
+local function sorted(addresses)
+  local copy = words(table.concat(addresses, " "))
+  table.sort(copy)
+  return table.concat(copy, " ")
+end
+
+local function remember(gateway, addresses)
+  if not gateway.is_up or #addresses == 0 or sorted(addresses) == sorted(remembered(gateway)) then
+    return
+  end
+  local text = gateway.server .. " " .. table.concat(addresses, " ") .. "\n"
+  local hex = text:gsub(".", function(byte) return string.format("%02x", byte:byte()) end)
+  local name = file_name("resolved", gateway.name)
+  api:execute("lua", "fipple_carriers.lua put " .. name .. " " .. hex)
+  api:execute("global_setvar", "fipple_resolved=" .. api:execute("create_uuid", ""))
+end
+
+local function trunks()
+  local all = {}
+  for status in api:execute("sofia", "xmlstatus gateway"):gmatch("<gateway>(.-)</gateway>") do
+    local name = status:match("<name>(.-)</name>")
+    if not (name:find("%-ping$") or name:find("%-lifeline$") or name:find("^fipple_tie_")) then
+      all[#all + 1] = parse(name, status)
+    end
+  end
+  return all
+end
+
+local function refresh()
+  local function now()
+    return api:execute("strepoch", ""):match("%d+")
+  end
+  local progress = tonumber(api:execute("hash", "select/" .. REFRESHING))
+  -- Only one thread may wait for a silent DNS server.
+  local may_wait = not progress or tonumber(now()) - progress > REFRESH_SECONDS_MAX
+  for _, gateway in ipairs(trunks()) do
+    if gateway.is_up and not gateway.needs_dns then
+      remember(gateway, resolve(gateway))
+    elseif gateway.is_up and may_wait then
+      api:execute("hash", "insert/" .. REFRESHING .. "/" .. now())
+      remember(gateway, resolve(gateway))
+      api:execute("hash", "delete/" .. REFRESHING)
+    end
+  end
+end
+
+local function lookup(name, uuid, variable)
+  local gateway = find(name)
+  if gateway then
+    local addresses = resolve(gateway)
+    api:execute("uuid_setvar", uuid .. " " .. variable .. " +" .. table.concat(addresses, " "))
+    remember(gateway, addresses)
+  end
+end
+
+local function list()
+  local lines = { "+OK" }
+  for _, gateway in ipairs(trunks()) do
+    local addresses = sorted(remembered(gateway))
+    if addresses ~= "" then
+      lines[#lines + 1] = gateway.name .. " " .. gateway.server .. " " .. addresses
+    end
+  end
+  return table.concat(lines, "\n")
+end
+
+local command, reply = argv[1], "+OK"
+if command == "version" then
+  reply = "+OK " .. VERSION
+elseif command == "list" then
+  reply = list()
+elseif command == "refresh" then
+  refresh()
+elseif command == "lookup" and argv[4] then
+  lookup(argv[2], argv[3], argv[4])
+else
+  reply = "-USAGE: fipple_resolver.lua refresh | list | lookup <gateway> <uuid> <variable>"
+end
+if stream then
+  stream:write(reply .. "\n")
+end

@@ -1,0 +1,65 @@
+"""Emergency calls while DNS is silent. The first gateway has a name and wants a digest."""
+
+import time
+
+import pytest
+
+from lab.calls import call
+from lab.emergency import FAILOVER_SECONDS, Site, rings
+from waiting import wait_for
+
+# The lab's DNS records last for 30 seconds.
+EXPIRED_SECONDS = 32
+
+
+@pytest.fixture(scope="module")
+def site(kind, internet):
+    with Site.open(kind, internet) as site:
+        site.mobile = site.office.connect_carrier(internet)
+        site.desk = site.office.phone(site.router, site.pbx.host.ip)
+        site.backup = site.trunk("ambulance", emergency=True)
+        site.caller = site.phone("101")
+        wait_for("both have lifelines", lambda: site.pbx.api("sofia status").count("-lifeline") > 1)
+        yield site
+
+
+def reaches_the_carrier(site):
+    call(site.desk, site.mobile, "911", seconds=5)
+    assert not site.backup.received
+
+
+def fails_over(site, internet):
+    telco = next(host for host in internet.lab.hosts if host.name == "telco")
+    with internet.unplugged(telco):
+        caller = site.caller.call("911")
+        site.reaches(caller, site.backup, within=FAILOVER_SECONDS)
+    rings(caller)
+
+
+def test_a_name_with_several_addresses_takes_no_longer(site, internet):
+    internet.publish("\n".join(f"sip.telco.test. 30 IN A 203.0.113.{last}" for last in (51, 52)))
+    fails_over(site, internet)
+    internet.publish("")
+    reaches_the_carrier(site)
+
+
+def test_the_carrier_is_reached_without_dns(site, internet):
+    internet.sh(f"""nft 'table ip dns {{ chain queries {{
+        type filter hook input priority 0; ip saddr {site.router.ip} udp dport 53 drop;
+    }}; }}'""")
+    time.sleep(EXPIRED_SECONDS)
+    reaches_the_carrier(site)
+    trace = (internet.lab.folder / "telco/log/freeswitch.log").read_text()
+    assert "INVITE sip:911@sip.telco.test" in trace and "INVITE sip:911@203" not in trace
+
+
+def test_the_next_gateway_rings_in_time(site, internet):
+    fails_over(site, internet)
+
+
+def test_both_hold_after_a_reboot_and_without_nodes(site, internet):
+    site.pbx.power_off()
+    site.pbx.power_on()
+    site.kill_nodes()
+    reaches_the_carrier(site)
+    fails_over(site, internet)

@@ -1,0 +1,232 @@
+"""Every way of calling an emergency number takes one path, with the trunk's settings."""
+
+import json
+import time
+
+import pytest
+
+from company import talk
+from lab.emergency import FAILOVER_SECONDS, SETTLE_SECONDS, Site, rings
+from lab.pbx import Managed
+from lab.ties import wait_for_line
+from peer import RINGS, SILENT, Answer, answers
+from waiting import wait_for
+
+CALLBACK, DID, MOBILE = "+4930123999", "+4930123101", "+4915112345678"
+REFUSES = [Answer(0, 503)]
+
+
+def settings(prefix):
+    headers = {"X-Token": f"token{prefix}"}
+    return {"prefix": prefix, "caller_id_format": "national", "custom_sip_headers": headers}
+
+
+@pytest.fixture(scope="module")
+def office(kind, internet):
+    """A German office. Its ordinary calls take a trunk that is no emergency route."""
+    with Site.open(kind, internet) as site:
+        site.pstn = site.trunk("customer", weight_cost=1)
+        site.first = site.trunk("ambulance", settings("1234"))
+        site.second = site.trunk("second ambulance", settings("77"), emergency=True)
+        site.desk, site.other = site.phone("101", flags=f"--number {DID}"), site.phone("102")
+        child = {"name": "Tenant", "realm": "tenant.test", "country": "US"}
+        site.child = site.pbx.rest("PUT", f"accounts/{site.office.id}", child)["id"]
+        site.tenant = site.phone("103", "Tenant")
+        site.change(
+            site.office.id,
+            country="DE",
+            caller_id={"emergency": {"number": CALLBACK}},
+            pvt_emergency_gateway=site.first.gateway,
+        )
+        yield site
+
+
+@pytest.fixture
+def site(office):
+    yield office
+    for peer in office.peers:
+        peer.forget()
+
+
+def takes_the_path(site, caller, number, trunk=None, **options):
+    invite = site.reaches(caller, trunk or site.first, **options)
+    prefix = "77" if trunk is site.second else "1234"
+    assert f"sip:{prefix}{number}@" in invite.start
+    assert invite.header("X-Token") == f"token{prefix}"
+    assert "sip:030123999@" in invite.header("From")
+
+
+def inbound(site, phone=None, did=DID):
+    """Returns the outside party's call and the phone's."""
+    calls = site.pstn.call(did, caller=MOBILE), (phone or site.desk).gets_call()
+    talk(*calls)
+    return calls
+
+
+def outbound(site):
+    calls = site.desk.call(MOBILE), site.pstn.gets_call()
+    talk(*calls)
+    return calls[::-1]
+
+
+def internal(site):
+    calls = site.desk.call(site.other.extension), site.other.gets_call()
+    talk(*calls)
+    return calls[::-1]
+
+
+@pytest.mark.parametrize("number", ["911", "110"])
+def test_it_has_the_trunks_settings(site, number):
+    takes_the_path(site, site.desk.call(number, headers=["Privacy: id"]), number)
+
+
+def test_so_has_the_test_number(site, kind):
+    site.pbx.fipple(f"switch {'set' if kind is Managed else 'install'} --emergency-test-number 922")
+    site.pbx.api("reloadxml")
+    takes_the_path(site, site.desk.call("922"), "922")
+
+
+@pytest.mark.parametrize(
+    ("script", "within"),
+    [
+        (REFUSES, 1),
+        ([Answer(0, 603)], 1),
+        ([Answer(0.1, 183, sound="announcement"), Answer(1, 503)], 2.5),
+        (SILENT, FAILOVER_SECONDS),
+    ],
+    ids=["503", "603", "early media", "silence"],
+)
+def test_the_next_gateway_is_tried(site, script, within):
+    site.first.script = script
+    takes_the_path(site, site.desk.call("112"), "112", site.second, within=within)
+
+
+def test_a_gateway_that_has_responded_keeps_the_call(site):
+    site.first.script = [Answer(10, 200)]
+    takes_the_path(site, site.desk.call("112"), "112")
+    assert not site.second.received
+
+
+def test_the_last_gateway_is_retried_with_ringback(site):
+    site.first.script = site.second.script = REFUSES
+    caller = site.desk.call("112")
+    wait_for("it is retried", lambda: len(site.second.received) == 3)
+    rings(caller)
+    site.second.forget()
+    takes_the_path(site, caller, "112", site.second, within=5)
+
+
+@pytest.mark.parametrize("begin", [inbound, outbound, internal])
+def test_a_blind_transfer(site, begin):
+    party, desk = begin(site)
+    desk.transfer("110")
+    takes_the_path(site, party, "110")
+
+
+@pytest.mark.parametrize("when", ["answered", "ringing", "refused later"])
+def test_an_attended_transfer(site, when):
+    party, desk = inbound(site)
+    is_refused = when == "refused later"
+    site.first.script = [RINGS, Answer(3, 503 if is_refused else 200)]
+    consultation = site.desk.call("110")
+    rings(consultation)
+    wait_for("it is time", lambda: when != "answered" or consultation.is_up())
+    desk.connect(consultation)
+    takes_the_path(site, party, "110", site.second if is_refused else None, within=10)
+
+
+@pytest.mark.parametrize("number", ["112", "110"])
+def test_a_rest_transfer(site, number):
+    party, _ = inbound(site)
+    rows = json.loads(site.pbx.api("show channels as json"))["rows"]
+    leg = next(row["uuid"] for row in rows if row["direction"] == "inbound")
+    site.office.rest("POST", f"channels/{leg}", {"action": "transfer", "target": number})
+    takes_the_path(site, party, number)
+
+
+@pytest.mark.parametrize(
+    ("did", "module", "data"),
+    [
+        ("+4930123501", "resources", {"to_did": "110"}),
+        ("+4930123502", "transfer", {"target": "110"}),
+    ],
+)
+def test_a_callflow(site, did, module, data):
+    site.office.rest("PUT", f"phone_numbers/{did}", {"name": module})
+    flow = {"module": module, "data": data}
+    site.office.rest("PUT", "callflows", {"numbers": [did], "flow": flow})
+    takes_the_path(site, site.pstn.call(did, caller=MOBILE), "110")
+
+
+@pytest.mark.parametrize("number", ["911", "933"])
+def test_a_sub_account_inherits_the_route_but_not_the_callback_number(site, number):
+    invite = site.reaches(site.tenant.call(number), site.first)
+    assert f"sip:1234{number}@" in invite.start
+    assert "123999" not in invite.header("From") + invite.header("P-Asserted-Identity")
+
+
+def test_a_suspension_stops_only_other_calls(site, request):
+    site.change(site.office.id, enabled=False)
+    request.addfinalizer(site.desk.register)
+    request.addfinalizer(lambda: site.change(site.office.id, enabled=True))
+    site.reaches(site.tenant.call("911"), site.first)
+    takes_the_path(site, site.desk.call("110"), "110")
+    refused = site.desk.call(MOBILE)
+    assert wait_for("it is refused", lambda: refused.status) == 403
+
+
+def test_a_full_switch_refuses_only_other_calls(site, kind):
+    if kind is Managed:
+        site.pbx.fipple("switch set --max-sessions 10")
+    else:
+        site.pbx.api("fsctl max_sessions 12")
+    wait_for("the limit applies", lambda: site.pbx.api("eval ${fipple_max_sessions}") == "10")
+    for _ in range(5):
+        wait_for("a call is up", site.desk.call(MOBILE).is_up)
+    for peer, number in [(site.desk, MOBILE), (site.pstn, DID)]:
+        refused = peer.call(number)
+        assert wait_for("it is refused", lambda call=refused: call.status) == 503
+        wait_for("its leg is gone", lambda: len(site.pbx.legs()) == 10)
+    takes_the_path(site, site.desk.call("112"), "112")
+
+
+@pytest.mark.parametrize("text", [None, "error('broken')"], ids=["missing", "broken"])
+def test_without_the_script_the_dialplan_dials(site, text, request):
+    script = next(site.pbx.host.folder.rglob("fipple_emergency.lua"))
+    saved = script.rename(script.with_suffix(".saved"))
+    request.addfinalizer(lambda: saved.rename(script))
+    if text:
+        script.write_text(text)
+    party, desk = inbound(site)
+    desk.transfer("112")
+    assert "sip:112@" in site.reaches(party, site.first).start
+
+
+def test_a_transfer_across_a_tie_line(site, kind, request):
+    if kind is not Managed:
+        pytest.skip("only managed switches join with one command")
+    far = Managed(site.router.host("far", 6)).join(site.pbx, flags="--name far")
+    request.addfinalizer(far.power_off)
+    wait_for_line(site.pbx, far)
+    phone = site.phone("104", flags="--number +4930123104", pbx=far)
+    time.sleep(SETTLE_SECONDS)
+    party, desk = inbound(site, phone, "+4930123104")
+    near, site.first.switch = site.first.switch, (far.host.ip, 5080)
+    request.addfinalizer(lambda: setattr(site.first, "switch", near))
+    desk.transfer("110")
+    takes_the_path(site, party, "110")
+
+
+def test_a_transferred_call_keeps_ringing_when_all_nodes_die(site):
+    party, desk = inbound(site)
+    site.first.script = answers(after=35)
+    desk.transfer("110")
+    site.kill_nodes()
+    time.sleep(30)
+    takes_the_path(site, party, "110")
+
+
+def test_settings_and_inherited_routes_need_no_node(site):
+    site.first.script = REFUSES
+    takes_the_path(site, site.desk.call("110"), "110", site.second)
+    assert "sip:77911@" in site.reaches(site.tenant.call("911"), site.second).start
