@@ -3,7 +3,7 @@
 
 use fipple_model::Gateway;
 
-use super::invite::{HEADERS_MAX, headers, is_codec, is_header};
+use super::invite::codecs_and_headers;
 use super::numbers::in_format;
 use crate::dial::is_number;
 use crate::number::calling_code;
@@ -33,20 +33,11 @@ impl EmergencyInvite {
     pub fn new(gateway: Gateway<'_>, country: &str) -> Self {
         let number = Some(gateway.affix(SUBSCRIBER)).filter(|it| is_number(it)).unwrap_or_default();
         let (prefix, suffix) = number.rsplit_once(SUBSCRIBER).unwrap_or_default();
-        let mut variables: Vec<_> = headers(gateway.fields)
-            .filter(|(name, value)| is_header(name, value) && !name.eq_ignore_ascii_case("privacy"))
-            .take(HEADERS_MAX)
-            .map(|(name, value)| format!("sip_h_{name}={value}"))
-            .collect();
-        let codecs: Vec<_> = gateway.codecs().filter(|name| is_codec(name)).collect();
-        if !codecs.is_empty() {
-            variables.push(format!("absolute_codec_string=^^:{}", codecs.join(":")));
-        }
         let country = gateway.trunk.country().unwrap_or(country);
         Self {
             prefix: prefix.to_owned(),
             suffix: suffix.to_owned(),
-            variables: variables.join(","),
+            variables: codecs_and_headers(gateway, true).join(","),
             caller_format: rules(gateway.caller_id_format().unwrap_or_default(), country),
             fixed_caller: gateway.trunk.fixed_caller_id().map(text::number).unwrap_or_default(),
         }
@@ -87,7 +78,7 @@ mod tests {
             "custom_sip_headers": { "X-Token": "t", "Privacy": "id" },
         }));
         assert_eq!(found.prefix, "1234");
-        assert_eq!(found.variables, "sip_h_X-Token=t,absolute_codec_string=^^:PCMA");
+        assert_eq!(found.variables, "absolute_codec_string=^^:PCMA,sip_h_X-Token=t");
     }
 
     #[test]

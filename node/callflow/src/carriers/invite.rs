@@ -72,17 +72,7 @@ impl Invite<'_> {
 
     /// The variables that the gateway's own settings add.
     pub(crate) fn codecs_and_headers(&self) -> Vec<String> {
-        let mut variables = Vec::new();
-        let codecs: Vec<_> = self.gateway.codecs().filter(|name| is_codec(name)).collect();
-        if !codecs.is_empty() {
-            variables.push(format!("absolute_codec_string=^^:{}", codecs.join(":")));
-        }
-        let is_withheld = self.privacy.hides_number;
-        let headers = headers(self.gateway.fields).filter(|(name, value)| {
-            is_header(name, value) && !(is_withheld && name.eq_ignore_ascii_case("privacy"))
-        });
-        variables.extend(headers.take(HEADERS_MAX).map(|(name, value)| header(name, value)));
-        variables
+        codecs_and_headers(self.gateway, self.privacy.hides_number)
     }
 
     /// The headers that tell the carrier whose call it is. Without any, the switch asserts the
@@ -135,6 +125,20 @@ impl Invite<'_> {
     fn domain(&self) -> &str {
         self.gateway.domains().find(|name| is_plain(name, ".-_")).unwrap_or("unknown.invalid")
     }
+}
+
+/// `omits_privacy` leaves out the gateway's own `Privacy` header.
+pub(super) fn codecs_and_headers(gateway: Gateway<'_>, omits_privacy: bool) -> Vec<String> {
+    let mut variables = Vec::new();
+    let codecs: Vec<_> = gateway.codecs().filter(|name| is_codec(name)).collect();
+    if !codecs.is_empty() {
+        variables.push(format!("absolute_codec_string=^^:{}", codecs.join(":")));
+    }
+    let headers = headers(gateway.fields).filter(|(name, value)| {
+        is_header(name, value) && !(omits_privacy && name.eq_ignore_ascii_case("privacy"))
+    });
+    variables.extend(headers.take(HEADERS_MAX).map(|(name, value)| header(name, value)));
+    variables
 }
 
 fn header(name: &str, value: &str) -> String {
