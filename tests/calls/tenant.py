@@ -127,7 +127,9 @@ class Tenant:
     # What is stored
 
     def records(self):
-        return list(map(json.loads, self.cluster.text("records", "--account", self.id).splitlines()))
+        return list(
+            map(json.loads, self.cluster.text("records", "--account", self.id).splitlines())
+        )
 
     def check_money(self, *paid_calls):
         """The trunk's clock, the CDRs, the ledger and the balance agree. Returns the seconds."""

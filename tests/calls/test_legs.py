@@ -41,7 +41,9 @@ def test_mobile_joins_when_the_credit_arrives(tenant, provider, delay):
     office.check_money(mobile)
 
 
-@pytest.mark.parametrize("script, within", [(OUT_OF_SERVICE, 2), (SILENT, 8)], ids=["503", "silent"])
+@pytest.mark.parametrize(
+    "script, within", [(OUT_OF_SERVICE, 2), (SILENT, 8)], ids=["503", "silent"]
+)
 def test_failover_while_the_group_rings(tenant, provider, script, within):
     office = tenant(cents=500, limits={"resource_consuming_calls": 1})
     provider.trunk.script = script
