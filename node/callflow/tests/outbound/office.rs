@@ -77,6 +77,11 @@ impl Office {
         self
     }
 
+    pub(crate) fn delete(&mut self, id: &str) -> &mut Self {
+        self.world.documents.remove(id);
+        self
+    }
+
     pub(crate) fn deny(&mut self, id: &str, class: &str) -> &mut Self {
         if let Some(document) = self.world.documents.get_mut(id) {
             let rules = document.entry("call_restriction").or_insert(json!({}));

@@ -91,7 +91,7 @@ impl Restriction {
             Alarm(id, stops) => office.set(id, json!({ "stops": stops })),
             ExpensiveNotAllowed => office.set("acme", json!({ "pvt_allowed_classes": [] })),
             EmptyRateDeck => office.set("acme", json!({ "tariffs": {} })),
-            Missing(id) => return drop(office.world.documents.remove(id)),
+            Missing(id) => office.delete(id),
         };
     }
 
