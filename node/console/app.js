@@ -32,6 +32,7 @@ import { Prices } from "./pages/prices.js";
 import { Probes } from "./pages/probes.js";
 import { Queues, Wallboard } from "./pages/queues.js";
 import { SwitchSettings } from "./pages/switch.js";
+import { RouteTest } from "./pages/route-test.js";
 import { Texts } from "./pages/texts.js";
 import { Updates } from "./pages/updates.js";
 import { Webhooks } from "./pages/webhooks.js";
@@ -72,6 +73,7 @@ function pages() {
     { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },
     { path: "/emergency", icon: "warning", name: t`Emergency calls`, Content: Emergency },
     { path: "/probes", icon: "pulse", name: t`Up-time`, Content: Probes },
+    { path: "/route-test", icon: "search", name: t`Route test`, Content: RouteTest },
     { path: "/prices", icon: "price", name: t`Prices`, Content: Prices },
     { path: "/charges", icon: "sum", name: t`Charges`, Content: Charges },
     { path: "/credit", icon: "coin", name: t`Credit`, Content: Credit },

@@ -13,6 +13,7 @@ mod attached;
 pub mod calls;
 mod carriers;
 mod catalog;
+mod chains;
 mod changes;
 pub mod cli;
 pub mod config;

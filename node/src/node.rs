@@ -286,6 +286,8 @@ impl Node {
             events: events.clone(),
             announcer: announcer.clone(),
         };
+        let parts = (router.chains.clone(), cluster.clone());
+        chores.start("outbound policy", parts, |(chains, cluster)| chains.publish(cluster));
         chores.start("changes", changes, Changes::run);
         #[cfg(feature = "console")]
         let https = Https::new(host.clone(), documents.clone(), cluster.clone());
@@ -338,7 +340,7 @@ impl Node {
         #[cfg(feature = "stewards")]
         let sms = Sms::new(
             (outbox.clone(), stewards.clone()),
-            (rates.clone(), credit.clone()),
+            (router.chains.clone(), rates.clone(), credit.clone()),
             announcer.clone(),
             inbox.clone(),
         );
@@ -352,7 +354,7 @@ impl Node {
             chores.start("probes", probes.clone(), Probes::run);
         }
         #[cfg(feature = "fax")]
-        let faxes = Faxes::new(outbox.clone(), stewards.clone(), sounds.clone(), router);
+        let faxes = Faxes::new(outbox.clone(), stewards.clone(), sounds.clone(), router.clone());
         #[cfg(feature = "fax")]
         chores.start("faxes", faxes.clone(), Faxes::run);
         let notices = Notices {
@@ -361,6 +363,7 @@ impl Node {
             calls: calls.clone(),
             documents: documents.clone(),
             catalog: catalog.clone(),
+            chains: router.chains.clone(),
             accounts: Accounts::new(host.clone(), documents.clone(), id),
             records: records.clone(),
             log: log.clone(),
@@ -434,6 +437,7 @@ impl Node {
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
             phones,
+            router,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]

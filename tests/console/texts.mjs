@@ -7,6 +7,7 @@ const NODE = fileURLToPath(new URL("../../node/", import.meta.url));
 /** The node's files whose sentences the console shows. */
 const SOURCES = [
   "../callflow/src/holidays.rs",
+  "../callflow/src/policy/denial.rs",
   "../rates/src/import/amounts.rs",
   "../rates/src/import/dates.rs",
   "../rates/src/import/merging.rs",
@@ -23,6 +24,9 @@ const SOURCES = [
   "api/crossbar/tasks/columns.rs",
   "api/crossbar/tasks/people.rs",
   "api/crossbar/tasks/sheet.rs",
+  "api/dry_run/caller.rs",
+  "api/dry_run/refusal.rs",
+  "api/dry_run/report.rs",
   "carriers/state.rs",
   "emergency.rs",
   "failover/calls.rs",
@@ -49,6 +53,7 @@ const SOURCES = [
   "notices/managed.rs",
   "notices/members.rs",
   "notices/namesakes.rs",
+  "notices/outbound.rs",
   "notices/sip.rs",
   "notices/sound.rs",
   "notices/ties.rs",

@@ -15,7 +15,8 @@ const ANONYMOUS: [&str; 4] = ["anonymous", "private", "restricted", "withheld"];
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Privacy {
     pub(crate) hides_name: bool,
-    pub(crate) hides_number: bool,
+    /// Whether the number is withheld.
+    pub hides_number: bool,
 }
 
 impl Privacy {

@@ -20,6 +20,7 @@ mod lists;
 mod numbers;
 #[cfg(feature = "console")]
 pub(crate) mod operators;
+mod outbound_review;
 mod parts;
 #[cfg(feature = "console")]
 mod passwords;

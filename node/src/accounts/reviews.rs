@@ -13,6 +13,7 @@ use fipple_model::is_enabled;
 use serde_json::{Map, Value};
 
 use super::collections::LIST_BATCH_ROWS;
+use super::outbound_review::OutboundReview;
 use super::quantities::{LIMITS, PAID_CALLS};
 use super::{Accounts, text_in};
 use crate::Error;
@@ -84,6 +85,8 @@ pub(crate) struct Review {
     pub(crate) gateways: BTreeMap<String, usize>,
     /// How many accounts have not been read yet.
     pub(crate) unread: usize,
+    /// Only for a single account.
+    outbound: OutboundReview,
 }
 
 /// What is known about all accounts.
@@ -164,6 +167,13 @@ impl Accounts {
         found.map(|(id, _)| id.clone()).collect()
     }
 
+    /// Each account's name and the review of its outbound calls, by ID.
+    pub(crate) fn outbound_reviews(&self) -> BTreeMap<String, (String, OutboundReview)> {
+        let reviews = self.reviews();
+        let known = reviews.known.iter();
+        known.map(|(id, (name, all))| (id.clone(), (name.clone(), all.outbound.clone()))).collect()
+    }
+
     /// Reads the accounts that have changed since the last time; all the first time. If it is
     /// canceled, the next time goes on.
     ///
@@ -228,6 +238,7 @@ impl Accounts {
         let (mut review, country) = (Review::default(), emergency::country(&fields));
         let limits = self.documents().get(&database_of(id), LIMITS).await?;
         let limits = limits.map(|entry| entry.fields()).unwrap_or_default();
+        review.outbound = self.review_outbound(id, &fields, &limits).await?;
         if limits.get(PAID_CALLS).and_then(Value::as_u64).is_none() {
             review.unlimited.add(String::new);
         }
@@ -274,7 +285,7 @@ impl Accounts {
     }
 
     /// Looks at each document of a kind, a few at a time so that nobody else waits for the disk.
-    async fn each(
+    pub(super) async fn each(
         &self,
         account: &str,
         kind: &str,

@@ -121,6 +121,13 @@ async fn command(
     let channel = uuid.clone();
     let done = match command {
         Command::Plain(command) => {
+            match &command {
+                ChannelCommand::Bridge { to } => log_raw_dial(to),
+                ChannelCommand::Execute { application, argument } if application == "bridge" => {
+                    log_raw_dial(argument);
+                }
+                _ => {}
+            }
             if waits_for_people(&command) {
                 slot.hold(state.places.waiting.take(Who::Operator)?);
             }
@@ -137,6 +144,15 @@ async fn command(
         }
     };
     Success::ok(&CommandResult { uuid: &uuid, result: done.result, repeated: done.repeated })
+}
+
+/// An operator's dial string bypasses the outbound policy, so each SIP target in it is logged.
+/// Its variables are not, because they may hold a password.
+fn log_raw_dial(dial_string: &str) {
+    let parts = dial_string.split([',', '|', '}', ']', '>']).flat_map(|part| part.split(":_:"));
+    for endpoint in parts.filter(|part| part.trim_start().starts_with("sofia/")) {
+        tracing::info!(endpoint, "an operator dials without the outbound policy");
+    }
 }
 
 /// A call that was started.
@@ -157,6 +173,7 @@ async fn originate(
     Data(command): Data<OriginateCommand>,
 ) -> Result<Success, Failure> {
     slot.hold(state.places.waiting.take(Who::Operator)?);
+    log_raw_dial(&command.endpoint);
     let start = |calls: Calls| async move { calls.originate_once(command, key.as_ref()).await };
     let started = state.ask_calls(start).await?;
     let status = if started.repeated { StatusCode::OK } else { StatusCode::CREATED };

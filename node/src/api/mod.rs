@@ -35,6 +35,7 @@ mod cors;
 mod crossbar;
 mod dispatcher;
 pub(crate) mod documents;
+mod dry_run;
 mod emergency;
 mod envelope;
 #[cfg(feature = "server")]
@@ -158,6 +159,7 @@ pub(crate) struct ApiParts {
     pub(crate) metrics_key: Option<KeyDigest>,
     /// What the switches ask about.
     pub(crate) phones: Phones,
+    pub(crate) router: Arc<crate::routing::Router>,
     /// The price lists.
     #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(crate) rates: crate::rates::Rates,
@@ -208,6 +210,7 @@ impl Api {
             proxies,
             metrics_key,
             phones,
+            router,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]
@@ -250,6 +253,7 @@ impl Api {
             proxies,
             metrics_key,
             phones,
+            router,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]

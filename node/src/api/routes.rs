@@ -29,6 +29,7 @@ pub(super) fn all() -> Vec<Route> {
         super::backup::routes(),
         super::accounts::routes(),
         super::account_switches::routes(),
+        super::dry_run::routes(),
         super::feed::routes(),
         super::star_codes::routes(),
         super::history::routes(),

@@ -44,6 +44,7 @@ pub(super) struct ApiState {
     pub(super) proxies: Vec<IpAddr>,
     pub(super) metrics_key: Option<KeyDigest>,
     pub(super) phones: Phones,
+    pub(super) router: Arc<crate::routing::Router>,
     #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(super) rates: crate::rates::Rates,
     #[cfg(feature = "stewards")]

@@ -263,6 +263,9 @@ pub(super) enum Command {
     #[cfg(feature = "console")]
     #[command(subcommand, after_help = super::emergency::EXAMPLES)]
     Emergency(Box<super::emergency::Command>),
+    /// Show how a call would be routed, without placing it
+    #[command(after_help = super::route::EXAMPLES)]
+    Route(super::route::Options),
     /// Test calls: the up-time, delay and loss of each path
     #[cfg(feature = "stewards")]
     #[command(after_help = super::probes::EXAMPLES)]

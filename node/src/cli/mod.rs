@@ -55,6 +55,7 @@ mod rabbitmq;
 #[cfg(feature = "rates")]
 mod rates;
 mod records;
+mod route;
 mod service;
 mod setup;
 #[cfg(feature = "sinks")]
@@ -207,6 +208,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             story::tell(&client()?, wanted, json).await
         }
         Command::Zones { command } => zones::run(&client()?, command, json).await,
+        Command::Route(wanted) => route::show(&client()?, wanted, json).await,
         Command::Notices => notices::show(&client()?, json).await,
         Command::Docs(docs) => documents::run(client()?, docs, json).await,
         Command::Backup(wanted) => backup::back_up(&client()?, wanted, json).await,

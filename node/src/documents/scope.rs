@@ -174,6 +174,16 @@ impl Said {
         self.merges
     }
 
+    /// The databases that a zone needs, or that a member keeps by name.
+    pub(super) fn kept_apart(&self) -> impl Iterator<Item = &String> {
+        let named = self.kept.values().filter_map(|kept| match kept {
+            Kept::Named(whole) | Kept::Parts { whole, .. } => Some(whole),
+            Kept::All | Kept::Zone(_) => None,
+        });
+        let zoned = self.zones.iter().filter(|(_, zones)| !zones.is_empty());
+        zoned.map(|(database, _)| database).chain(named.flatten())
+    }
+
     /// Whether some database is needed in a zone.
     pub(super) fn needs_any_in(&self, zone: &str) -> bool {
         self.zones.values().any(|zones| zones.contains(zone))

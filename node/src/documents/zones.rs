@@ -22,6 +22,13 @@ impl Documents {
         all
     }
 
+    /// The IDs of the accounts that some member may keep without their ancestors.
+    pub(crate) fn accounts_kept_apart(&self) -> BTreeSet<String> {
+        let said = self.inner.said();
+        let accounts = said.kept_apart().filter_map(|name| name.strip_prefix(ACCOUNT_DATABASE));
+        accounts.map(str::to_owned).collect()
+    }
+
     /// Whether a database has a list of zones, and this zone is not on it.
     pub(crate) fn excludes_zone(&self, database: &str, zone: &str) -> bool {
         self.inner.said().zones.get(database).is_some_and(|zones| !zones.contains(zone))

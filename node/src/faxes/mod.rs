@@ -18,7 +18,7 @@ use crate::Error;
 use crate::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
 use crate::outbox::{Fields, Outbox};
 use crate::routing::Router;
-use crate::routing::outside::{Outgoing, reason_for};
+use crate::routing::outside::Outgoing;
 use crate::shares::Shares;
 use crate::sounds::{Refused, SoundId, Sounds};
 use crate::stewards::Stewards;
@@ -92,10 +92,8 @@ impl Faxes {
         pdf: Vec<u8>,
     ) -> Result<String, Rejected> {
         let (database, documents) = (database_of(account), &self.outbox.documents);
-        let legs = self.router.legs_to(&call_of(account, &from_number, &to_number)).await?;
-        if legs.dial_strings.is_empty() {
-            return Err(Rejected::Invalid("to_number", reason_for(&legs.cause)));
-        }
+        let verdict = self.router.authorize(&call_of(account, &from_number, &to_number)).await?;
+        verdict.map_err(|denial| Rejected::Invalid("to_number", denial.to_string()))?;
         if documents.find(&database, NOTIFY_INDEX, SEND, None, WAITING_MAX).await?.len()
             >= WAITING_MAX
         {

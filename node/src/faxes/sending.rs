@@ -16,7 +16,7 @@ use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX};
 use crate::hex::to_hex;
 use crate::outbox::{DocumentId, Fields, text};
-use crate::routing::outside::reason_for;
+use crate::routing::outside::{limit_argument, reason_for};
 
 /// The name of the work for which one node is chosen.
 const SENDING: &str = "faxes";
@@ -135,10 +135,14 @@ impl Faxes {
         let (switch, key) = (text(fax, "switch"), format!("{id}-{attempt}"));
         let state = self.stewards.run(switch, format!("lua fipple_fax.lua state {key}"), PATIENCE);
         let state = state.await.unwrap_or_default();
+        let mut is_hopeless = state.is_empty();
         let cause = match state.trim().splitn(4, ' ').collect::<Vec<_>>()[..] {
             ["+OK", "running"] => return Ok(true),
             ["+OK", "unknown"] => match self.begin(account, &key, fax).await? {
-                Some(cause) => cause,
+                Some(reason) => {
+                    is_hopeless = true;
+                    reason
+                }
                 None if silent < SWITCH_RETURNS => return Ok(false),
                 None => format!("the pages cannot be copied to switch {switch}"),
             },
@@ -153,7 +157,7 @@ impl Faxes {
             _ => format!("switch {switch} cannot send faxes: run `fipple switch install` on it"),
         };
         let goes_on =
-            attempt <= number(fax, "retries") && !FINAL.contains(&&*cause) && !state.is_empty();
+            attempt <= number(fax, "retries") && !FINAL.contains(&&*cause) && !is_hopeless;
         let failed = json!({
             "status": if goes_on { "pending" } else { "failed" },
             "error": reason_for(&cause),
@@ -163,19 +167,20 @@ impl Faxes {
         self.outbox.change(database, id, failed).await.map(|()| true)
     }
 
-    /// Puts the pages on the switch, and has it dial. Returns the cause if that is of no use.
+    /// Puts the pages on the switch, and has it dial. Returns the reason if no attempt can work.
     async fn begin(&self, account: &str, key: &str, fax: &Fields) -> Result<Option<String>, Error> {
         let (switch, from) = (text(fax, "switch"), text(fax, "from_number"));
-        let legs = self.router.legs_to(&call_of(account, from, text(fax, "to_number"))).await?;
-        if legs.dial_strings.is_empty() {
-            return Ok(Some(legs.cause));
-        }
+        let legs =
+            match self.router.authorize(&call_of(account, from, text(fax, "to_number"))).await? {
+                Ok(legs) => legs,
+                Err(denial) => return Ok(Some(denial.to_string())),
+            };
         let Some(pages) = pages_of(account, fax) else { return Ok(Some("it has no pages".into())) };
         let Some(path) = self.sounds.place(switch, &pages).await else { return Ok(None) };
         // Some carriers and machines fail with T.38 or at full speed, so the second attempt does
         // without both.
         let manner = if number(fax, "attempts").is_multiple_of(2) { "plain" } else { "t38" };
-        let places = &legs.places;
+        let places = limit_argument(&legs);
         let texts = [&*path, from].into_iter().chain(legs.dial_strings.iter().map(String::as_str));
         let texts: Vec<_> = texts.map(|text| to_hex(text.as_bytes())).collect();
         let command = format!(

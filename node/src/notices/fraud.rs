@@ -57,8 +57,9 @@ impl Default for Limits {
 }
 
 /// A leg to a carrier, as `fipple_outside.lua` lists it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Leg {
+    account: String,
     switch: String,
     uuid: String,
     /// The number, if it is abroad or a premium one.
@@ -94,7 +95,7 @@ impl Notices {
         &self,
         alarmed: &mut BTreeSet<String>,
     ) -> Result<Vec<Notice>, Error> {
-        for (account, legs) in self.outside_legs().await {
+        for (account, legs) in self.with_sub_accounts(self.outside_legs().await).await? {
             match self.judge(&account, legs).await {
                 Ok(true) => drop(alarmed.insert(account)),
                 Ok(false) | Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => {}
@@ -147,6 +148,7 @@ impl Notices {
                     && self.stewards.may_serve(&switch, account)
                 {
                     all.entry(account.to_owned()).or_default().push(Leg {
+                        account: account.to_owned(),
                         switch: switch.clone(),
                         uuid: uuid.to_owned(),
                         abroad: number.starts_with('+').then(|| number.to_owned()),
@@ -157,6 +159,23 @@ impl Notices {
             }
         }
         all
+    }
+
+    /// Counts legs for each ancestor that has fraud limits of its own, too. The defaults are meant
+    /// for one office, and a provider's tenants together would exceed them.
+    async fn with_sub_accounts(
+        &self,
+        own: BTreeMap<String, Vec<Leg>>,
+    ) -> Result<BTreeMap<String, Vec<Leg>>, Error> {
+        let mut all = own.clone();
+        for (account, legs) in own {
+            for ancestor in self.chains.ancestors(&account).await? {
+                if self.field(&database_of(&ancestor), "limits", "fraud").await.is_object() {
+                    all.entry(ancestor).or_default().extend_from_slice(&legs);
+                }
+            }
+        }
+        Ok(all)
     }
 
     /// Raises an account's alarm if its legs call for it. Returns whether the alarm is active.
@@ -172,7 +191,7 @@ impl Notices {
             now_ms.saturating_sub(leg.age_s.saturating_mul(1_000)) > cleared_ms + 1_000
         });
         let found = match too_many(&legs, &limits) {
-            None => self.unusual(account, &legs, &limits).await?.map(|reason| (reason, "abroad")),
+            None => self.unusual(&legs, &limits).await?.map(|reason| (reason, "abroad")),
             found => found,
         };
         let (stands, mut stops) = (alarm["reason"].is_string(), alarm["stops"].as_str());
@@ -201,32 +220,29 @@ impl Notices {
     }
 
     /// Says so if too many of the last calls went where the account has not called before.
-    async fn unusual(
-        &self,
-        account: &str,
-        legs: &[Leg],
-        limits: &Limits,
-    ) -> Result<Option<String>, Error> {
+    async fn unusual(&self, legs: &[Leg], limits: &Limits) -> Result<Option<String>, Error> {
         let most = limits.calls_to_new_destinations;
         let is_listed = |number: &&str| {
             let mut listed = limits.usual_destinations.iter();
             listed.any(|usual| number[1..].starts_with(usual.trim_start_matches('+')))
         };
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        for number in legs.iter().filter_map(|leg| leg.abroad.as_deref()) {
-            *counts.entry(destination(number)).or_default() += usize::from(!is_listed(&number));
+        let mut counts: BTreeMap<(&str, &str), usize> = BTreeMap::new();
+        for leg in legs {
+            if let Some(number) = leg.abroad.as_deref().filter(|number| !is_listed(number)) {
+                *counts.entry((destination(number), &leg.account)).or_default() += 1;
+            }
         }
-        counts.retain(|_, count| *count > 0);
-        for place in counts.keys().copied().collect::<Vec<_>>() {
+        for (place, account) in counts.keys().copied().collect::<Vec<_>>() {
             if most == 0 || counts.values().sum::<usize>() <= most {
                 return Ok(None);
             }
             if self.has_called(account, place).await? {
-                counts.remove(place);
+                counts.remove(&(place, account));
             }
         }
-        let (count, places) = (counts.values().sum::<usize>(), counts.keys().copied());
-        let places = places.take(5).collect::<Vec<_>>().join(", ");
+        let count: usize = counts.values().sum();
+        let places: BTreeSet<_> = counts.keys().map(|(place, _)| *place).collect();
+        let places = places.into_iter().take(5).collect::<Vec<_>>().join(", ");
         Ok((count > most).then(|| {
             format!("{count} calls within 15 minutes to {places}, which it has not called before")
         }))
@@ -274,6 +290,7 @@ mod tests {
             let abroad = number.map(str::to_owned);
             let (switch, uuid) = (String::new, String::new);
             let leg = |_| Leg {
+                account: String::new(),
                 switch: switch(),
                 uuid: uuid(),
                 abroad: abroad.clone(),

@@ -26,6 +26,7 @@ mod managed;
 mod members;
 mod namesakes;
 mod notice;
+mod outbound;
 #[cfg(feature = "stewards")]
 mod probes;
 mod sip;
@@ -48,6 +49,7 @@ use crate::alerts::Alerts;
 use crate::calls::Calls;
 use crate::carriers::Carriers;
 use crate::catalog::Catalog;
+use crate::chains::Chains;
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
 use crate::directory::Directory;
 use crate::documents::{ACCOUNT_DATABASE, Documents, database_of};
@@ -77,6 +79,7 @@ pub(crate) struct Notices {
     pub(crate) calls: Calls,
     pub(crate) documents: Documents,
     pub(crate) catalog: Catalog,
+    pub(crate) chains: Chains,
     pub(crate) accounts: Accounts,
     pub(crate) records: Records,
     pub(crate) sounds: Sounds,
@@ -192,6 +195,7 @@ impl Notices {
         }
         let mut findings = self.about_machine();
         findings.extend(self.about_site().await);
+        findings.extend(self.about_missing_policy().await);
         for finding in &mut findings {
             (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
         }
@@ -227,6 +231,7 @@ impl Notices {
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_branches().await);
         findings.extend(self.about_collisions().await?);
+        findings.extend(self.about_outbound_calls());
         findings.extend(self.about_sound().await?);
         findings.extend(self.about_dropped_calls().await?);
         findings.extend(self.about_phones().await);

@@ -13,6 +13,7 @@ use super::{ID_PREFIX, Path, ProbeResult, Probes, Stored};
 use crate::Error;
 use crate::catalog::choices::{DRAINED_PREFIX, drained_switches};
 use crate::hex::to_hex;
+use crate::routing::outside::limit_argument;
 use crate::ties::ECHO;
 
 /// The wait before the first call to a managed switch, which may still be registering its lines.
@@ -199,14 +200,12 @@ impl Probes {
             let leg = far.map(|route| route.dial_string(ECHO, "process_cdr=false", ""));
             return Ok(Ok(format!("- - {}", to_hex(leg.unwrap_or_default().as_bytes()))));
         }
-        let owner = self.documents.get(&super::database_of(account), account).await?;
-        if owner.is_none_or(|owner| owner.fields().get("enabled") == Some(&false.into())) {
-            return Ok(Err("the account is disabled".to_owned()));
-        }
-        let legs = self.router.legs_to(&probe.call(account)).await?;
+        let legs = match self.router.authorize(&probe.call(account)).await? {
+            Ok(legs) => legs,
+            Err(denial) => return Ok(Err(denial.to_string())),
+        };
         let hex: Vec<_> = legs.dial_strings.iter().map(|leg| to_hex(leg.as_bytes())).collect();
-        let arguments = format!("{account} {} {}", legs.places, hex.join(" "));
-        Ok(if hex.is_empty() { Err(legs.cause) } else { Ok(arguments) })
+        Ok(Ok(format!("{account} {} {}", limit_argument(&legs), hex.join(" "))))
     }
 
     /// None if the switch stops answering: the node's way to it is not the path.

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::{Probes, database_of};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, Documents, TYPE_INDEX};
-use crate::routing::outside::{Outgoing, reason_for};
+use crate::routing::outside::Outgoing;
 
 /// The `pvt_type` of a probe, and what its ID begins with.
 const PROBE: &str = "probe";
@@ -202,8 +202,8 @@ impl Probes {
                 return Ok(Some(("through", "must be a carrier of the account".to_owned())));
             }
         }
-        let legs = self.router.legs_to(&probe.call(account)).await?;
-        Ok((probe.enabled && legs.dial_strings.is_empty()).then(|| ("to", reason_for(&legs.cause))))
+        let denial = self.router.authorize(&probe.call(account)).await?.err();
+        Ok(denial.filter(|_| probe.enabled).map(|denial| ("to", denial.to_string())))
     }
 
     /// How many calls an account's probe makes in 30 days while all succeed, and what they cost if

@@ -7,6 +7,8 @@
 use std::fmt;
 use std::iter::once;
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -33,6 +35,9 @@ const STEPS_MAX: usize = 200;
 /// The longest word in a note, in bytes. IDs have 32.
 const WORD_MAX_BYTES: usize = 64;
 
+/// The longest denial in a note, in characters: a number and one sentence.
+const DENIAL_MAX: usize = 160;
+
 /// What the owner of a call says about a step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Note {
@@ -43,6 +48,8 @@ pub(crate) struct Note {
     pub(crate) keys: String,
     /// Why the step before reached nobody.
     pub(crate) cause: String,
+    /// A number that the outbound policy has just refused, a space, and the reason.
+    pub(crate) denial: String,
 }
 
 impl fmt::Display for Note {
@@ -51,7 +58,12 @@ impl fmt::Display for Note {
             let fits = |letter: &char| letter.is_ascii_alphanumeric() || "_.*#+-".contains(*letter);
             text.chars().filter(fits).take(WORD_MAX_BYTES).collect::<String>()
         };
-        f.write_str(&[&self.module, &self.document, &self.keys, &self.cause].map(word).join(":"))
+        f.write_str(&[&self.module, &self.document, &self.keys, &self.cause].map(word).join(":"))?;
+        if self.denial.is_empty() {
+            return Ok(());
+        }
+        let denial: String = self.denial.chars().take(DENIAL_MAX).collect();
+        write!(f, ":{}", URL_SAFE_NO_PAD.encode(denial))
     }
 }
 
@@ -59,7 +71,10 @@ impl Note {
     fn read(text: &str) -> Self {
         let mut words = text.split(':').map(|word| word.chars().take(WORD_MAX_BYTES).collect());
         let mut next = || words.next().unwrap_or_default();
-        Self { module: next(), document: next(), keys: next(), cause: next() }
+        let denial = text.split(':').nth(4).and_then(|word| URL_SAFE_NO_PAD.decode(word).ok());
+        let denial = denial.unwrap_or_default();
+        let denial = String::from_utf8_lossy(&denial).chars().take(DENIAL_MAX).collect();
+        Self { module: next(), document: next(), keys: next(), cause: next(), denial }
     }
 }
 
@@ -75,6 +90,8 @@ pub(crate) enum Step {
     Keys { keys: String },
     /// Nobody took the call.
     Unreached { cause: String },
+    /// The outbound policy refused a leg.
+    Refused { number: String, reason: String },
     /// Another node went on with it.
     Takeover { node: String, former: String },
     /// No node controlled it, so the switch sent it to the fallback.
@@ -125,7 +142,7 @@ fn read(cdr: &Value, uuid: &str) -> Steps {
     let (mut steps, mut epochs, mut present) = (Steps::new(), Vec::new(), None);
     for (at_ms, sent) in ran {
         epochs.extend(sent.epoch.map(|epoch| (epoch, at_ms)));
-        let Some(Note { module, document, keys, cause }) = sent.note else {
+        let Some(Note { module, document, keys, cause, denial }) = sent.note else {
             let name = sent.application.chars().take(WORD_MAX_BYTES).collect();
             steps.push((at_ms, Step::Application { name }));
             continue;
@@ -136,6 +153,9 @@ fn read(cdr: &Value, uuid: &str) -> Steps {
         let step = Step::Module { module, document };
         if present.replace(step.clone()).as_ref() != Some(&step) {
             steps.push((at_ms, step));
+        }
+        if let Some((number, reason)) = denial.split_once(' ') {
+            steps.push((at_ms, Step::Refused { number: number.into(), reason: reason.into() }));
         }
     }
     // Of two things in the same millisecond, the takeover came first.

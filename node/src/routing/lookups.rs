@@ -32,14 +32,64 @@ impl Router {
         seal(&self.documents, (&account.id, &channel.uuid), wish, occasion).await.map(Some)
     }
 
-    /// Answers one question of the engine about a call.
-    pub(super) async fn look(
+    /// Answers the questions that documents cannot.
+    async fn look_at_call(
         &self,
         account: &Account,
         wanted: &Wanted,
         call: &AccountCall<'_>,
     ) -> Result<Vec<(String, Fields)>, Error> {
-        let switch = call.channel.switch.as_str();
+        Ok(match wanted {
+            Wanted::Sound(hash) => {
+                let path = match SoundId::new(&database_of(&account.id), hash) {
+                    Some(sound) => self.sounds.place(&call.channel.switch, &sound).await,
+                    None => None,
+                };
+                path.map(|path| (path, Fields::new())).into_iter().collect()
+            }
+            Wanted::Variable(name) if name == Privacy::VARIABLE => {
+                let all = call.switch.variables("").await?;
+                let privacy = Privacy::of_channel(|name| all.get(name).map(String::as_str));
+                vec![(privacy.mode().to_owned(), Fields::new())]
+            }
+            Wanted::Variable(name) => {
+                let value = call.switch.variable(name).await?;
+                value.map(|value| (value, Fields::new())).into_iter().collect()
+            }
+            Wanted::Ticket(wish) => {
+                let ticket = self.ticket(account, wish, call).await?;
+                ticket.map(|ticket| (ticket, Fields::new())).into_iter().collect()
+            }
+            Wanted::Speaker => {
+                let switch = &call.switch;
+                let speaker = match switch.global("tts_engine").await? {
+                    engine if engine.is_empty() || engine.starts_with("-ERR") => None,
+                    engine => Some(format!("{engine}|{}", switch.global("tts_voice").await?)),
+                };
+                speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
+            }
+            #[cfg(feature = "webhooks")]
+            Wanted::Pivot(request) => {
+                let first = self.pivot(&account.id, request, call).await;
+                first.map(|first| (String::new(), first)).into_iter().collect()
+            }
+            #[cfg(not(feature = "webhooks"))]
+            Wanted::Pivot(_) => {
+                tracing::warn!(account = account.id, "this build cannot ask the server of a pivot");
+                Vec::new()
+            }
+            _ => Vec::new(),
+        })
+    }
+
+    /// Answers one question of the engine. Faxes, probes and dry runs have no `call`.
+    pub(super) async fn look(
+        &self,
+        account: &Account,
+        wanted: &Wanted,
+        call: Option<&AccountCall<'_>>,
+    ) -> Result<Vec<(String, Fields)>, Error> {
+        let switch = call.map_or("", |call| call.channel.switch.as_str());
         let database = database_of(&account.id);
         let all = |kind, field: &'static str, value: &str| {
             let value = value.to_owned();
@@ -78,63 +128,23 @@ impl Router {
                 let found = found.await?;
                 found.iter().map(|entry| (entry.document.clone(), entry.fields())).collect()
             }
-            Wanted::Sound(hash) => {
-                let path = match SoundId::new(&database, hash) {
-                    Some(sound) => self.sounds.place(switch, &sound).await,
-                    None => None,
-                };
-                path.map(|path| (path, Fields::new())).into_iter().collect()
-            }
             Wanted::Prompt(name) => all("media", "prompt_id", name).await?,
-            Wanted::Accounts => {
-                let mut found = Vec::new();
-                for id in line_of(account) {
-                    for name in [id, "limits", "fraud-alarm"] {
-                        let key = if name == id { id.to_owned() } else { format!("{id}/{name}") };
-                        let entry = self.documents.get(&database_of(id), name).await?;
-                        found.extend(entry.map(|entry| (key, entry.fields())));
-                    }
-                }
-                found
+            Wanted::Sound(_)
+            | Wanted::Variable(_)
+            | Wanted::Ticket(_)
+            | Wanted::Speaker
+            | Wanted::Pivot(_) => {
+                let Some(call) = call else { return Ok(Vec::new()) };
+                return self.look_at_call(account, wanted, call).await;
             }
+            Wanted::Accounts => return self.chains.of(&account.id).await,
             Wanted::Carriers => self.carriers(account).await?,
-            Wanted::Tariffs(number) => self.tariffs(account, number, Some(call)).await?,
-            Wanted::Variable(name) if name == Privacy::VARIABLE => {
-                let all = call.switch.variables("").await?;
-                let privacy = Privacy::of_channel(|name| all.get(name).map(String::as_str));
-                vec![(privacy.mode().to_owned(), Fields::new())]
-            }
-            Wanted::Variable(name) => {
-                let value = call.switch.variable(name).await?;
-                value.map(|value| (value, Fields::new())).into_iter().collect()
-            }
-            Wanted::Ticket(wish) => {
-                let ticket = self.ticket(account, wish, call).await?;
-                ticket.map(|ticket| (ticket, Fields::new())).into_iter().collect()
-            }
+            Wanted::Tariffs(number) => self.tariffs(account, number, call).await?,
             Wanted::Secret(sealed) => {
                 let sealed = serde_json::from_str(sealed).unwrap_or_default();
                 let secret = self.documents.open_secret(&database, &sealed).await?;
                 let text = |it: Value| it.as_str().map_or_else(|| it.to_string(), str::to_owned);
                 secret.map(|secret| (text(secret), Fields::new())).into_iter().collect()
-            }
-            Wanted::Speaker => {
-                let switch = &call.switch;
-                let speaker = match switch.global("tts_engine").await? {
-                    engine if engine.is_empty() || engine.starts_with("-ERR") => None,
-                    engine => Some(format!("{engine}|{}", switch.global("tts_voice").await?)),
-                };
-                speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
-            }
-            #[cfg(feature = "webhooks")]
-            Wanted::Pivot(request) => {
-                let first = self.pivot(&account.id, request, call).await;
-                return Ok(first.map(|first| (String::new(), first)).into_iter().collect());
-            }
-            #[cfg(not(feature = "webhooks"))]
-            Wanted::Pivot(_) => {
-                tracing::warn!(account = account.id, "this build cannot ask the server of a pivot");
-                Vec::new()
             }
             Wanted::Callflow(number) => match self.select(account, number, false).await? {
                 Some(selected) => {
@@ -169,7 +179,7 @@ impl Router {
     }
 
     /// The carriers of an account, or else of the nearest account above it that has any.
-    pub(super) async fn carriers(&self, account: &Account) -> Result<Vec<(String, Fields)>, Error> {
+    async fn carriers(&self, account: &Account) -> Result<Vec<(String, Fields)>, Error> {
         for id in line_of(account).into_iter().rev() {
             let database = database_of(id);
             let found = self.documents.find_all(&database, TYPE_INDEX, "resource");

@@ -1,10 +1,11 @@
 //! Finds the callflow for each call of an account, and decides its steps.
 //!
-//! `origin` finds the account that a call belongs to, `programs` the callflow, `lookups` what a
-//! step has to know, and `voices` the language. `pivot` asks web servers. The decision itself is
-//! made by [`fipple_callflow::engine`].
+//! `origin` finds the account that a call belongs to, `selection` and `programs` the callflow,
+//! `lookups` what a step has to know, and `voices` the language. `pivot` asks web servers. The
+//! decision itself is made by [`fipple_callflow::engine`], also for a `dry_run`.
 
 mod blacklists;
+mod dry_run;
 mod expiry;
 mod lookups;
 mod origin;
@@ -13,6 +14,7 @@ pub(crate) mod outside;
 #[cfg(feature = "webhooks")]
 mod pivot;
 mod programs;
+mod selection;
 mod voices;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,8 +24,9 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use fipple_callflow::engine::{
     Account, Application, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then, Write,
-    next, planned_after, uses_variables,
+    explain, planned_after, uses_variables,
 };
+use fipple_callflow::policy::Verdict;
 use fipple_callflow::{PREFIX, Routing, user_of};
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
@@ -35,6 +38,7 @@ use crate::Error;
 use crate::accounts::Rejection;
 use crate::calls::{AccountCall, Callflows};
 use crate::carriers::Carriers;
+use crate::chains::Chains;
 use crate::documents::{Documents, PerAccount, database_of};
 use crate::events::Events;
 use crate::net::{Host, Locked};
@@ -44,9 +48,12 @@ use crate::sounds::Sounds;
 use crate::webhooks::Announcer;
 use expiry::Starts;
 use programs::Programs;
+use selection::Selection;
 use voices::Voices;
 
+pub(crate) use dry_run::{DryRun, End, Trial};
 pub(crate) use expiry::Expiry;
+pub(crate) use selection::Rule;
 
 /// How often a decision may ask for more documents. A step needs two or three rounds: a group, its
 /// users, their devices.
@@ -58,7 +65,8 @@ const PHONE_CONTEXT: &str = "fipple_phones";
 /// Decides the steps of all calls that belong to accounts.
 pub(crate) struct Router {
     documents: Documents,
-    carriers: Carriers,
+    pub(crate) carriers: Carriers,
+    pub(crate) chains: Chains,
     rates: Rates,
     sounds: Sounds,
     events: Events,
@@ -90,6 +98,7 @@ impl Router {
         let (folders, voices) = (Mutex::default(), Voices::default());
         Self {
             host,
+            chains: Chains::new(documents.clone()),
             documents,
             carriers,
             rates,
@@ -137,18 +146,11 @@ impl Router {
         // The phone that has transferred the caller to this number could call it, too.
         let is_transferred = route.hops == 0 && !actor.is_empty();
         let is_trusted = route.is_trusted || !device.is_empty() || is_transferred;
-        let selected = self.select(account, &route.number, is_trusted).await?;
-        let (program, number) = match selected {
-            Some(selected) => {
-                let program = self.compile(account, &selected.callflow).await?;
-                (program, selected.number)
-            }
-            None => {
-                let number = &route.number;
-                tracing::info!(account = account.id, number, "the number selects no callflow");
-                (Program::unallocated(account.clone()), route.number.clone())
-            }
-        };
+        let Selection { rule, program, number } =
+            self.selection(account, &route.number, is_trusted).await?;
+        if rule == Rule::Nothing {
+            tracing::info!(account = account.id, number, "the number selects no callflow");
+        }
         let (name, text) = programs::encode(&program)?;
         let now_ms = self.host.clock.unix_ms();
         // Another switch may not have it yet, so it is stored even if this node knows it.
@@ -169,9 +171,7 @@ impl Router {
         before: &Program,
         (first, route): (Fields, Route),
     ) -> Result<Position, Error> {
-        let callflow = [("flow", first.into()), ("patterns", before.patterns.clone().into())];
-        let callflow = callflow.into_iter().map(|(name, value)| (name.to_owned(), value));
-        let program = self.compile_fields(&before.account, "", &callflow.collect()).await?;
+        let program = self.compile_step(before, first).await?;
         let (hash, text) = programs::encode(&program)?;
         // The switch deletes it after this call, so no other one may share it.
         let name = programs::name_of(format!("{hash}{}", call.channel.uuid).as_bytes());
@@ -206,11 +206,16 @@ impl Router {
                 self.begin(call, &account, route).await?
             }
         };
-        let result = result_of(&program, &cursor, &outcome);
+        let mut result = result_of(&program, &cursor, &outcome);
         let mut facts = self.facts(call, &program, &cursor).await?;
         for _ in 0..LOOKS_MAX {
             let decision = decide(&program, &cursor, &outcome, &facts);
-            let Some(Decision { writes, then }) = decision else { break };
+            let Some((Decision { writes, then }, verdicts)) = decision else { break };
+            for denial in verdicts.into_iter().filter_map(Result::err) {
+                let (account, number) = (&program.account.id, &denial.number);
+                tracing::info!(call = facts.call, account, number, "call refused: {denial}");
+                result.denial = format!("{number} {denial}");
+            }
             for write in writes {
                 self.write(&program.account.id, write).await?;
             }
@@ -246,7 +251,7 @@ impl Router {
                 }
                 Then::Look(wanted) => {
                     for one in wanted {
-                        let found = self.look(&program.account, &one, call).await?;
+                        let found = self.look(&program.account, &one, Some(call)).await?;
                         facts.live.insert(one, found);
                     }
                 }
@@ -408,8 +413,8 @@ fn decide(
     cursor: &Cursor,
     outcome: &Outcome,
     facts: &Facts,
-) -> Option<Decision> {
-    let decision = catch_unwind(AssertUnwindSafe(|| next(program, cursor, outcome, facts)));
+) -> Option<(Decision, Vec<Verdict>)> {
+    let decision = catch_unwind(AssertUnwindSafe(|| explain(program, cursor, outcome, facts)));
     decision.inspect_err(|_| tracing::error!(call = facts.call, "the callflow panicked")).ok()
 }
 

@@ -131,6 +131,17 @@ impl Router {
         self.compile_fields(account, id, &entry.fields()).await
     }
 
+    /// The same for a step that replaces the rest of a callflow.
+    pub(super) async fn compile_step(
+        &self,
+        before: &Program,
+        step: Fields,
+    ) -> Result<Program, Error> {
+        let callflow = [("flow", step.into()), ("patterns", before.patterns.clone().into())];
+        let callflow = callflow.into_iter().map(|(name, value)| (name.to_owned(), value));
+        self.compile_fields(&before.account, "", &callflow.collect()).await
+    }
+
     /// The same for the fields of a callflow.
     pub(super) async fn compile_fields(
         &self,

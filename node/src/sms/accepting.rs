@@ -1,6 +1,8 @@
 //! Decides where a new message goes, and whether it may.
 
-use fipple_callflow::number::{Class, country_of, normalized};
+use fipple_callflow::number::{Dialed, country_of, normalized, read};
+use fipple_callflow::policy::{Chain, Reason, check};
+use fipple_model::{Device, Party, User};
 use serde_json::Value;
 
 use super::message::{Direction, SENT_OUT, State};
@@ -77,16 +79,6 @@ impl Sender {
 
     fn country(&self) -> String {
         country_in(&self.0[2])
-    }
-
-    fn is_barred(&self, class: Class) -> bool {
-        let allowed = self.0[2].get("pvt_allowed_classes").and_then(Value::as_array);
-        let is_allowed = allowed.is_some_and(|all| all.iter().any(|one| one == class.name()));
-        let mut actions = self.0.iter().flat_map(|fields| {
-            let names = [class.name(), class.name_in_kazoo()].into_iter();
-            names.filter_map(|name| text_at(fields, &["call_restriction", name, "action"]))
-        });
-        actions.any(|action| action == "deny") || class.is_expensive() && !is_allowed
     }
 }
 
@@ -199,19 +191,29 @@ impl Sms {
         Ok((number.starts_with('+') && !found.is_empty()).then(|| seller.to_owned()))
     }
 
+    /// Applies the suspensions, restrictions and fraud alarms that a call would meet.
+    async fn authorize(&self, message: &mut Message, sender: &Sender) -> Result<(), Refused> {
+        let Dialed::Public { e164, class } = read(&message.to, &sender.country()) else {
+            return Err(invalid("to", "it is no extension with a phone, and no public number"));
+        };
+        message.to = e164;
+        let refused = |reason: Reason| Refused::Invalid("to", reason.to_string());
+        let accounts = self.chains.of(&message.account).await?;
+        let chain = Chain::new(&message.account, &accounts).map_err(refused)?;
+        let [device, user, _] = &sender.0;
+        let device = Device::new(&message.device, device);
+        let user = device.user_id().filter(|_| !user.is_empty()).map(|id| User::new(id, user));
+        let party = Party { device: Some(device), user, account: chain.account() };
+        check(&chain, &party, class).map_err(refused)
+    }
+
     async fn prepare_sms(
         &self,
         message: &mut Message,
         draft: &Draft,
         sender: &Sender,
     ) -> Result<(), Refused> {
-        let digits = message.to.strip_prefix('+').unwrap_or_default();
-        if !(7..=15).contains(&digits.len()) || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-            return Err(invalid("to", "it is no extension with a phone, and no public number"));
-        }
-        if sender.is_barred(Class::of(&message.to, &sender.country())) {
-            return Err(invalid("to", "this kind of number is barred"));
-        }
+        self.authorize(message, sender).await?;
         let parts = alphabet::encode(&message.body).1.len();
         if parts > PARTS_MAX {
             return Err(invalid(

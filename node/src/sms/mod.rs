@@ -25,6 +25,7 @@ use futures_util::future::join;
 use serde_json::Value;
 
 use crate::Error;
+use crate::chains::Chains;
 use crate::credit::Credit;
 use crate::documents::database_of;
 use crate::outbox::{Fields, Outbox};
@@ -42,6 +43,7 @@ pub(crate) struct Sms {
     /// The documents, the log and the machine.
     outbox: Outbox,
     stewards: Stewards,
+    chains: Chains,
     rates: Rates,
     credit: Credit,
     announcer: Announcer,
@@ -53,11 +55,20 @@ pub(crate) struct Sms {
 impl Sms {
     pub(crate) fn new(
         (outbox, stewards): (Outbox, Stewards),
-        (rates, credit): (Rates, Credit),
+        (chains, rates, credit): (Chains, Rates, Credit),
         announcer: Announcer,
         inbox: Inbox,
     ) -> Self {
-        Self { outbox, stewards, rates, credit, announcer, inbox, accepting: Arc::default() }
+        Self {
+            outbox,
+            stewards,
+            chains,
+            rates,
+            credit,
+            announcer,
+            inbox,
+            accepting: Arc::default(),
+        }
     }
 
     /// Collects and delivers messages until it is canceled.

@@ -135,6 +135,10 @@ fn of_step((at_ms, step): (u64, Step), caller: &str, names: &Names) -> Option<Mo
         Step::Unreached { cause } => {
             ("unreached", wording::unreached(&cause), json!({ "cause": cause }))
         }
+        Step::Refused { number, reason } => {
+            let text = format!("The call to {number} is refused: {reason}");
+            ("refused", text, json!({ "number": number }))
+        }
         Step::Takeover { node: id, former } => {
             let text = format!("Node {} takes the call over from {}", node(&id), node(&former));
             ("takeover", text, json!({ "node": id, "node_name": node(&id), "former_node": former }))
@@ -181,7 +185,9 @@ pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names:
         (own, _) => {
             let own =
                 own.unwrap_or_else(|| caller.end("ends", wording::ended(&first.hangup_cause)));
-            let reason = own.text.clone();
+            let refused =
+                moments.last().filter(|last| last.kind == "refused" && own.kind == "ends");
+            let reason = refused.unwrap_or(&own).text.clone();
             moments.push(own);
             reason
         }

@@ -42,6 +42,7 @@ mod machines_join_with_one_command;
 mod newcomers_learn_of_members_that_died_earlier;
 mod nodes_keep_the_databases_that_they_are_told;
 mod nodes_of_other_processors_belong_to_the_cluster;
+mod outbound_calls_pass_one_policy;
 mod people_in_a_conference_are_listed_and_muted;
 mod phones_and_carriers_have_habits;
 mod phones_are_found_that_registered_while_no_node_was_attached;

@@ -10,6 +10,7 @@ use super::registrations::{Devices, devices};
 use super::{below, text};
 use crate::accounts::{Problems, Rejection};
 use crate::api::account_request::AccountRequest;
+use crate::api::dry_run::{authorize_call, authorize_transfer};
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountAdmin, AccountUser};
 use crate::api::route::Content::{Data, List};
@@ -20,6 +21,8 @@ use crate::api::streams::{self, Afterwards};
 use crate::api::switches::ask_attached;
 use crate::calls::Calls;
 use crate::documents::BROWSER_DEVICE;
+use crate::routing::Trial;
+use crate::switch::commands::word;
 
 /// The dialplan context for the calls of phones.
 pub(super) const PHONE_CONTEXT: &str = "fipple_phones";
@@ -245,9 +248,17 @@ pub(in crate::api) async fn control_channel(
             return Err(Rejection::Invalid(Problems::one("action", "enum", message)).into());
         }
     };
-    let channel = channel(state, account, uuid).await?;
+    let own = channel(state, account, uuid).await?;
     let is_other = text(settings, "leg") == "bleg";
-    let uuid = channel.bridged_to.filter(|_| is_other).unwrap_or(channel.uuid);
+    let uuid = own.bridged_to.filter(|_| is_other).unwrap_or(own.uuid);
+    if let ChannelCommand::Transfer { extension, .. } = &command {
+        word("extension", extension)?;
+        if let Ok(leg) = channel(state, account, &uuid).await {
+            let (device, caller_number) = (leg.device.as_deref(), &*leg.caller_id_number);
+            let call = Trial { account, device, caller_number, number: extension };
+            authorize_transfer(state, call, &leg.switch).await?;
+        }
+    }
     let run = |calls: Calls| async move { calls.command_once(&uuid, command, None).await };
     state.ask_calls(run).await?;
     Ok(())
@@ -270,6 +281,13 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
     let found = own.min_by_key(|(device, _)| device.starts_with(BROWSER_DEVICE));
     let unknown = || Rejection::Unknown(format!("phone of {collection} {id:?}"));
     let (device, user) = found.ok_or_else(unknown)?;
+    let call = Trial {
+        account: request.account(),
+        device: Some(&device),
+        caller_number: &user,
+        number: &number,
+    };
+    authorize_call(&request.state, call).await?;
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
     let realm = account.get("realm").and_then(Value::as_str).unwrap_or_default();

@@ -12,6 +12,7 @@ use super::{below, kind, text};
 use crate::accounts::types::CLICK_TO_CALL;
 use crate::accounts::{Problems, Rejection, Rights};
 use crate::api::account_request::AccountRequest;
+use crate::api::dry_run::authorize_call;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountAdmin, Open};
 use crate::api::route::Content::List;
@@ -19,6 +20,7 @@ use crate::api::route::{Route, account_route};
 use crate::changes::of_document;
 use crate::emergency::is_emergency;
 use crate::log::{Entry, Kind, Search, Term};
+use crate::routing::Trial;
 
 /// The private field in which releases without a log have put the last calls of a button.
 const HISTORY: &str = "pvt_history";
@@ -196,6 +198,14 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
         "" => contact,
         number => number.to_owned(),
     };
+    for number in [&first, &second] {
+        let call = Trial { account, device: Some(place.id), caller_number: &caller_id, number };
+        authorize_call(&request.state, call).await.map_err(|failure| match is_open(&button) {
+            // A visitor must not learn that the account is suspended or out of credit.
+            true => Failure::new(failure.status, failure.code, "This call cannot be placed."),
+            false => failure,
+        })?;
+    }
     let timeout = button.get("timeout").and_then(Value::as_u64);
     let originate = OriginateCommand {
         switch: None,

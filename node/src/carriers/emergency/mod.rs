@@ -41,6 +41,16 @@ pub(crate) struct Route {
 }
 
 impl Route {
+    /// The caller ID of the first attempt. Keep in line with `fipple_emergency.lua`.
+    pub(crate) fn presented(&self, account: &str, callback: Option<&str>) -> Option<String> {
+        let fixed = Some(&*self.invite.fixed_caller).filter(|number| !number.is_empty());
+        let number = callback.or(fixed.filter(|_| self.gateway.starts_with(account)))?;
+        let mut rules = self.invite.caller_format.split(' ').filter_map(|it| it.split_once('='));
+        let formatted =
+            rules.find_map(|(from, to)| Some([to, number.strip_prefix(from)?].concat()));
+        Some(formatted.unwrap_or_else(|| number.to_owned()))
+    }
+
     /// An emergency number as this gateway gets it.
     pub(crate) fn dialed(&self, number: &str) -> String {
         format!("{}{number}{}", self.invite.prefix, self.invite.suffix)

@@ -1,0 +1,248 @@
+//! The result of a dry run, as far as the client may see it.
+
+use fipple_callflow::number::{Class, Dialed, normalized, read};
+use fipple_callflow::policy::{Permit, TrunkRoute, Verdict};
+use fipple_rates::{Rate, Tariff};
+use serde::Serialize;
+
+use super::caller::{Caller, document, name_of};
+use super::emergency;
+use super::refusal::Refusal;
+use crate::accounts::{self, Rights};
+use crate::api::account_request::AccountRequest;
+use crate::api::outcome::Failure;
+use crate::api::refusal::try_again;
+use crate::carriers::emergency::Site;
+use crate::emergency::country;
+use crate::location::callback_number;
+use crate::routing::{DryRun, Rule, Trial};
+
+#[derive(Serialize)]
+pub(super) struct Report {
+    outcome: Outcome,
+    from: String,
+    device_id: Option<String>,
+    number: String,
+    class: &'static str,
+    rule: Matched,
+    refusal: Option<Refusal>,
+    legs: Vec<Leg>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Outcome {
+    Internal,
+    Outside,
+    Emergency,
+    Refused,
+}
+
+#[derive(Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+enum Matched {
+    Callflow { id: String, name: String, module: String, target: String },
+    Inherited,
+    Emergency { switch: String, is_test: bool },
+    None,
+}
+
+/// An outside leg. A ring group can have several.
+#[derive(Default, Serialize)]
+struct Leg {
+    number: String,
+    class: &'static str,
+    refusal: Option<Refusal>,
+    is_private: bool,
+    price: Option<Price>,
+    /// The lowest limit on concurrent calls in the account chain.
+    call_limit: Option<u64>,
+    trunks: Vec<Trunk>,
+}
+
+/// Of a provider's trunk, a tenant sees only the caller ID: a tech prefix is a credential.
+#[derive(Default, PartialEq, Serialize)]
+struct Trunk {
+    caller_id: String,
+    name: Option<String>,
+    gateway: Option<String>,
+    rule: Option<String>,
+    dials: Option<String>,
+    cost: Option<Price>,
+}
+
+#[derive(PartialEq, Serialize)]
+struct Price {
+    #[serde(flatten)]
+    rate: Rate,
+    currency: String,
+    destination: String,
+}
+
+impl From<&Tariff> for Price {
+    fn from(Tariff { rate, currency, name, .. }: &Tariff) -> Self {
+        Self { rate: *rate, currency: currency.clone(), destination: name.clone() }
+    }
+}
+
+pub(super) async fn report(
+    request: &AccountRequest,
+    caller: &Caller,
+    number: &str,
+) -> Result<Report, Failure> {
+    let (state, account, device) = (&request.state, request.account(), caller.device_id.as_deref());
+    let call = Trial { account, device, caller_number: &caller.number, number };
+    let run = state.router.dry_run(call).await?;
+    let site = emergency::site(state, account, caller, None).await;
+    let dialed = normalized(number, &country(&caller.account));
+    let settings = site.as_ref().map(|(_, site)| site);
+    let is_intercepted = device.is_some()
+        && emergency::is_intercepted(state, account, caller, settings, &dialed).await?;
+    let urgent = run.verdicts.iter().flatten().find(|permit| permit.class == Class::Emergency);
+    if is_intercepted || urgent.is_some() {
+        let permit = urgent.filter(|_| !is_intercepted);
+        let number = permit.map_or(&dialed, |permit| &permit.number);
+        let message = "No switch answers, so the emergency route is unknown.".to_owned();
+        let site = site.ok_or_else(|| try_again("switch_unavailable", message))?;
+        return emergency_report(request, caller, number, site, permit).await;
+    }
+    let mut legs = Vec::new();
+    for verdict in &run.verdicts {
+        legs.push(leg(request, verdict).await);
+    }
+    let refusal = Refusal::of(state, call, &run).await;
+    let own = legs.iter().find(|leg| leg.number == run.number);
+    let class = match run.rule {
+        Rule::Callflow(_) => Class::Internal,
+        _ => Class::of(&dialed, &country(&caller.account)),
+    };
+    Ok(Report {
+        outcome: match refusal {
+            Some(_) => Outcome::Refused,
+            None if run.verdicts.iter().any(Result::is_ok) => Outcome::Outside,
+            None => Outcome::Internal,
+        },
+        from: label(caller),
+        device_id: caller.device_id.clone(),
+        class: own.map_or(class.name(), |leg| leg.class),
+        rule: matched(request, &run).await?,
+        number: run.number,
+        refusal,
+        legs,
+    })
+}
+
+fn label(caller: &Caller) -> String {
+    if caller.device_id.is_some() { name_of(&caller.device) } else { caller.number.clone() }
+}
+
+async fn matched(request: &AccountRequest, run: &DryRun) -> Result<Matched, Failure> {
+    let (state, account) = (&request.state, request.account());
+    Ok(match &run.rule {
+        Rule::Callflow(id) => Matched::Callflow {
+            id: id.clone(),
+            name: name_of(&document(state, account, id).await?),
+            module: run.module.clone(),
+            // A step may name a URL or a tone instead of a document.
+            target: name_of(&document(state, account, &run.document).await.unwrap_or_default()),
+        },
+        Rule::Inherited => Matched::Inherited,
+        Rule::Nothing => Matched::None,
+    })
+}
+
+/// Whether the client administers the account that owns a trunk.
+async fn may_see(request: &AccountRequest, owner: &str) -> bool {
+    let Ok(client) = request.caller() else { return false };
+    matches!(client, accounts::Caller::Operator)
+        || matches!(request.state.accounts.rights(client, owner).await, Ok(Rights::All))
+}
+
+/// The policy calls a number internal if it cannot classify it.
+fn outside_class(class: Class) -> &'static str {
+    if class == Class::Internal { "unknown" } else { class.name() }
+}
+
+async fn leg(request: &AccountRequest, verdict: &Verdict) -> Leg {
+    match verdict {
+        Ok(permit) => Leg {
+            number: permit.number.clone(),
+            class: outside_class(permit.class),
+            refusal: None,
+            is_private: permit.privacy.hides_number,
+            price: permit.routes.first().and_then(|first| first.price.as_ref()).map(Price::from),
+            call_limit: permit.limits.iter().map(|limit| limit.calls).min(),
+            trunks: trunks_of(request, permit).await,
+        },
+        Err(denial) => Leg {
+            number: denial.number.clone(),
+            class: outside_class(denial.class),
+            refusal: Some(denial.into()),
+            ..Leg::default()
+        },
+    }
+}
+
+async fn trunks_of(request: &AccountRequest, permit: &Permit) -> Vec<Trunk> {
+    let mut trunks = Vec::new();
+    for route in &permit.routes {
+        let mut trunk = Trunk { caller_id: route.caller_number.clone(), ..Trunk::default() };
+        if may_see(request, &route.owner).await {
+            (trunk.name, trunk.gateway) = (Some(route.name.clone()), Some(route.gateway.clone()));
+            (trunk.rule, trunk.dials) = (route.rule.clone(), Some(route.number.clone()));
+            trunk.cost = route.cost.as_ref().map(Price::from);
+        }
+        trunks.push(trunk);
+    }
+    trunks.dedup();
+    trunks
+}
+
+/// `permit` is that of the callflow that dials the number. Its first trunk is the last resort.
+async fn emergency_report(
+    request: &AccountRequest,
+    caller: &Caller,
+    dialed: &str,
+    (switch, site): (String, Site),
+    permit: Option<&Permit>,
+) -> Result<Report, Failure> {
+    let number = match read(dialed, &country(&caller.account)) {
+        Dialed::Emergency { digits } => digits,
+        _ => dialed.to_owned(),
+    };
+    let callback = callback_number(&caller.device, Some(&caller.user), &caller.account);
+    let routes = emergency::routes(&request.state, request.account(), caller, &site).await?;
+    let mut trunks = Vec::new();
+    for route in &routes {
+        let caller_id = route.presented(request.account(), callback.as_deref());
+        let caller_id = caller_id.unwrap_or_else(|| caller.number.clone());
+        let mut trunk = Trunk { caller_id, ..Trunk::default() };
+        if may_see(request, route.gateway.split('-').next().unwrap_or_default()).await {
+            (trunk.name, trunk.gateway) = (Some(route.name.clone()), Some(route.gateway.clone()));
+            trunk.dials = Some(route.dialed(&number));
+        }
+        trunks.push(trunk);
+    }
+    let is_new = |own: &TrunkRoute| routes.iter().all(|route| route.gateway != own.gateway);
+    let last_resort = permit.filter(|permit| permit.routes.first().is_some_and(is_new));
+    if let Some(permit) = last_resort {
+        trunks.extend(trunks_of(request, permit).await.into_iter().take(1));
+    }
+    trunks.dedup();
+    let why = match routes.len() {
+        0 => "there is no emergency gateway",
+        _ => "all emergency gateways are down",
+    };
+    let works = last_resort.is_some() || routes.iter().any(|route| route.is_up);
+    let class = Class::Emergency.name();
+    Ok(Report {
+        outcome: if works { Outcome::Emergency } else { Outcome::Refused },
+        from: label(caller),
+        device_id: caller.device_id.clone(),
+        class,
+        rule: Matched::Emergency { switch, is_test: emergency::is_test(caller, &site, &number) },
+        refusal: (!works).then(|| Refusal::new("no_emergency_route", why)),
+        legs: vec![Leg { number: number.clone(), class, trunks, ..Leg::default() }],
+        number,
+    })
+}

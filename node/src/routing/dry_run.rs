@@ -1,0 +1,153 @@
+//! Runs a call through its callflow and the outbound policy, without a switch.
+//!
+//! It stops at the first step that waits for somebody. It writes no document and asks no web
+//! server.
+
+use fipple_callflow::PREFIX;
+use fipple_callflow::engine::{Cursor, Facts, Outcome, Program, Route, Then, Wanted, text};
+use fipple_callflow::policy::Verdict;
+
+use super::selection::{Rule, Selection};
+use super::{PHONE_CONTEXT, Router, decide};
+use crate::Error;
+
+/// How many decisions are followed. Only a callflow that loops needs more.
+const DECISIONS_MAX: usize = 100;
+
+/// The applications that end by themselves, and have no result.
+const PASSING: [&str; 6] = ["answer", "eval", "mkdir", "playback", "sched_hangup", "sleep"];
+
+/// The modules whose script returns at once.
+const PASSING_MODULES: [&str; 2] = ["listen", "record_call"];
+
+/// A call that is not placed.
+#[derive(Clone, Copy)]
+pub(crate) struct Trial<'a> {
+    pub(crate) account: &'a str,
+    /// The device or click-to-call button that dials; none for a caller from the PSTN.
+    pub(crate) device: Option<&'a str>,
+    pub(crate) caller_number: &'a str,
+    pub(crate) number: &'a str,
+}
+
+/// How far a call would get.
+#[derive(Debug, Default)]
+pub(crate) struct DryRun {
+    /// The last number that was looked up, and what has matched it.
+    pub(crate) number: String,
+    pub(crate) rule: Rule,
+    /// The module of the last step, and the ID of the document that it names.
+    pub(crate) module: String,
+    pub(crate) document: String,
+    /// The policy's verdict on each outside leg.
+    pub(crate) verdicts: Vec<Verdict>,
+    /// The prepaid accounts that would pay.
+    pub(crate) payers: Vec<String>,
+    pub(crate) end: End,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum End {
+    /// It rings somebody, or waits for the caller or a web server.
+    Waits,
+    HangsUp,
+    Blacklisted,
+    #[default]
+    Loops,
+}
+
+impl Router {
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub(crate) async fn dry_run(&self, call: Trial<'_>) -> Result<DryRun, Error> {
+        let account = self.account(call.account).await?;
+        let mut run = DryRun { number: call.number.to_owned(), ..DryRun::default() };
+        if call.device.is_none() && self.is_blocked(&account, call.caller_number).await? {
+            return Ok(DryRun { end: End::Blacklisted, ..run });
+        }
+        let mut facts = Facts {
+            call: "dry-run".to_owned(),
+            step: 1,
+            now_ms: self.host.clock.unix_ms(),
+            caller_number: call.caller_number.to_owned(),
+            device: call.device.map(str::to_owned),
+            context: PHONE_CONTEXT.to_owned(),
+            ..Facts::default()
+        };
+        let (mut program, mut cursor) = (Program::default(), Cursor::start("", Route::default()));
+        let mut then = Then::Route(Route { number: run.number.clone(), ..Route::default() });
+        for _ in 0..DECISIONS_MAX {
+            match then {
+                Then::Route(route) => {
+                    let is_trusted = route.is_trusted || call.device.is_some();
+                    Selection { rule: run.rule, program, number: run.number } =
+                        self.selection(&account, &route.number, is_trusted).await?;
+                    cursor = Cursor::start("", Route { number: run.number.clone(), ..route });
+                }
+                Then::Look(wanted) => {
+                    for one in wanted {
+                        let found = match &one {
+                            Wanted::Pivot(_) => return Ok(run.waiting_in("pivot")),
+                            // Without a ticket, a stream would take its failure branch.
+                            Wanted::Ticket(_) => vec![Default::default()],
+                            one => self.look(&account, one, None).await?,
+                        };
+                        facts.live.insert(one, found);
+                    }
+                }
+                Then::Run(application, at) => {
+                    if let Some(node) = program.nodes.get(at.node as usize) {
+                        run.module.clone_from(&node.module);
+                        text(&node.data, "id").clone_into(&mut run.document);
+                    }
+                    let name = application.name.as_str();
+                    if ["hangup", "respond"].contains(&name) {
+                        return Ok(DryRun { end: End::HangsUp, ..run });
+                    }
+                    if !PASSING.contains(&name) && !PASSING_MODULES.contains(&&*run.module) {
+                        return Ok(DryRun { end: End::Waits, payers: payers(&facts), ..run });
+                    }
+                    facts.is_answered |= name == "answer";
+                    facts.step += 1;
+                    for (name, value) in application.variables {
+                        let own = name.strip_prefix(PREFIX).map(str::to_owned);
+                        facts.variables.extend(own.map(|name| (name, value)));
+                    }
+                    cursor = at;
+                }
+                Then::Follow(step, route) => {
+                    program = self.compile_step(&program, step).await?;
+                    cursor = Cursor::start("", route);
+                }
+                Then::GiveUp => break,
+            }
+            let decided = decide(&program, &cursor, &Outcome::default(), &facts);
+            let Some((decision, verdicts)) = decided else { break };
+            then = decision.then;
+            for verdict in verdicts {
+                if !run.verdicts.contains(&verdict) {
+                    run.verdicts.push(verdict);
+                }
+            }
+        }
+        Ok(run)
+    }
+}
+
+impl DryRun {
+    /// Whether the last step calls a trunk, and no phone with it.
+    pub(crate) fn is_at_trunk(&self) -> bool {
+        ["resources", "offnet"].contains(&&*self.module)
+    }
+
+    fn waiting_in(self, module: &str) -> Self {
+        Self { module: module.to_owned(), document: String::new(), end: End::Waits, ..self }
+    }
+}
+
+fn payers(facts: &Facts) -> Vec<String> {
+    let tariffs = facts.live.iter().filter(|(wanted, _)| matches!(wanted, Wanted::Tariffs(_)));
+    let lists = tariffs.flat_map(|(_, found)| found).map(|(_, fields)| text(fields, "payers"));
+    let payers = lists.flat_map(|list| list.split('+'));
+    payers.filter_map(|payer| Some(payer.split_once('/')?.0.to_owned())).collect()
+}

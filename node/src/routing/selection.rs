@@ -1,0 +1,56 @@
+//! Chooses the callflow that a dialed number starts.
+
+use fipple_callflow::engine::{Account, Fields, Program};
+use fipple_callflow::number::normalized;
+use serde_json::json;
+
+use super::Router;
+use crate::Error;
+
+/// What has matched a number.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Rule {
+    /// The account's callflow with this ID.
+    Callflow(String),
+    /// An ancestor's default route.
+    Inherited,
+    #[default]
+    Nothing,
+}
+
+pub(super) struct Selection {
+    pub(super) rule: Rule,
+    pub(super) program: Program,
+    /// The number as the callflow's steps see it.
+    pub(super) number: String,
+}
+
+impl Router {
+    /// Only `is_trusted` calls get a default route: see [`fipple_callflow::Routing::select`].
+    pub(super) async fn selection(
+        &self,
+        account: &Account,
+        dialed: &str,
+        is_trusted: bool,
+    ) -> Result<Selection, Error> {
+        if let Some(selected) = self.select(account, dialed, is_trusted).await? {
+            let program = self.compile(account, &selected.callflow).await?;
+            let rule = Rule::Callflow(selected.callflow);
+            return Ok(Selection { rule, program, number: selected.number });
+        }
+        let number = normalized(dialed, &account.country);
+        let digits = number.strip_prefix('+').unwrap_or(&number);
+        let own = fipple_model::Account::new(&account.id, &account.fields);
+        if is_trusted
+            && digits.bytes().all(|byte| byte.is_ascii_digit())
+            && let Some(data) = self.chains.inherited_route(own).await?
+        {
+            let flow = json!({ "module": "resources", "data": data });
+            let callflow = Fields::from_iter([("flow".to_owned(), flow)]);
+            let program = self.compile_fields(account, "", &callflow).await?;
+            return Ok(Selection { rule: Rule::Inherited, program, number });
+        }
+        let program = Program::unallocated(account.clone());
+        Ok(Selection { rule: Rule::Nothing, program, number: dialed.to_owned() })
+    }
+}

@@ -1,0 +1,76 @@
+"""A branch applies the policy of a parent account that it does not keep, also while cut off.
+
+With FIPPLE_PREVIOUS, headquarters starts on that release, and is upgraded after the branch.
+"""
+
+import os
+import re
+import shutil
+
+import pytest
+
+from lab import notices
+from lab.internet import Router
+from lab.pbx import Managed
+from lab.tenants import Tenant
+from waiting import wait_for
+
+PREVIOUS = os.environ.get("FIPPLE_PREVIOUS")
+READY = "curl -sf 127.0.0.1:8000/ready && echo ready"
+LONDON, BERLIN = "02079460123", "004930123456"
+
+
+@pytest.fixture(scope="module")
+def kind():
+    return Managed
+
+
+def start_node(pbx, binary):
+    node = pbx.host.start("node", f"{binary} node", root=False)
+    wait_for("the node runs", lambda: "ready" in pbx.sh(READY, check=False))
+    return node
+
+
+def test_a_branch_follows_its_parent_account(kind, internet):
+    hq = kind(internet.host("hq", 10))
+    binary = shutil.copy(PREVIOUS, hq.host.folder / "previous") if PREVIOUS else "fipple"
+    hq.sh(f"{binary} init --name hq")
+    node = start_node(hq, binary)
+    router = Router(internet, "router", 30, "192.168.20")
+    peers, branch = router.host("peers", 20), kind(router.host("shop", 10))
+    parent = Tenant(hq, peers, "holding")
+    parent.restrict("international")
+    shop = Tenant(hq, peers, "shop", parent, caller_id={"external": {"number": "+442079460100"}})
+    hq.fipple(f"docs put cluster database.account.{shop.id} '{{\"zones\": [\"shop\"]}}'")
+    printed = hq.sh(f"{binary} token create --role edge --zone shop")
+    arguments = re.findall("(?m)^ *fipple (?:up|node) (.*--token .*)", printed)[0]
+    branch.sh(f"fipple up {arguments} --name shop")
+    branch.wait_until_attached()
+    shop.pbx = branch
+    shop.add_trunk()
+    shop.register()
+
+    def expect(number, outcome):
+        wait_for(f"{number} is {outcome}", lambda: shop.route(number)["outcome"] == outcome)
+        assert shop.dial(number)["outcome"] == outcome
+
+    expect(LONDON, "outside")
+    if PREVIOUS:
+        notices.raised(branch, "branch_policy")
+        node.terminate()
+        node.wait(40)
+        start_node(hq, "fipple")
+    expect(BERLIN, "refused")
+    for is_enabled, outcome in [(False, "refused"), (True, "outside")]:
+        parent.rest("PATCH", "", {"enabled": is_enabled})
+        expect(LONDON, outcome)
+    assert branch.request("GET", f"accounts/{parent.id}")[0] != 200
+    assert "holding" not in str(branch.json("docs list cluster"))
+
+    router.cut()
+    branch.power_off()
+    branch.power_on()
+    wait_for("the trunk is up", lambda: branch.json("carriers")[0]["state"] == "up")
+    shop.register()
+    expect(BERLIN, "refused")
+    expect(LONDON, "outside")
