@@ -86,7 +86,7 @@ pub(crate) struct Review {
     /// How many accounts have not been read yet.
     pub(crate) unread: usize,
     /// Only for a single account.
-    outbound: OutboundReview,
+    pub(crate) outbound: OutboundReview,
 }
 
 /// What is known about all accounts.
