@@ -138,6 +138,10 @@ fn guesses(text: &str, home: &Plan) -> Vec<Class> {
     let digits = national.unwrap_or(&digits);
     classes.extend(without_international_prefix(digits, home));
     classes.extend(Cost::of(digits, home).filter(|_| !number.starts_with('*')).map(Cost::class));
+    // Some carriers supply a missing trunk prefix.
+    if digits.len() >= FULL_NUMBER_MIN && !home.code.is_empty() && !number.starts_with('+') {
+        classes.insert(Class::of_e164(&format!("{}{digits}", home.code), home));
+    }
     let dialed = format!("{}{digits}", national.map_or("", |_| home.trunk));
     for rest in (0..=PREFIX_MAX).filter_map(|prefix| dialed.get(prefix..)) {
         if rest.len() >= FULL_NUMBER_MIN {

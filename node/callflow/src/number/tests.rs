@@ -154,6 +154,7 @@ fn a_disguised_number_is_unknown_and_suspected() {
         ("GB", "449098790123", Class::Premium),
         ("GB", "141 0909 879 0123", Class::Premium),
         ("GB", "141 0053 5550 1234", Class::International),
+        ("GB", "909 879 0123", Class::Premium),
         ("GB", "141 118118", Class::Premium),
         ("GB", "0053 5550 1234#", Class::International),
         ("GB", "0053 5550 1234 0000 0000", Class::International),
@@ -167,6 +168,7 @@ fn a_disguised_number_is_unknown_and_suspected() {
         ("AU", "1831 0412 345 678", Class::Mobile),
         ("US", "*67 1 900 555 0100", Class::Premium),
         ("US", "1010288 011 53 5550 1234", Class::International),
+        ("US", "900 555 0100 99", Class::Premium),
         ("US", "1 900 555 0100 99", Class::Premium),
     ] {
         for text in [text, &normalized(text, home)] {
