@@ -1,15 +1,26 @@
 """Emergency calls while DNS is silent. The first gateway has a name and wants a digest."""
 
+import contextlib
 import time
+from pathlib import Path
 
 import pytest
 
-from lab.calls import call
+from lab.calls import call, connected, talk
 from lab.emergency import FAILOVER_SECONDS, Site, rings
 from waiting import wait_for
 
 # The lab's DNS records last for 30 seconds.
 EXPIRED_SECONDS = 32
+
+OWN_GATEWAY = """<include>
+  <gateway name="{name}">
+    <param name="proxy" value="never.test"/>
+    <param name="outbound-proxy" value="{proxy}"/>
+    <param name="register" value="false"/>
+  </gateway>
+</include>
+"""
 
 
 @pytest.fixture(scope="module")
@@ -37,7 +48,10 @@ def fails_over(site, internet):
 
 
 def test_a_name_with_several_addresses_takes_no_longer(site, internet):
-    internet.publish("\n".join(f"sip.telco.test. 30 IN A 203.0.113.{last}" for last in (51, 52)))
+    internet.publish("""_sip._udp.sip.telco.test. 30 IN SRV 1 1 5060 sip.telco.test.
+        _sip._udp.sip.telco.test. 30 IN SRV 2 1 5060 silent.telco.test.
+        silent.telco.test. 30 IN A 198.51.100.1""")
+    reaches_the_carrier(site)
     fails_over(site, internet)
     internet.publish("")
     reaches_the_carrier(site)
@@ -57,7 +71,34 @@ def test_the_next_gateway_rings_in_time(site, internet):
     fails_over(site, internet)
 
 
-def test_both_hold_after_a_reboot_and_without_nodes(site, internet):
+@contextlib.contextmanager
+def own_gateway(site, name, proxy=""):
+    """Meanwhile the office first tries a gateway from the operator's own XML."""
+    folder = Path(site.pbx.api("global_getvar conf_dir"), "sip_profiles/external")
+    (folder / f"{name}.xml").write_text(OWN_GATEWAY.format(name=name, proxy=proxy))
+    site.pbx.api("sofia profile external rescan")
+    assert name in site.pbx.api("sofia status")
+    site.change(site.office.id, pvt_emergency_gateway=name)
+    try:
+        yield
+    finally:
+        site.change(site.office.id, pvt_emergency_gateway=None)
+
+
+def test_a_name_that_was_never_resolved_is_skipped_in_time(site):
+    with own_gateway(site, "unresolved"):
+        began = time.monotonic()
+        with connected(site.desk, "911", site.mobile):
+            assert time.monotonic() - began < FAILOVER_SECONDS
+            talk((site.desk, site.mobile), seconds=5)
+
+
+def test_a_gateway_behind_an_outbound_proxy_needs_no_dns(site):
+    with own_gateway(site, "proxied", site.backup.address):
+        assert "911@never.test" in site.reaches(site.caller.call("911"), site.backup, 1).start
+
+
+def test_the_same_holds_after_a_reboot_and_without_nodes(site, internet):
     site.pbx.power_off()
     site.pbx.power_on()
     site.kill_nodes()

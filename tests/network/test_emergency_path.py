@@ -46,6 +46,8 @@ def site(office):
     yield office
     for peer in office.peers:
         peer.forget()
+    # Until the switch has released their legs.
+    time.sleep(0.5)
 
 
 def takes_the_path(site, caller, number, trunk=None, **options):

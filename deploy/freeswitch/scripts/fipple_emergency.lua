@@ -123,6 +123,9 @@ local function via_route(gateway, address)
   return "sip_invite_route_uri=<sip:" .. address .. ";transport=" .. gateway.transport .. ";lr>"
 end
 
+-- After one lookup has timed out, no gateway with a known address waits for its own.
+local dns_ms = DNS_MS
+
 -- Returns the gateway to dial, and the variable that sends the INVITE to one address. Returns nil
 -- if the attempt would hang in DNS.
 local function next_hop(route)
@@ -135,7 +138,8 @@ local function next_hop(route)
   end
   -- Before it answers a challenge, any gateway but a lifeline looks up its server again.
   local known = (lifeline or not own.has_password) and resolver.remembered(own) or {}
-  local found = look_up(route, known[1] and DNS_MS or DNS_NEEDED_MS)
+  local found = look_up(route, known[1] and dns_ms or DNS_NEEDED_MS)
+  dns_ms = found and dns_ms or 0
   if known[1] and not (found and found[1]) then
     return (lifeline or own).name, via_proxy(own, known[route.attempts % #known + 1])
   elseif found then

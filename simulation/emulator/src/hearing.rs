@@ -83,9 +83,10 @@ impl Switch {
         let early = early.filter(|_| !is_ringing && self.attempts.passes_sound(attempt));
         let tone = if caller.is_answered() { "transfer_ringback" } else { "ringback" };
         let tone = caller.variables.get(tone).or_else(|| caller.variables.get("ringback"));
+        let is_instant = caller.variables.get("instant_ringback") == Some("true");
         match (early, tone) {
             (Some(leg), _) => Heard::Leg(leg.uuid.clone()),
-            (None, Some(_)) if is_ringing => Heard::Ringing,
+            (None, Some(_)) if is_ringing || is_instant => Heard::Ringing,
             // Its own phone makes the tone, unless the switch has begun to send sound.
             (None, None) if rings(caller) && caller.answer_state == "ringing" => Heard::Ringing,
             _ => Heard::Silence,

@@ -307,5 +307,6 @@ fn emergency_calls_go_to_the_gateway_while_no_node_runs() {
     bench.wait_ms(300);
     let leg = variable(&mut bench, &call, "bridge_to");
     assert_eq!(variable(&mut bench, &leg, "channel_name"), "sofia/external/911@emergency");
+    assert_eq!(variable(&mut bench, &call, "fipple_emergency_route"), "emergency", "by the script");
     assert_eq!(bench.wanted.len(), 0, "no node was needed");
 }

@@ -12,9 +12,6 @@ use crate::number::Class;
 use crate::routing::{captured, pattern};
 use crate::text::{is_plain, number};
 
-/// The weight of a trunk that has none.
-const DEFAULT_WEIGHT: u64 = 50;
-
 /// A gateway that takes the number.
 struct Offer<'a> {
     invite: Invite<'a>,
@@ -83,7 +80,7 @@ fn in_order(mut offers: Vec<Offer<'_>>, request: &Request<'_>) -> Vec<TrunkRoute
         let weight = offer.invite.classifier.and_then(Classifier::weight).or(trunk.weight());
         let cost = offer.charge.cost.as_ref();
         let cost = cost.map(|cost| (cost.currency.clone(), cost.rate.typical_price()));
-        (weight.unwrap_or(DEFAULT_WEIGHT), cost.is_none(), cost, trunk.id)
+        (weight.unwrap_or(Trunk::USUAL_WEIGHT), cost.is_none(), cost, trunk.id)
     });
     offers.into_iter().filter_map(|offer| offer.route(request)).collect()
 }
