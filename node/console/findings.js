@@ -1,4 +1,5 @@
 // What needs attention: the node's notices, and what the page sees for itself.
+import { isDemo } from "./demo/mode.js";
 import { nameOf } from "./lists.js";
 import { capital, list, t, told } from "./words.js";
 
@@ -39,6 +40,7 @@ const buttons = () => ({
   emergency_address: { text: t`Enter the address`, href: "/emergency" },
   emergency_site: { text: t`Enter the address`, href: "/emergency" },
   emergency_recipients: { text: t`Choose people`, href: "/emergency" },
+  emergency_numbers: { text: t`Office`, href: "/office" },
   emergency_caller_id: { text: t`Enter the number`, href: "/emergency" },
   external_caller_id: { text: t`Enter the number`, href: "/office" },
   unlimited_calls: { text: t`Set a limit`, href: "/office" },
@@ -75,7 +77,10 @@ export function withEmergency(stored, current, account) {
   const kept = stored.filter((notice) => !isReplaced(notice));
   // An operator has some of them for all accounts together.
   const all = [...current.filter(({ key }) => kept.every((one) => one.key !== key)), ...kept];
-  return all.sort((one, other) => one.severity.localeCompare(other.severity));
+  // The demo's emulated switch has no trunks, and no real phones.
+  return all
+    .filter(({ key }) => !(isDemo && key.startsWith("emergency_route")))
+    .sort((one, other) => one.severity.localeCompare(other.severity));
 }
 
 /** @param {Person[]} people @param {Map<string, PhoneState>} states @returns {Finding[]} */

@@ -43,7 +43,12 @@ browserTest("emergency calls", async ({ lab, open, step }) => {
     await audit(page);
     await press(page, "Open Carriers");
     await press(page, "Add a carrier");
-    await fill(page, { Name: "Telco", Server: "192.0.2.10" });
+    await fill(page, {
+      Name: "Telco",
+      Server: "192.0.2.10",
+      Username: "trunk",
+      Password: "secret",
+    });
     await press(page, "Save");
     await sees(page, "Choose whether this carrier takes emergency calls.");
     await choose(page, { "Emergency calls": "Send them through this carrier" });

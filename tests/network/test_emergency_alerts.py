@@ -119,6 +119,16 @@ def test_a_test_call_is_marked(it):
     wait_for("the call ends", it.mobile.is_idle)
 
 
+def test_an_admins_own_carrier_ends_the_warning(it):
+    it.hq.fipple("switch set --emergency-gateway default")
+    wait_for("the route is gone", lambda: it.problems() == {"route"})
+    carrier = it.office.rest("GET", "resources")[0]["id"]
+    it.office.rest("PATCH", f"resources/{carrier}", {"emergency": True})
+    wait_for("the route is back", lambda: not it.problems())
+    assert "route" not in it.problems("Tenant")
+    assert "emergency calls fail" not in str(it.hq.rest("GET", "cluster/warnings"))
+
+
 def test_a_full_disk_stops_neither_the_call_nor_the_console(it):
     assert "No space left" in it.hq.sh("cat /dev/zero >data/filler", check=False)
     with connected(it.ada, "911", it.mobile):
@@ -149,10 +159,10 @@ def test_a_branch_alerts_with_its_own_address_even_while_cut_off(it):
     branch.join(it.hq, "--role edge --zone shop --account Office", "--name shop")
     ben = it.office.person(router)
     it.hq.fipple(f"person change Office {ben.extension} --zone shop")
-    wait_for("the branch lacks both", lambda: it.problems() == {"route", "site"})
+    wait_for("the branch lacks an address", lambda: "site" in it.problems())
     address = f"--street '2 Oak St' --city Evanston --callback {SHOP}"
     it.hq.fipple(f"emergency address Office --site shop {address}")
-    assert it.problems() == {"route"}
+    assert "site" not in it.problems()
     wait_for("Ben registers", lambda: ben.register(branch.host.ip) == 200)
     with dialing(ben, "112"):
         event, _ = it.alert()
@@ -167,9 +177,12 @@ def test_a_branch_alerts_with_its_own_address_even_while_cut_off(it):
     print(it.hq.fipple("emergency calls Office"))
 
 
-def test_the_admin_gets_an_email_about_the_missing_route(it):
+def test_the_admin_gets_an_email_when_the_carrier_is_down(it):
     def subjects():
         return " ".join(mail["Subject"] for mail in it.receivers.emails("admin@office.test"))
 
-    wait_for("the notice arrives", lambda: "Emergency calls fail on" in subjects(), 150)
+    next(host for host in it.internet.lab.hosts if host.name == "telco").power_off()
+    it.hq.api("sofia profile external register all")
+    wait_for("the notice arrives", lambda: "carriers are down" in subjects(), 200)
+    assert "route" in it.problems("Tenant")
     assert it.counts() == [it.calls] * 3

@@ -104,7 +104,7 @@ function Recipients({ people }) {
     <h2>${t`Alerts`}</h2>
     <section class="card">
       <${Form} submit=${submit} button=${t`Save`}
-        beside=${html`<a href="/webhooks/new">${t`Add a webhook`}</a>`}>
+        beside=${html`<a class="button" href="/webhooks/new">${t`Add a webhook`}</a>`}>
         <${PeopleFields} legend=${t`People to alert`} people=${people} chosen=${users} />
         <small>${t`They need an email address or an open console. Admins always see alerts in the
           console.`}</small>
@@ -138,7 +138,8 @@ function Recent({ switches }) {
         : rows && html`<p>${t`There were none.`}</p>`
     }
     <p>
-      ${`${tests.join(" ")} `}${isOperator() && html`<a href="/switch">${t`Switch settings`}</a>`}
+      ${`${tests.join(" ")} `}
+      ${isOperator() && html`<a class="button" href="/switch">${t`Switch settings`}</a>`}
     </p>`;
 }
 

@@ -26,7 +26,9 @@ export function Home() {
   const emergency = useAnswer(below("emergency"), 30);
   if (!stored || !people || !states || !(emergency.data || emergency.refusal))
     return html`<${Waiting} refusal=${refusal} />`;
-  const notices = emergency.data ? withEmergency(stored, emergency.data.problems, account.id) : stored;
+  const notices = emergency.data
+    ? withEmergency(stored, emergency.data.problems, account.id)
+    : stored;
   const found = findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes });
   if (!emergency.data) {
     const [title, effect] = [t`Emergency calls could not be checked`, emergency.refusal.message];
