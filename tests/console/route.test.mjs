@@ -28,7 +28,7 @@ browserTest("an office that tests its routes", async ({ lab, open, step }) => {
 
   await step("an outbound call lists its carriers in order", async () => {
     await test("front desk", "020 7946 0142");
-    const first = "1. telco +442079460100 +442079460142 GBP 0.01 60/60";
+    const first = /1\. telco.* \+442079460100 \+442079460142 GBP 0\.01 60\/60/;
     await page.getByRole("row", { name: first }).waitFor();
     await sees(page, "2. backup");
     await audit(page);

@@ -63,15 +63,23 @@ def test_no_spelling_gets_around_a_parents_restriction(provider, shop, number):
         assert shop.refusal(prefix + number), prefix
 
 
-def test_the_timeline_says_why(shop):
-    reason = shop.dial(BERLIN)["refusal"]["message"]
-
+def summary(shop, number):
     def record():
         records = shop.pbx.rest("GET", f"records?account={shop.id}")
-        return next((one for one in records if one["destination_number"] == BERLIN), None)
+        return next((one for one in records if one["destination_number"] == number), None)
 
     uuid = wait_for("the call has a record", record)["uuid"]
-    assert reason in shop.pbx.json(f"calls story {uuid}")["summary"]
+    return shop.pbx.json(f"calls story {uuid}")["summary"]
+
+
+def test_the_timeline_says_why(provider, shop):
+    assert shop.dial(BERLIN)["refusal"]["message"] in summary(shop, BERLIN)
+    provider.rest("PATCH", "limits", {"resource_consuming_calls": 1})
+    first, second = provider.call(LONDON), shop.call("02079460125")
+    first.hang_up()
+    provider.rest("PATCH", "limits", {"resource_consuming_calls": 10})
+    assert (first.status, second.status) == (200, 403)
+    assert "A parent account has reached its call limit of 1" in summary(shop, "02079460125")
 
 
 def test_a_refused_transfer_leaves_the_call_up(shop):
@@ -135,6 +143,14 @@ def test_trunks_are_tried_in_the_order_shown(tenant):
     assert user_part(first.gets_call().request.start) == trunks[0]["dials"]
     us.restrict("international")
     assert us.refusal("12844941234") == "restricted", "the British Virgin Islands"
+
+
+def test_a_trunk_that_the_switch_lacks_is_down(tenant):
+    one = tenant("unapproved")
+    [trunk] = one.rest("GET", "resources")
+    one.pbx.fipple(f"docs put account.{one.id} {trunk['id']} --merge '{{\"pvt_addresses\": []}}'")
+    wait_for("it is down", lambda: one.route(LONDON)["legs"][0]["trunks"][0]["is_down"])
+    assert one.refusal(LONDON) == "trunks_down"
 
 
 def test_premium_and_unpaid_calls_are_refused(tenant):

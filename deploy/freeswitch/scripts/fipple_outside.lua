@@ -206,6 +206,8 @@ function Outside:take_places(uuid, own, variables, watcher)
     local account, most = limit:match("^(.+)/(%d+)$")
     slots[index] = take("fipple_places/" .. account, tonumber(most))
     if not slots[index] then
+      -- For the call's timeline.
+      self.session:setVariable("fipple_limit_reached", limit)
       return "OUTGOING_CALL_BARRED"
     end
   end

@@ -108,7 +108,7 @@ function Leg({ leg, route }) {
   const headings = [t`Carrier`, t`Caller ID`, t`Number sent`, t`Cost per minute`];
   const row = (/** @type {Doc} */ trunk, /** @type {number} */ index) =>
     [
-      `${index + 1}. ${trunk.name ?? t`Your provider`}`,
+      `${index + 1}. ${trunk.name ?? t`Your provider`}${trunk.is_down ? ` (${t`Down`})` : ""}`,
       leg.is_private ? t`Withheld` : trunk.caller_id,
       trunk.dials ?? "–",
       priceText(trunk.cost),

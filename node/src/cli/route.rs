@@ -95,7 +95,8 @@ fn trunk(trunk: &Value, is_private: bool) -> String {
     let mut parts = vec![format!("dials {}, caller ID {caller_id}", text(&trunk["dials"]))];
     parts.extend(trunk["rule"].as_str().map(|rule| format!("rule {rule}")));
     parts.extend(price(&trunk["cost"]).map(|cost| format!("cost {cost}")));
-    format!("{}: {}", text(&trunk["name"]), parts.join(", "))
+    let state = if trunk["is_down"] == true { " (down)" } else { "" };
+    format!("{}{state}: {}", text(&trunk["name"]), parts.join(", "))
 }
 
 /// Such as `0.02 EUR/min 60/1 + 0.05 per call`.

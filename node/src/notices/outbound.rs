@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::{Notice, Notices};
+use crate::accounts::quantities::ACCOUNT_PAID_CALLS;
 use crate::accounts::reviews::Named;
 
 impl Notices {
     /// Call it after the accounts have been reviewed.
     pub(super) fn about_outbound_calls(&self) -> Vec<Notice> {
         let (reviews, mut found) = (self.accounts.outbound_reviews(), Vec::new());
-        let mut capped: BTreeMap<_, Named> = BTreeMap::new();
+        let mut capped: BTreeMap<_, (Named, bool)> = BTreeMap::new();
         for (id, (name, review)) in &reviews {
             let numbers = &review.foreign_caller_ids;
             if numbers.count > 0 {
@@ -24,16 +25,21 @@ impl Notices {
             for ancestor in &review.ancestors {
                 if let Some((parent, above)) = reviews.get(ancestor)
                     && let Some(limit) = above.concurrent_calls
-                    && review.concurrent_calls.is_some_and(|own| own > limit)
                 {
-                    capped.entry((ancestor, parent, limit)).or_default().add(|| name.clone());
+                    let (names, is_too_low) = capped.entry((ancestor, parent, limit)).or_default();
+                    names.add(|| name.clone());
+                    // The default is meant for a single office.
+                    *is_too_low |= review.concurrent_calls.is_some_and(|own| own > limit)
+                        || limit == ACCOUNT_PAID_CALLS
+                            && (names.count > 1 || review.concurrent_calls.is_none());
                 }
             }
         }
-        found.extend(capped.into_iter().map(|((id, parent, limit), names)| {
+        capped.retain(|_, (_, is_too_low)| *is_too_low);
+        found.extend(capped.into_iter().map(|((id, parent, limit), (names, _))| {
             Notice::new(
                 format!("parent_limit/{id}"),
-                format!("Sub-accounts have a higher call limit than {parent}: {names}"),
+                format!("The call limit of {parent} also caps its sub-accounts: {names}"),
                 format!("Together with it, they get no more than {limit} concurrent calls."),
                 format!("If that is too few, run `fipple account limit {id} CALLS`."),
             )

@@ -92,6 +92,8 @@ pub(crate) enum Step {
     Unreached { cause: String },
     /// The outbound policy refused a leg.
     Refused { number: String, reason: String },
+    /// The switch refused a leg at the account's limit on concurrent calls, or at an ancestor's.
+    Limit { calls: u64, is_own: bool },
     /// Another node went on with it.
     Takeover { node: String, former: String },
     /// No node controlled it, so the switch sent it to the fallback.
@@ -148,7 +150,10 @@ fn read(cdr: &Value, uuid: &str) -> Steps {
             continue;
         };
         steps.extend((!keys.is_empty()).then_some((at_ms, Step::Keys { keys })));
-        steps.extend((!cause.is_empty()).then_some((at_ms, Step::Unreached { cause })));
+        if !cause.is_empty() {
+            let limit = limit_reached(cdr).filter(|_| cause == "OUTGOING_CALL_BARRED");
+            steps.push((at_ms, limit.unwrap_or(Step::Unreached { cause })));
+        }
         // A module runs many steps.
         let step = Step::Module { module, document };
         if present.replace(step.clone()).as_ref() != Some(&step) {
@@ -163,6 +168,13 @@ fn read(cdr: &Value, uuid: &str) -> Steps {
     all.append(&mut steps);
     all.sort_by_key(|(at_ms, _)| *at_ms);
     all
+}
+
+/// What `fipple_outside.lua` has noted.
+fn limit_reached(cdr: &Value) -> Option<Step> {
+    let variables = &cdr["variables"];
+    let (account, calls) = variables["fipple_limit_reached"].as_str()?.split_once('/')?;
+    Some(Step::Limit { calls: calls.parse().ok()?, is_own: variables["fipple_account"] == account })
 }
 
 /// The steps that were arguments of the script and have run, with their times.

@@ -139,6 +139,13 @@ fn of_step((at_ms, step): (u64, Step), caller: &str, names: &Names) -> Option<Mo
             let text = format!("The call to {number} is refused: {reason}");
             ("refused", text, json!({ "number": number }))
         }
+        Step::Limit { calls, is_own } => {
+            let text = match is_own {
+                true => format!("The account has reached its call limit of {calls}"),
+                false => format!("A parent account has reached its call limit of {calls}"),
+            };
+            ("refused", text, json!({}))
+        }
         Step::Takeover { node: id, former } => {
             let text = format!("Node {} takes the call over from {}", node(&id), node(&former));
             ("takeover", text, json!({ "node": id, "node_name": node(&id), "former_node": former }))

@@ -21,7 +21,7 @@ fn a_parents_restriction_refuses_every_way_of_dialing_with_its_reason() {
     let market = Market::open();
     let Market { switch, phone, customer, branch, .. } = &market;
     let (operator, admin) = (&market.node().client, market.admin_of(branch));
-    assert_eq!(route(&market, &admin, MOBILE)["outcome"], "outside");
+    assert_eq!(route(&market, &admin, MOBILE)["legs"][0]["call_limit"], 10);
     let barred = json!({ "call_restriction": { "mobile": { "action": "deny" } } });
     done(operator, "PATCH", customer, &barred);
     let refused = route(&market, &admin, MOBILE);

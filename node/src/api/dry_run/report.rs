@@ -60,10 +60,11 @@ struct Leg {
     trunks: Vec<Trunk>,
 }
 
-/// Of a provider's trunk, a tenant sees only the caller ID: a tech prefix is a credential.
+/// Of a provider's trunk, a tenant sees only the caller ID and state: a tech prefix is a credential.
 #[derive(Default, PartialEq, Serialize)]
 struct Trunk {
     caller_id: String,
+    is_down: bool,
     name: Option<String>,
     gateway: Option<String>,
     rule: Option<String>,
@@ -108,9 +109,9 @@ pub(super) async fn report(
     }
     let mut legs = Vec::new();
     for verdict in &run.verdicts {
-        legs.push(leg(request, verdict).await);
+        legs.push(leg(request, verdict, settings).await);
     }
-    let refusal = Refusal::of(state, call, &run).await;
+    let refusal = Refusal::of(state, call, &run).await.or_else(|| obstacle(&run, legs.last()?));
     let own = legs.iter().find(|leg| leg.number == run.number);
     let class = match run.rule {
         Rule::Callflow(_) => Class::Internal,
@@ -130,6 +131,21 @@ pub(super) async fn report(
         refusal,
         legs,
     })
+}
+
+/// Why the switch would fail a call that the policy permits.
+fn obstacle(run: &DryRun, leg: &Leg) -> Option<Refusal> {
+    if !run.is_at_trunk() {
+        return None;
+    }
+    if leg.call_limit == Some(0) {
+        return Some(Refusal::new(
+            "call_limit",
+            "the account has reached its limit of concurrent calls",
+        ));
+    }
+    let is_down = leg.trunks.iter().all(|trunk| trunk.is_down);
+    is_down.then(|| Refusal::new("trunks_down", "all trunks for this number are down"))
 }
 
 fn label(caller: &Caller) -> String {
@@ -163,7 +179,7 @@ fn outside_class(class: Class) -> &'static str {
     if class == Class::Internal { "unknown" } else { class.name() }
 }
 
-async fn leg(request: &AccountRequest, verdict: &Verdict) -> Leg {
+async fn leg(request: &AccountRequest, verdict: &Verdict, site: Option<&Site>) -> Leg {
     match verdict {
         Ok(permit) => Leg {
             number: permit.number.clone(),
@@ -172,7 +188,7 @@ async fn leg(request: &AccountRequest, verdict: &Verdict) -> Leg {
             is_private: permit.privacy.hides_number,
             price: permit.routes.first().and_then(|first| first.price.as_ref()).map(Price::from),
             call_limit: permit.limits.iter().map(|limit| limit.calls).min(),
-            trunks: trunks_of(request, permit).await,
+            trunks: trunks_of(request, permit, site).await,
         },
         Err(denial) => Leg {
             number: denial.number.clone(),
@@ -183,10 +199,13 @@ async fn leg(request: &AccountRequest, verdict: &Verdict) -> Leg {
     }
 }
 
-async fn trunks_of(request: &AccountRequest, permit: &Permit) -> Vec<Trunk> {
+async fn trunks_of(request: &AccountRequest, permit: &Permit, site: Option<&Site>) -> Vec<Trunk> {
     let mut trunks = Vec::new();
     for route in &permit.routes {
-        let mut trunk = Trunk { caller_id: route.caller_number.clone(), ..Trunk::default() };
+        let is_down =
+            site.is_some_and(|site| site.states.get(&route.gateway).is_none_or(|it| !it.is_up));
+        let mut trunk =
+            Trunk { caller_id: route.caller_number.clone(), is_down, ..Trunk::default() };
         if may_see(request, &route.owner).await {
             (trunk.name, trunk.gateway) = (Some(route.name.clone()), Some(route.gateway.clone()));
             (trunk.rule, trunk.dials) = (route.rule.clone(), Some(route.number.clone()));
@@ -216,7 +235,7 @@ async fn emergency_report(
     for route in &routes {
         let caller_id = route.presented(request.account(), callback.as_deref());
         let caller_id = caller_id.unwrap_or_else(|| caller.number.clone());
-        let mut trunk = Trunk { caller_id, ..Trunk::default() };
+        let mut trunk = Trunk { caller_id, is_down: !route.is_up, ..Trunk::default() };
         if may_see(request, route.gateway.split('-').next().unwrap_or_default()).await {
             (trunk.name, trunk.gateway) = (Some(route.name.clone()), Some(route.gateway.clone()));
             trunk.dials = Some(route.dialed(&number));
@@ -226,14 +245,14 @@ async fn emergency_report(
     let is_new = |own: &TrunkRoute| routes.iter().all(|route| route.gateway != own.gateway);
     let last_resort = permit.filter(|permit| permit.routes.first().is_some_and(is_new));
     if let Some(permit) = last_resort {
-        trunks.extend(trunks_of(request, permit).await.into_iter().take(1));
+        trunks.extend(trunks_of(request, permit, Some(&site)).await.into_iter().take(1));
     }
     trunks.dedup();
     let why = match routes.len() {
         0 => "there is no emergency gateway",
         _ => "all emergency gateways are down",
     };
-    let works = last_resort.is_some() || routes.iter().any(|route| route.is_up);
+    let works = trunks.iter().any(|trunk| !trunk.is_down);
     let class = Class::Emergency.name();
     Ok(Report {
         outcome: if works { Outcome::Emergency } else { Outcome::Refused },
