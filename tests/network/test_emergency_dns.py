@@ -47,9 +47,10 @@ def fails_over(site, internet):
     rings(caller)
 
 
-def test_a_name_with_several_addresses_takes_no_longer(site, internet):
-    internet.publish("""_sip._udp.sip.telco.test. 30 IN SRV 1 1 5060 sip.telco.test.
-        _sip._udp.sip.telco.test. 30 IN SRV 2 1 5060 silent.telco.test.
+@pytest.mark.parametrize("weight", [1, 0])
+def test_a_name_with_several_addresses_takes_no_longer(site, internet, weight):
+    internet.publish(f"""_sip._udp.sip.telco.test. 30 IN SRV 1 {weight} 5060 sip.telco.test.
+        _sip._udp.sip.telco.test. 30 IN SRV 2 {weight} 5060 silent.telco.test.
         silent.telco.test. 30 IN A 198.51.100.1""")
     reaches_the_carrier(site)
     fails_over(site, internet)

@@ -1,8 +1,8 @@
 -- Keeps the carriers of accounts in files on the switch, so that they are there after a restart,
 -- even if no node is running.
 --
---   API: lua fipple_carriers.lua list
---          Answers +OK, then a line with the name of each file.
+--   API: lua fipple_carriers.lua list [txt]
+--          Answers +OK, then a line with the name of each XML file, or of each text file.
 --   API: lua fipple_carriers.lua put <name> <text in hexadecimal>
 --          Writes a file. Answers "+OK unchanged" if it has this text already.
 --   API: lua fipple_carriers.lua delete <name>...
@@ -47,14 +47,14 @@ local function read(path)
   return text
 end
 
-local function list()
+local function list(ending)
   -- Lua cannot list a folder by itself.
   local command = is_windows and 'dir /b "' .. folder .. '"'
     or "ls -f " .. quoted(folder)
   local names, output = {}, io.popen(command)
   for file in output:lines() do
-    local name = file:match("^fipple_(.+)%.%l+$")
-    if path_of(name) == folder .. "/" .. file then
+    local name = file:match("^fipple_(.+)%." .. ending .. "$")
+    if path_of(name) then
       names[#names + 1] = name .. "\n"
     end
   end
@@ -109,7 +109,7 @@ local reply = USAGE
 if command == "version" then
   reply = "+OK " .. VERSION .. "\n"
 elseif command == "list" then
-  reply = list()
+  reply = list(name == "txt" and "txt" or "xml")
 elseif command == "put" and path_of(name) and hex and #hex % 2 == 0 and hex:match("^%x+$") then
   reply = put(path_of(name), (hex:gsub("%x%x", function(digits)
     return string.char(tonumber(digits, 16))

@@ -97,7 +97,8 @@ local function has_gateway(all)
   return false
 end
 
--- The gateway's addresses; nil if DNS does not answer in time. A late answer serves the next round.
+-- The gateway's addresses, and whether it may have several; nil if DNS does not answer in time. A
+-- late answer serves the next round.
 local function look_up(route, wait_ms)
   local result = variable(route.result)
   if not result:find("%d") then
@@ -111,7 +112,7 @@ local function look_up(route, wait_ms)
     until result ~= "" or now_ms() >= deadline or not session:ready()
   end
   session:setVariable(route.result, "")
-  return result ~= "" and resolver.words(result:sub(2)) or nil
+  return result ~= "" and resolver.words(result:sub(2)) or nil, result:sub(1, 1) == "+"
 end
 
 local function via_proxy(gateway, address)
@@ -138,13 +139,13 @@ local function next_hop(route)
   end
   -- Before it answers a challenge, any gateway but a lifeline looks up its server again.
   local known = (lifeline or not own.has_password) and resolver.remembered(own) or {}
-  local found = look_up(route, known[1] and dns_ms or DNS_NEEDED_MS)
+  local found, has_several = look_up(route, known[1] and dns_ms or DNS_NEEDED_MS)
   dns_ms = found and dns_ms or 0
   if known[1] and not (found and found[1]) then
     return (lifeline or own).name, via_proxy(own, known[route.attempts % #known + 1])
   elseif found then
     -- FreeSWITCH would wait for each silent address in turn. The name itself comes last.
-    local address = found[2] and found[route.attempts % (#found + 1) + 1]
+    local address = has_several and found[route.attempts % (#found + 1) + 1]
     local via = own.has_outbound_proxy and via_proxy or via_route
     return gateway.name, address and via(own, address)
   end

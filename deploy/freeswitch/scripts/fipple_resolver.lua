@@ -5,7 +5,8 @@
 --          Looks up the servers of all gateways that are up, and stores their addresses. The global
 --          variable fipple_resolved changes whenever these do.
 --   API: luarun fipple_resolver.lua lookup <gateway> <uuid> <variable>
---          Does so for one gateway, and sets the channel's variable to "+" and the addresses.
+--          Does so for one gateway, and sets the channel's variable to the addresses. They follow
+--          "+" if the server may have several, and "=" otherwise.
 --   API: lua fipple_resolver.lua list
 --          Answers +OK, then "<gateway> <server> <address>..." for each gateway that has been up
 --          with its present server.
@@ -21,6 +22,9 @@ local ADDRESSES_MAX = 16
 -- A refresh that has made no progress for this long has died.
 local REFRESH_SECONDS_MAX = 900
 local REFRESHING = "fipple_resolver/refreshing"
+
+-- Where the attached node notes the address that has accepted each registration.
+local REGISTRARS = "fipple_registrar/"
 
 local api = freeswitch.API()
 
@@ -97,34 +101,41 @@ end
 
 local answers = {}
 
--- Each `address:port`, best first (RFC 3263). Blocks while DNS is silent.
+-- Each `address:port` (RFC 3263), and whether there may be more. Blocks while DNS is silent.
+--
+-- sofia_dig does not reliably sort by SRV priority, and omits records of weight 0. So the address
+-- at which the gateway is registered comes first, or else the one that came first last time.
 local function resolve(gateway)
   if not gateway.needs_dns then
     return { gateway.server .. (gateway.server:find(":%d+$") and "" or ":5060") }
   end
   local question = gateway.family .. " --" .. gateway.transport .. " sip:" .. gateway.server
   answers[question] = answers[question] or api:execute("sofia_dig", question)
-  local addresses = {}
+  local registrar = api:execute("hash", "select/" .. REGISTRARS .. gateway.name)
+  local best = registrar:match("^%S+:%d+$") or remembered(gateway)[1]
+  local is_partial = answers[question]:find(" 0%.000\t") ~= nil
+  local addresses, has_best = {}, is_partial and best == registrar
   for port, ip in answers[question]:gmatch("%a\t *(%d+)\t *([%x.:]+)\n") do
-    if #addresses < ADDRESSES_MAX then
-      addresses[#addresses + 1] = (ip:find(":") and "[" .. ip .. "]" or ip) .. ":" .. port
+    local address = (ip:find(":") and "[" .. ip .. "]" or ip) .. ":" .. port
+    if address == best then
+      has_best = true
+    elseif #addresses < ADDRESSES_MAX then
+      addresses[#addresses + 1] = address
     end
   end
-  return addresses
-end
-
--- Round-robin DNS changes the order with each answer.
-local function sorted(addresses)
-  local copy = words(table.concat(addresses, " "))
-  table.sort(copy)
-  return table.concat(copy, " ")
+  -- Round-robin DNS changes the order with each answer.
+  table.sort(addresses)
+  if has_best then
+    table.insert(addresses, 1, best)
+  end
+  return addresses, is_partial
 end
 
 local function remember(gateway, addresses)
-  if not gateway.is_up or #addresses == 0 or sorted(addresses) == sorted(remembered(gateway)) then
+  local text = gateway.server .. " " .. table.concat(addresses, " ") .. "\n"
+  if not gateway.is_up or #addresses == 0 or text == read("resolved", gateway.name) then
     return
   end
-  local text = gateway.server .. " " .. table.concat(addresses, " ") .. "\n"
   local hex = text:gsub(".", function(byte) return string.format("%02x", byte:byte()) end)
   local name = file_name("resolved", gateway.name)
   api:execute("lua", "fipple_carriers.lua put " .. name .. " " .. hex)
@@ -163,8 +174,9 @@ end
 local function lookup(name, uuid, variable)
   local gateway = find(name)
   if gateway then
-    local addresses = resolve(gateway)
-    api:execute("uuid_setvar", uuid .. " " .. variable .. " +" .. table.concat(addresses, " "))
+    local addresses, is_partial = resolve(gateway)
+    local result = ((is_partial or addresses[2]) and "+" or "=") .. table.concat(addresses, " ")
+    api:execute("uuid_setvar", uuid .. " " .. variable .. " " .. result)
     remember(gateway, addresses)
   end
 end
@@ -172,7 +184,7 @@ end
 local function list()
   local lines = { "+OK" }
   for _, gateway in ipairs(trunks()) do
-    local addresses = sorted(remembered(gateway))
+    local addresses = table.concat(remembered(gateway), " ")
     if addresses ~= "" then
       lines[#lines + 1] = gateway.name .. " " .. gateway.server .. " " .. addresses
     end

@@ -1,6 +1,7 @@
 //! Tells the operator when a carrier's gateway goes down or comes back, and why it is down.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Mutex;
 
 use async_trait::async_trait;
@@ -13,6 +14,9 @@ use crate::net::Locked;
 /// Where the switch stores why a gateway is down: `hash select/fipple_gateway/NAME`. FreeSWITCH
 /// itself reports the reason only once, in an event.
 pub(crate) const REASONS: &str = "fipple_gateway";
+
+/// Where it stores the address that has accepted a registration: see `fipple_resolver.lua`.
+const REGISTRARS: &str = "fipple_registrar";
 
 /// The name suffix of a probe: a second gateway that pings the server of a registered one. It takes
 /// no calls.
@@ -114,7 +118,8 @@ pub(crate) fn emergency_problem(
 
 /// A change in a gateway's state.
 enum News {
-    Up,
+    /// Where it is registered, if it is.
+    Up(Option<SocketAddr>),
     /// Why it is down.
     Down(String),
     /// Its probe has gone silent or recovered: only a new registration shows its state.
@@ -143,8 +148,12 @@ impl GatewayWatch {
             if of != switch {
                 return true;
             }
+            if let News::Up(registrar) = news {
+                commands
+                    .extend(registrar.map(|it| format!("hash insert/{REGISTRARS}/{gateway}/{it}")));
+            }
             commands.push(match news {
-                News::Up => format!("hash delete/{REASONS}/{gateway}"),
+                News::Up(_) => format!("hash delete/{REASONS}/{gateway}"),
                 News::Down(reason) => format!("hash insert/{REASONS}/{gateway}/{reason}"),
                 News::Probed => format!("sofia profile {PROFILE} register {gateway}"),
             });
@@ -172,7 +181,11 @@ impl SwitchService for GatewayWatch {
             _ if !is_trunk(&gateway) => {}
             "REGED" | "NOREG" if is_up => {
                 tracing::info!(switch, gateway, "the gateway is up");
-                self.note(switch, &gateway, News::Up);
+                let registrar = || {
+                    let ip = text("Register-Network-IP")?.parse().ok()?;
+                    Some(SocketAddr::new(ip, text("Register-Network-Port")?.parse().ok()?))
+                };
+                self.note(switch, &gateway, News::Up(registrar()));
             }
             "FAILED" | "FAIL_WAIT" | "DOWN" | "EXPIRED" | "NOREG" => {
                 let [status, phrase] =
@@ -247,7 +260,7 @@ mod tests {
         let watch = GatewayWatch::default();
         let down = |status: &str, phrase: &str| News::Down(reason(status, phrase).unwrap());
         watch.note("fs1", "a-b-1", down("403", "Forbidden"));
-        watch.note("fs2", "a-b-1", News::Up);
+        watch.note("fs2", "a-b-1", News::Up(None));
         watch.note("fs1", "a-b-2", down("500", "x/y\r\n\napi shutdown"));
         assert_eq!(reason("", ""), None);
         let commands = watch.commands("fs1");

@@ -101,12 +101,15 @@ impl EmergencyService {
         }
         let may_serve = |account: &str| self.catalog.may_serve(switch, account);
         let wanted = self.carriers.book.lock().await.files(may_serve);
-        let listed = api.run("lua fipple_carriers.lua list").await?;
+        let listed = api.run("lua fipple_carriers.lua list txt").await?;
         let present: BTreeSet<_> = succeeded(&listed)?.lines().collect();
         // Files that this node has never heard of stay: it may lack their documents.
         for name in &present {
             if wanted.get(*name).map_or(known.files.contains_key(*name), String::is_empty) {
-                succeeded(&api.run(&format!("lua fipple_carriers.lua delete {name}")).await?)?;
+                // A gateway's addresses go with its settings.
+                let addresses = name.replace("trunk.", "resolved.");
+                let delete = format!("lua fipple_carriers.lua delete {name} {addresses}");
+                succeeded(&api.run(&delete).await?)?;
                 known.files.remove(*name);
             }
         }
