@@ -8,7 +8,7 @@ use fipple_callflow::number::country_of;
 use fipple_model::is_enabled;
 use ring::hmac;
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::answer::{document, domain};
 use super::emergency::NUMBER_INDEX;
@@ -31,8 +31,6 @@ const VISITORS_PROFILE: &str = "fipple_visitors";
 
 /// How many visitors can call with one button at the same time, unless it says otherwise.
 const BUTTON_CALLS: u64 = 5;
-
-type Fields = Map<String, Value>;
 
 /// What a browser logs in with.
 #[derive(Debug, Serialize)]
