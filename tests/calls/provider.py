@@ -54,7 +54,6 @@ class Provider:
         self.trunk = self.add_trunk("first", "mobile", 1)
         self.backup = self.add_trunk("second", "second mobile", 2)
         self.add_deck("retail", "0.60", "--for", self.id)
-        wait_for("the switch has the trunks", lambda: len(self.gateways()) == 2)
 
     def rest(self, method, path, data=None, kind="application/json"):
         body = json.dumps({"data": data}).encode() if isinstance(data, dict) else data
@@ -66,6 +65,7 @@ class Provider:
         where = ["--server", peer.address, "--address", TRUNK_HOST, "--no-ping"]
         self.cluster.run("carrier", "add", self.id, name, *where, "--order", str(order))
         self.add_deck(name, "0.30", "--carrier", name)
+        wait_for("the switch has it", lambda: peer.address in self.switch.ask("sofia status"))
         return peer
 
     def add_deck(self, name, rate, *use):
