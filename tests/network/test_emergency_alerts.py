@@ -72,7 +72,7 @@ def dialing(phone, number):
 
 
 def test_the_admin_is_told_what_is_missing(it):
-    assert it.problems() == {"route", "callback", "recipients"}
+    assert it.problems() == {"route", "callback", "address", "recipients"}
     address = "emergency address Office --street '1 Main St' --city Chicago --callback"
     assert "E.164" in it.hq.fipple(f"{address} 101", check=False)
     it.hq.fipple(f"{address} {MAIN}")
