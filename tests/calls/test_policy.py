@@ -106,5 +106,5 @@ def test_faxes_probes_and_forwarded_calls_count(tenant, provider):
     office.refused("customer", "109")
     office.rest("POST", fax, PDF, "application/pdf")
     [sent] = wait_for("the fax ends", lambda: office.rest("GET", "faxes/outbox"))
-    assert sent["status"] == "failed" and "busy" in str(sent)
+    assert sent["status"] == "failed" and "limit of concurrent calls" in sent["error"]
     assert not provider.trunk.received
