@@ -33,7 +33,7 @@ def test_disa_reaches_free_numbers_without_credit_or_rights(tenant, provider, nu
     caller = office.call("customer", office.flow(step("disa")))
     wait_for("the caller has a dial tone", caller.is_up)
     time.sleep(1.5)
-    caller.press(f"{number}#")
+    caller.sound.press(f"{number}#")
     called = provider.trunk.gets_call()
     assert f"sip:{number}@" in called.request.start
     talk(caller, called)

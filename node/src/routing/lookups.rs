@@ -183,8 +183,12 @@ impl Router {
         for id in line_of(account).into_iter().rev() {
             let database = database_of(id);
             let found = self.documents.find_all(&database, TYPE_INDEX, "resource");
+            let found = match found.await {
+                // A branch has no such trunks, and an error would hold up an emergency call.
+                Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => break,
+                found => found?,
+            };
             let found: Vec<_> = found
-                .await?
                 .iter()
                 .map(|entry| {
                     let mut fields = entry.fields();
