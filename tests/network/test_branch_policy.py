@@ -3,8 +3,8 @@
 With FIPPLE_PREVIOUS, headquarters starts on that release, and is upgraded after the branch.
 """
 
+import json
 import os
-import re
 import shutil
 
 import pytest
@@ -41,10 +41,9 @@ def test_a_branch_follows_its_parent_account(kind, internet):
     parent = Tenant(hq, peers, "holding")
     parent.restrict("international")
     shop = Tenant(hq, peers, "shop", parent, caller_id={"external": {"number": "+442079460100"}})
-    hq.fipple(f"docs put cluster database.account.{shop.id} '{{\"zones\": [\"shop\"]}}'")
-    printed = hq.sh(f"{binary} token create --role edge --zone shop")
-    arguments = re.findall("(?m)^ *fipple (?:up|node) (.*--token .*)", printed)[0]
-    branch.sh(f"fipple up {arguments} --name shop")
+    hq.fipple(f'docs put cluster database.account.{shop.id} \'{{"zones": ["shop"]}}\'')
+    token = json.loads(hq.sh(f"{binary} token create --role edge --zone shop --json"))["token"]
+    branch.fipple(f"up --seed {hq.host.ip}:7400 --token {token} --name shop")
     branch.wait_until_attached()
     shop.pbx = branch
     shop.add_trunk()

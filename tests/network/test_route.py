@@ -50,7 +50,7 @@ def shop(tenant, provider):
 def test_a_sub_account_inherits_the_default_route(shop):
     route = shop.dial(LONDON)
     assert (route["class"], route["rule"]["kind"]) == ("national", "inherited")
-    assert "telco: dials 77442079460123, caller ID +442079460177" in shop.pbx.fipple(
+    assert "telco: dials 77442079460123, caller ID 442079460177" in shop.pbx.fipple(
         f"route shop Desk {LONDON}"
     )
     assert shop.route(LONDON, caller="+447700900123")["refusal"]["code"] == "unassigned"
