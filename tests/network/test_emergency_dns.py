@@ -13,11 +13,15 @@ from waiting import wait_for
 # The lab's DNS records last for 30 seconds.
 EXPIRED_SECONDS = 32
 
+# FreeSWITCH offers its public address to any named server, and this proxy is on the LAN.
 OWN_GATEWAY = """<include>
   <gateway name="{name}">
     <param name="proxy" value="never.test"/>
     <param name="outbound-proxy" value="{proxy}"/>
     <param name="register" value="false"/>
+    <variables>
+      <variable name="rtp_adv_audio_ip" value="$${{local_ip_v4}}"/>
+    </variables>
   </gateway>
 </include>
 """

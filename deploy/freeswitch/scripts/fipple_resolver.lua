@@ -77,6 +77,7 @@ local function parse(name, status)
     needs_dns = server:find("^[^%[]*%a") ~= nil,
     has_outbound_proxy = outbound ~= nil,
     has_password = status:find("<password>yes<") ~= nil,
+    registers = not status:find("<state>NOREG<"),
     is_up = not status:find("<status>DOWN<"),
     transport = contact:match("transport=(%a+)") or "udp",
     family = contact:find("@%[") and "-6" or "-4",
@@ -112,9 +113,9 @@ local function resolve(gateway)
   local question = gateway.family .. " --" .. gateway.transport .. " sip:" .. gateway.server
   answers[question] = answers[question] or api:execute("sofia_dig", question)
   local registrar = api:execute("hash", "select/" .. REGISTRARS .. gateway.name)
-  local best = registrar:match("^%S+:%d+$") or remembered(gateway)[1]
+  local best = gateway.registers and registrar:match("^%S+:%d+$") or remembered(gateway)[1]
   local is_partial = answers[question]:find(" 0%.000\t") ~= nil
-  local addresses, has_best = {}, is_partial and best == registrar
+  local addresses, has_best = {}, is_partial and gateway.registers and best == registrar
   for port, ip in answers[question]:gmatch("%a\t *(%d+)\t *([%x.:]+)\n") do
     local address = (ip:find(":") and "[" .. ip .. "]" or ip) .. ":" .. port
     if address == best then

@@ -182,7 +182,7 @@ impl SwitchService for GatewayWatch {
             "REGED" | "NOREG" if is_up => {
                 tracing::info!(switch, gateway, "the gateway is up");
                 let registrar = || {
-                    let ip = text("Register-Network-IP")?.parse().ok()?;
+                    let ip = text("Register-Network-IP")?.trim_matches(['[', ']']).parse().ok()?;
                     Some(SocketAddr::new(ip, text("Register-Network-Port")?.parse().ok()?))
                 };
                 self.note(switch, &gateway, News::Up(registrar()));
