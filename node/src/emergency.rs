@@ -1,7 +1,9 @@
 //! Emergency numbers. No new extension may have one: callers would reach the wrong party.
 
 pub(crate) use fipple_callflow::number::is_emergency;
-use fipple_callflow::number::{ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, country_of};
+use fipple_callflow::number::{
+    ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, country_of, emergency_meant,
+};
 use serde_json::{Map, Value};
 
 /// What every switch sends to its emergency gateway, whatever the country: see `site.xml` and
@@ -18,6 +20,11 @@ pub(crate) fn country(account: &Map<String, Value>) -> String {
         "" => country_of(text("timezone")),
         country => country.to_owned(),
     }
+}
+
+/// Whether this is an emergency number, or an alias such as 0110, which an extension may have.
+pub(crate) fn may_be_emergency(number: &str, country: &str) -> bool {
+    emergency_meant(number, country).is_some()
 }
 
 /// Why a number cannot be an extension, and what to do instead; none if it can.

@@ -63,6 +63,19 @@ def test_no_spelling_gets_around_a_parents_restriction(provider, shop, number):
         assert shop.refusal(prefix + number), prefix
 
 
+def test_a_refusal_names_whose_setting_it_is(provider, shop):
+    provider.restrict("international")
+    assert "international of provider)" in shop.pbx.fipple(f"route shop Desk {BERLIN}")
+
+
+@pytest.mark.parametrize("number", ["+4407400123456", "14107400123456", "07400123456#"])
+def test_a_respelled_number_is_not_shown_as_forwarded(shop, number):
+    route = shop.route(number)
+    assert (route["number"], route["class"]) == ("+447400123456", "mobile")
+    assert route["legs"][0]["is_private"] == number.startswith("141")
+    assert "forwards" not in shop.pbx.fipple(f"route shop Desk '{number}'")
+
+
 def summary(shop, number):
     def record():
         records = shop.pbx.rest("GET", f"records?account={shop.id}")

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from typing import TypeVar
 
 import phonenumbers
 from phonenumbers import NumberFormat, PhoneMetadata, PhoneNumberDesc
@@ -28,6 +29,14 @@ SERVICE_PREFIXES = ["(183[12])|", "|180020"]
 SYNTAX = re.compile(r"(?:\(\?:|\||(?:\d|\\d|\[(?:\d(?:-\d)?)+\]|\))(?:\?|\{\d+(?:,\d+)?\})?)*")
 
 Fields = Iterator[tuple[str, str | None]]
+T = TypeVar("T")
+
+
+def required(value: T | None) -> T:
+    """Fails if a field that is optional in libphonenumber, but not for fipple, is missing."""
+    if value is None:
+        raise ValueError("the metadata lacks a required field")
+    return value
 
 
 def checked(pattern: str) -> str:
@@ -48,27 +57,29 @@ def lengths(counts: set[int]) -> str:
 def international_prefix(plan: PhoneMetadata) -> str:
     if plan.id in CHOSEN_PREFIX:
         return CHOSEN_PREFIX[plan.id]
-    choices = ["00", plan.international_prefix, plan.preferred_international_prefix]
-    return next(x for x in choices if x.isdigit() and re.fullmatch(plan.international_prefix, x))
+    pattern = required(plan.international_prefix)
+    choices = ["00", pattern, plan.preferred_international_prefix or ""]
+    return next(x for x in choices if x.isdigit() and re.fullmatch(pattern, x))
 
 
 def trunk_prefix_use(plan: PhoneMetadata, form: NumberFormat) -> str:
     if form.national_prefix_optional_when_formatting:
         return "optional"
     rule = (form.national_prefix_formatting_rule or "").replace(r"\1", "")
-    return "required" if plan.national_prefix in rule else "omitted"
+    return "required" if required(plan.national_prefix) in rule else "omitted"
 
 
 def formats(plan: PhoneMetadata) -> Fields:
     forms = [(trunk_prefix_use(plan, form), form) for form in plan.number_format]
-    if not forms and plan.id == phonenumbers.region_code_for_country_code(plan.country_code):
+    main_region = phonenumbers.region_code_for_country_code(required(plan.country_code))
+    if not forms and plan.id == main_region:
         yield "format", r"omitted \d \d{1,15}"
     # The first match wins, and "required" is the default.
     while forms and forms[-1][0] == "required":
         forms.pop()
     for use, form in forms:
         leading = checked((form.leading_digits_pattern or [r"\d"])[-1])
-        yield "format", f"{use} {leading} {checked(re.sub('[()]', '', form.pattern))}"
+        yield "format", f"{use} {leading} {checked(re.sub('[()]', '', required(form.pattern)))}"
 
 
 def dialing(plan: PhoneMetadata) -> Fields:
@@ -76,7 +87,7 @@ def dialing(plan: PhoneMetadata) -> Fields:
     yield "leading", checked(plan.leading_digits or "")
     yield "international", international_prefix(plan)
     if plan.international_prefix != international_prefix(plan):
-        yield "international_others", checked(plan.international_prefix)
+        yield "international_others", checked(required(plan.international_prefix))
     yield "trunk", plan.national_prefix
     rewrite = plan.national_prefix_for_parsing or ""
     for prefix in SERVICE_PREFIXES:
@@ -91,7 +102,7 @@ def dialing(plan: PhoneMetadata) -> Fields:
 def numbers(plan: PhoneMetadata) -> Fields:
     examples = (kind.example_number for kind in (plan.fixed_line, plan.mobile) if kind)
     yield "usual_lengths", lengths({len(example) for example in examples if example})
-    yield "lengths", lengths(set(plan.general_desc.possible_length))
+    yield "lengths", lengths(set(required(plan.general_desc).possible_length))
     yield "fixed", ranges(plan.fixed_line)
     if ranges(plan.mobile) != ranges(plan.fixed_line):
         yield "mobile", ranges(plan.mobile)
@@ -102,8 +113,8 @@ def numbers(plan: PhoneMetadata) -> Fields:
 
 
 def short_numbers(plan: PhoneMetadata) -> Fields:
-    if pattern := ranges(plan.emergency):
-        widths = plan.emergency.possible_length or plan.general_desc.possible_length
+    if plan.emergency and (pattern := ranges(plan.emergency)):
+        widths = plan.emergency.possible_length or required(plan.general_desc).possible_length
         candidates = (f"{number:0{width}}" for width in widths for number in range(10**width))
         yield "emergency", " ".join(filter(re.compile(pattern).fullmatch, candidates))
     yield "short", ranges(plan.short_code)
@@ -120,7 +131,7 @@ def main() -> None:
         for region in phonenumbers.region_codes_for_country_code(code):
             if region not in phonenumbers.SUPPORTED_REGIONS:
                 continue
-            plan = PhoneMetadata.metadata_for_region(region)
+            plan = required(PhoneMetadata.metadata_for_region(region))
             short = PhoneMetadata.short_metadata_for_region(region)
             print(f"\ncountry {region}")
             for name, value in (

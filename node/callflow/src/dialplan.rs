@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::carriers::meant;
 use crate::engine::{Fields, Turn, Wanted, object, text, texts};
-use crate::number::{ALWAYS_EMERGENCY, is_emergency};
+use crate::number::{ALWAYS_EMERGENCY, emergency_meant, without_end_key};
 use crate::routing::{captured, pattern};
 use crate::text;
 
@@ -42,7 +42,8 @@ impl<'a> Callflow<'a> {
 
     /// The number that it dials if it is a feature code, such as `*67`.
     fn redials(self, turn: &Turn<'a>, number: &str) -> Option<String> {
-        let rest = capture(self.patterns(), number)?;
+        let rest = capture(self.patterns(), number)
+            .or_else(|| capture(self.patterns(), without_end_key(number)))?;
         let redials = |step: &Fields| match text(step, "module") {
             "transfer" => setting(step, "target").is_empty(),
             module => module == "privacy",
@@ -107,9 +108,10 @@ pub(crate) fn outside_number(turn: &Turn<'_>, number: &str) -> Option<String> {
 /// Whether a number reaches emergency services. An extension keeps a number that is not an
 /// emergency number everywhere, but no pattern does.
 pub(crate) fn is_emergency_call(turn: &Turn<'_>, number: &str) -> bool {
-    is_emergency(number, &turn.program.account.country)
-        && (ALWAYS_EMERGENCY.contains(&number)
-            || !Callflow::of(turn, number).is_some_and(|callflow| callflow.has_number(number)))
+    let is_extension = |number| Callflow::of(turn, number).is_some_and(|it| it.has_number(number));
+    let bare = without_end_key(number);
+    emergency_meant(number, &turn.program.account.country).is_some()
+        && (ALWAYS_EMERGENCY.contains(&bare) || !(is_extension(number) || is_extension(bare)))
 }
 
 /// The step that replaces whatever callflow an emergency number has selected, if it needs one.

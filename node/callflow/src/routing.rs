@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use regex_lite::{Regex, RegexBuilder};
 
 use crate::engine::{Fields, texts};
-use crate::number::{Country, country, country_of, normalized_in};
+use crate::number::{Country, country, country_of, is_routable_in, normalized_in, without_end_key};
 
 /// The number of the callflow that takes what no other one does.
 const NO_MATCH: &str = "no_match";
@@ -81,6 +81,13 @@ impl Routing {
     /// to a number that the account itself chose: only they get `no_match`, because it usually
     /// leads to an outside line.
     pub fn select(&self, dialled: &str, is_trusted: bool) -> Option<Selected> {
+        self.select_exactly(dialled, is_trusted).or_else(|| {
+            let number = Some(without_end_key(dialled)).filter(|number| *number != dialled)?;
+            self.select_exactly(number, is_trusted)
+        })
+    }
+
+    fn select_exactly(&self, dialled: &str, is_trusted: bool) -> Option<Selected> {
         let number = normalized_in(dialled, self.home);
         // Carriers often leave out the +.
         let with_plus = format!("+{number}");
@@ -110,9 +117,7 @@ impl Routing {
     }
 
     fn no_match(&self, number: &str, is_trusted: bool) -> Option<&String> {
-        let digits = number.strip_prefix('+').unwrap_or(number);
-        let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-        self.numbers.get(NO_MATCH).filter(|_| is_trusted && is_number)
+        self.numbers.get(NO_MATCH).filter(|_| is_trusted && is_routable_in(number, self.home))
     }
 }
 

@@ -91,6 +91,7 @@ function Result({ route }) {
       <dl>
         ${fact(t`From`, route.from)} ${fact(t`Number`, route.number)}
         ${fact(t`Class`, classText(route.class))} ${fact(t`Rule`, ruleText(route.rule))}
+        ${route.rule.kind === "emergency" && fact(t`Address`, route.rule.address || "–")}
       </dl>
       ${legs.map((/** @type {Doc} */ leg) => html`<${Leg} leg=${leg} route=${route} />`)}
     </section>`;

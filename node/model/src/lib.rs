@@ -8,10 +8,12 @@ mod account;
 mod device;
 pub mod fields;
 mod party;
+mod spelling;
 mod trunk;
 
 pub use account::{Account, FraudAlarm, Limits, Stop};
 pub use device::{Device, User};
 pub use fields::{Fields, is_enabled};
 pub use party::{CallForward, CallerId, Party, Settings};
+pub use spelling::new_typo;
 pub use trunk::{AssertedIdentity, Classifier, Gateway, Trunk};

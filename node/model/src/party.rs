@@ -1,6 +1,7 @@
 //! Which setting applies: the device's, then its user's, then the account's.
 
 use crate::fields::{Fields, flag, is_enabled, nonempty, object, text};
+use crate::spelling::{class_meant, denied, privacy, privacy_meant};
 use crate::{Account, Device, User};
 
 /// One side of a call.
@@ -55,9 +56,9 @@ impl<'a> Party<'a> {
         CallerId { name: part("name"), number: part("number") }
     }
 
-    /// What it withholds on outbound calls, such as `full`.
+    /// What it withholds on outbound calls, such as `full`. An unknown mode must not reveal it.
     pub fn outbound_privacy(self) -> Option<&'a str> {
-        self.sections("caller_id_options").find_map(|one| nonempty(one, "outbound_privacy"))
+        self.settings().find_map(privacy).map(|mode| privacy_meant(mode).unwrap_or("full"))
     }
 
     /// How it forwards calls, whether forwarding is on or not.
@@ -97,8 +98,7 @@ impl Settings<'_> {
 
     /// Whether its `call_restriction` denies the number class with this name.
     pub fn denies(self, class: &str) -> bool {
-        let rule = object(self.fields, "call_restriction").and_then(|all| object(all, class));
-        rule.is_some_and(|rule| text(rule, "action") == "deny")
+        denied(self.fields).any(|key| key == class || class_meant(key) == Some(class))
     }
 }
 

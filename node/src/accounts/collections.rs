@@ -511,7 +511,12 @@ fn check(
         let (field, why) = location::problem(&before, &after)?;
         Some(Problems::one(&field, "invalid", why))
     };
+    let misspelled = || {
+        let (field, why) = fipple_model::new_typo(before.as_object()?, after.as_object()?)?;
+        Some(Problems::one(&field, "invalid", why))
+    };
     problems
+        .or_else(misspelled)
         .or_else(unlocatable)
         .or_else(unheard)
         .or_else(useless)

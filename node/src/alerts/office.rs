@@ -65,7 +65,7 @@ impl<'a> Office<'a> {
         }
     }
 
-    pub(super) async fn phone(&self, id: &str) -> Result<Phone, Error> {
+    pub(crate) async fn phone(&self, id: &str) -> Result<Phone, Error> {
         self.locate(id, &self.document(id).await?).await
     }
 

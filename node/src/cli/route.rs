@@ -47,6 +47,10 @@ fn render(route: &Value) -> String {
         row(name, text(&route[name]));
     }
     row("rule", rule(&route["rule"]));
+    if let Some(address) = route["rule"]["address"].as_str() {
+        let missing = "none: add one with `fipple emergency address`";
+        row("address", if address.is_empty() { missing } else { address }.to_owned());
+    }
     for leg in list(&route["legs"]) {
         if leg["number"] != route["number"] {
             row("forwards to", format!("{} ({})", text(&leg["number"]), text(&leg["class"])));
@@ -69,8 +73,8 @@ fn render(route: &Value) -> String {
 }
 
 fn refusal(refusal: &Value) -> String {
-    let setting = refusal["setting"].as_str().zip(refusal["set_by"].as_str());
-    let setting = setting.map(|(setting, holder)| format!(" ({setting} of {holder})"));
+    let holder = refusal["set_by_name"].as_str().map(|it| format!(" of {it}")).unwrap_or_default();
+    let setting = refusal["setting"].as_str().map(|setting| format!(" ({setting}{holder})"));
     format!("refused: {}{}", text(&refusal["message"]), setting.unwrap_or_default())
 }
 

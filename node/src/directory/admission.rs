@@ -65,6 +65,8 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set" inline="true"
   data="fipple_emergency_numbers=${user_data($1 var fipple_emergency_numbers)}"/>
 <action application="set" inline="true"
+  data="fipple_emergency_aliases=${user_data($1 var fipple_emergency_aliases)}"/>
+<action application="set" inline="true"
   data="fipple_emergency_test_number=${user_data($1 var fipple_emergency_test_number)}"/>
 <action application="set" data="fipple_srtp=${user_data($1 var rtp_secure_media)}" inline="true"/>
 </condition>

@@ -1,7 +1,7 @@
 //! The emergency numbers that the phones of an account can dial. The switch gets them with each
 //! phone, so that they work while no node does.
 
-use fipple_callflow::number::emergency_numbers;
+use fipple_callflow::number::{EmergencyAliases, emergency_numbers};
 use fipple_model::is_enabled;
 use serde_json::{Map, Value};
 
@@ -22,7 +22,8 @@ impl Found {
     /// it did: the switch must not cache such an entry.
     pub(super) fn lift_suspension_for(&mut self, attempt: Option<&Attempt<'_>>) -> bool {
         let account = &mut self.account_fields;
-        let is_emergency = |it: String| emergency::is_emergency(&it, &emergency::country(account));
+        let is_emergency =
+            |it: String| emergency::may_be_emergency(&it, &emergency::country(account));
         let is_lifted =
             !is_enabled(account) && attempt.and_then(Attempt::dialed).is_some_and(is_emergency);
         if is_lifted {
@@ -33,8 +34,8 @@ impl Found {
 }
 
 impl Directory {
-    /// The variables with the emergency numbers of the account's country, such as `110|112`, and
-    /// with its test number. An extension that has such a number keeps it.
+    /// The variables with the emergency numbers of the account's country, such as `110|112`, their
+    /// aliases and its test number. An extension that has such a number keeps it.
     pub(super) async fn emergency_numbers(
         &self,
         account: &str,
@@ -59,6 +60,13 @@ impl Directory {
             }
             variables.extend((!free.is_empty()).then(|| (name, free.join("|"))));
         }
+        let (aliases, mut extensions) = (EmergencyAliases::of(&country), Vec::new());
+        for number in aliases.possible_extensions() {
+            if self.is_extension(account, &number).await? {
+                extensions.push(number);
+            }
+        }
+        variables.push(("fipple_emergency_aliases", aliases.pattern(&extensions)));
         book.emergency.insert(account.to_owned(), variables.clone());
         Ok(variables)
     }
@@ -96,7 +104,8 @@ impl Directory {
             (field == "numbers").then(|| format!("{rest:?} {}", value.unwrap_or_default()))
         });
         let is_one = |digits: &str| {
-            emergency_numbers(&country).chain(standard_test_number(&country)).any(|it| it == digits)
+            emergency::may_be_emergency(digits, &country)
+                || standard_test_number(&country) == Some(digits)
         };
         Ok(numbers.any(|text| text.split(|c: char| !c.is_ascii_digit()).any(is_one)))
     }

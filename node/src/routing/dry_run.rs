@@ -39,6 +39,8 @@ pub(crate) struct DryRun {
     /// The module of the last step, and the ID of the document that it names.
     pub(crate) module: String,
     pub(crate) document: String,
+    /// Whether that step has a `to_did`.
+    has_fixed_number: bool,
     /// The policy's verdict on each outside leg.
     pub(crate) verdicts: Vec<Verdict>,
     /// The prepaid accounts that would pay.
@@ -99,6 +101,7 @@ impl Router {
                     if let Some(node) = program.nodes.get(at.node as usize) {
                         run.module.clone_from(&node.module);
                         text(&node.data, "id").clone_into(&mut run.document);
+                        run.has_fixed_number = !text(&node.data, "to_did").is_empty();
                     }
                     let name = application.name.as_str();
                     if ["hangup", "respond"].contains(&name) {
@@ -138,6 +141,11 @@ impl DryRun {
     /// Whether the last step calls a trunk, and no phone with it.
     pub(crate) fn is_at_trunk(&self) -> bool {
         ["resources", "offnet"].contains(&&*self.module)
+    }
+
+    /// Whether the last verdict is about the dialed number, which the policy may have respelled.
+    pub(crate) fn dials_own_number(&self) -> bool {
+        self.is_at_trunk() && !self.has_fixed_number
     }
 
     fn waiting_in(self, module: &str) -> Self {

@@ -1,7 +1,7 @@
 //! Chooses the callflow that a dialed number starts.
 
 use fipple_callflow::engine::{Account, Fields, Program};
-use fipple_callflow::number::normalized;
+use fipple_callflow::number::{is_routable, normalized, without_end_key};
 use serde_json::json;
 
 use super::Router;
@@ -38,11 +38,10 @@ impl Router {
             let rule = Rule::Callflow(selected.callflow);
             return Ok(Selection { rule, program, number: selected.number });
         }
-        let number = normalized(dialed, &account.country);
-        let digits = number.strip_prefix('+').unwrap_or(&number);
+        let number = normalized(without_end_key(dialed), &account.country);
         let own = fipple_model::Account::new(&account.id, &account.fields);
         if is_trusted
-            && digits.bytes().all(|byte| byte.is_ascii_digit())
+            && is_routable(&number, &account.country)
             && let Some(data) = self.chains.inherited_route(own).await?
         {
             let flow = json!({ "module": "resources", "data": data });

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use super::aliases::emergency_meant;
 use super::allocation::{Kind, National};
 use super::class::{Class, of_global_code};
-use super::emergency::emergency_digits;
 use super::plan::{Plan, country, of_number};
 use super::prefixes::{is_digits, is_e164, to_e164};
 use super::short::Cost;
@@ -66,14 +66,14 @@ impl Dialed {
 
 /// Reads a dialed or [normalized](super::normalized) string as a carrier in `home` would.
 pub fn read(text: &str, home: &str) -> Dialed {
-    if let Some(digits) = emergency_digits(text, home) {
+    if let Some(digits) = emergency_meant(text, home) {
         return Dialed::Emergency { digits: digits.to_owned() };
     }
     let home = country(home);
     known(text, home).unwrap_or_else(|| Dialed::Unknown { may_be: guesses(text, home) })
 }
 
-fn known(text: &str, home: &Plan) -> Option<Dialed> {
+pub(super) fn known(text: &str, home: &Plan) -> Option<Dialed> {
     let short = || {
         let digits = without_separators(text);
         Cost::of(&digits, home).map(|cost| Dialed::Short { digits, cost })

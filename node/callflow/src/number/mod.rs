@@ -1,9 +1,11 @@
 //! Phone numbers, as people and carriers write them.
 
+mod aliases;
 mod allocation;
 mod class;
 mod dialed;
 mod emergency;
+mod habits;
 mod patterns;
 mod plan;
 mod prefixes;
@@ -13,14 +15,17 @@ mod short;
 #[cfg(test)]
 mod tests;
 
+pub use aliases::{EmergencyAliases, emergency_meant};
 pub use class::Class;
 pub use dialed::{Dialed, read};
 pub use emergency::{
     ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, emergency_numbers, has_emergency_numbers,
     is_emergency,
 };
+pub use habits::{is_routable, without_end_key};
 pub use short::Cost;
 
+pub(crate) use habits::{is_routable_in, with_area_code, withheld};
 pub(crate) use plan::{Country, country};
 pub(crate) use prefixes::{dialled_abroad, dialled_at_home};
 pub(crate) use ringing::ringing_tone;
@@ -47,7 +52,8 @@ pub fn normalized(text: &str, country_of_account: &str) -> String {
 
 pub(crate) fn normalized_in(text: &str, home: &Plan) -> String {
     let text = without_separators(&without_trunk_zero(text));
-    if text.len() < NATIONAL_MIN || !prefixes::is_digits(&text) {
+    let is_withheld = habits::withhold_prefixes(home).any(|prefix| text.starts_with(prefix));
+    if is_withheld || text.len() < NATIONAL_MIN || !prefixes::is_digits(&text) {
         return text;
     }
     prefixes::to_e164(&text, home).map_or(text, |digits| format!("+{digits}"))

@@ -44,8 +44,8 @@ impl Cost {
             (NANP, [b'3', b'1', b'0', _, _, _, _]) if home.country == "CA" => Some(Self::Standard),
             _ if !home.short.contains(digits) => None,
             (NANP, b"411") | (_, [b'1', b'1', b'8', ..]) => Some(Self::Unlisted),
-            // The relay service for deaf callers.
-            (NANP, b"711") => Some(Self::Free),
+            // The relay service for deaf callers, and NHS 111.
+            (NANP, b"711") | ("44", b"111") => Some(Self::Free),
             (NANP, [_, b'1', b'1']) => Some(Self::Standard),
             _ if home.short_on_net.contains(digits) => None,
             (_, [_, _, _]) => Some(Self::Standard),

@@ -92,7 +92,7 @@ fn short_codes_have_a_cost_and_extensions_have_none() {
         ("DE", "115", "115 Standard"),
         ("DE", "11833", "11833 Unlisted"),
         ("GB", "118118", "118118 Unlisted"),
-        ("GB", "111", "111 Standard"),
+        ("GB", "111", "111 Free"),
         ("FR", "118712", "118712 Premium"),
         ("US", "988", "988 Free"),
         ("US", "711", "711 Free"),

@@ -3,15 +3,20 @@
 use fipple_model::Trunk;
 
 use super::destination::{Destination, singles_out};
-use super::{Actor, Call, Chain, Identity, Rates, Request, Verdict, authorize};
+use super::{Actor, Call, Chain, Identity, Rates, Reason, Request, Verdict, authorize};
 use crate::carriers::meant;
-use crate::dialplan::Callflow;
+use crate::dialplan::{Callflow, is_emergency_call};
 use crate::engine::{Turn, Wanted};
+use crate::number::{country, is_emergency, with_area_code, withheld, without_end_key};
+use crate::privacy::Privacy;
 
 /// Asks the policy, and notes the verdict for [`explain`](crate::engine::explain).
 pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     let account = &turn.program.account;
-    let mut destination = Destination::new(call.number, &account.country);
+    let (home, dialed) = (country(&account.country), without_end_key(call.number));
+    let withheld = withheld(dialed, home);
+    let number = withheld.as_deref().unwrap_or(dialed);
+    let mut destination = destination(turn, number);
     let is_emergency = destination.is_emergency();
     // An emergency call must not wait for a lookup that it does not need.
     let look = |wanted| if is_emergency { &[] } else { turn.look(wanted) };
@@ -25,27 +30,58 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     });
     let trunks = turn.look(Wanted::Carriers).iter();
     let trunks: Vec<_> = trunks.map(|(id, fields)| Trunk::new(id, fields)).collect();
-    let digits = meant(turn, call.number);
+    let digits = meant(turn, number);
     let may_be_private = !is_emergency && !digits.starts_with('+');
     let has_own_route = may_be_private && has_own_route(turn, &digits);
     let has_rule = |trunk: &Trunk<'_>| trunk.rules().any(|rule| singles_out(rule, &digits));
-    if may_be_private && destination.is_public() && (has_own_route || trunks.iter().any(has_rule)) {
+    let is_private = has_own_route || may_be_private && trunks.iter().any(has_rule);
+    if is_private && destination.is_public() {
         destination = destination.into_short_code(digits);
     }
-    let verdict = authorize(&Request {
+    let mut identity = Identity::new(turn, &call, party, is_emergency);
+    if withheld.is_some() && !is_emergency {
+        identity.privacy = Privacy::FULL;
+    }
+    let mut request = Request {
         call,
         country: &account.country,
         party,
         chain,
-        identity: Identity::new(turn, &call, party, is_emergency),
+        identity,
         has_own_route,
         trunks,
         rates: Rates(look(Wanted::Tariffs(destination.rated_number()))),
         seed: turn.facts.call.bytes().map(usize::from).sum(),
         destination,
-    });
+    };
+    let mut verdict = authorize(&request);
+    // A carrier completes a local number by itself, but a rate deck needs the area code.
+    if let Err(denial) = &mut verdict
+        && matches!(denial.reason, Reason::NoPrice | Reason::NoCost(_))
+        && request.destination.lacks_area_code()
+        && !is_private
+    {
+        denial.reason = Reason::NoAreaCode;
+        if let Some(full) = with_area_code(&denial.number, party.caller_id("external").number, home)
+        {
+            request.destination = Destination::new(&full, &account.country);
+            request.rates = Rates(look(Wanted::Tariffs(full)));
+            verdict = authorize(&request);
+        }
+    }
     turn.note(&verdict);
     verdict
+}
+
+/// A callflow that has an emergency alias, such as 9999, may send it to another PBX.
+fn destination(turn: &Turn<'_>, number: &str) -> Destination {
+    let home = &turn.program.account.country;
+    let destination = Destination::new(number, home);
+    if destination.is_emergency() && !is_emergency(number, home) && !is_emergency_call(turn, number)
+    {
+        return destination.into_short_code(meant(turn, number));
+    }
+    destination
 }
 
 fn has_own_route(turn: &Turn<'_>, number: &str) -> bool {

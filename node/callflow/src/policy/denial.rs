@@ -60,6 +60,9 @@ pub enum Reason {
     /// Nobody can tell where the call would end up.
     #[error("the number is not valid, and no route is configured for it")]
     UnknownNumber,
+    /// A local number has no rate, and the caller's own number does not tell the area.
+    #[error("the number must be dialed with its area code")]
+    NoAreaCode,
     /// The call could not be charged.
     #[error("the account's rate deck has no rate for this number")]
     NoPrice,
@@ -87,6 +90,7 @@ impl Reason {
             Self::NotAllowed(..) => "not_allowed",
             Self::FraudAlarm(_) => "fraud_alarm",
             Self::UnknownNumber => "unknown_number",
+            Self::NoAreaCode => "no_area_code",
             Self::NoPrice => "no_price",
             Self::NoCost(_) => "no_cost",
             Self::NoMargin(_) => "no_margin",
@@ -99,6 +103,7 @@ impl Reason {
         match self {
             Self::NoActor => "CALL_REJECTED",
             Self::UnknownNumber
+            | Self::NoAreaCode
             | Self::NoPrice
             | Self::NoCost(_)
             | Self::NoMargin(_)

@@ -61,6 +61,20 @@ impl Destination {
             || self.number.len() <= SHORT_DIGITS_MAX && !self.number.starts_with('+')
     }
 
+    /// Whether it looks like a subscriber number without its area code.
+    pub(super) fn lacks_area_code(&self) -> bool {
+        self.dialed.class().is_none()
+            && self.is_local()
+            && !self.is_short()
+            && !self.calling_code.is_empty()
+    }
+
+    fn is_local(&self) -> bool {
+        let is_digits = self.number.bytes().all(|byte| byte.is_ascii_digit());
+        // A leading zero reaches an operator or selects a carrier.
+        is_digits && self.number.len() <= LOCAL_DIGITS_MAX && !self.number.starts_with('0')
+    }
+
     pub(super) fn class(&self) -> Class {
         self.dialed.class().unwrap_or(Class::Internal)
     }
@@ -81,11 +95,7 @@ impl Destination {
     /// The classes that apply on any other route.
     pub(super) fn classes(&self) -> Result<Vec<Class>, Reason> {
         let Dialed::Unknown { may_be } = &self.dialed else { return Ok(vec![self.class()]) };
-        let is_digits = self.number.bytes().all(|byte| byte.is_ascii_digit());
-        // A leading zero reaches an operator or selects a carrier.
-        let is_local =
-            is_digits && self.number.len() <= LOCAL_DIGITS_MAX && !self.number.starts_with('0');
-        let assumed: &[Class] = if is_local {
+        let assumed: &[Class] = if self.is_local() {
             &[Class::National]
         } else if self.is_short() || !may_be.is_empty() || self.calling_code.is_empty() {
             &[Class::International, Class::Mobile, Class::National]

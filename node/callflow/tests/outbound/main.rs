@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
+mod habits;
 mod office;
 mod proof;
 mod terms;

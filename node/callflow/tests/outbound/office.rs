@@ -10,6 +10,7 @@ use crate::world::World;
 pub(crate) const BERLIN: &str = "Europe/Berlin";
 pub(crate) const CHICAGO: &str = "America/Chicago";
 pub(crate) const LONDON: &str = "Europe/London";
+pub(crate) const SYDNEY: &str = "Australia/Sydney";
 
 pub(crate) const OWN_NUMBER: &str = "+13125550100";
 pub(crate) const CUSTOMER: &str = "+12125550177";

@@ -7,24 +7,28 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select, subsequence};
 use serde_json::json;
 
-use crate::office::{BERLIN, CHICAGO, LONDON, Office};
+use crate::office::{BERLIN, CHICAGO, LONDON, Office, SYDNEY};
 use crate::ways::Way;
 
 /// The office, a destination's class there, its regular spellings, and irregular ones that some
 /// carrier would connect too. Spellings are separated by commas.
-const DESTINATIONS: [(&str, &str, &str, &str); 20] = [
-    (BERLIN, "emergency", "110,1-1-0,112,+112,0112", ""),
-    (LONDON, "emergency", "999,000", ""),
-    (CHICAGO, "emergency", "911,9 1 1,9911", ""),
+const DESTINATIONS: [(&str, &str, &str, &str); 24] = [
+    (BERLIN, "emergency", "110,1-1-0,112,+112,0112,0110", ""),
+    (LONDON, "emergency", "999,000,9999,141999,18000", ""),
+    (CHICAGO, "emergency", "911,9 1 1,9911,911#,1911,+1911", ""),
+    (SYDNEY, "emergency", "0000", ""),
+    ("Europe/Paris", "emergency", "015", ""),
+    (SYDNEY, "mobile", "18310412345678,#31#0412345678", ""),
     (BERLIN, "national", "+49304412345,0304412345,+49 (0)30 4412345", "4412345,44123,49304412345"),
     (BERLIN, "mobile", "015112345678,004915112345678", "4915112345678,01013015112345678"),
+    (BERLIN, "national", "+4905355501234#", ""),
     (BERLIN, "toll_free", "08001234567", ""),
     (BERLIN, "international", "0018005550123", "18005550123"),
-    (BERLIN, "international", "+5355501234", "+4905355501234#,01013005355501234"),
+    (BERLIN, "international", "+5355501234", "+4905355501234#1,01013005355501234"),
     (BERLIN, "premium", "09001234567", "499001234567,+4909001234567,*31#09001234567"),
     (BERLIN, "premium", "", "11833,118331,+4911833"),
-    (LONDON, "national", "020 7946 0321", "79460321,14102079460321"),
-    (LONDON, "international", "005355501234", "5355501234,141005355501234,005355501234#"),
+    (LONDON, "national", "020 7946 0321,14102079460321", "79460321,14179460321"),
+    (LONDON, "international", "005355501234,141005355501234,005355501234#", "5355501234"),
     (LONDON, "satellite", "00881612345678", "881612345678,14100881612345678"),
     (LONDON, "premium", "09098790123", "449098790123,14109098790123,0909879012399999999"),
     (LONDON, "premium", "", "118118,141118118"),

@@ -9,18 +9,18 @@ use crate::office::{
 use crate::ways::Way;
 
 const MOBILE: &str = "+4915112345678";
-const TARIFF: &str = "0.05/0/60/60/0/EUR/provider/retail/Germany";
+pub(crate) const TARIFF: &str = "0.05/0/60/60/0/EUR/provider/retail/Germany";
 
 impl Attempt {
     /// The number that the first gateway gets, or else the denial's code.
-    fn result(&self) -> &str {
+    pub(crate) fn result(&self) -> &str {
         match self.legs.first() {
             Some(leg) => leg.rsplit('/').next().unwrap(),
             None => self.denial.as_ref().map_or("", |denial| denial.code()),
         }
     }
 
-    fn all_have(&self, text: &str) -> bool {
+    pub(crate) fn all_have(&self, text: &str) -> bool {
         !self.legs.is_empty() && self.legs.iter().all(|leg| leg.contains(text))
     }
 
@@ -76,13 +76,13 @@ fn an_ordinary_office_keeps_local_dialing_and_service_codes() {
             assert_eq!(office.dial(number).result(), *number);
         }
     }
-    assert_eq!(Office::new(LONDON).dial("14102079460321").result(), "14102079460321");
     assert_eq!(Office::new("UTC").dial("0304412345").result(), "0304412345");
 }
 
 #[test]
 fn only_free_short_codes_need_no_rights_and_no_rate() {
     assert_eq!(locked_down(BERLIN).dial("116117").result(), "116117");
+    assert_eq!(locked_down(LONDON).dial("111").result(), "111");
     assert_eq!(locked_down(CHICAGO).dial("988").result(), "988");
     let mut office = Office::new(BERLIN);
     let tariffs = json!({ "+4911833": TARIFF });

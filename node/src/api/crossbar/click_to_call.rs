@@ -18,7 +18,7 @@ use crate::api::route::Access::{AccountAdmin, Open};
 use crate::api::route::Content::List;
 use crate::api::route::{Route, account_route};
 use crate::changes::of_document;
-use crate::emergency::is_emergency;
+use crate::emergency::{is_emergency, may_be_emergency};
 use crate::log::{Entry, Kind, Search, Term};
 use crate::routing::Trial;
 
@@ -138,7 +138,9 @@ fn check_number(
 ) -> Result<(), Rejection> {
     let invalid = |why: &str| Err(Rejection::Invalid(Problems::one("contact", "invalid", why)));
     // Nobody would be there who knows what has happened, and where.
-    if [contact, text(button, "extension")].iter().any(|one| is_emergency(one, country)) {
+    if [contact, text(button, "extension")].iter().any(|one| is_emergency(one, country))
+        || !is_extension && may_be_emergency(contact, country)
+    {
         return invalid("no button calls emergency numbers");
     }
     let digits = contact.strip_prefix('+').unwrap_or(contact);
@@ -273,6 +275,8 @@ mod tests {
             }
         }
         let mut button = button(json!([".*"]));
+        assert!(check_number(&button, ("1911", "US"), false).is_err());
+        assert!(check_number(&button, ("1911", "US"), true).is_ok());
         button.insert("extension".to_owned(), "110".into());
         assert!(check_number(&button, ("+4930123456", "DE"), false).is_err());
         assert!(check_number(&button, ("+4930123456", "US"), false).is_ok());

@@ -1,5 +1,6 @@
 //! The emergency path of a dry run. The switch routes these calls, so it has to be asked.
 
+use fipple_callflow::number::without_end_key;
 use fipple_model::fields::nonempty;
 
 use super::caller::Caller;
@@ -7,7 +8,7 @@ use crate::Error;
 use crate::api::state::ApiState;
 use crate::carriers::emergency::{Route, Site, standard_test_number};
 use crate::catalog::preference::zone_of_phone;
-use crate::emergency::{EVERYWHERE, country, is_emergency};
+use crate::emergency::{EVERYWHERE, country, may_be_emergency};
 
 /// How many switches are asked, each with a timeout: a phone's own, and a backup.
 const SWITCHES_ASKED: usize = 2;
@@ -45,8 +46,9 @@ pub(super) async fn is_intercepted(
     }
     let country = country(&caller.account);
     let is_national =
-        is_emergency(number, &country) || standard_test_number(&country) == Some(number);
-    Ok(is_national && !state.accounts.has_callflow(account, number).await?)
+        may_be_emergency(number, &country) || standard_test_number(&country) == Some(number);
+    let has = |number| state.accounts.has_callflow(account, number);
+    Ok(is_national && !has(number).await? && !has(without_end_key(number)).await?)
 }
 
 pub(super) fn is_test(caller: &Caller, site: &Site, number: &str) -> bool {

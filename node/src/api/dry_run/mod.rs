@@ -79,7 +79,7 @@ pub(super) async fn authorize_transfer(
 /// None also if this node cannot tell: the call's owner applies the policy in any case.
 async fn refusal_of(state: &ApiState, call: Trial<'_>, switch: Option<&str>) -> Option<Refusal> {
     let country = state.accounts.country(call.account).await.ok()?;
-    if crate::emergency::is_emergency(call.number, &country)
+    if crate::emergency::may_be_emergency(call.number, &country)
         || !state.documents.keeps_whole(&database_of(call.account))
     {
         return None;

@@ -15,19 +15,27 @@ pub(super) struct Refusal {
     pub(super) message: String,
     /// The setting that decides, and the ID of the device, user or account that has it.
     setting: Option<String>,
-    set_by: Option<String>,
+    pub(super) set_by: Option<String>,
+    /// Its name, if the client may see it.
+    pub(super) set_by_name: Option<String>,
 }
 
 impl From<&Denial> for Refusal {
     fn from(denial: &Denial) -> Self {
         let set_by = denial.holder().map(|holder| holder.id.clone());
-        Self { code: denial.code(), message: denial.to_string(), setting: denial.rule(), set_by }
+        Self {
+            code: denial.code(),
+            message: denial.to_string(),
+            setting: denial.rule(),
+            set_by,
+            set_by_name: None,
+        }
     }
 }
 
 impl Refusal {
     pub(super) fn new(code: &'static str, message: &str) -> Self {
-        Self { code, message: message.to_owned(), setting: None, set_by: None }
+        Self { code, message: message.to_owned(), setting: None, set_by: None, set_by_name: None }
     }
 
     /// None if the call reaches something, even if one of its legs is refused.

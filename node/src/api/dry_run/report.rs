@@ -2,6 +2,7 @@
 
 use fipple_callflow::number::{Class, Dialed, normalized, read};
 use fipple_callflow::policy::{Permit, TrunkRoute, Verdict};
+use fipple_model::Account;
 use fipple_rates::{Rate, Tariff};
 use serde::Serialize;
 
@@ -9,6 +10,7 @@ use super::caller::{Caller, document, name_of};
 use super::emergency;
 use super::refusal::Refusal;
 use crate::accounts::{self, Rights};
+use crate::alerts::Office;
 use crate::api::account_request::AccountRequest;
 use crate::api::outcome::Failure;
 use crate::api::refusal::try_again;
@@ -43,7 +45,7 @@ enum Outcome {
 enum Matched {
     Callflow { id: String, name: String, module: String, target: String },
     Inherited,
-    Emergency { switch: String, is_test: bool },
+    Emergency { switch: String, is_test: bool, address: String },
     None,
 }
 
@@ -111,8 +113,16 @@ pub(super) async fn report(
     for verdict in &run.verdicts {
         legs.push(leg(request, verdict, settings).await);
     }
-    let refusal = Refusal::of(state, call, &run).await.or_else(|| obstacle(&run, legs.last()?));
-    let own = legs.iter().find(|leg| leg.number == run.number);
+    let mut refusal = Refusal::of(state, call, &run).await.or_else(|| obstacle(&run, legs.last()?));
+    for refusal in
+        legs.iter_mut().map(|leg| &mut leg.refusal).chain([&mut refusal]).collect::<Vec<_>>()
+    {
+        if let Some(Refusal { set_by: Some(id), set_by_name, .. }) = refusal {
+            *set_by_name = holder_name(request, caller, id).await;
+        }
+    }
+    let own = legs.last().filter(|_| run.dials_own_number());
+    let own = own.or_else(|| legs.iter().find(|leg| leg.number == run.number));
     let class = match run.rule {
         Rule::Callflow(_) => Class::Internal,
         _ => Class::of(&dialed, &country(&caller.account)),
@@ -127,10 +137,20 @@ pub(super) async fn report(
         device_id: caller.device_id.clone(),
         class: own.map_or(class.name(), |leg| leg.class),
         rule: matched(request, &run).await?,
-        number: run.number,
+        number: own.map_or(run.number, |leg| leg.number.clone()),
         refusal,
         legs,
     })
+}
+
+/// The name of a device, user or account. Only its own admins see that of a parent account.
+async fn holder_name(request: &AccountRequest, caller: &Caller, id: &str) -> Option<String> {
+    let is_parent = Account::new(request.account(), &caller.account).ancestors().any(|it| it == id);
+    if is_parent && !may_see(request, id).await {
+        return None;
+    }
+    let account = if is_parent { id } else { request.account() };
+    Some(name_of(&document(&request.state, account, id).await.ok()?)).filter(|it| !it.is_empty())
 }
 
 /// Why the switch would fail a call that the policy permits.
@@ -254,12 +274,18 @@ async fn emergency_report(
     };
     let works = trunks.iter().any(|trunk| !trunk.is_down);
     let class = Class::Emergency.name();
+    let office = Office::read(&request.state.documents, request.account()).await?;
+    let phone = office.phone(caller.device_id.as_deref().unwrap_or_default()).await?;
     Ok(Report {
         outcome: if works { Outcome::Emergency } else { Outcome::Refused },
         from: label(caller),
         device_id: caller.device_id.clone(),
         class,
-        rule: Matched::Emergency { switch, is_test: emergency::is_test(caller, &site, &number) },
+        rule: Matched::Emergency {
+            switch,
+            is_test: emergency::is_test(caller, &site, &number),
+            address: phone.location.address,
+        },
         refusal: (!works).then(|| Refusal::new("no_emergency_route", why)),
         legs: vec![Leg { number: number.clone(), class, trunks, ..Leg::default() }],
         number,

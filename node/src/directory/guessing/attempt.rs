@@ -44,7 +44,7 @@ impl<'a> Attempt<'a> {
     /// The number that an INVITE calls, without parameters.
     pub(in crate::directory) fn dialed(&self) -> Option<String> {
         self.field("sip_auth_method").filter(|method| method == "INVITE")?;
-        self.field("sip_request_user")?.split(';').next().map(str::to_owned)
+        self.field("sip_request_user")?.split(';').next().map(|user| user.replace("%23", "#"))
     }
 
     /// Whether the digest was made with this hash of the password (RFC 2617, 3.2.2).

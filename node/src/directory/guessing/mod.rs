@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use super::phone::{is_name, registered_name};
 use super::{Entry, Found};
 use crate::carriers::Network;
-use crate::emergency::{country, is_emergency};
+use crate::emergency::{country, may_be_emergency};
 use crate::metrics::Counter;
 use crate::net::Locked;
 use throttle::{Login, Throttle};
@@ -120,7 +120,7 @@ impl Guard {
         }
         // This does not depend on `verified`: the switch has the last word on the password.
         let is_exempt = device.zip(attempt.dialed()).is_some_and(|((found, _), number)| {
-            is_emergency(&number, &country(&found.account_fields))
+            may_be_emergency(&number, &country(&found.account_fields))
                 || settings.is_none_or(|settings| settings.may_be_emergency(&number))
         });
         let is_admitted = !is_throttled || is_exempt;
