@@ -39,6 +39,7 @@ const buttons = () => ({
   emergency_callback: { text: t`Enter the address`, href: "/emergency" },
   emergency_address: { text: t`Enter the address`, href: "/emergency" },
   emergency_site: { text: t`Enter the address`, href: "/emergency" },
+  emergency_unreachable: { text: t`Enter the number`, href: "/emergency" },
   emergency_recipients: { text: t`Choose people`, href: "/emergency" },
   emergency_numbers: { text: t`Office`, href: "/office" },
   emergency_caller_id: { text: t`Enter the number`, href: "/emergency" },

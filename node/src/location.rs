@@ -4,7 +4,7 @@
 //! no address along to a hot desk.
 
 use fipple_callflow::engine::{Fields, text};
-use fipple_callflow::number::normalized;
+use fipple_callflow::number::{is_possible, normalized};
 use fipple_callflow::user_of;
 use serde::Serialize;
 use serde_json::Value;
@@ -133,6 +133,24 @@ fn one_line(address: &Fields, room: Option<&str>) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
+/// The callback numbers of an account's main address and sites.
+pub(crate) fn callback_numbers(account: &Fields) -> Vec<&str> {
+    let sites = object(account, SITES).into_iter().flat_map(Fields::values);
+    sites.chain(account.get(LOCATION)).filter_map(|it| callback_in(it.as_object())).collect()
+}
+
+/// Rewrites the callback numbers of an account or device in E.164.
+pub(crate) fn normalize(fields: &mut Fields, country: &str) {
+    let rewrite = |address: &mut Value| {
+        if let Some(Value::String(number)) = address.get_mut("callback_number") {
+            *number = normalized(number, country);
+        }
+    };
+    fields.get_mut(LOCATION).into_iter().for_each(rewrite);
+    let sites = fields.get_mut(SITES).and_then(Value::as_object_mut);
+    sites.into_iter().flat_map(Fields::values_mut).for_each(rewrite);
+}
+
 /// The field that makes a changed address unusable, and why.
 pub(crate) fn problem(before: &Value, after: &Value) -> Option<(String, &'static str)> {
     let sites = after[SITES].as_object().into_iter().flatten();
@@ -146,11 +164,8 @@ pub(crate) fn problem(before: &Value, after: &Value) -> Option<(String, &'static
 
 fn address_problem(address: &Fields, is_site: bool) -> Option<(&'static str, &'static str)> {
     let has = |name: &str| filled(address, name).is_some();
-    let is_e164 = text(address, "callback_number").strip_prefix('+').is_some_and(|digits| {
-        (NUMBER_DIGITS..=15).contains(&digits.len()) && digits.bytes().all(|it| it.is_ascii_digit())
-    });
-    if has("callback_number") && !is_e164 {
-        return Some(("callback_number", "must be an E.164 number, such as +13125550100"));
+    if has("callback_number") && !is_possible(text(address, "callback_number")) {
+        return Some(("callback_number", "is not a valid phone number: check its digits"));
     }
     if !is_site && !["street_address", "locality", "region", "postal_code"].into_iter().any(has) {
         return None;
@@ -210,7 +225,7 @@ mod tests {
         assert_eq!(wrong(json!({ LOCATION: address("1 Main St", "+13125550100") })), "");
         assert_eq!(wrong(json!({ LOCATION: { "extended_address": "Room 4" } })), "");
         assert_eq!(wrong(json!({ SITES: { "Shop": {} } })), "emergency_sites.Shop.street_address");
-        for number in ["", "101", "+1312555${x}"] {
+        for number in ["", "101", "+1312555${x}", "+1219555019", "+4402079460100", "+15550199"] {
             let field = wrong(json!({ LOCATION: address("1 Main St", number) }));
             assert_eq!(field, "emergency_location.callback_number");
         }

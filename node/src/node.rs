@@ -363,7 +363,7 @@ impl Node {
             calls: calls.clone(),
             documents: documents.clone(),
             catalog: catalog.clone(),
-            chains: router.chains.clone(),
+            router: router.clone(),
             accounts: Accounts::new(host.clone(), documents.clone(), id),
             records: records.clone(),
             log: log.clone(),

@@ -67,7 +67,7 @@ browserTest("emergency calls", async ({ lab, open, step }) => {
       "Callback number": "12",
     });
     await press(dialog, "Save");
-    await sees(page, "Must be an E.164 number");
+    await sees(page, "Is not a valid phone number");
     await audit(page);
     await fill(page, { "Callback number": "+1 312 555 0100" });
     await press(dialog, "Save");

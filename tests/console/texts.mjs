@@ -42,6 +42,7 @@ const SOURCES = [
   "location.rs",
   "managed/problem.rs",
   "notices/branches.rs",
+  "notices/callbacks.rs",
   "notices/collisions.rs",
   "notices/credit.rs",
   "notices/deliveries.rs",

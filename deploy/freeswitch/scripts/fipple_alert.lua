@@ -41,11 +41,13 @@ local function start()
     local value = word(session:getVariable(name))
     return value == "-" and fallback and word(session:getVariable(fallback)) or value
   end
+  -- A callflow has replaced the phone's extension by now, so the node looks it up.
+  local is_replaced = variable("fipple_device") ~= "-" and variable("fipple_epoch") ~= "-"
   api:execute("luarun", table.concat({
     "fipple_alert.lua record", variable("uuid"), variable("fipple_emergency_number"),
     variable("fipple_account"), variable("fipple_device", "fipple_actor"),
     variable("emergency_caller_id_number"),
-    variable("effective_caller_id_number", "caller_id_number"),
+    is_replaced and "-" or variable("effective_caller_id_number", "caller_id_number"),
     variable("fipple_emergency_test") == "true" and "test" or "real",
   }, " "))
 end

@@ -104,7 +104,7 @@ impl Attempts {
         Some(Move::run(application, format!("{SENT_ON}{last}")))
     }
 
-    fn bridge(&self, turn: &Turn<'_>, ringing: Ringing) -> Bridge {
+    pub(crate) fn bridge(&self, turn: &Turn<'_>, ringing: Ringing) -> Bridge {
         let privacy = if self.hides_caller { Privacy::FULL } else { Privacy::of_call(turn) };
         Bridge {
             legs: ringing.legs,

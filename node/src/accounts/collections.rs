@@ -308,6 +308,7 @@ impl Accounts {
         };
         correct(place.kind.fields, &mut fields);
         fill_in(place.kind.fields, &mut fields);
+        self.tidy_callbacks(place, &mut fields).await?;
         check(place.kind, &Map::new(), &fields)?;
         check_claims(place.kind, &Map::new(), &fields)?;
         self.check_site(place.account, &Map::new(), &fields).await?;
@@ -393,6 +394,7 @@ impl Accounts {
             }
             merge(&mut after, data.clone());
             correct(place.kind.fields, &mut after);
+            self.tidy_callbacks(place, &mut after).await?;
             check(place.kind, &before, &after)?;
             rights.check_change(place.kind.name, &before, &after)?;
             check_from_above(&requester.caller, place, &before, &after)?;

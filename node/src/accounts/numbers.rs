@@ -82,6 +82,37 @@ impl Accounts {
         Ok(is_number(number) && owners.is_empty())
     }
 
+    /// Assigns a number to a sub-account without a trunk, which gets no calls to it otherwise. The
+    /// number must be free or an ancestor's spare, and the requester entitled to it. Returns false
+    /// if the account still needs it.
+    pub(super) async fn assign_number(
+        &self,
+        requester: &Requester,
+        to: Place<'_>,
+    ) -> Result<bool, Error> {
+        let Place { account, kind, id } = to;
+        let fields = self.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
+        let above: Vec<_> =
+            fipple_model::Account::new(account, &fields).ancestors().map(database_of).collect();
+        let mut has_trunk = false;
+        self.each(account, "resource", |_, it| has_trunk |= fipple_model::is_enabled(it)).await?;
+        if above.is_empty() || has_trunk {
+            return Ok(true);
+        }
+        match self.documents().claimants("phone_number", "", id).await?.first() {
+            None => {
+                _ = self
+                    .create(requester, &Rights::All, account, kind, Some(id), Map::new())
+                    .await?
+            }
+            Some(owner) if above.contains(&owner.database) => {
+                self.fetch_number(requester, to).await?
+            }
+            Some(_) => {}
+        }
+        Ok(self.documents().get(&database_of(account), id).await?.is_some())
+    }
+
     /// Moves a number here from another account that the caller may work in. Does nothing if there
     /// is none: the caller does not learn who else has the number.
     pub(crate) async fn fetch_number(

@@ -98,6 +98,8 @@ pub(super) struct Reviews {
     unread: BTreeSet<String>,
     /// Each account that is enabled, with its name.
     known: BTreeMap<String, (String, Review)>,
+    /// The suspended accounts that have phones.
+    suspended: BTreeSet<String>,
 }
 
 /// What phones inherit from their user or account.
@@ -167,6 +169,20 @@ impl Accounts {
         found.map(|(id, _)| id.clone()).collect()
     }
 
+    pub(crate) fn suspended_with_phones(&self) -> BTreeSet<String> {
+        self.reviews().suspended.clone()
+    }
+
+    async fn has_suspended_phones(&self, id: &str) -> Result<bool, Error> {
+        let mut has_phones = false;
+        if self.documents().keeps_whole(&database_of(id))
+            && self.account(id).await?.is_some_and(|entry| !is_enabled(&entry.fields()))
+        {
+            self.each(id, "device", |_, fields| has_phones |= is_enabled(fields)).await?;
+        }
+        Ok(has_phones)
+    }
+
     /// Each account's name and the review of its outbound calls, by ID.
     pub(crate) fn outbound_reviews(&self) -> BTreeMap<String, (String, OutboundReview)> {
         let reviews = self.reviews();
@@ -204,8 +220,11 @@ impl Accounts {
                 Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => None,
                 found => found?,
             };
+            let is_suspended = found.is_none() && self.has_suspended_phones(&id).await?;
             let mut reviews = self.reviews();
             reviews.unread.remove(&id);
+            reviews.suspended.remove(&id);
+            reviews.suspended.extend(is_suspended.then(|| id.clone()));
             match found {
                 Some(found) => drop(reviews.known.insert(id, found)),
                 None => drop(reviews.known.remove(&id)),
@@ -216,6 +235,7 @@ impl Accounts {
     /// The IDs of all accounts, also of those that are known and may be gone.
     async fn everywhere(&self) -> Result<BTreeSet<String>, Error> {
         let mut all: BTreeSet<String> = self.reviews().known.keys().cloned().collect();
+        all.extend(self.suspended_with_phones());
         let mut after = ACCOUNT_DATABASE.to_owned();
         loop {
             let databases = self.documents().databases(Some(after), LIST_BATCH_ROWS).await?;

@@ -1,17 +1,35 @@
-//! Keeps a phone from naming an emergency site that does not exist.
+//! The checks of an emergency address that need the account: its sites and its country.
 
 use serde_json::{Map, Value};
 
+use super::types::ACCOUNT;
 use super::validation::Problems;
-use super::{Accounts, Rejection};
-use crate::Error;
-use crate::location::{LOCATION, SITES};
+use super::{Accounts, Place, Rejection};
+use crate::location::{LOCATION, SITES, normalize};
+use crate::{Error, emergency};
 
 fn site_of(fields: &Map<String, Value>) -> Option<&str> {
     fields.get(LOCATION)?["site"].as_str().filter(|site| !site.is_empty())
 }
 
 impl Accounts {
+    /// Accepts callback numbers in national format.
+    pub(super) async fn tidy_callbacks(
+        &self,
+        place: Place<'_>,
+        fields: &mut Map<String, Value>,
+    ) -> Result<(), Error> {
+        if place.kind.name == ACCOUNT {
+            let country = emergency::country(fields);
+            normalize(fields, &country);
+        } else if fields.contains_key(LOCATION)
+            && let Some(account) = self.account(place.account).await?
+        {
+            normalize(fields, &emergency::country(&account.fields()));
+        }
+        Ok(())
+    }
+
     pub(super) async fn check_site(
         &self,
         account: &str,

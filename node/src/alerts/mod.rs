@@ -13,12 +13,15 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use fipple_callflow::engine::text;
+use fipple_callflow::number::normalized;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use crate::Error;
+use crate::callback::EmergencyCaller;
 use crate::catalog::Catalog;
 use crate::documents::{Documents, PerAccount};
+use crate::emergency::country;
 use crate::events::Events;
 use crate::log::{Entry, Kind, Log, Search};
 use crate::net::Locked;
@@ -85,6 +88,22 @@ impl Alerts {
         Ok(all)
     }
 
+    /// A failure must not hold up the alert.
+    async fn expect_callback(&self, office: &Office<'_>, alert: &Alert) {
+        let caller = EmergencyCaller {
+            device_id: alert.device_id.clone(),
+            callback_number: normalized(&alert.callback_number, &country(&office.fields)),
+            called_at_ms: alert.started_at_ms,
+        };
+        if !alert.is_test
+            && !caller.device_id.is_empty()
+            && !caller.callback_number.is_empty()
+            && let Err(error) = caller.store(&self.documents, office.id).await
+        {
+            tracing::error!(%error, "an emergency callback will take the number's usual callflow");
+        }
+    }
+
     /// Completes and sends an alert. Returns false if the account is unknown at this switch.
     async fn raise(&self, call: Alert) -> Result<bool, Error> {
         let (account, id) = (call.account_id.clone(), call.call_id.clone());
@@ -94,16 +113,20 @@ impl Alerts {
         }
         let phone = office.phone(&call.device_id).await?;
         let recipients = office.emails(std::slice::from_ref(&phone)).await?;
-        let Phone { name: device_name, user_name, location, .. } = phone;
+        let Phone { name: device_name, user_name, location, extension, .. } = phone;
         let (site, address) = (location.site, location.address);
         let mut alert = Alert { device_name, user_name, site, address, ..call };
         if alert.callback_number.is_empty() {
             // A call that no phone has made shows the account's number.
             alert.callback_number = location.callback_number;
         }
+        if alert.caller_number.is_empty() {
+            alert.caller_number = extension;
+        }
         let is_new = self.unstored.locked().insert(id.clone(), alert.clone()).is_none();
         if is_new {
             self.events.publish(EMERGENCY_CALL, &account, &id, json!(alert));
+            self.expect_callback(&office, &alert).await;
         }
         let entry = |kind, id: String, content: Value| {
             let content = content.as_object().cloned().unwrap_or_default();

@@ -35,6 +35,8 @@ pub(crate) struct Phone {
     #[serde(flatten)]
     pub(crate) location: Location,
     #[serde(skip)]
+    pub(crate) extension: String,
+    #[serde(skip)]
     pub(crate) zone: Option<String>,
     /// Whom Kazoo's `e911` of its callback number names.
     #[serde(skip)]
@@ -93,7 +95,13 @@ impl<'a> Office<'a> {
         let contacts = texts(e911.as_ref(), "notification_contact_emails");
         let user_name = ["first_name", "last_name"].map(|name| text(&user, name)).join(" ");
         let registered = e911.as_ref().and_then(Value::as_object);
+        let internal = [device, &user]
+            .into_iter()
+            .filter_map(|it| it.get("caller_id")?["internal"]["number"].as_str());
+        let username = device.get("sip").and_then(|sip| sip["username"].as_str());
+        let extension = internal.chain(username).find(|it| !it.is_empty()).unwrap_or_default();
         Ok(Phone {
+            extension: extension.to_owned(),
             id: id.to_owned(),
             name: text(device, "name").to_owned(),
             user_name: user_name.trim().to_owned(),

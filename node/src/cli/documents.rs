@@ -257,6 +257,11 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
                 }
                 written => written,
             }?;
+            if json!(fields)["enabled"] == false
+                && database == crate::documents::database_of(&document)
+            {
+                super::emergency::warn_of_callbacks(client, &document).await;
+            }
             let revision = text(&written["revision"]);
             if json {
                 print_json(&written)

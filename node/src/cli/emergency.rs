@@ -25,7 +25,7 @@ Examples:
 pub(super) enum Command {
     /// Show what would go wrong, whom a call alerts, and each phone's address
     Show(Account),
-    /// Set the main address, that of another site, or a phone's own
+    /// Set or change the main address, that of another site, or a phone's own
     Address(Address),
     /// Place a phone at a site, or without --site at the main address
     Phone {
@@ -62,6 +62,7 @@ pub(super) struct Account {
 }
 
 #[derive(Args, Default)]
+#[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
 pub(super) struct Address {
     #[command(flatten)]
     account: Account,
@@ -72,25 +73,25 @@ pub(super) struct Address {
     #[arg(long, conflicts_with = "site")]
     phone: Option<String>,
     /// Street and number
-    #[arg(long, required_unless_present = "remove")]
+    #[arg(long, group = "change")]
     street: Option<String>,
     /// Floor, suite or room
-    #[arg(long)]
+    #[arg(long, group = "change")]
     room: Option<String>,
     /// The city
-    #[arg(long, required_unless_present = "remove")]
+    #[arg(long, group = "change")]
     city: Option<String>,
     /// The state or region
-    #[arg(long)]
+    #[arg(long, group = "change")]
     region: Option<String>,
     /// The postal code
-    #[arg(long)]
+    #[arg(long, group = "change")]
     postal_code: Option<String>,
     /// The DID that the carrier has registered for this address, such as +13125550100
-    #[arg(long, required_unless_present = "remove")]
+    #[arg(long, group = "change")]
     callback: Option<String>,
     /// Delete the address
-    #[arg(long, conflicts_with_all = ["street", "room", "city", "region", "callback"])]
+    #[arg(long, group = "change", conflicts_with_all = ["street", "room", "city", "region", "callback"])]
     remove: bool,
 }
 
@@ -114,7 +115,7 @@ pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result
             return if json { print_json(&calls) } else { print(&calls_text(&calls)) };
         }
         Command::Address(address) => {
-            let fields = if address.remove { Value::Null } else { address.fields() };
+            let fields = if address.remove { Value::Null } else { address.patch() };
             match (address.phone, address.site) {
                 (Some(phone), _) => place_phone(&phone, fields).await?,
                 (_, Some(site)) => client.patch(&path, json!({ SITES: { site: fields } })).await?,
@@ -141,7 +142,30 @@ pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result
     if json { print_json(&status) } else { print(&status_text(&status)) }
 }
 
+/// Warns if a change has left a callback number dead. The change stands even if this check fails.
+pub(super) async fn warn_of_callbacks(client: &Client, account: &str) {
+    let Ok(account) = find_account(client, account).await else { return };
+    let path = format!("/v2/accounts/{}/emergency", segment(text(&account, "id")));
+    let status = client.get(&path).await.unwrap_or_default();
+    for problem in list(&status["problems"]) {
+        let kind = text(problem, "key").split('/').next();
+        if matches!(kind, Some("emergency_unreachable" | "emergency_suspended")) {
+            let [title, effect, remedy] = ["title", "effect", "remedy"].map(|it| cell(problem, it));
+            eprintln!("warning: {title}\n  {effect}\n  {remedy}");
+        }
+    }
+}
+
 impl Address {
+    /// Changes the given fields. Street and city together are a move, which keeps only the number.
+    fn patch(&self) -> Value {
+        let (mut patch, is_move) = (self.fields(), self.street.is_some() && self.city.is_some());
+        if let Some(fields) = patch.as_object_mut() {
+            fields.retain(|name, value| !value.is_null() || is_move && name != "callback_number");
+        }
+        patch
+    }
+
     /// A patch that leaves nothing of the old address.
     fn fields(&self) -> Value {
         json!({

@@ -183,6 +183,9 @@ pub(super) async fn person(
         }
         Person::Remove(who) => {
             let removed = client.send_for_data(Method::DELETE, &who.path(client).await?).await?;
+            if !json && list(&removed["numbers"]).next().is_some() {
+                super::emergency::warn_of_callbacks(client, &who.account).await;
+            }
             return if json { print_json(&removed) } else { print(&removal_lines(&removed)) };
         }
     };
@@ -202,6 +205,10 @@ fn person_lines(person: &Value) -> String {
     if person["phone"].is_object() {
         lines.push(phone_lines(&person["phone"]));
     }
+    let unassigned = list(&person["unassigned_numbers"]).filter_map(Value::as_str);
+    lines.extend(unassigned.map(|number| {
+        format!("warning: {number} will not ring until it is assigned to this account")
+    }));
     lines.join("\n")
 }
 

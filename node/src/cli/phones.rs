@@ -33,6 +33,9 @@ pub(super) enum Account {
         /// of this machine]
         #[arg(long, value_parser = super::records::timezone)]
         timezone: Option<String>,
+        /// Make it a sub-account of this account, by name or ID
+        #[arg(long, value_name = "ACCOUNT")]
+        parent: Option<String>,
     },
     /// Add the usual star codes: voicemail, forwarding, pickup, parking and others
     #[command(after_help = super::features::EXAMPLES)]
@@ -129,8 +132,8 @@ pub(super) async fn account(
     command: Account,
     json: bool,
 ) -> Result<(), Error> {
-    let (name, realm, timezone) = match command {
-        Account::Create { name, realm, timezone } => (name, realm, timezone),
+    let (name, realm, timezone, parent) = match command {
+        Account::Create { name, realm, timezone, parent } => (name, realm, timezone, parent),
         Account::Limit { account, calls } => return limit(client, &account, calls, json).await,
         Account::Features { account } => return super::features::add(client, &account, json).await,
         #[cfg(feature = "console")]
@@ -143,7 +146,13 @@ pub(super) async fn account(
     };
     let timezone = timezone.unwrap_or_else(system_timezone);
     let fields = json!({ "name": name, "realm": realm, "timezone": timezone });
-    let created = client.put("/v2/accounts", fields).await?;
+    let path = match parent {
+        Some(parent) => {
+            format!("/v2/accounts/{}", segment(text(&find_account(client, &parent).await?, "id")))
+        }
+        None => "/v2/accounts".to_owned(),
+    };
+    let created = client.put(&path, fields).await?;
     if json {
         return print_json(&created);
     }
@@ -227,6 +236,9 @@ pub(super) async fn phone(
         client.send_for_data(hyper::Method::DELETE, &device).await?;
         return Err(error);
     }
+    for number in &number {
+        assign_number(client, &path, &normalized(number, &country)).await;
+    }
     let shown = json!({
         "id": device["id"],
         "username": extension,
@@ -247,6 +259,19 @@ pub(super) async fn phone(
          outbound proxy\n{backup}",
         text(&shown, "realm")
     ))
+}
+
+/// A sub-account on its parent's trunk only gets calls to the numbers that are assigned to it.
+async fn assign_number(client: &Client, path: &str, number: &str) {
+    let escaped = segment(number);
+    let parents = client.get(&format!("{path}/tree")).await.unwrap_or_default();
+    let route = client.get(&format!("{path}/route?from=%2B1&number={escaped}")).await;
+    if list(&parents).next().is_some()
+        && route.is_ok_and(|route| route["refusal"]["code"] == "foreign_number")
+        && let Err(error) = client.put(&format!("{path}/phone_numbers/{escaped}"), json!({})).await
+    {
+        eprintln!("warning: {number} will not ring until it is assigned to this account: {error}");
+    }
 }
 
 /// The device with this username, name or ID.
@@ -294,6 +319,9 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
             lines.push(format!("the callflow {name} still names it: choose another phone there"));
             kept.push(text(callflow, "id"));
         }
+    }
+    if !json {
+        super::emergency::warn_of_callbacks(client, text(&account, "id")).await;
     }
     (removed["deleted_callflows"], removed["named_by"]) = (json!(deleted), json!(kept));
     if json { print_json(&removed) } else { print(&lines.join("\n")) }

@@ -134,7 +134,10 @@ impl Directory {
             // Another node knows.
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(true),
             Ok(None) => Ok(!self.knows(account).await?),
-            Ok(Some(found)) => Ok(found.login().is_some() && found.phone().is_enabled()),
+            Ok(Some(mut found)) => {
+                self.lift_suspension_for_callback(&mut found).await;
+                Ok(found.login().is_some() && found.phone().is_enabled())
+            }
             Err(error) => Err(error),
         }
     }

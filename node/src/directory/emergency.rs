@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 use super::guessing::Attempt;
 use super::{Directory, Found};
 use crate::Error;
+use crate::callback::EmergencyCaller;
 use crate::carriers::emergency::standard_test_number;
 use crate::documents::{TYPE_INDEX, database_of};
 use crate::emergency;
@@ -34,6 +35,18 @@ impl Found {
 }
 
 impl Directory {
+    /// Lets a suspended account's phone register and ring while a dispatcher may call it back.
+    /// The outbound policy still refuses its calls. Returns whether the suspension was lifted.
+    pub(super) async fn lift_suspension_for_callback(&self, found: &mut Found) -> bool {
+        if is_enabled(&found.account_fields) {
+            return false;
+        }
+        let all = EmergencyCaller::all(&self.documents, &found.account).await.unwrap_or_default();
+        let now_ms = self.documents.now_ms().unwrap_or_default();
+        all.iter().any(|it| it.device_id == found.device && it.is_recent(now_ms))
+            && found.account_fields.remove("enabled").is_some()
+    }
+
     /// The variables with the emergency numbers of the account's country, such as `110|112`, their
     /// aliases and its test number. An extension that has such a number keeps it.
     pub(super) async fn emergency_numbers(

@@ -190,7 +190,8 @@ impl Directory {
             admit(None);
             return Ok(empty());
         };
-        let is_suspended = found.lift_suspension_for(request.attempt.as_ref());
+        let is_suspended = found.lift_suspension_for(request.attempt.as_ref())
+            || self.lift_suspension_for_callback(&mut found).await;
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
         let elsewhere =
             self.routes.to_phone(switch, &found.device_fields, |it| self.routes.is_alive(it));

@@ -12,8 +12,13 @@ pub(super) const HOLD_MS: u64 = 25_000;
 pub(super) const RENEWAL_MS: u64 = 86_400_000;
 
 /// How often it is stored again at most because its words have changed, such as a count. A
-/// critical notice must not name the wrong switch for that long.
+/// notice that is critical, or whose title names something else, does not wait that long.
 const REWORDING_MS: u64 = 600_000;
+
+/// The words of a title, without counts and measurements.
+fn subject(notice: &Notice) -> impl Iterator<Item = &str> {
+    notice.title.split(' ').filter(|word| !word.starts_with(|it: char| it.is_ascii_digit()))
+}
 
 /// What is to be done with a notice.
 #[derive(Debug, PartialEq, Eq)]
@@ -62,7 +67,7 @@ impl Board {
             let notice = Notice { since_ms: open.since_ms, ..finding };
             let wait_ms = if notice == *open {
                 RENEWAL_MS
-            } else if notice.severity == Severity::Critical {
+            } else if notice.severity == Severity::Critical || !subject(&notice).eq(subject(open)) {
                 HOLD_MS
             } else {
                 REWORDING_MS
@@ -109,6 +114,12 @@ mod tests {
 
     fn disk(title: &str) -> Option<Notice> {
         Some(Notice::new("disk", title, "", ""))
+    }
+
+    #[test]
+    fn a_notice_that_names_something_else_is_updated_soon() {
+        let rounds = [(0, disk("+1201")), (30, disk("+1201")), (60, disk("+1202"))];
+        assert_eq!(play(&rounds), [(30, "told"), (60, "stored")]);
     }
 
     #[test]

@@ -119,6 +119,7 @@ impl Notices {
         let switches: Vec<_> = switches.iter().collect();
         let mut found = Vec::from_iter(self.about_routes(office, &switches).await?);
         found.extend(self.about_locations(office.id, phones));
+        found.extend(self.about_callbacks(office, phones).await?);
         let review = self.accounts.review_of(office.id);
         let mut own =
             Review { emergency_extensions: review.emergency_extensions, ..Review::default() };

@@ -169,7 +169,7 @@ impl Notices {
     ) -> Result<BTreeMap<String, Vec<Leg>>, Error> {
         let mut all = own.clone();
         for (account, legs) in own {
-            for ancestor in self.chains.ancestors(&account).await? {
+            for ancestor in self.router.chains.ancestors(&account).await? {
                 if self.field(&database_of(&ancestor), "limits", "fraud").await.is_object() {
                     all.entry(ancestor).or_default().extend_from_slice(&legs);
                 }

@@ -8,6 +8,7 @@
 
 mod board;
 mod branches;
+mod callbacks;
 mod collisions;
 #[cfg(feature = "stewards")]
 mod credit;
@@ -37,6 +38,7 @@ mod ties;
 pub(crate) mod warnings;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
@@ -49,7 +51,6 @@ use crate::alerts::Alerts;
 use crate::calls::Calls;
 use crate::carriers::Carriers;
 use crate::catalog::Catalog;
-use crate::chains::Chains;
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
 use crate::directory::Directory;
 use crate::documents::{ACCOUNT_DATABASE, Documents, database_of};
@@ -58,6 +59,7 @@ use crate::health::Health;
 use crate::log::{Entry, Kind, Log, Search};
 use crate::net::Host;
 use crate::records::Records;
+use crate::routing::Router;
 use crate::sounds::Sounds;
 use crate::webhooks::Announcer;
 use board::{Board, RENEWAL_MS, Update};
@@ -79,7 +81,7 @@ pub(crate) struct Notices {
     pub(crate) calls: Calls,
     pub(crate) documents: Documents,
     pub(crate) catalog: Catalog,
-    pub(crate) chains: Chains,
+    pub(crate) router: Arc<Router>,
     pub(crate) accounts: Accounts,
     pub(crate) records: Records,
     pub(crate) sounds: Sounds,
@@ -228,6 +230,7 @@ impl Notices {
     async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
         let mut findings = self.about_accounts().await?;
         findings.extend(self.about_emergency_calls().await?);
+        findings.extend(self.about_suspensions().await?);
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_branches().await);
         findings.extend(self.about_collisions().await?);

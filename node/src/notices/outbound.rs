@@ -54,7 +54,7 @@ impl Notices {
         }
         let mut names = Named::default();
         for account in self.documents.accounts_kept_apart() {
-            if self.chains.is_incomplete(&account).await.unwrap_or(false) {
+            if self.router.chains.is_incomplete(&account).await.unwrap_or(false) {
                 let name = self.accounts.name_or_id(&account).await;
                 names.add(|| name);
             }

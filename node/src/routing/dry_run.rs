@@ -4,7 +4,7 @@
 //! server.
 
 use fipple_callflow::PREFIX;
-use fipple_callflow::engine::{Cursor, Facts, Outcome, Program, Route, Then, Wanted, text};
+use fipple_callflow::engine::{Account, Cursor, Facts, Outcome, Route, Then, Wanted, text};
 use fipple_callflow::policy::Verdict;
 
 use super::selection::{Rule, Selection};
@@ -63,10 +63,33 @@ impl Router {
     /// If the documents cannot be read at the moment.
     pub(crate) async fn dry_run(&self, call: Trial<'_>) -> Result<DryRun, Error> {
         let account = self.account(call.account).await?;
-        let mut run = DryRun { number: call.number.to_owned(), ..DryRun::default() };
-        if call.device.is_none() && self.is_blocked(&account, call.caller_number).await? {
-            return Ok(DryRun { end: End::Blacklisted, ..run });
-        }
+        let first = match call.device {
+            Some(_) => Some(self.selection(&account, call.number, true).await?),
+            None => self.inbound_selection(&account, call.caller_number, call.number).await?,
+        };
+        let Some(first) = first else {
+            let number = call.number.to_owned();
+            return Ok(DryRun { number, end: End::Blacklisted, ..DryRun::default() });
+        };
+        self.run_from(&account, first, call).await
+    }
+
+    /// Whether a call from the PSTN gets through, even without a recent emergency call.
+    pub(crate) async fn is_reachable(&self, id: &str, number: &str) -> Result<bool, Error> {
+        let account = self.account(id).await?;
+        let call = Trial { account: id, device: None, caller_number: number, number };
+        let first = self.selection(&account, number, false).await?;
+        Ok(self.receives(id, number).await?
+            && self.run_from(&account, first, call).await?.end == End::Waits)
+    }
+
+    async fn run_from(
+        &self,
+        account: &Account,
+        Selection { rule, mut program, number }: Selection,
+        call: Trial<'_>,
+    ) -> Result<DryRun, Error> {
+        let mut run = DryRun { number: number.clone(), rule, ..DryRun::default() };
         let mut facts = Facts {
             call: "dry-run".to_owned(),
             step: 1,
@@ -76,14 +99,20 @@ impl Router {
             context: PHONE_CONTEXT.to_owned(),
             ..Facts::default()
         };
-        let (mut program, mut cursor) = (Program::default(), Cursor::start("", Route::default()));
-        let mut then = Then::Route(Route { number: run.number.clone(), ..Route::default() });
+        let mut cursor = Cursor::start("", Route { number, ..Route::default() });
         for _ in 0..DECISIONS_MAX {
-            match then {
+            let decided = decide(&program, &cursor, &Outcome::default(), &facts);
+            let Some((decision, verdicts)) = decided else { break };
+            for verdict in verdicts {
+                if !run.verdicts.contains(&verdict) {
+                    run.verdicts.push(verdict);
+                }
+            }
+            match decision.then {
                 Then::Route(route) => {
                     let is_trusted = route.is_trusted || call.device.is_some();
                     Selection { rule: run.rule, program, number: run.number } =
-                        self.selection(&account, &route.number, is_trusted).await?;
+                        self.selection(account, &route.number, is_trusted).await?;
                     cursor = Cursor::start("", Route { number: run.number.clone(), ..route });
                 }
                 Then::Look(wanted) => {
@@ -92,7 +121,7 @@ impl Router {
                             Wanted::Pivot(_) => return Ok(run.waiting_in("pivot")),
                             // Without a ticket, a stream would take its failure branch.
                             Wanted::Ticket(_) => vec![Default::default()],
-                            one => self.look(&account, one, None).await?,
+                            one => self.look(account, one, None).await?,
                         };
                         facts.live.insert(one, found);
                     }
@@ -123,14 +152,6 @@ impl Router {
                     cursor = Cursor::start("", route);
                 }
                 Then::GiveUp => break,
-            }
-            let decided = decide(&program, &cursor, &Outcome::default(), &facts);
-            let Some((decision, verdicts)) = decided else { break };
-            then = decision.then;
-            for verdict in verdicts {
-                if !run.verdicts.contains(&verdict) {
-                    run.verdicts.push(verdict);
-                }
             }
         }
         Ok(run)

@@ -7,6 +7,7 @@
 mod blacklists;
 mod dry_run;
 mod expiry;
+mod inbound;
 mod lookups;
 mod origin;
 #[cfg(feature = "stewards")]
@@ -36,6 +37,7 @@ use tokio::time::Instant;
 
 use crate::Error;
 use crate::accounts::Rejection;
+use crate::callback::EmergencyCaller;
 use crate::calls::{AccountCall, Callflows};
 use crate::carriers::Carriers;
 use crate::chains::Chains;
@@ -75,6 +77,7 @@ pub(crate) struct Router {
     programs: Programs,
     /// With the country or time zone by which the numbers were read.
     routings: PerAccount<(String, Arc<Routing>)>,
+    emergency_callers: PerAccount<Arc<[EmergencyCaller]>>,
     starts: Starts,
     /// The folder for recordings on each switch. A cluster has a few switches.
     folders: Mutex<BTreeMap<String, String>>,
@@ -107,6 +110,7 @@ impl Router {
             announcer,
             programs,
             routings: PerAccount::new(programs::ROUTINGS_KEPT),
+            emergency_callers: PerAccount::new(programs::ROUTINGS_KEPT),
             starts,
             folders,
             voices,
@@ -146,10 +150,18 @@ impl Router {
         // The phone that has transferred the caller to this number could call it, too.
         let is_transferred = route.hops == 0 && !actor.is_empty();
         let is_trusted = route.is_trusted || !device.is_empty() || is_transferred;
-        let Selection { rule, program, number } =
-            self.selection(account, &route.number, is_trusted).await?;
+        let selection = self.selection(account, &route.number, is_trusted).await?;
+        self.start(call, selection, route).await
+    }
+
+    async fn start(
+        &self,
+        call: &AccountCall<'_>,
+        Selection { rule, program, number }: Selection,
+        route: Route,
+    ) -> Result<Position, Error> {
         if rule == Rule::Nothing {
-            tracing::info!(account = account.id, number, "the number selects no callflow");
+            tracing::info!(account = program.account.id, number, "the number selects no callflow");
         }
         let (name, text) = programs::encode(&program)?;
         let now_ms = self.host.clock.unix_ms();
@@ -197,13 +209,16 @@ impl Router {
                     return Ok(hang_up(&Cursor::start("none", route), "UNALLOCATED_NUMBER"));
                 };
                 // A transferred caller has already talked to somebody in the account.
-                if call.origin.device.is_empty()
-                    && call.origin.actor.is_empty()
-                    && self.is_blocked(&account, &call.channel.caller_id_number).await?
-                {
-                    return Ok(hang_up(&Cursor::start("blocked", route), "CALL_REJECTED"));
+                if call.origin.device.is_empty() && call.origin.actor.is_empty() {
+                    let caller = &call.channel.caller_id_number;
+                    let selection = self.inbound_selection(&account, caller, &route.number).await?;
+                    let Some(selection) = selection else {
+                        return Ok(hang_up(&Cursor::start("blocked", route), "CALL_REJECTED"));
+                    };
+                    self.start(call, selection, route).await?
+                } else {
+                    self.begin(call, &account, route).await?
                 }
-                self.begin(call, &account, route).await?
             }
         };
         let mut result = result_of(&program, &cursor, &outcome);

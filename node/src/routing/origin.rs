@@ -55,7 +55,7 @@ impl Router {
 
     /// The account that has a number, among these accounts and those below them; among all if there
     /// are none.
-    async fn account_with(
+    pub(super) async fn account_with(
         &self,
         dialled: &str,
         receivers: &[Account],
@@ -170,7 +170,7 @@ fn is_listed(list: &str, address: IpAddr) -> bool {
 
 /// The forms in which a phone number may have been stored that a carrier writes like this: with or
 /// without a `+`, or as people in the country of one of these accounts dial it.
-fn forms(dialled: &str, receivers: &[Account]) -> Vec<String> {
+pub(super) fn forms(dialled: &str, receivers: &[Account]) -> Vec<String> {
     let number = normalized(dialled, "");
     let mut forms = vec![number.clone(), format!("+{}", number.trim_start_matches('+'))];
     for form in receivers.iter().map(|account| normalized(dialled, &account.country)) {

@@ -76,6 +76,15 @@ fn without_trunk_zero(text: &str) -> String {
     }
 }
 
+/// Whether a subscriber can have exactly this E.164 number.
+pub fn is_possible(number: &str) -> bool {
+    let digits = number
+        .strip_prefix('+')
+        .filter(|digits| prefixes::is_digits(digits) && prefixes::is_e164(digits));
+    let national = digits.and_then(allocation::National::split);
+    national.is_some_and(|it| it.is_allocated() || it.has_usual_length() && it.is_plausible())
+}
+
 /// The country code of a number such as `+4930123456`.
 pub fn country_code(number: &str) -> Option<&'static str> {
     plan::of_number(number.strip_prefix('+')?).map(|plan| plan.code)

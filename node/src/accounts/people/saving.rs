@@ -6,10 +6,10 @@ use serde_json::{Value, json};
 use super::draft::Draft;
 use super::office::{Office, Person, full_name, is_outside, rings};
 use super::restriction::MayCall;
-use super::{Fields, at};
+use super::{Fields, at, kind};
 use crate::accounts::numbers::is_number;
 use crate::accounts::passwords::check_password;
-use crate::accounts::{Accounts, Problems, Rejection, Requester, text_in};
+use crate::accounts::{Accounts, Place, Problems, Rejection, Requester, text_in};
 use crate::{Error, emergency, generated};
 
 /// The extensions from which a new person gets the first free one.
@@ -56,6 +56,8 @@ pub(crate) struct Saved {
     pub(crate) phone: Option<String>,
     /// The PIN that the node has chosen for a new mailbox.
     pub(crate) pin: Option<String>,
+    /// The numbers that will not ring until the provider assigns them to the account.
+    pub(crate) unassigned: Vec<String>,
 }
 
 /// The numbers that a person is to have, after they were checked.
@@ -107,7 +109,16 @@ impl Accounts {
         saving.check()?;
         let mut draft = Draft::new(self, requester, account);
         let saved = saving.write(&mut draft).await;
-        draft.finish(saved).await
+        let mut saved = draft.finish(saved).await?;
+        if saving.wanted.numbers.is_some() {
+            for id in &saving.numbers.outside {
+                let place = Place { account, kind: kind("phone_numbers")?, id };
+                if !Box::pin(self.assign_number(requester, place)).await.unwrap_or(false) {
+                    saved.unassigned.push(id.clone());
+                }
+            }
+        }
+        Ok(saved)
     }
 
     async fn numbers_for(

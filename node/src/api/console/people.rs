@@ -75,13 +75,16 @@ async fn save(request: AccountRequest) -> Result<Response, Failure> {
         if present.is_none() && wanted.zone.is_none() {
             wanted.zone = default_zone(&request.state, account);
         }
-        let Saved { id, phone, pin } =
+        let Saved { id, phone, pin, unassigned } =
             accounts.save_person(&requester, account, present, wanted).await?;
         let mut person = accounts.person(&Rights::All, account, &id).await?;
         if let Some(phone) = phone {
             person["phone"] = phone_setup::settings(&request, &phone).await?;
         }
         pin.into_iter().for_each(|pin| person["pin"] = pin.into());
+        if !unassigned.is_empty() {
+            person["unassigned_numbers"] = unassigned.into();
+        }
         let status = if present.is_some() { StatusCode::OK } else { StatusCode::CREATED };
         Ok(Success::ok(&person)?.status(status).into_response())
     })

@@ -38,6 +38,13 @@ impl Refusal {
         Self { code, message: message.to_owned(), setting: None, set_by: None, set_by_name: None }
     }
 
+    /// None if a carrier's call to the number arrives in the account, or this node cannot tell.
+    pub(super) async fn of_inbound(state: &ApiState, account: &str, number: &str) -> Option<Self> {
+        let arrives = state.router.receives(account, number).await.ok()?;
+        (!arrives)
+            .then(|| Self::new("foreign_number", "the number is not assigned to this account"))
+    }
+
     /// None if the call reaches something, even if one of its legs is refused.
     pub(super) async fn of(state: &ApiState, call: Trial<'_>, run: &DryRun) -> Option<Self> {
         let (code, message) = match (run.end, &run.rule) {

@@ -114,6 +114,9 @@ pub(super) async fn report(
         legs.push(leg(request, verdict, settings).await);
     }
     let mut refusal = Refusal::of(state, call, &run).await.or_else(|| obstacle(&run, legs.last()?));
+    if refusal.is_none() && device.is_none() && dialed.starts_with('+') {
+        refusal = Refusal::of_inbound(state, account, &dialed).await;
+    }
     for refusal in
         legs.iter_mut().map(|leg| &mut leg.refusal).chain([&mut refusal]).collect::<Vec<_>>()
     {
