@@ -49,6 +49,7 @@ interface EmergencyStatus {
 }
 
 interface Person {
+  unassigned_numbers?: string[];
   id: string;
   first_name: string;
   last_name: string;

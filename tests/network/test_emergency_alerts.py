@@ -74,8 +74,11 @@ def dialing(phone, number):
 def test_the_admin_is_told_what_is_missing(it):
     assert it.problems() == {"route", "callback", "address", "recipients"}
     address = "emergency address Office --street '1 Main St' --city Chicago --callback"
-    assert "E.164" in it.hq.fipple(f"{address} 101", check=False)
+    assert "not a valid phone number" in it.hq.fipple(f"{address} 101", check=False)
     it.hq.fipple(f"{address} {MAIN}")
+    assert "unreachable" in it.problems()
+    it.office.rest("PUT", f"phone_numbers/%2B{MAIN[1:]}", {"state": "in_service"})
+    it.hq.fipple(f"person change Office {it.ada.extension} --number {MAIN}")
     place = f"emergency phone Office {it.ada.extension}"
     assert "no site" in it.hq.fipple(f"{place} --site nowhere", check=False)
     it.hq.fipple(f"{place} --room 'Büro 4'")

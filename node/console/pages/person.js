@@ -23,6 +23,7 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
   const path = below(`people/${encodeURIComponent(id)}`);
   const { data: person = added, refusal } = useAnswer(id !== "new" && path);
   const [[phone, setPhone], [pin, setPin]] = [useState(added?.phone), useState(added?.pin)];
+  const [unassigned, setUnassigned] = useState(added?.unassigned_numbers?.join(", "));
   useEffect(() => (added ? () => onAdded(undefined) : undefined), []);
   if (id === "new") {
     const add = async (/** @type {object} */ wanted) => {
@@ -40,12 +41,16 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
       <${Panel} title=${t`Person`} back="/people"><${Waiting} refusal=${why} /></${Panel}>`;
   }
   const change = async (/** @type {object} */ wanted) => {
-    setPin((await ask("PATCH", path, wanted)).pin ?? pin);
+    const changed = await ask("PATCH", path, wanted);
+    setPin(changed.pin ?? pin);
+    if ("numbers" in wanted) setUnassigned(changed.unassigned_numbers?.join(", "));
     await refresh(/people/);
   };
+  const warning = t`Calls to ${unassigned} fail until your provider assigns it to this account.`;
   return html`
     <${Panel} title=${nameOf(person)} back="/people"
       about=${person.extension && t`Extension ${person.extension}`}>
+      ${unassigned && html`<p role="alert">${warning}</p>`}
       ${phone && html`<${PhoneSetup} key=${phone.password} phone=${phone} pin=${pin} />`}
       ${!phone && pin && html`<p role="status">${t`Mailbox PIN`} <${Copy} text=${pin} /></p>`}
       <${Phones} person=${person} path=${path} shown=${phone?.id} show=${setPhone} />

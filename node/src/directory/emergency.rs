@@ -36,7 +36,7 @@ impl Found {
 
 impl Directory {
     /// Lets a suspended account's phone register and ring while a dispatcher may call it back.
-    /// The outbound policy still refuses its calls. Returns whether the suspension was lifted.
+    /// Returns whether the suspension was lifted.
     pub(super) async fn lift_suspension_for_callback(&self, found: &mut Found) -> bool {
         if is_enabled(&found.account_fields) {
             return false;

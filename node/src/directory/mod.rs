@@ -191,7 +191,8 @@ impl Directory {
             return Ok(empty());
         };
         let is_suspended = found.lift_suspension_for(request.attempt.as_ref())
-            || self.lift_suspension_for_callback(&mut found).await;
+            || request.attempt.as_ref().and_then(guessing::Attempt::dialed).is_none()
+                && self.lift_suspension_for_callback(&mut found).await;
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(realm);
         let elsewhere =
             self.routes.to_phone(switch, &found.device_fields, |it| self.routes.is_alive(it));

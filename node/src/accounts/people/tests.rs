@@ -258,3 +258,20 @@ async fn a_callflow_that_is_too_long_is_refused_with_a_way_out() {
     create(15).await.unwrap();
     assert!(rejection(create(16).await).to_string().contains("continue in another one"));
 }
+
+#[tokio::test]
+async fn a_tenant_cannot_assign_itself_a_number_by_adding_a_person() {
+    let Company { lab, id } = Company::new("people-numbers").await;
+    let (shop, operator) = (lab.account(Some(&id), "Shop").await, by(Caller::Operator));
+    let (_, token) = lab.user(&shop, "ada", "admin").await;
+    let tenant = by(lab.authenticate(&token).await.unwrap());
+    let numbers @ [spare, _free] = ["+13125550200", "+13125550201"];
+    let kind = kind("phone_numbers");
+    lab.create(&operator, &Rights::All, &id, kind, Some(spare), Map::new()).await.unwrap();
+    let person = json!({ "first_name": "Front", "last_name": "Desk", "numbers": numbers });
+    let wanted = || serde_json::from_value(person.clone()).unwrap();
+    let saved = lab.save_person(&tenant, &shop, None, wanted()).await.unwrap();
+    assert_eq!(saved.unassigned, numbers);
+    let saved = lab.save_person(&operator, &shop, Some(&saved.id), wanted()).await.unwrap();
+    assert!(saved.unassigned.is_empty());
+}

@@ -1,0 +1,95 @@
+"""A dispatcher's callback reaches the phone that dialed, and admins learn when it would not."""
+
+import time
+
+import pytest
+
+from lab.emergency import SETTLE_SECONDS, Site
+from lab.pbx import Managed
+from peer import answers, refuses
+from waiting import wait_for
+
+CALLBACK, SPARE, PSAP = "+13125550200", "+13125550201", "+13125559999"
+DEAD = "callback numbers ring nobody"
+
+
+@pytest.fixture(scope="module")
+def kind():
+    return Managed
+
+
+@pytest.fixture(scope="module")
+def site(kind, internet):
+    """A shop on its parent's trunk."""
+    with Site.open(kind, internet) as site:
+        site.telco = site.trunk("ambulance", emergency=True)
+        flags = "--realm shop.test --timezone America/Chicago --parent Office"
+        site.shop = site.pbx.json(f"account create Shop {flags}")["id"]
+        site.pbx.fipple("account features Shop")
+        site.front = site.phone("101", "Shop", f"--number {CALLBACK}")
+        site.dock = site.phone("102", "Shop")
+        address(site, "--street '1 Main St' --city Chicago --callback 3125550200")
+        time.sleep(SETTLE_SECONDS)
+        yield site
+
+
+def address(site, flags):
+    return site.pbx.fipple(f"emergency address Shop {flags}", check=False)
+
+
+def calls_back(site, phone):
+    site.reaches(site.telco.call(CALLBACK, caller=PSAP), phone, within=10)
+
+
+def test_a_number_is_assigned_with_its_person_or_phone(site):
+    calls_back(site, site.front)
+    site.pbx.fipple("phone add Shop 300 --number +13125550300")
+    assert site.pbx.json(f"route Shop {PSAP} +13125550300")["outcome"] == "internal"
+
+
+def test_a_number_in_use_elsewhere_is_not_taken(site):
+    site.office.rest("PUT", f"phone_numbers/%2B{SPARE[1:]}", {"state": "in_service"})
+    site.pbx.fipple(f"person add Office 'Main Desk' --number {SPARE}")
+    assert "will not ring" in site.pbx.fipple(f"person add Shop 'Back Desk' --number {SPARE}")
+    assert site.pbx.json(f"route Shop {PSAP} {SPARE}")["refusal"]["code"] == "foreign_number"
+    assert DEAD in address(site, f"--callback {SPARE}")
+
+
+def test_a_mistyped_number_is_refused(site):
+    for number in "+1219555019", "+4402079460100":
+        assert "not a valid phone number" in address(site, f"--callback {number}")
+    shown = address(site, "--callback '(312) 555-0200'")
+    assert CALLBACK in shown and "1 Main St, Chicago" in shown and DEAD not in shown
+
+
+def test_a_test_call_diverts_nothing(site):
+    site.reaches(site.dock.call("933"), site.telco, within=10)
+    calls_back(site, site.front)
+
+
+def test_the_caller_rings_first_and_then_the_callflow(site):
+    site.reaches(site.dock.call("*67911"), site.telco, within=10)
+    alert = site.pbx.json("emergency calls Shop")[0]
+    assert (alert["number"], alert["caller_number"]) == ("911", site.dock.extension)
+    away = {"do_not_disturb": {"enabled": True}, "call_forward": {"enabled": True, "number": PSAP}}
+    site.pbx.rest("PATCH", f"accounts/{site.shop}/devices/{alert['device_id']}", away)
+    calls_back(site, site.dock)
+    site.dock.script = refuses(486)
+    calls_back(site, site.front)
+    site.dock.gets_call()
+    site.dock.script = answers()
+
+
+def test_a_suspended_caller_is_called_back(site, request):
+    request.addfinalizer(lambda: site.change(site.shop, enabled=True))
+    suspend = f"""docs put account.{site.shop} {site.shop} --merge '{{"enabled": false}}' 2>&1"""
+    assert "cannot register" in site.pbx.fipple(suspend)
+    time.sleep(SETTLE_SECONDS)
+    site.reaches(site.front.call("911"), site.telco, within=10)
+    calls_back(site, site.front.register())
+    refused = site.front.call(PSAP)
+    assert wait_for("other calls are refused", lambda: refused.status) == 403
+
+
+def test_removing_the_owner_warns(site):
+    assert DEAD in site.pbx.fipple(f"person remove Shop {site.front.extension} 2>&1")
