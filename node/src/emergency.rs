@@ -4,7 +4,11 @@ pub(crate) use fipple_callflow::number::is_emergency;
 use fipple_callflow::number::{
     ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, country_of, emergency_meant,
 };
+use fipple_callflow::policy::Ranges;
 use serde_json::{Map, Value};
+
+use crate::Error;
+use crate::documents::{Documents, TYPE_INDEX, database_of};
 
 /// What every switch sends to its emergency gateway, whatever the country: see `site.xml` and
 /// `phones.xml` in `deploy/freeswitch`.
@@ -25,6 +29,26 @@ pub(crate) fn country(account: &Map<String, Value>) -> String {
 /// Whether this is an emergency number, or an alias such as 0110, which an extension may have.
 pub(crate) fn may_be_emergency(number: &str, country: &str) -> bool {
     emergency_meant(number, country).is_some()
+}
+
+/// An account's extension ranges, which may overlap emergency numbers.
+pub(crate) async fn ranges(
+    documents: &Documents,
+    account: &str,
+    country: &str,
+) -> Result<Ranges, Error> {
+    let (database, mut callflows, mut trunks) = (database_of(account), Vec::new(), Vec::new());
+    for (kind, list, found) in
+        [("callflow", "patterns", &mut callflows), ("resource", "rules", &mut trunks)]
+    {
+        for entry in documents.find_all(&database, TYPE_INDEX, kind).await? {
+            let fields = entry.fields();
+            if fields.get(list).is_some_and(|it| it.get(0).is_some()) {
+                found.push((entry.document.clone(), fields));
+            }
+        }
+    }
+    Ok(Ranges::new(country, callflows, &trunks))
 }
 
 /// Why a number cannot be an extension, and what to do instead; none if it can.

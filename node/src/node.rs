@@ -337,10 +337,11 @@ impl Node {
             let work = cluster.watchdog().vital("streams", endpoint.run(leaving_receiver.clone()));
             host.store_thread.carry_sound(Box::pin(work));
         }
+        let accounts = Accounts::new(host.clone(), documents.clone(), id);
         #[cfg(feature = "stewards")]
         let sms = Sms::new(
             (outbox.clone(), stewards.clone()),
-            (router.chains.clone(), rates.clone(), credit.clone()),
+            (accounts.clone(), router.chains.clone(), rates.clone(), credit.clone()),
             announcer.clone(),
             inbox.clone(),
         );
@@ -364,7 +365,7 @@ impl Node {
             documents: documents.clone(),
             catalog: catalog.clone(),
             router: router.clone(),
-            accounts: Accounts::new(host.clone(), documents.clone(), id),
+            accounts,
             records: records.clone(),
             log: log.clone(),
             events: events.clone(),

@@ -63,6 +63,7 @@ const SOURCES = [
   "sounds/converting.rs",
   "stories/telling.rs",
   "stories/wording.rs",
+  "switch/handwritten.rs",
 ];
 
 /** Numbers the holes of a text: "{0} calls {1}". */

@@ -47,6 +47,21 @@ def test_a_number_is_assigned_with_its_person_or_phone(site):
     assert site.pbx.json(f"route Shop {PSAP} +13125550300")["outcome"] == "internal"
 
 
+def test_a_program_can_still_add_an_assigned_number(site):
+    shop, office = site.shop, site.office.id
+    ways = (shop, ""), (shop, "/activate"), (office, ""), (office, "/activate")
+    for index, (account, action) in enumerate(ways * 2):
+        add = f"phone add Shop 40{index}" if index < len(ways) else f"person add Shop 'A B{index}'"
+        site.pbx.fipple(f"{add} --number +1312555040{index}")
+        number = f"phone_numbers/%2B1312555040{index}"
+        path = f"accounts/{account}/{number}"
+        assert site.pbx.request("PUT", path, '{"data": {"state": "lost"}}')[0] == 400
+        assert site.pbx.rest("GET", f"accounts/{shop}/{number}")["provisional"]
+        assert site.pbx.request("PUT", path + action, '{"data": {"carrier_name": "x"}}')[0] == 201
+        assert site.pbx.rest("GET", path)["carrier_name"] == "x"
+        assert site.pbx.request("PUT", path, '{"data": {}}')[0] == 409
+
+
 def test_a_number_in_use_elsewhere_is_not_taken(site):
     site.office.rest("PUT", f"phone_numbers/%2B{SPARE[1:]}", {"state": "in_service"})
     site.pbx.fipple(f"person add Office 'Main Desk' --number {SPARE}")

@@ -10,6 +10,9 @@
 --   API: lua fipple_resolver.lua list
 --          Answers +OK, then "<gateway> <server> <address>..." for each gateway that has been up
 --          with its present server.
+--   API: lua fipple_resolver.lua flaws <gateway>
+--          Answers +OK, then "slow" if a handwritten gateway's profile delays failover, and "dns"
+--          if the gateway cannot do without DNS.
 --   API: lua fipple_resolver.lua version
 --
 -- fipple_emergency.lua loads this file.
@@ -18,6 +21,9 @@ local VERSION = "fipple_resolver 1"
 
 -- A call tries one address per round, and has no time for more.
 local ADDRESSES_MAX = 16
+
+-- The longest timer-T1X64 with which an emergency call fails over within 6 s.
+local TIMEOUT_MS_MAX = 5500
 
 -- A refresh that has made no progress for this long has died.
 local REFRESH_SECONDS_MAX = 900
@@ -53,14 +59,22 @@ end
 
 local configuration
 
--- Only the operator's own gateways can have one, and their status does not show it.
-local function outbound_proxy(name)
-  if api:execute("sofia_gateway_data", name .. " ivar fipple_settings"):find("^%x+%s*$") then
-    return nil
-  end
+local function sofia_configuration()
   configuration = configuration
     or api:execute("xml_locate", "configuration configuration name sofia.conf")
-  local start = configuration:find('<gateway name="' .. name .. '"', 1, true)
+  return configuration
+end
+
+local function is_handwritten(name)
+  return not api:execute("sofia_gateway_data", name .. " ivar fipple_settings"):find("^%x+%s*$")
+end
+
+-- Only the operator's own gateways can have one, and their status does not show it.
+local function outbound_proxy(name)
+  if not is_handwritten(name) then
+    return nil
+  end
+  local start = sofia_configuration():find('<gateway name="' .. name .. '"', 1, true)
   local settings = start and configuration:match(".-</gateway>", start) or ""
   return settings:match('name="outbound%-proxy" value="([^"]+)"')
 end
@@ -73,6 +87,7 @@ local function parse(name, status)
   local server = (outbound or proxy or ""):gsub("^sips?:", ""):match("^[%w._:%[%]-]*")
   return {
     name = name,
+    profile = status:match("<profile>(.-)</profile>"),
     server = server,
     needs_dns = server:find("^[^%[]*%a") ~= nil,
     has_outbound_proxy = outbound ~= nil,
@@ -193,17 +208,33 @@ local function list()
   return table.concat(lines, "\n")
 end
 
+local function flaws(name)
+  local gateway = find(name)
+  if not (gateway and gateway.profile and is_handwritten(name)) then
+    return "+OK"
+  end
+  local xml = sofia_configuration()
+  local start = xml:find('<profile name="' .. gateway.profile .. '"', 1, true)
+  local profile = start and xml:match(".-</profile>", start)
+  local timeout = profile and tonumber(profile:match('"timer%-T1X64" value="(%d+)"') or "32000")
+  return "+OK" .. (timeout and timeout > TIMEOUT_MS_MAX and " slow" or "")
+    .. (gateway.needs_dns and gateway.has_password and " dns" or "")
+end
+
 local command, reply = argv[1], "+OK"
 if command == "version" then
   reply = "+OK " .. VERSION
 elseif command == "list" then
   reply = list()
+elseif command == "flaws" and argv[2] then
+  reply = flaws(argv[2])
 elseif command == "refresh" then
   refresh()
 elseif command == "lookup" and argv[4] then
   lookup(argv[2], argv[3], argv[4])
 else
-  reply = "-USAGE: fipple_resolver.lua refresh | list | lookup <gateway> <uuid> <variable>"
+  reply = "-USAGE: fipple_resolver.lua refresh | list | flaws <gateway>"
+    .. " | lookup <gateway> <uuid> <variable>"
 end
 if stream then
   stream:write(reply .. "\n")

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use fipple_model::Trunk;
 use serde_json::Value;
 
 use crate::carriers::meant;
 use crate::engine::{Fields, Turn, Wanted, object, text, texts};
 use crate::number::{ALWAYS_EMERGENCY, emergency_meant, without_end_key};
+use crate::policy::ranges::{includes, may_yield, rules_of};
 use crate::routing::{captured, pattern};
 use crate::text;
 
@@ -106,12 +108,25 @@ pub(crate) fn outside_number(turn: &Turn<'_>, number: &str) -> Option<String> {
 }
 
 /// Whether a number reaches emergency services. An extension keeps a number that is not an
-/// emergency number everywhere, but no pattern does.
+/// emergency number everywhere, but a range keeps only an alias.
 pub(crate) fn is_emergency_call(turn: &Turn<'_>, number: &str) -> bool {
     let is_extension = |number| Callflow::of(turn, number).is_some_and(|it| it.has_number(number));
     let bare = without_end_key(number);
     emergency_meant(number, &turn.program.account.country).is_some()
         && (ALWAYS_EMERGENCY.contains(&bare) || !(is_extension(number) || is_extension(bare)))
+        && !is_alias_in_range(turn, bare)
+}
+
+/// [`Ranges::takes_alias`](crate::policy::Ranges::takes_alias), from a call's lookups.
+fn is_alias_in_range(turn: &Turn<'_>, number: &str) -> bool {
+    let account = &turn.program.account;
+    if !may_yield(number, &account.country) {
+        return false;
+    }
+    let trunks = turn.look(Wanted::Carriers).iter().map(|(id, fields)| Trunk::new(id, fields));
+    let own = trunks.filter(|trunk| trunk.owner_id().is_none_or(|owner| owner == account.id));
+    let patterns = Callflow::of(turn, number).into_iter().flat_map(Callflow::patterns);
+    patterns.chain(own.flat_map(rules_of)).any(|rule| includes(rule, number, &account.country))
 }
 
 /// The step that replaces whatever callflow an emergency number has selected, if it needs one.

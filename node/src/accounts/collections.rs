@@ -9,7 +9,7 @@ use fipple_crdt::{Entry, Revision, Write};
 use serde_json::{Map, Value, json};
 
 use super::lists::summary;
-use super::numbers::{MAY_ADD, number_of};
+use super::numbers::{MAY_ADD, PROVISIONAL, is_provisional, number_of};
 use super::rights::check_from_above;
 use super::types::{
     ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES, Type,
@@ -282,6 +282,12 @@ impl Accounts {
             self.check_may_add_numbers(&requester.caller).await?;
         }
         self.count_new(&requester.caller, &data)?;
+        if let Some(id) = id.filter(|_| kind.name == NUMBER && !is_provisional(&data))
+            && let Some((holder, true)) = self.holder_of(&requester.caller, id).await?
+        {
+            let to = Place { account, kind, id };
+            return Box::pin(self.move_number(requester, &holder, to, Some(data))).await;
+        }
         self.check_quantity(account, kind).await?;
         let id = match (kind.naming, id) {
             (Naming::Single(id), _) => id.to_owned(),
@@ -393,6 +399,9 @@ impl Accounts {
                 });
             }
             merge(&mut after, data.clone());
+            if place.kind.name == NUMBER {
+                after.remove(PROVISIONAL);
+            }
             correct(place.kind.fields, &mut after);
             self.tidy_callbacks(place, &mut after).await?;
             check(place.kind, &before, &after)?;

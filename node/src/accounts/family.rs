@@ -81,7 +81,7 @@ impl Family {
 
 impl Accounts {
     /// All accounts below this one, sorted by ID.
-    pub(super) async fn descendants(&self, account: &str) -> Result<BTreeSet<String>, Error> {
+    pub(crate) async fn descendants(&self, account: &str) -> Result<BTreeSet<String>, Error> {
         let mut family = self.inner.family.lock().await;
         family.refresh(self).await?;
         Ok(family.below(account))

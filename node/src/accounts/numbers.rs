@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use super::collections::LIST_BATCH_ROWS;
 use super::types::CALLFLOW;
-use super::{Accounts, Caller, Place, Problems, Rejection, Requester, Rights, text_in};
+use super::{Accounts, Caller, Place, Problems, Rejection, Requester, Rights, Shown, text_in};
 use crate::Error;
 use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use crate::emergency;
@@ -13,6 +13,9 @@ use crate::emergency;
 /// The field of an account that says whether its admins may add any phone number. Only someone
 /// above the account can change it.
 pub(super) const MAY_ADD: &str = "wnm_allow_additions";
+
+/// Marks a number that came with a person or phone. Programs that go on to add it must succeed.
+pub(super) const PROVISIONAL: &str = "provisional";
 
 /// The field of a call flow with its numbers.
 const NUMBERS: &str = "numbers";
@@ -83,8 +86,8 @@ impl Accounts {
     }
 
     /// Assigns a number to a sub-account without a trunk, which gets no calls to it otherwise. The
-    /// number must be free or an ancestor's spare, and the requester entitled to it. Returns false
-    /// if the account still needs it.
+    /// number must be free, and the requester entitled to it. Returns false if the account still
+    /// needs it.
     pub(super) async fn assign_number(
         &self,
         requester: &Requester,
@@ -92,25 +95,33 @@ impl Accounts {
     ) -> Result<bool, Error> {
         let Place { account, kind, id } = to;
         let fields = self.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
-        let above: Vec<_> =
-            fipple_model::Account::new(account, &fields).ancestors().map(database_of).collect();
+        let is_top = fipple_model::Account::new(account, &fields).ancestors().next().is_none();
         let mut has_trunk = false;
         self.each(account, "resource", |_, it| has_trunk |= fipple_model::is_enabled(it)).await?;
-        if above.is_empty() || has_trunk {
+        if is_top || has_trunk {
             return Ok(true);
         }
-        match self.documents().claimants("phone_number", "", id).await?.first() {
-            None => {
-                _ = self
-                    .create(requester, &Rights::All, account, kind, Some(id), Map::new())
-                    .await?
-            }
-            Some(owner) if above.contains(&owner.database) => {
-                self.fetch_number(requester, to).await?
-            }
-            Some(_) => {}
+        if self.is_free(id).await? {
+            let fields = Map::from_iter([(PROVISIONAL.to_owned(), true.into())]);
+            self.create(requester, &Rights::All, account, kind, Some(id), fields).await?;
         }
         Ok(self.documents().get(&database_of(account), id).await?.is_some())
+    }
+
+    /// The account that has a number, if the caller may work in it, and whether it is provisional.
+    pub(crate) async fn holder_of(
+        &self,
+        caller: &Caller,
+        number: &str,
+    ) -> Result<Option<(String, bool)>, Error> {
+        let owners = self.documents().claimants("phone_number", "", number).await?;
+        let owner = owners.first().and_then(|owner| owner.database.strip_prefix(ACCOUNT_DATABASE));
+        let Some(account) = owner else { return Ok(None) };
+        if !matches!(self.rights(caller, account).await, Ok(Rights::All)) {
+            return Ok(None);
+        }
+        let entry = self.documents().get(&database_of(account), number).await?;
+        Ok(entry.map(|it| (account.to_owned(), is_provisional(&it.fields()))))
     }
 
     /// Moves a number here from another account that the caller may work in. Does nothing if there
@@ -120,27 +131,39 @@ impl Accounts {
         requester: &Requester,
         to: Place<'_>,
     ) -> Result<(), Error> {
-        let owners = self.documents().claimants("phone_number", "", to.id).await?;
-        let owner = owners.first().and_then(|owner| owner.database.strip_prefix(ACCOUNT_DATABASE));
-        let Some(account) = owner.filter(|owner| *owner != to.account) else { return Ok(()) };
-        if !matches!(self.rights(&requester.caller, account).await, Ok(Rights::All)) {
+        let holder = self.holder_of(&requester.caller, to.id).await?;
+        let Some((account, is_provisional)) = holder.filter(|(it, _)| it != to.account) else {
             return Ok(());
-        }
-        if self.has_callflow(account, to.id).await? {
+        };
+        if !is_provisional && self.has_callflow(&account, to.id).await? {
             let why = "a callflow of its account uses this number: remove it there first";
             return Err(Rejection::Invalid(Problems::one("id", "forbidden", why)).into());
         }
-        self.check_quantity(to.account, to.kind).await?;
+        self.move_number(requester, &account, to, None).await.map(drop)
+    }
+
+    /// Recreates an account's number, with `data` or else its settings. A failure restores it.
+    pub(super) async fn move_number(
+        &self,
+        requester: &Requester,
+        account: &str,
+        to: Place<'_>,
+        data: Option<Map<String, Value>>,
+    ) -> Result<Shown, Error> {
+        if account != to.account {
+            self.check_quantity(to.account, to.kind).await?;
+        }
         let from = Place { account, ..to };
         let (fields, private) =
             (self.stored(&Rights::All, from).await?, json!({ "pvt_number": to.id }));
         // A number is in one account at a time.
         self.delete(requester, &Rights::All, from, None).await?;
-        let moved = self.create_at(requester, to, fields.clone(), private.clone()).await;
+        let data = data.unwrap_or_else(|| fields.clone());
+        let moved = self.create_at(requester, to, data, private.clone()).await;
         if moved.is_err() {
             self.create_at(requester, from, fields, private).await?;
         }
-        moved.map(drop)
+        moved
     }
 
     /// Whether a call flow of the account has exactly this number. Patterns do not count.
@@ -253,6 +276,10 @@ impl Accounts {
             false => Ok(()),
         }
     }
+}
+
+pub(super) fn is_provisional(number: &Map<String, Value>) -> bool {
+    number.get(PROVISIONAL) == Some(&Value::Bool(true))
 }
 
 fn may_add(account: &Map<String, Value>) -> bool {

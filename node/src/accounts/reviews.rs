@@ -267,9 +267,12 @@ impl Accounts {
         }
         let own = emergency_numbers(&country);
         let numbers: BTreeSet<&str> = own.chain(emergency::EVERYWHERE).collect();
+        let ranges = emergency::ranges(self.documents(), id, &country).await?;
         for number in numbers {
             if self.has_callflow(id, number).await? {
                 review.emergency_extensions.add(|| number.to_owned());
+            } else if let Some(range) = ranges.including(number) {
+                review.emergency_extensions.add(|| format!("{number} in {range}"));
             }
         }
         let (account, account_fields) = (Shown::of(&fields, &country), &fields);

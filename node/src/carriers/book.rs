@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use fipple_callflow::gateway_name;
+use fipple_model::fields::nonempty;
 use fipple_model::{Account, Gateway, Trunk, is_enabled};
 use serde_json::{Map, Value};
 
@@ -64,6 +65,11 @@ pub(super) struct Book {
     pub(super) accounts: BTreeMap<String, Tenant>,
     /// The emergency gateways of the switches that this node has been attached to.
     sites: BTreeMap<String, Vec<String>>,
+    /// The emergency gateways of devices and users, in the accounts in `scanned`.
+    named: BTreeMap<Id, String>,
+    scanned: BTreeSet<String>,
+    /// The value of `changes` at the last scan.
+    scanned_at: u64,
     /// How often any of this has changed.
     changes: u64,
 }
@@ -89,8 +95,40 @@ impl Book {
                 }
             }
         }
+        if self.scanned_at != self.changes {
+            self.scan_suspended(documents).await?;
+            self.scanned_at = self.changes;
+        }
         self.count = Some(count);
         Ok(())
+    }
+
+    /// Finds the phones that rely on a suspended trunk. Reading all phones would delay the start.
+    async fn scan_suspended(&mut self, documents: &Documents) -> Result<(), Error> {
+        let owners: BTreeSet<_> = self.owners().filter(|it| self.is_suspended(it)).collect();
+        let mut unread = Vec::new();
+        for (id, tenant) in &self.accounts {
+            let is_affected = tenant.ancestors.iter().chain([id]).any(|it| owners.contains(&**it));
+            unread.extend((is_affected && !self.scanned.contains(id)).then(|| id.clone()));
+        }
+        for account in unread {
+            for kind in ["device", "user"] {
+                for entry in documents.find_all(&database_of(&account), TYPE_INDEX, kind).await? {
+                    self.note_named(
+                        (account.clone(), entry.document.clone()),
+                        Some(&entry.fields()),
+                    );
+                }
+            }
+            self.scanned.insert(account);
+        }
+        Ok(())
+    }
+
+    fn note_named(&mut self, id: Id, fields: Option<&Map<String, Value>>) {
+        let gateway = fields.and_then(|it| nonempty(it, "pvt_emergency_gateway"));
+        self.changes += u64::from(self.named.remove(&id).as_deref() != gateway);
+        self.named.extend(gateway.map(|name| (id, name.to_owned())));
     }
 
     async fn read_all(&mut self, documents: &Documents) -> Result<(), Error> {
@@ -132,6 +170,9 @@ impl Book {
 
     async fn read_carrier(&mut self, documents: &Documents, id: Id) -> Result<(), Error> {
         let fields = read(documents, &id.0, &id.1).await?;
+        if self.scanned.contains(&id.0) {
+            self.note_named(id.clone(), fields.as_ref());
+        }
         match fields.filter(|fields| fields.get(TYPE_INDEX).is_some_and(|kind| kind == KIND)) {
             Some(fields) => {
                 self.carriers.insert(id, fields);
@@ -176,7 +217,13 @@ impl Book {
         let own: Vec<_> = trunk.gateways().map(|it| name_of(owner, it)).collect();
         let of_accounts = self.accounts.values().filter_map(|it| it.gateway.as_ref());
         trunk.takes_emergency_calls()
-            || self.sites.values().flatten().chain(of_accounts).any(|name| own.contains(name))
+            || self
+                .sites
+                .values()
+                .flatten()
+                .chain(of_accounts)
+                .chain(self.named.values())
+                .any(|name| own.contains(name))
     }
 
     /// The account of each carrier.

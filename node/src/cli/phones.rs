@@ -268,7 +268,9 @@ async fn assign_number(client: &Client, path: &str, number: &str) {
     let route = client.get(&format!("{path}/route?from=%2B1&number={escaped}")).await;
     if list(&parents).next().is_some()
         && route.is_ok_and(|route| route["refusal"]["code"] == "foreign_number")
-        && let Err(error) = client.put(&format!("{path}/phone_numbers/{escaped}"), json!({})).await
+        && let Err(error) = client
+            .put(&format!("{path}/phone_numbers/{escaped}"), json!({ "provisional": true }))
+            .await
     {
         eprintln!("warning: {number} will not ring until it is assigned to this account: {error}");
     }

@@ -29,7 +29,7 @@ pub(super) struct Book {
     pub(super) realms: Realms,
     names: BTreeMap<String, Names>,
     /// The emergency numbers that the phones of an account can dial: see `emergency`. They are
-    /// forgotten at each change in the account, and found again without reading a document.
+    /// forgotten when the account or one of its callflows or trunks changes.
     pub(super) emergency: BTreeMap<String, Vec<(&'static str, String)>>,
 }
 
@@ -86,7 +86,13 @@ impl Book {
         document: &str,
     ) -> Result<(), Error> {
         let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { return Ok(()) };
-        self.emergency.remove(account);
+        if self.emergency.contains_key(account) {
+            let kinds = documents.latest_texts(database, document, &[TYPE_INDEX]).await?;
+            let is_route = kinds.contains("callflow") || kinds.contains("resource");
+            if account == document || is_route || kinds.is_empty() {
+                self.emergency.remove(account);
+            }
+        }
         if account == document {
             return self.read_realm(documents, account).await;
         }

@@ -161,8 +161,8 @@ impl Directory {
                 // A new realm can make the logins of another one ambiguous.
                 is_all = true;
                 self.devices_of(account, None).await?
-            } else if kinds.contains("callflow")
-                && self.had_emergency_number(account, &document).await?
+            } else if (kinds.contains("callflow") || kinds.contains("resource"))
+                && self.affects_emergency_numbers(account, &document).await?
             {
                 self.devices_of(account, None).await?
             } else {

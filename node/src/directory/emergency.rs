@@ -6,7 +6,8 @@ use fipple_model::is_enabled;
 use serde_json::{Map, Value};
 
 use super::guessing::Attempt;
-use super::{Directory, Found};
+use super::phone::DIAL_STRING;
+use super::{Directory, Entry, Found, tickets};
 use crate::Error;
 use crate::callback::EmergencyCaller;
 use crate::carriers::emergency::standard_test_number;
@@ -31,6 +32,19 @@ impl Found {
             account.remove("enabled");
         }
         is_lifted
+    }
+}
+
+impl Entry {
+    /// Allows only emergency calls. An older dialplan lacks the context, and so refuses all calls.
+    pub(super) fn suspend(&mut self) {
+        self.parameters.retain(|(name, _)| ![DIAL_STRING, tickets::PARAMETER].contains(name));
+        self.parameters.push((DIAL_STRING, "error/USER_NOT_REGISTERED".to_owned()));
+        for (name, value) in &mut self.variables {
+            if ["user_context", "force_transfer_context"].contains(name) {
+                "fipple_suspended".clone_into(value);
+            }
+        }
     }
 }
 
@@ -74,8 +88,9 @@ impl Directory {
             variables.extend((!free.is_empty()).then(|| (name, free.join("|"))));
         }
         let (aliases, mut extensions) = (EmergencyAliases::of(&country), Vec::new());
+        let ranges = emergency::ranges(&self.documents, account, &country).await?;
         for number in aliases.possible_extensions() {
-            if self.is_extension(account, &number).await? {
+            if ranges.takes_alias(&number) || self.is_extension(account, &number).await? {
                 extensions.push(number);
             }
         }
@@ -96,12 +111,12 @@ impl Directory {
         Ok(found.iter().any(|entry| is_callflow(entry.fields())))
     }
 
-    /// Whether a call flow has or had an emergency number of its account's country. The phones of
-    /// the account then have to be looked up again.
-    pub(super) async fn had_emergency_number(
+    /// Whether a callflow or trunk has or had an emergency number, or a pattern that may include
+    /// one. The phones of the account then have to be looked up again.
+    pub(super) async fn affects_emergency_numbers(
         &self,
         account: &str,
-        callflow: &str,
+        document: &str,
     ) -> Result<bool, Error> {
         let database = database_of(account);
         let entry = match self.documents.get(&database, account).await {
@@ -109,17 +124,21 @@ impl Directory {
             found => found?,
         };
         let country = entry.map(|entry| emergency::country(&entry.fields())).unwrap_or_default();
-        let history = self.documents.history(&database, callflow).await?;
-        let writes = history.into_iter().flat_map(|change| change.writes);
-        let mut numbers = writes.filter_map(|(path, value)| {
-            let (field, rest) = path.split_first()?;
-            // A number can be part of the path or of the value.
-            (field == "numbers").then(|| format!("{rest:?} {}", value.unwrap_or_default()))
-        });
+        let history = self.documents.history(&database, document).await?;
+        let mut writes = history.into_iter().flat_map(|change| change.writes);
         let is_one = |digits: &str| {
             emergency::may_be_emergency(digits, &country)
                 || standard_test_number(&country) == Some(digits)
         };
-        Ok(numbers.any(|text| text.split(|c: char| !c.is_ascii_digit()).any(is_one)))
+        Ok(writes.any(|(path, value)| {
+            let Some((field, rest)) = path.split_first() else { return false };
+            // An item can be part of the path or of the value.
+            let value = value.unwrap_or_default();
+            if field == "patterns" || field == "rules" {
+                return !rest.is_empty() || value.get(0).is_some();
+            }
+            field == "numbers"
+                && format!("{rest:?} {value}").split(|c: char| !c.is_ascii_digit()).any(is_one)
+        }))
     }
 }

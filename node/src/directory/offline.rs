@@ -31,11 +31,16 @@ impl Directory {
         }
         let mut entries = Vec::new();
         for device in self.devices_of(account, None).await? {
-            let Some(found) = self.find(account, &device).await? else { continue };
+            let Some(mut found) = self.find(account, &device).await? else { continue };
+            let is_suspended = !fipple_model::is_enabled(&found.account_fields);
+            found.account_fields.remove("enabled");
             let Some((user, realm)) = found.login() else { continue };
             // The copy outlasts what this node knows about who is alive.
             let elsewhere = self.routes.to_phone(switch, &found.device_fields, |_| true);
-            if let Some(entry) = self.entry(&found, (user, realm), elsewhere).await? {
+            if let Some(mut entry) = self.entry(&found, (user, realm), elsewhere).await? {
+                if is_suspended {
+                    entry.suspend();
+                }
                 let is_away = found.device_fields.get("pvt_switch").is_none_or(|it| it != switch);
                 entries.push((user.to_owned(), realm.to_owned(), entry, is_away));
             }

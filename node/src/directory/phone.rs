@@ -12,7 +12,7 @@ use crate::location::callback_number;
 const CONTEXT: &str = "fipple_phones";
 
 /// The parameter that says how to call a phone.
-const DIAL_STRING: &str = "dial-string";
+pub(super) const DIAL_STRING: &str = "dial-string";
 
 /// The variable with which the switch insists on SRTP.
 const SECURE_MEDIA: &str = "rtp_secure_media";

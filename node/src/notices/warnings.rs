@@ -12,6 +12,7 @@ use crate::Error;
 use crate::accounts::reviews::{Named, Review};
 use crate::calls::Calls;
 use crate::carriers::state::{FAILURES, resting};
+use crate::switch::handwritten::{FLAWS, flaws};
 use crate::switch::{
     EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, is_trunk, states_of_gateways,
 };
@@ -46,6 +47,8 @@ struct Gateways {
     states: BTreeMap<String, GatewayState>,
     /// Those that the switch does not use, because the carrier does not answer or refuses it.
     down: Vec<String>,
+    /// What weakens the handwritten ones among the emergency gateways.
+    flaws: BTreeSet<String>,
     /// Those whose calls keep failing.
     resting: Vec<String>,
 }
@@ -261,6 +264,9 @@ async fn gateways_of(
     for gateway in found.emergency.iter().chain(sites).filter(is_name) {
         let xml = ask(format!("sofia xmlstatus gateway {gateway}")).await?;
         found.states.extend(states_of_gateways(&xml));
+        if found.states.contains_key(gateway) {
+            found.flaws.extend(flaws(switch, gateway, &ask(format!("{FLAWS} {gateway}")).await?));
+        }
     }
     let down = ask("sofia profile external gwlist down".to_owned()).await?;
     found.down = down.split_whitespace().filter(|name| is_trunk(name)).map(str::to_owned).collect();
@@ -295,7 +301,8 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
         return warnings;
     }
     for (switch, gateways) in switches {
-        let Some(Gateways { is_managed, emergency, states, needs_none, .. }) = gateways else {
+        let Some(Gateways { is_managed, emergency, states, needs_none, flaws, .. }) = gateways
+        else {
             warnings.push(warning(format!(
                 "{switch} does not answer in time, so nobody knows whether emergency calls work \
                  there: check its load"
@@ -313,6 +320,7 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
                  fipple switch {verb} --emergency-gateway NAME"
             )));
         }
+        warnings.extend(flaws.iter().cloned().map(warning));
         let silent =
             emergency.iter().filter(|name| states.get(*name).is_some_and(|one| one.is_silent));
         warnings.extend(silent.map(|name| {

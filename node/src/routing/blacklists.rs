@@ -1,11 +1,13 @@
 //! Which callers an account rejects.
 
+use fipple_callflow::Privacy;
 use fipple_callflow::engine::{Account, Fields};
 use fipple_callflow::number::normalized;
 use serde_json::Value;
 
 use super::Router;
 use crate::Error;
+use crate::calls::AccountCall;
 use crate::documents::database_of;
 
 /// What switches write for callers who hide their number.
@@ -13,14 +15,27 @@ const ANONYMOUS: [&str; 6] = ["", "0000000000", "anonymous", "private", "restric
 
 impl Router {
     /// Whether the account rejects calls from outside with this caller's number.
-    pub(super) async fn is_blocked(&self, account: &Account, caller: &str) -> Result<bool, Error> {
+    pub(super) async fn is_blocked(
+        &self,
+        account: &Account,
+        caller: &str,
+        call: Option<&AccountCall<'_>>,
+    ) -> Result<bool, Error> {
         let database = database_of(&account.id);
         let lists =
             account.fields.get("blacklists").and_then(Value::as_array).into_iter().flatten();
         for id in lists.filter_map(Value::as_str) {
             let list = self.documents.get(&database, id).await?;
-            if list.is_some_and(|list| blocks(&list.fields(), caller, &account.country)) {
+            let list = list.map(|list| list.fields()).unwrap_or_default();
+            if blocks(&list, caller, &account.country) {
                 return Ok(true);
+            }
+            // A carrier may assert the number that the caller withholds.
+            if let Some(call) = call.filter(|_| blocks(&list, "anonymous", &account.country)) {
+                let all = call.switch.variables("").await?;
+                if Privacy::of_channel(|name| all.get(name).map(String::as_str)).hides_number {
+                    return Ok(true);
+                }
             }
         }
         Ok(false)

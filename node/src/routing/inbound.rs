@@ -9,6 +9,7 @@ use super::origin::forms;
 use super::selection::{Rule, Selection};
 use crate::Error;
 use crate::callback::EmergencyCaller;
+use crate::calls::AccountCall;
 use crate::documents::{TYPE_INDEX, database_of};
 
 /// How long a callback rings the phone before the number's callflow takes over.
@@ -21,8 +22,9 @@ impl Router {
         account: &Account,
         caller: &str,
         dialed: &str,
+        call: Option<&AccountCall<'_>>,
     ) -> Result<Option<Selection>, Error> {
-        let is_blocked = self.is_blocked(account, caller).await?;
+        let is_blocked = self.is_blocked(account, caller, call).await?;
         let device = self.awaiting_callback(account, dialed).await;
         // Dispatchers often withhold their number, so no blacklist stops a callback.
         if is_blocked && device.is_none() {

@@ -211,7 +211,8 @@ impl Router {
                 // A transferred caller has already talked to somebody in the account.
                 if call.origin.device.is_empty() && call.origin.actor.is_empty() {
                     let caller = &call.channel.caller_id_number;
-                    let selection = self.inbound_selection(&account, caller, &route.number).await?;
+                    let selection =
+                        self.inbound_selection(&account, caller, &route.number, Some(call)).await?;
                     let Some(selection) = selection else {
                         return Ok(hang_up(&Cursor::start("blocked", route), "CALL_REJECTED"));
                     };

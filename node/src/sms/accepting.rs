@@ -229,18 +229,38 @@ impl Sms {
         self.charge(message, seller, Some(&*draft.switch).filter(|it| !it.is_empty())).await
     }
 
-    /// Checks the daily limit.
+    /// Checks the daily limits. One that was set also covers the accounts below; the default does
+    /// not, or it would cap all tenants of a provider together.
     async fn count<'a>(&'a self, account: &'a str) -> Result<Counted<'a>, Refused> {
-        let limits = self.fields(account, "limits").await?;
-        let usual =
-            if limits.get(PREPAID) == Some(&Value::Bool(true)) { -1 } else { USUAL_PER_DAY };
-        let most = limits.get("sms_per_day").and_then(Value::as_i64).unwrap_or(usual);
-        let mut count = {
+        let pending = {
             let mut all = self.accepting.locked();
-            *all.entry(account.to_owned()).and_modify(|count| *count += 1).or_insert(1)
+            *all.entry(account.to_owned()).or_default() += 1;
+            all.clone()
         };
         let counted = Counted(self, account);
-        let Ok(most) = u64::try_from(most) else { return Ok(counted) };
+        let mut holders = self.chains.ancestors(account).await?;
+        holders.retain(|it| self.outbox.documents.keeps_whole(&database_of(it)));
+        holders.insert(0, account.to_owned());
+        for holder in holders {
+            let limits = self.fields(&holder, "limits").await?;
+            let set = limits.get("sms_per_day").and_then(Value::as_i64);
+            let has_default = holder == account && limits.get(PREPAID) != Some(&Value::Bool(true));
+            let most = set.unwrap_or(if has_default { USUAL_PER_DAY } else { -1 });
+            let Ok(most) = u64::try_from(most) else { continue };
+            let (mut senders, mut count) = (vec![holder.clone()], 0);
+            if set.is_some() {
+                senders.extend(self.accounts.descendants(&holder).await?);
+            }
+            for sender in senders {
+                count += pending.get(&sender).copied().unwrap_or_default();
+                count = self.add_sent(&sender, count, most).await?;
+            }
+        }
+        Ok(counted)
+    }
+
+    /// Adds an account's SMS of the last 24 hours to `count`, and fails above `most`.
+    async fn add_sent(&self, account: &str, mut count: u64, most: u64) -> Result<u64, Refused> {
         let mut search = Search {
             kind: Some(Kind::Sms.name().to_owned()),
             terms: vec![vec![Term::whole(SENT_OUT)]],
@@ -253,7 +273,7 @@ impl Sms {
             match page.next {
                 _ if count > most => return Err(Refused::DailyLimit(most)),
                 Some(next) => search.before = next,
-                None => return Ok(counted),
+                None => return Ok(count),
             }
         }
     }

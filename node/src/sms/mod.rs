@@ -25,6 +25,7 @@ use futures_util::future::join;
 use serde_json::Value;
 
 use crate::Error;
+use crate::accounts::Accounts;
 use crate::chains::Chains;
 use crate::credit::Credit;
 use crate::documents::database_of;
@@ -43,6 +44,7 @@ pub(crate) struct Sms {
     /// The documents, the log and the machine.
     outbox: Outbox,
     stewards: Stewards,
+    accounts: Accounts,
     chains: Chains,
     rates: Rates,
     credit: Credit,
@@ -55,13 +57,14 @@ pub(crate) struct Sms {
 impl Sms {
     pub(crate) fn new(
         (outbox, stewards): (Outbox, Stewards),
-        (chains, rates, credit): (Chains, Rates, Credit),
+        (accounts, chains, rates, credit): (Accounts, Chains, Rates, Credit),
         announcer: Announcer,
         inbox: Inbox,
     ) -> Self {
         Self {
             outbox,
             stewards,
+            accounts,
             chains,
             rates,
             credit,

@@ -21,6 +21,7 @@ pub(crate) mod fence;
 pub(crate) mod files;
 mod folders;
 pub(crate) mod gateways;
+pub(crate) mod handwritten;
 pub(crate) mod held_gate;
 pub(crate) mod identifiers;
 mod keys;

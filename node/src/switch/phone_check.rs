@@ -10,6 +10,7 @@ use super::detection::has_module;
 use super::gateways::{
     EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
 };
+use super::handwritten::{FLAWS, flaws};
 use super::network_check::network;
 use super::sample_check::samples;
 use super::step_check::steps;
@@ -37,6 +38,7 @@ struct Told {
     asks_node: bool,
     /// The gateways for emergency calls, in the order in which they are tried.
     emergency: Vec<String>,
+    flaws: Vec<String>,
     gateways: BTreeMap<String, GatewayState>,
     /// The names of all gateways that are down.
     down: String,
@@ -88,6 +90,7 @@ pub(super) async fn phones(
         if !name.is_empty() && !name.starts_with('-') {
             let status = ask(&format!("sofia xmlstatus gateway {name}")).await?;
             told.gateways.extend(states_of_gateways(&status));
+            told.flaws.extend(flaws(&config.name, &name, &ask(&format!("{FLAWS} {name}")).await?));
             told.emergency.push(name);
         }
     }
@@ -149,6 +152,13 @@ fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
             mend::fs_cli(config, "reloadxml"),
         ];
         Finding::lacking("emergency calls", Verdict::Missing, detail, lines)
+    } else if !told.flaws.is_empty() {
+        Finding::lacking(
+            "emergency calls",
+            Verdict::Advice,
+            told.flaws.join("; "),
+            Vec::<String>::new(),
+        )
     } else {
         let gateways = told.emergency.join(", or else to ");
         Finding::ok("emergency calls", format!("they go to the gateway {gateways}"))

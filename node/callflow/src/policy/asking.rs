@@ -73,7 +73,7 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     verdict
 }
 
-/// A callflow that has an emergency alias, such as 9999, may send it to another PBX.
+/// A callflow or trunk rule may send an emergency alias, such as 9999, to another PBX.
 fn destination(turn: &Turn<'_>, number: &str) -> Destination {
     let home = &turn.program.account.country;
     let destination = Destination::new(number, home);

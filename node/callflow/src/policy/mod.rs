@@ -18,6 +18,7 @@ mod destination;
 mod identity;
 mod originating;
 mod permit;
+pub(crate) mod ranges;
 mod rating;
 mod rights;
 mod trunks;
@@ -33,6 +34,7 @@ pub use denial::{Denial, Holder, Reason};
 pub use originating::{Originated, Origination, originate};
 pub(crate) use permit::Outside;
 pub use permit::{CallLimit, Permit, TrunkRoute};
+pub use ranges::Ranges;
 pub use rights::{Chain, check};
 
 /// What the policy decides.

@@ -52,6 +52,27 @@ fn a_callflow_keeps_an_emergency_alias() {
 }
 
 #[test]
+fn an_alias_yields_only_to_an_extension_range() {
+    for (timezone, rule, dialed, sent) in [
+        (LONDON, r"^9\d{3}$", "9999", "9999"),
+        (LONDON, r"^\d{3,4}$", "9999", "9999"),
+        (LONDON, r"^9\d{3}$", "9911", "911"),
+        (LONDON, r"^9(\d{3})$", "9999", "999"),
+        (LONDON, r"^9\d+$", "9999", "999"),
+        (CHICAGO, "^1?911$", "1911", "911"),
+        (BERLIN, r"^1\d\d$", "110", "110"),
+    ] {
+        let mut office = Office::new(timezone);
+        office.callflow(rule, step("resources", json!({})));
+        assert_eq!(office.dial(dialed).result(), sent, "{rule} {dialed}");
+    }
+    for (owner, sent) in [("acme", "9999"), ("provider", "999")] {
+        let trunk = json!({ "pvt_account_id": owner, "rules": [r"^9\d{3}$", "^999$"] });
+        assert_eq!(Office::new(LONDON).set("trunk", trunk).dial("9999").result(), sent);
+    }
+}
+
+#[test]
 fn a_final_hash_does_not_hide_a_forwarding_target() {
     let mut office = Office::new(BERLIN);
     office.delete(r"^\*67(.+)$").callflow(r"^\*67(\d+)$", step("privacy", json!({})));

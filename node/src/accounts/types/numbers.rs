@@ -3,7 +3,7 @@
 use super::{CONNECTIVITY, NUMBER, Naming, Type, kind};
 use crate::accounts::field::{Field, Kind, Preset, flag, list, object, text, text_of, word};
 
-static NUMBER_FIELDS: [Field; 5] = [
+static NUMBER_FIELDS: [Field; 6] = [
     word("state", "The state", &["reserved", "in_service", "port_in", "port_out", "available"])
         .or(Preset::Word("in_service")),
     text_of("carrier_name", "The carrier that delivers its calls", 1, 64),
@@ -28,6 +28,7 @@ static NUMBER_FIELDS: [Field; 5] = [
         ],
     ),
     text_of("used_by", "The kind of document that uses the number", 0, 64),
+    flag("provisional", "Whether it came with a person or phone, and can still be added"),
 ];
 pub(super) const PHONE_NUMBERS: Type = Type {
     naming: Naming::Number,

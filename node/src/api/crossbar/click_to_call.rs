@@ -18,7 +18,7 @@ use crate::api::route::Access::{AccountAdmin, Open};
 use crate::api::route::Content::List;
 use crate::api::route::{Route, account_route};
 use crate::changes::of_document;
-use crate::emergency::{is_emergency, may_be_emergency};
+use crate::emergency::{is_emergency, may_be_emergency, ranges};
 use crate::log::{Entry, Kind, Search, Term};
 use crate::routing::Trial;
 
@@ -116,6 +116,8 @@ async fn note_call(
     Ok(log.append(&[entry]).await?)
 }
 
+const NO_EMERGENCY: &str = "no button calls emergency numbers";
+
 fn is_open(button: &Map<String, Value>) -> bool {
     button.get("auth_required") == Some(&Value::Bool(false))
 }
@@ -138,10 +140,8 @@ fn check_number(
 ) -> Result<(), Rejection> {
     let invalid = |why: &str| Err(Rejection::Invalid(Problems::one("contact", "invalid", why)));
     // Nobody would be there who knows what has happened, and where.
-    if [contact, text(button, "extension")].iter().any(|one| is_emergency(one, country))
-        || !is_extension && may_be_emergency(contact, country)
-    {
-        return invalid("no button calls emergency numbers");
+    if [contact, text(button, "extension")].iter().any(|one| is_emergency(one, country)) {
+        return invalid(NO_EMERGENCY);
     }
     let digits = contact.strip_prefix('+').unwrap_or(contact);
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
@@ -184,6 +184,12 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     let contact = normalized(written, &country);
     let is_extension = accounts.has_callflow(account, &contact).await?;
     check_number(&button, (&contact, &country), is_extension)?;
+    if !is_extension
+        && may_be_emergency(&contact, &country)
+        && !ranges(&request.state.documents, account, &country).await?.takes_alias(&contact)
+    {
+        return Err(Rejection::Invalid(Problems::one("contact", "invalid", NO_EMERGENCY)).into());
+    }
     let place = request.place(kind(CLICK_TO_CALL)?);
     note_call(&request, (place.id, &button), &contact).await?;
     let extension = text(&button, "extension").to_owned();

@@ -242,11 +242,12 @@ fn numbers_in(fields: &mut Map<String, Value>) -> Result<Vec<Value>, Rejection> 
 
 /// `POST /v2/accounts/{account_id}/phone_numbers/check`
 async fn check(request: AccountRequest) -> Result<Response, Failure> {
-    let accounts = &request.state.accounts;
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let mut available = Map::new();
     for written in numbers_in(&mut request.fields()?)?.iter().filter_map(Value::as_str) {
         let number = accounts.number_meant(request.account(), written).await?;
-        let is_free = accounts.is_free(&number).await?;
+        let is_free = accounts.is_free(&number).await?
+            || matches!(accounts.holder_of(&requester.caller, &number).await?, Some((_, true)));
         available.insert(written.to_owned(), if is_free { "success" } else { "error" }.into());
     }
     Ok(Success::ok(&available)?.into_response())

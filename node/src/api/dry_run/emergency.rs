@@ -8,7 +8,7 @@ use crate::Error;
 use crate::api::state::ApiState;
 use crate::carriers::emergency::{Route, Site, standard_test_number};
 use crate::catalog::preference::zone_of_phone;
-use crate::emergency::{EVERYWHERE, country, may_be_emergency};
+use crate::emergency::{EVERYWHERE, country, may_be_emergency, ranges};
 
 /// How many switches are asked, each with a timeout: a phone's own, and a backup.
 const SWITCHES_ASKED: usize = 2;
@@ -47,8 +47,12 @@ pub(super) async fn is_intercepted(
     let country = country(&caller.account);
     let is_national =
         may_be_emergency(number, &country) || standard_test_number(&country) == Some(number);
+    let bare = without_end_key(number);
     let has = |number| state.accounts.has_callflow(account, number);
-    Ok(is_national && !has(number).await? && !has(without_end_key(number)).await?)
+    Ok(is_national
+        && !has(number).await?
+        && !has(bare).await?
+        && !ranges(&state.documents, account, &country).await?.takes_alias(bare))
 }
 
 pub(super) fn is_test(caller: &Caller, site: &Site, number: &str) -> bool {
