@@ -242,7 +242,7 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     };
     assert_eq!(numbers("acme.example").await.as_deref(), Some("112|911"));
     lab.patch("a0", "a0", json!({ "timezone": "Asia/Kolkata" })).await;
-    assert_eq!(numbers("acme.example").await.as_deref(), Some("100|101|102|108|112|911"));
+    assert_eq!(numbers("acme.example").await.as_deref(), Some("100|101|102|108|1298|2611|112|911"));
     assert_eq!(numbers("other.example").await.as_deref(), Some("112|911"));
 
     let mut follower = lab.follow("fs1");
@@ -260,14 +260,17 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
         (&stale.commands[..], stale.accounts),
         (&flushes.map(str::to_owned)[..], ["a0".to_owned()].into())
     );
-    assert_eq!(numbers("acme.example").await.as_deref(), Some("100|102|108|112|911"));
+    assert_eq!(numbers("acme.example").await.as_deref(), Some("100|102|108|1298|2611|112|911"));
     assert_eq!(next().await.commands, flushes, "again, for answers on their way");
     let copy = lab.offline_copy("fs1", "a0").await.unwrap().unwrap().concat();
-    assert!(copy.contains(&crate::hex::to_hex(b"value=\"100|102|108|112|911\"")), "{copy}");
+    assert!(
+        copy.contains(&crate::hex::to_hex(b"value=\"100|102|108|1298|2611|112|911\"")),
+        "{copy}"
+    );
 
     lab.edit("a0", "desk", Edit::Delete).await;
     assert_eq!(next().await.commands, flushes);
-    assert_eq!(numbers("acme.example").await.as_deref(), Some("100|101|102|108|112|911"));
+    assert_eq!(numbers("acme.example").await.as_deref(), Some("100|101|102|108|1298|2611|112|911"));
 }
 
 #[tokio::test]
