@@ -91,7 +91,8 @@ pub(super) struct Address {
     #[arg(long, group = "change")]
     callback: Option<String>,
     /// Delete the address
-    #[arg(long, group = "change", conflicts_with_all = ["street", "room", "city", "region", "callback"])]
+    #[arg(long, group = "change")]
+    #[arg(conflicts_with_all = ["street", "room", "city", "region", "callback"])]
     remove: bool,
 }
 

@@ -79,7 +79,8 @@ pub(crate) const FIELDS: [Field; 22] = fields! {
     carrier_networks, "carrier-networks", networks,
         "The addresses of carriers that send calls for any account without authentication";
     proxies, "proxies", networks, "The addresses of SIP proxies in front of the switch";
-    max_sessions, "max-sessions", max_sessions, "The number of call legs above which only emergency calls are accepted";
+    max_sessions, "max-sessions", max_sessions,
+        "The number of call legs above which only emergency calls are accepted";
     log_level, "log-level", log_level, "FreeSWITCH's log level: warning, notice, info or debug";
     restart_hour, "restart-hour", restart_hour,
         "The hour, in the machine's time zone, for changes that restart SIP. With `none` they \

@@ -176,14 +176,16 @@ proptest! {
         owner in select(&LEVELS[2..]),
         trunk_rules in subsequence(&["^(.+)$", r"^\+?\d+$"][..], 0..=2),
     ) {
-        let ways: Vec<_> = Way::all().into_iter().filter(|way| way.can_spell(number.text)).collect();
+        let ways: Vec<_> = Way::all().into_iter().filter(|it| it.can_spell(number.text)).collect();
         let way = *way.get(&ways);
         // An admin who sends an unlisted short number to their own trunk makes an explicit route.
         let is_fixed = [Way::SpeedDial, Way::ToDid, Way::Pivot].contains(&way);
         prop_assume!(!(is_fixed && owner == "acme" && number.text == "44123"));
         let mut office = office(way, number);
         office.set("trunk", json!({
-            "pvt_account_id": owner, "rules": trunk_rules, "gateways": [{ "invite_format": format }],
+            "pvt_account_id": owner,
+            "rules": trunk_rules,
+            "gateways": [{ "invite_format": format }],
         }));
         prop_assert_eq!(fault(office, way, number, &rules), None);
     }

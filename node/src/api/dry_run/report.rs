@@ -62,7 +62,7 @@ struct Leg {
     trunks: Vec<Trunk>,
 }
 
-/// Of a provider's trunk, a tenant sees only the caller ID and state: a tech prefix is a credential.
+/// Of a provider's trunk, a tenant sees only caller ID and state: a tech prefix is a credential.
 #[derive(Default, PartialEq, Serialize)]
 struct Trunk {
     caller_id: String,
