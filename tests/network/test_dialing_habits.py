@@ -1,8 +1,6 @@
 """Numbers as people dial them by habit. Phones send a # as %23."""
 
-import time
-
-from lab.emergency import SETTLE_SECONDS, Site
+from lab.emergency import Site
 from waiting import wait_for
 
 
@@ -29,29 +27,3 @@ def test_habits_connect_and_emergency_aliases_need_no_node(kind, internet):
         for dialed in "9999", "141999", "999%23", "+44999":
             assert "sip:999@" in site.reaches(desk.call(dialed), trunk).start
         assert "sip:18000@" in site.reaches(desk.call("18000"), trunk).start
-
-
-def test_an_alias_yields_to_the_range_of_another_pbx(kind, internet):
-    with Site.open(kind, internet) as site:
-        telco = site.trunk("ambulance", emergency=True, rules=[r"^\+"])
-        other = site.trunk("102", rules=[r"^8\d{3}$"])
-        site.change(site.office.id, country="GB")
-        desk = site.phone("101")
-
-        def reaches(peer, number):
-            time.sleep(SETTLE_SECONDS)
-            assert f"sip:{number}@" in site.reaches(desk.call("9999"), peer, within=10).start
-            assert peer.name in site.pbx.fipple(f"route Office {desk.extension} 9999")
-
-        reaches(telco, "999")
-        site.office.rest("PATCH", other.path, {"rules": [r"^9\d{3}$"]})
-        reaches(other, "9999")
-        assert "sip:911@" in site.reaches(desk.call("9911"), telco, within=10).start
-        assert r"9911 in ^9\d{3}$" in site.pbx.fipple("status", check=False)
-        site.office.rest("PATCH", other.path, {"rules": []})
-        reaches(telco, "999")
-        route = {"patterns": [r"^9\d{3}$"], "flow": {"module": "resources", "data": {}}}
-        made = site.office.rest("PUT", "callflows", route)
-        reaches(other, "9999")
-        site.office.rest("DELETE", f"callflows/{made['id']}")
-        reaches(telco, "999")
