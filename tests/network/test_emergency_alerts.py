@@ -72,7 +72,8 @@ def dialing(phone, number):
 
 
 def test_the_admin_is_told_what_is_missing(it):
-    assert it.problems() == {"route", "callback", "address", "recipients"}
+    # Ada presents a DID that no trunk delivers yet.
+    assert it.problems() == {"route", "callback", "unreachable", "address", "recipients"}
     address = "emergency address Office --street '1 Main St' --city Chicago --callback"
     assert "not a valid phone number" in it.hq.fipple(f"{address} 101", check=False)
     it.hq.fipple(f"{address} {MAIN}")
