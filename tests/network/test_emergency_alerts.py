@@ -5,6 +5,7 @@ import json
 import os
 import signal
 import time
+from pathlib import Path
 
 import pytest
 
@@ -131,6 +132,27 @@ def test_an_admins_own_carrier_ends_the_warning(it):
     wait_for("the route is back", lambda: not it.problems())
     assert "route" not in it.problems("Tenant")
     assert "emergency calls fail" not in str(it.hq.rest("GET", "cluster/warnings"))
+
+
+def test_a_route_that_the_switch_cannot_write_works_too(it):
+    def files():
+        return it.hq.api("lua fipple_carriers.lua list txt").count(f"routes.{it.office.id}")
+
+    carrier = "resources/" + it.office.rest("GET", "resources")[0]["id"]
+    stored = Path(it.hq.api("global_getvar storage_dir").strip())
+    stored /= f"fipple_routes.{it.office.id}.txt"
+    wait_for("the route is stored", lambda: "fallbacks" in stored.read_text())
+    it.office.rest("PATCH", carrier, {"emergency": False})
+    wait_for("the route is gone", lambda: "fallbacks" not in stored.read_text())
+    obstacle = stored.with_suffix(".txt.new")
+    obstacle.mkdir()
+    it.office.rest("PATCH", carrier, {"emergency": True})
+    call(it.ada, it.mobile, "911", seconds=5)
+    it.alert()
+    assert "fallbacks" not in stored.read_text()
+    obstacle.rmdir()
+    wait_for("the file replaces the copy in memory", lambda: files() == 1)
+    assert "fallbacks" in stored.read_text()
 
 
 def test_a_full_disk_stops_neither_the_call_nor_the_console(it):

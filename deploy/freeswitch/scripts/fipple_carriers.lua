@@ -14,6 +14,7 @@
 -- with `reloadxml`.
 --
 -- Emergency calls read routes.<account>, trunk.<gateway> and resolved.<gateway>, which end in .txt.
+-- If one of these cannot be written, `put` fails but keeps it in the hash realm fipple_unwritten.
 
 local VERSION = "fipple_carriers 1"
 
@@ -59,6 +60,10 @@ local function list(ending)
     end
   end
   output:close()
+  local unwritten = ending == "txt" and freeswitch.API():execute("hash_dump", "db fipple_unwritten")
+  for name in (unwritten or ""):gmatch("D/fipple_unwritten_([^/]+)/") do
+    names[#names + 1] = name .. "\n"
+  end
   return "+OK\n" .. table.concat(names)
 end
 
@@ -104,6 +109,14 @@ if ... == "library" then
   return { put = put }
 end
 
+-- A full disk must not keep a new route from emergency calls. Without `hex`, this drops the copy.
+local function keep_in_memory(name, hex)
+  if path_of(name):find("%.txt$") then
+    local key = "/fipple_unwritten/" .. name
+    freeswitch.API():execute("hash", hex and "insert" .. key .. "/" .. hex or "delete" .. key)
+  end
+end
+
 local command, name, hex = argv[1], argv[2], argv[3]
 local reply = USAGE
 if command == "version" then
@@ -114,12 +127,14 @@ elseif command == "put" and path_of(name) and hex and #hex % 2 == 0 and hex:matc
   reply = put(path_of(name), (hex:gsub("%x%x", function(digits)
     return string.char(tonumber(digits, 16))
   end)))
+  keep_in_memory(name, reply:find("^%-") and hex)
 elseif command == "delete" and path_of(name) then
   reply = "+OK\n"
   for index = 2, #argv do
     local path = path_of(argv[index])
     if path then
       os.remove(path)
+      keep_in_memory(argv[index])
     end
   end
 end

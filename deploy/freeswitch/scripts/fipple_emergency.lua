@@ -219,6 +219,11 @@ local function dial()
     end
     deadline = deadline or now_ms() + RETRY_MS
     session:execute("playback", PAUSE)
+    if not has_gateway(all) then
+      -- A node may have stored the first route meanwhile.
+      account = settings("routes", variable("fipple_account"))
+      all = routes()
+    end
   until not session:ready() or now_ms() > deadline or not has_gateway(all)
   if session:ready() then
     session:execute("playback", REORDER)

@@ -40,6 +40,10 @@ end
 
 -- A file of fipple_carriers.lua; empty if it is missing.
 local function read(kind, name)
+  local unwritten = api:execute("hash", "select/fipple_unwritten/" .. file_name(kind, name))
+  if unwritten:find("^%x+$") then
+    return (unwritten:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
+  end
   local folder = api:execute("global_getvar", "storage_dir")
   local file = io.open(folder .. "/fipple_" .. file_name(kind, name) .. ".txt", "rb")
   local text = file and file:read("*a")

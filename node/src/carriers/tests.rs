@@ -389,7 +389,7 @@ async fn a_sub_account_inherits_emergency_routes_even_from_a_suspended_parent() 
     let site = emergency::Site {
         gateways: vec!["site".into(), "missing".into()],
         states: names.into_iter().map(|name| (name, state())).collect(),
-        has_script: true,
+        has_files: true,
         ..emergency::Site::default()
     };
     let routes = lab.carriers.emergency_routes(&site, "b", Some("desk")).await.unwrap();

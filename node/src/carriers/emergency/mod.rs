@@ -21,6 +21,9 @@ pub(crate) use site::Site;
 /// The global variable that is `true` if the switch's dialplan runs the script.
 pub(super) const HAS_SCRIPT: &str = "fipple_emergency_script";
 
+/// The one that is `true` once a node has given the script its files. Older nodes do not.
+const HAS_FILES: &str = "fipple_emergency_files";
+
 /// The number at which a country's carriers read back the caller's registered address.
 pub(crate) fn standard_test_number(country: &str) -> Option<&'static str> {
     matches!(country, "US" | "CA").then_some("933")
@@ -81,13 +84,13 @@ impl Carriers {
         book.refresh(&self.documents).await?;
         let own = own.or_else(|| book.accounts.get(account)?.gateway.as_deref());
         let first = own.map(str::to_owned).into_iter().chain(site.gateways.iter().cloned());
-        let fallbacks = if site.has_script { book.fallbacks(account) } else { Vec::new() };
+        let fallbacks = if site.has_files { book.fallbacks(account) } else { Vec::new() };
         let mut seen = BTreeSet::new();
         let all = first.map(|gateway| (account, gateway)).chain(fallbacks);
         let routes = all.filter(|(_, it)| seen.insert(it.clone())).filter_map(|(from, gateway)| {
             let state = site.states.get(&gateway)?;
             let trunk = book.gateway(&gateway);
-            let invite = trunk.filter(|_| site.has_script).map(|(of, it)| book.invite(of, it));
+            let invite = trunk.filter(|_| site.has_files).map(|(of, it)| book.invite(of, it));
             Some(Route {
                 name: trunk.map_or(&*gateway, |(_, it)| it.trunk.name()).to_owned(),
                 is_up: state.is_up,

@@ -6,8 +6,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use tokio::time::{Instant, sleep};
 
-use super::HAS_SCRIPT;
 use super::files::Files;
+use super::{HAS_FILES, HAS_SCRIPT};
 use crate::Error;
 use crate::carriers::Carriers;
 use crate::carriers::service::{PROFILE, SETTLE_PAUSE, succeeded};
@@ -121,10 +121,14 @@ impl EmergencyService {
                 match succeeded(&api.run(&put).await?) {
                     Ok(_) => drop(known.files.insert(name, text)),
                     // One account's file must not hold up those of the others.
-                    Err(error) => result = Err(error),
+                    Err(error) => {
+                        known.files.insert(name, String::new());
+                        result = Err(error);
+                    }
                 }
             }
         }
+        api.run(&format!("global_setvar {HAS_FILES}=true")).await?;
         result.map(|()| known.changes = changes)
     }
 }

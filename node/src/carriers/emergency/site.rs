@@ -6,7 +6,7 @@ use std::time::Duration;
 use fipple_callflow::pattern;
 use tokio::time::timeout;
 
-use super::HAS_SCRIPT;
+use super::HAS_FILES;
 use crate::calls::Calls;
 use crate::carriers::state::GATEWAYS;
 use crate::switch::{EMERGENCY_GATEWAYS, GatewayState, states_of_gateways};
@@ -24,8 +24,8 @@ pub(crate) struct Site {
     pub(crate) test_number: Option<String>,
     /// The states of all its gateways.
     pub(crate) states: BTreeMap<String, GatewayState>,
-    /// False with the dialplan of an earlier release, which dials only the bare gateways.
-    pub(crate) has_script: bool,
+    /// False with an earlier release's dialplan or attached node: only bare gateways are dialed.
+    pub(crate) has_files: bool,
 }
 
 impl Site {
@@ -39,19 +39,19 @@ impl Site {
         let [first, second] = EMERGENCY_GATEWAYS;
         let mut values = Vec::new();
         for name in
-            [first, second, "fipple_emergency_numbers", "fipple_emergency_test_number", HAS_SCRIPT]
+            [first, second, "fipple_emergency_numbers", "fipple_emergency_test_number", HAS_FILES]
         {
             let reply = calls.switch_api(&switch, &format!("global_getvar {name}")).await.ok()?;
             let value = Some(reply.trim()).filter(|it| !it.is_empty() && !it.starts_with('-'));
             values.push(value.map(str::to_owned));
         }
-        let [first, second, numbers, test_number, script]: [_; 5] = values.try_into().ok()?;
+        let [first, second, numbers, test_number, files]: [_; 5] = values.try_into().ok()?;
         Some(Self {
             gateways: first.into_iter().chain(second).collect(),
             numbers: numbers.unwrap_or_default(),
             test_number,
             states: states_of_gateways(&calls.switch_api(&switch, GATEWAYS).await.ok()?),
-            has_script: script.is_some(),
+            has_files: files.is_some(),
         })
     }
 
