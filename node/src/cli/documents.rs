@@ -257,6 +257,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
                 }
                 written => written,
             }?;
+            #[cfg(feature = "console")]
             if json!(fields)["enabled"] == false
                 && database == crate::documents::database_of(&document)
             {

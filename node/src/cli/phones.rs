@@ -322,6 +322,7 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
             kept.push(text(callflow, "id"));
         }
     }
+    #[cfg(feature = "console")]
     if !json {
         super::emergency::warn_of_callbacks(client, text(&account, "id")).await;
     }

@@ -241,6 +241,7 @@ mod tests {
             asks_node: true,
             emergency: vec!["telco".into()],
             gateways: BTreeMap::from([("telco".into(), up.clone())]),
+            flaws: Vec::new(),
             down: "-ERR no reply\n".into(),
             sounds: ["true", "true"].map(str::to_owned),
             hold_music: "local_stream://moh\n".into(),
