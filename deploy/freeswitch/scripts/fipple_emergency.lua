@@ -147,7 +147,7 @@ local function next_hop(route)
     -- FreeSWITCH would wait for each silent address in turn. The name itself comes last.
     local address = has_several and found[route.attempts % (#found + 1) + 1]
     local via = own.has_outbound_proxy and via_proxy or via_route
-    return gateway.name, address and via(own, address)
+    return gateway.name, address and via(own, address) or nil
   end
 end
 
