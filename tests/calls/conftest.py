@@ -10,6 +10,7 @@ import pytest
 from cluster import Cluster
 from launcher import missing, switches
 from provider import Provider
+from script_errors import script_errors
 from tenant import Tenant
 
 
@@ -28,6 +29,7 @@ def provider(request):
             yield Provider(cluster)
         finally:
             cluster.stop()
+    assert not script_errors(folder), f"the logs are in {folder}"
     if request.session.testsfailed == failures:
         shutil.rmtree(folder)
 

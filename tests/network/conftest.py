@@ -8,6 +8,7 @@ import pytest
 from lab.hosts import Lab
 from lab.internet import Internet
 from lab.pbx import Managed, Stock
+from script_errors import script_errors
 
 # Namespaces and their processes would outlive a run that is terminated.
 for number in (signal.SIGINT, signal.SIGTERM):
@@ -29,6 +30,7 @@ def internet(request, kind):
         yield Internet(lab)
     finally:
         lab.close()
+    assert not script_errors(lab.folder), f"the logs are in {lab.folder}"
     if request.session.testsfailed == failures:
         shutil.rmtree(lab.folder)
 

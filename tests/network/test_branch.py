@@ -262,6 +262,12 @@ def test_everything_merges(it):
     notices.cleared(it.hq, "branch_down")
     wait_for_line(it.hq, it.branch)
     call(it.hal, it.ada, seconds=5)
+    # The log makes missing copies once a minute.
+    wait_for(
+        "the CDRs arrive",
+        lambda: any("*97@" in file.read_text() for file in it.hq.data.glob("records-*.jsonl")),
+        90,
+    )
     # Listings include the records on other nodes.
     with without_nodes(it.branch):
         assert {"600", "602", "*97"} <= set(it.hq.fipple("records").split())

@@ -10,6 +10,7 @@ from lab.emergency import FAILOVER_SECONDS, SETTLE_SECONDS, Site, rings
 from lab.pbx import Managed
 from lab.ties import wait_for_line
 from peer import RINGS, SILENT, Answer, answers
+from script_errors import DELIBERATE
 from waiting import wait_for
 
 CALLBACK, DID, MOBILE = "+4930123999", "+4930123101", "+4915112345678"
@@ -192,7 +193,7 @@ def test_a_full_switch_refuses_only_other_calls(site, kind):
     takes_the_path(site, site.desk.call("112"), "112")
 
 
-@pytest.mark.parametrize("text", [None, "error('broken')"], ids=["missing", "broken"])
+@pytest.mark.parametrize("text", [None, f"error('{DELIBERATE}')"], ids=["missing", "broken"])
 def test_without_the_script_the_dialplan_dials(site, text, request):
     script = next(site.pbx.host.folder.rglob("fipple_emergency.lua"))
     saved = script.rename(script.with_suffix(".saved"))
