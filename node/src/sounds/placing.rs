@@ -16,6 +16,10 @@ use crate::switch::service::SwitchApi;
 /// Transfers to switches at a time. Each holds its recording in memory.
 const TRANSFERS_MAX: usize = 64;
 
+/// How often the attached node is asked for a copy. A transfer can outlast one question's timeout,
+/// but a caller does not wait much longer than three.
+const QUESTIONS_MAX: usize = 3;
+
 /// How long background work pauses, compared with how long it took. Calls use the same connection.
 pub(super) const PAUSE_FACTOR: u32 = 4;
 
@@ -48,15 +52,17 @@ impl Sounds {
     /// Puts a copy of a recording on a switch, unless it is there. Returns its path; none if that
     /// is not possible at the moment.
     pub(crate) async fn place(&self, switch: &str, sound: &SoundId) -> Option<String> {
-        if self.inner.attached.locked().contains_key(switch) {
-            return self.place_here(switch, sound, Pace::Urgent).await;
+        for _ in 0..QUESTIONS_MAX {
+            if self.inner.attached.locked().contains_key(switch) {
+                return self.place_here(switch, sound, Pace::Urgent).await;
+            }
+            let node = *self.attached_to(switch).first()?;
+            let question = Question::Place { sound: sound.key(), switch: switch.to_owned() };
+            if let Some(Answer::Placed(path)) = self.ask(node, question).await {
+                return path;
+            }
         }
-        let node = *self.attached_to(switch).first()?;
-        let question = Question::Place { sound: sound.key(), switch: switch.to_owned() };
-        match self.ask(node, question).await {
-            Some(Answer::Placed(path)) => path,
-            _ => None,
-        }
+        None
     }
 
     /// The members that say that they are attached to a switch.
