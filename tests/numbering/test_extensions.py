@@ -50,3 +50,16 @@ def test_unknown_emergency_numbers_raise_a_notice(node):
     assert "Nowhere" in warning(node, "emergency_numbers")
     node.request("PATCH", account, {"country": "PE"})
     assert not warning(node, "emergency_numbers")
+
+
+def test_click_to_call_refuses_an_emergency_alias_unless_it_is_an_extension(node):
+    account = node.account("Buttons", country="US")
+    echo = {"flow": {"module": "echo", "data": {}}}
+    node.request("PUT", f"{account}/callflows", echo | {"numbers": ["200"]})
+    button = {"name": "Sales", "extension": "200", "whitelist": [".*"]}
+    path = f"{account}/clicktocall"
+    path += f"/{node.request('PUT', path, button)['id']}/connect"
+    assert "emergency" in str(node.request("POST", path, {"contact": "1911"}, (400,)))
+    node.request("PUT", f"{account}/callflows", echo | {"numbers": ["1911"]})
+    # It now fails only for want of a switch.
+    node.request("POST", path, {"contact": "1911"}, (503,))

@@ -281,8 +281,6 @@ mod tests {
             }
         }
         let mut button = button(json!([".*"]));
-        assert!(check_number(&button, ("1911", "US"), false).is_err());
-        assert!(check_number(&button, ("1911", "US"), true).is_ok());
         button.insert("extension".to_owned(), "110".into());
         assert!(check_number(&button, ("+4930123456", "DE"), false).is_err());
         assert!(check_number(&button, ("+4930123456", "US"), false).is_ok());
