@@ -87,8 +87,8 @@ local function dial(caller, placeholder)
   if first ~= "" then
     cause, tries_next = outcome(caller, placeholder, first)
   end
-  -- FreeSWITCH holds the placeholder back for as long as the member's delay lasts.
-  while api:execute("eval", "uuid:" .. placeholder .. " ${Channel-State}") == "CS_NEW" do
+  -- FreeSWITCH starts the placeholder's state machine when the member's delay is over.
+  while api:execute("eval", "uuid:" .. placeholder .. " ${Channel-State}") == "CS_NONE" do
     freeswitch.msleep(POLL_MS)
   end
   local ends = math.min(begins, now()) + timeout
