@@ -66,6 +66,8 @@ mod questions;
 mod rates;
 mod records;
 mod routing;
+#[cfg(feature = "s3")]
+mod s3;
 mod shares;
 #[cfg(feature = "sinks")]
 mod sinks;

@@ -6,35 +6,22 @@
 use std::io;
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Bytes;
-use hyper::client::conn::http1;
-use hyper::header::{CONTENT_RANGE, HOST, RANGE};
-use hyper::{Request, StatusCode};
-use hyper_util::rt::TokioIo;
-use jiff::Timestamp;
-use rusty_s3::actions::ListObjectsV2;
-use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
 use serde_json::{Map, Value};
-use tokio::time::timeout;
 
 use super::disk::PIECE_BYTES;
 use super::expiring::Need;
-use super::{SOUND_MAX_BYTES, SoundId, Sounds};
+use super::{SoundId, Sounds};
 use crate::Error;
 use crate::cluster::Role;
 use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::net::Host;
-use crate::outside::encrypt;
+use crate::s3::{Client, Settings};
 
 /// The document in the database `cluster` that names the store.
 const SETTINGS: &str = "recordings";
 
 /// How long the store may take for one request. The longest recording has 32 MB.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// How long a signed request is valid. The clocks of the node and the store may differ.
-const SIGNED_FOR: Duration = Duration::from_secs(15 * 60);
 
 /// The folder where each cluster that uses the bucket leaves its name, every few minutes.
 const CLUSTERS: &str = "fipple-clusters/";
@@ -47,21 +34,11 @@ const SUFFIX: &str = ".wav";
 
 pub(super) struct Store {
     host: Host,
-    /// With its port.
-    address: String,
-    /// The name for TLS, if the store uses it.
-    tls_name: Option<String>,
-    bucket: Bucket,
-    credentials: Credentials,
+    client: Client,
 }
 
-fn failed(problem: impl std::fmt::Display) -> Error {
-    Error::io("use the store for recordings")(io::Error::other(problem.to_string()))
-}
-
-fn forbidden(permission: &str, reason: &[u8]) -> Error {
-    let reason: String = String::from_utf8_lossy(reason).chars().take(300).collect();
-    failed(format!("it forbids that: give the access key the permission {permission} ({reason})"))
+fn failed(error: io::Error) -> Error {
+    Error::io("use the store for recordings")(error)
 }
 
 /// The name of a recording in the store: its account and its hash.
@@ -76,121 +53,34 @@ fn sound(object: &str) -> Option<SoundId> {
 
 impl Store {
     fn new(host: Host, settings: &Map<String, Value>, secret: &str) -> Result<Self, Error> {
-        let text = |name: &str| settings.get(name).and_then(Value::as_str).unwrap_or_default();
-        let wrong =
-            |what: &str| Error::Usage(format!("the document `{SETTINGS}` in `cluster`: {what}"));
-        let endpoint = text("endpoint").parse();
-        let endpoint = endpoint
-            .map_err(|_| wrong("`endpoint` must be a URL such as https://s3.example.com"))?;
-        let region = if text("region").is_empty() { "us-east-1" } else { text("region") };
-        // All stores know this style, and it needs no DNS name for each bucket.
-        let bucket =
-            Bucket::new(endpoint, UrlStyle::Path, text("bucket").to_owned(), region.to_owned());
-        let bucket = bucket.map_err(|error| wrong(&error.to_string()))?;
-        if bucket.name().is_empty() {
-            return Err(wrong("`bucket` is missing"));
-        }
-        let url = bucket.base_url();
-        let name = url.host_str().unwrap_or_default().to_owned();
-        let port = url.port_or_known_default().unwrap_or(443);
-        Ok(Self {
-            host,
-            address: format!("{name}:{port}"),
-            tls_name: (url.scheme() == "https").then_some(name),
-            credentials: Credentials::new(text("access_key"), secret),
-            bucket,
-        })
-    }
-
-    /// Sends a request. Returns the status, the header `Content-Range` and the body. The caller has
-    /// to judge what is missing or forbidden: without the right to list objects, a store says that
-    /// missing ones are forbidden.
-    async fn send<'a, A: S3Action<'a>>(
-        &self,
-        method: &str,
-        action: A,
-        range: Option<String>,
-        body: Vec<u8>,
-    ) -> Result<(StatusCode, String, Bytes), Error> {
-        let now_ms = i64::try_from(self.host.clock.unix_ms()).unwrap_or_default();
-        let now = Timestamp::from_millisecond(now_ms).map_err(failed)?;
-        let url = action.sign_with_time(SIGNED_FOR, &now);
-        let path = format!("{}?{}", url.path(), url.query().unwrap_or_default());
-        let authority = match url.port() {
-            Some(port) => format!("{}:{port}", url.host_str().unwrap_or_default()),
-            None => url.host_str().unwrap_or_default().to_owned(),
-        };
-        let mut request = Request::builder().method(method).uri(path).header(HOST, authority);
-        if let Some(range) = range {
-            request = request.header(RANGE, range);
-        }
-        let request = request.body(Full::new(Bytes::from(body))).map_err(failed)?;
-        let exchange = async {
-            let addresses = self.host.network.resolve(&self.address).await?;
-            let address = *addresses.first().ok_or_else(|| io::Error::other("no address"))?;
-            let mut stream = self.host.network.connect_tcp(address).await?;
-            if let Some(name) = &self.tls_name {
-                stream = encrypt(stream, name).await?;
-            }
-            let (mut sender, connection) =
-                http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
-            let receive = async {
-                let response = sender.send_request(request).await.map_err(io::Error::other)?;
-                let range = response.headers().get(CONTENT_RANGE);
-                let range = range.and_then(|range| range.to_str().ok()).unwrap_or_default();
-                let (status, range) = (response.status(), range.to_owned());
-                let body = Limited::new(response.into_body(), SOUND_MAX_BYTES).collect().await;
-                Ok((status, range, body.map_err(io::Error::other)?.to_bytes()))
-            };
-            tokio::pin!(receive);
-            tokio::select! {
-                biased;
-                received = &mut receive => received,
-                // The connection may end with the answer already read from it.
-                _ended = connection => receive.await,
-            }
-        };
-        let exchanged = timeout(REQUEST_TIMEOUT, exchange).await;
-        let exchanged = exchanged.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut)));
-        let (status, range, body) = exchanged.map_err(failed)?;
-        if status.is_success() || [StatusCode::NOT_FOUND, StatusCode::FORBIDDEN].contains(&status) {
-            return Ok((status, range, body));
-        }
-        let reason: String = String::from_utf8_lossy(&body).chars().take(300).collect();
-        Err(failed(format!("it answers {status}: {reason}")))
+        let wrong = |what| Error::Usage(format!("the document `{SETTINGS}` in `cluster`: {what}"));
+        let settings: Settings = serde_json::from_value(settings.clone().into())
+            .map_err(|error| wrong(error.to_string()))?;
+        let client =
+            Client::new(host.clone(), &settings, secret, REQUEST_TIMEOUT).map_err(wrong)?;
+        Ok(Self { host, client })
     }
 
     /// Stores a recording, if the store does not have it.
     pub(super) async fn put(&self, sound: &SoundId, bytes: Vec<u8>) -> Result<(), Error> {
         let name = object(sound);
-        let head = self.bucket.head_object(Some(&self.credentials), &name);
-        let (status, ..) = self.send("HEAD", head, None, Vec::new()).await?;
-        if status.is_success() { Ok(()) } else { self.write(&name, bytes).await }
-    }
-
-    async fn write(&self, name: &str, bytes: Vec<u8>) -> Result<(), Error> {
-        let put = self.bucket.put_object(Some(&self.credentials), name);
-        let (status, _, body) = self.send("PUT", put, None, bytes).await?;
-        match status {
-            StatusCode::NOT_FOUND => Err(failed("there is no such bucket")),
-            StatusCode::FORBIDDEN => Err(forbidden("s3:PutObject", &body)),
-            _ => Ok(()),
+        if self.client.has(&name).await.map_err(failed)? {
+            return Ok(());
         }
+        self.client.put(&name, bytes.into()).await.map_err(failed)
     }
 
     /// Tells other clusters that this one uses the bucket.
     pub(super) async fn announce(&self, cluster: &str) -> Result<(), Error> {
-        self.write(&format!("{CLUSTERS}{cluster}"), Vec::new()).await
+        self.client.put(&format!("{CLUSTERS}{cluster}"), Vec::new().into()).await.map_err(failed)
     }
 
     /// Whether another cluster uses the bucket.
     async fn is_shared(&self, cluster: &str) -> Result<bool, Error> {
-        let mut list = self.bucket.list_objects_v2(Some(&self.credentials));
-        list.with_prefix(CLUSTERS);
         let now_ms = self.host.clock.unix_ms();
-        let (found, _) = self.list(list).await?;
-        Ok(found.iter().any(|(name, came_at_ms)| {
-            name.strip_prefix(CLUSTERS) != Some(cluster) && came_at_ms + GONE_MS > now_ms
+        let (found, _) = self.client.list(CLUSTERS, None).await.map_err(failed)?;
+        Ok(found.iter().any(|it| {
+            it.name.strip_prefix(CLUSTERS) != Some(cluster) && it.modified_ms + GONE_MS > now_ms
         }))
     }
 
@@ -200,16 +90,9 @@ impl Store {
         sound: &SoundId,
         number: u32,
     ) -> Result<Option<(Vec<u8>, u64)>, Error> {
-        let name = object(sound);
-        let get = self.bucket.get_object(Some(&self.credentials), &name);
         let start = number as usize * PIECE_BYTES;
-        let range = format!("bytes={start}-{}", start + PIECE_BYTES - 1);
-        let (status, range, body) = self.send("GET", get, Some(range), Vec::new()).await?;
-        let length = range.rsplit_once('/').and_then(|(_, length)| length.parse().ok());
-        Ok(match length {
-            Some(length) if status == StatusCode::PARTIAL_CONTENT => Some((body.to_vec(), length)),
-            _ => None,
-        })
+        let part = self.client.part(&object(sound), start..start + PIECE_BYTES).await;
+        Ok(part.map_err(failed)?.map(|(bytes, length)| (bytes.into(), length)))
     }
 
     /// A page of recordings, with the time when they came, and where the next page begins.
@@ -217,45 +100,13 @@ impl Store {
         &self,
         after: Option<String>,
     ) -> Result<(Vec<(SoundId, u64)>, Option<String>), Error> {
-        let mut list = self.bucket.list_objects_v2(Some(&self.credentials));
-        if let Some(after) = after {
-            list.with_continuation_token(after);
-        }
-        let (found, next) = self.list(list).await?;
-        let sounds =
-            found.iter().filter_map(|(name, came_at_ms)| Some((sound(name)?, *came_at_ms)));
+        let (found, next) = self.client.list("", after).await.map_err(failed)?;
+        let sounds = found.iter().filter_map(|it| Some((sound(&it.name)?, it.modified_ms)));
         Ok((sounds.collect(), next))
     }
 
-    /// Names, with the time when they came, and where the next page begins.
-    async fn list(
-        &self,
-        list: ListObjectsV2<'_>,
-    ) -> Result<(Vec<(String, u64)>, Option<String>), Error> {
-        let (status, _, body) = self.send("GET", list, None, Vec::new()).await?;
-        if status == StatusCode::FORBIDDEN {
-            return Err(forbidden("s3:ListBucket", &body));
-        }
-        let text = str::from_utf8(&body).map_err(failed)?;
-        let page = ListObjectsV2::parse_response(text).map_err(failed)?;
-        let came_at_ms = |text: &str| {
-            let time: Timestamp = text.parse().ok()?;
-            u64::try_from(time.as_millisecond()).ok()
-        };
-        let found = page.contents.into_iter().filter_map(|found| {
-            let came_at_ms = came_at_ms(found.last_modified.as_deref()?)?;
-            Some((found.key, came_at_ms))
-        });
-        Ok((found.collect(), page.next_continuation_token))
-    }
-
     pub(super) async fn remove(&self, sound: &SoundId) -> Result<(), Error> {
-        let name = object(sound);
-        let delete = self.bucket.delete_object(Some(&self.credentials), &name);
-        match self.send("DELETE", delete, None, Vec::new()).await? {
-            (StatusCode::FORBIDDEN, _, body) => Err(forbidden("s3:DeleteObject", &body)),
-            _ => Ok(()),
-        }
+        self.client.delete(&object(sound)).await.map_err(failed)
     }
 }
 
@@ -345,12 +196,6 @@ mod tests {
     fn an_error_names_the_setting() {
         let directory = TestDirectory::new("bucket");
         let new = |changes| Store::new(directory.host(), &settings(changes), "");
-        let store = new(json!({})).unwrap();
-        assert_eq!(
-            (&*store.address, store.tls_name.as_deref()),
-            ("s3.example.com:443", Some("s3.example.com"))
-        );
-        assert_eq!(new(json!({ "endpoint": "http://[::1]:9000" })).unwrap().address, "[::1]:9000");
         for (changes, problem) in [
             (json!({ "endpoint": "s3" }), "`endpoint`"),
             (json!({ "bucket": "" }), "`bucket`"),
