@@ -1,6 +1,6 @@
 //! A disk in memory, which loses what was not synced when the power fails.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io;
 use std::ops::Range;
@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use fipple::net::Disk;
+use fipple::net::{Disk, FileInfo};
 use fipple_determinism::Stream;
 use redb::StorageBackend;
 
@@ -18,6 +18,7 @@ use redb::StorageBackend;
 pub(crate) struct MemoryDisk {
     files: Arc<Mutex<BTreeMap<String, Vec<u8>>>>,
     storages: Arc<Mutex<BTreeMap<String, Arc<Mutex<Content>>>>>,
+    folders: Arc<Mutex<BTreeSet<String>>>,
     ignores_syncs: Arc<AtomicBool>,
     /// Whether there is no room for what databases write.
     full: Arc<AtomicBool>,
@@ -37,6 +38,7 @@ impl Default for MemoryDisk {
         Self {
             files: Arc::default(),
             storages: Arc::default(),
+            folders: Arc::default(),
             ignores_syncs: Arc::default(),
             full: Arc::default(),
             delay_ms: Arc::default(),
@@ -124,7 +126,59 @@ impl MemoryDisk {
 
 impl Disk for MemoryDisk {
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        Ok(lock(&self.files).get(name).cloned())
+        let large = || lock(&self.storages).get(name).map(|content| lock(content).current.clone());
+        Ok(lock(&self.files).get(name).cloned().or_else(large))
+    }
+
+    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+        let (files, storages) = (lock(&self.files), lock(&self.storages));
+        let folders = lock(&self.folders);
+        let paths = files.keys().chain(storages.keys()).chain(folders.iter());
+        let paths = paths.map(|path| path.rsplit_once('/').unwrap_or(("", path.as_str())));
+        let names: BTreeSet<_> = paths.filter(|(parent, _)| *parent == folder).collect();
+        Ok(names.into_iter().map(|(_, name)| name.to_owned()).collect())
+    }
+
+    fn create_folder(&self, folder: &str) -> io::Result<()> {
+        take_operation(&self.operations_left)?;
+        let parents = std::iter::successors(Some(folder), |path| Some(path.rsplit_once('/')?.0));
+        lock(&self.folders).extend(parents.map(str::to_owned));
+        Ok(())
+    }
+
+    fn remove(&self, name: &str) -> io::Result<()> {
+        take_operation(&self.operations_left)?;
+        if !self.list(name)?.is_empty() {
+            return Err(io::ErrorKind::DirectoryNotEmpty.into());
+        }
+        lock(&self.files).remove(name);
+        lock(&self.storages).remove(name);
+        lock(&self.folders).remove(name);
+        Ok(())
+    }
+
+    fn info(&self, name: &str) -> io::Result<Option<FileInfo>> {
+        let is_folder = lock(&self.folders).contains(name);
+        let small = lock(&self.files).get(name).map(|bytes| (bytes.len(), 0));
+        let large = lock(&self.storages).get(name).map(|content| {
+            let content = lock(content);
+            (content.current.len(), content.modified_ms)
+        });
+        let found = small.or(large).or(is_folder.then_some((0, 0)));
+        Ok(found.map(|(len, modified_ms)| FileInfo { bytes: len as u64, modified_ms, is_folder }))
+    }
+
+    fn set_modified(&self, name: &str, unix_ms: u64) -> io::Result<()> {
+        take_operation(&self.operations_left)?;
+        let content = lock(&self.storages).get(name).cloned().ok_or(io::ErrorKind::NotFound)?;
+        lock(&content).modified_ms = unix_ms;
+        Ok(())
+    }
+
+    fn read_at(&self, name: &str, offset: u64, max_bytes: usize) -> io::Result<Vec<u8>> {
+        let bytes = self.read(name)?.ok_or(io::ErrorKind::NotFound)?;
+        let rest = bytes.get(range(offset, 0)?.start..).unwrap_or_default();
+        Ok(rest[..rest.len().min(max_bytes)].to_vec())
     }
 
     fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
@@ -136,6 +190,11 @@ impl Disk for MemoryDisk {
 
     fn rename(&self, name: &str, new_name: &str) -> io::Result<()> {
         take_operation(&self.operations_left)?;
+        let mut files = lock(&self.files);
+        if let Some(bytes) = files.remove(name) {
+            files.insert(new_name.to_owned(), bytes);
+            return Ok(());
+        }
         let mut storages = lock(&self.storages);
         let storage = storages.remove(name).ok_or(io::ErrorKind::NotFound)?;
         storages.insert(new_name.to_owned(), storage);
@@ -201,6 +260,7 @@ struct Content {
     synced: Vec<u8>,
     /// The difference, in the order in which it was made.
     unsynced: Vec<Change>,
+    modified_ms: u64,
 }
 
 #[derive(Debug)]

@@ -1,11 +1,10 @@
 //! A node's data directory.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
+use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
-#[cfg(windows)]
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use redb::StorageBackend;
 use redb::backends::FileBackend;
@@ -22,9 +21,22 @@ pub const FILE_BUSY_RETRIES: u32 = 25;
 #[cfg(windows)]
 pub const FILE_BUSY_PAUSE: Duration = Duration::from_millis(10);
 
-/// A node's data directory: small files that are read and replaced whole, and the database.
+/// What [`Disk::info`] says about a file or folder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileInfo {
+    /// A file's length.
+    pub bytes: u64,
+    /// When it was last written, in Unix milliseconds.
+    pub modified_ms: u64,
+    /// Whether it is a folder.
+    pub is_folder: bool,
+}
+
+/// A node's data directory. Small files are read and replaced whole. Large ones are written through
+/// [`Disk::open_storage`].
 ///
-/// Names are plain file names without a directory.
+/// Names are relative to the directory, with `/` after each folder. A disk without folders leaves
+/// the methods from [`Disk::list`] on as they are, and they fail as unsupported.
 pub trait Disk: Send + Sync {
     /// The whole file, or none if there is no such file.
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
@@ -43,6 +55,36 @@ pub trait Disk: Send + Sync {
     /// How full the disk is; none if it does not say.
     fn room(&self) -> Option<Room> {
         None
+    }
+
+    /// The names in a folder, sorted; none if there is no such folder. `""` is the directory.
+    fn list(&self, _folder: &str) -> io::Result<Vec<String>> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// Creates a folder and its parents, unless they exist. They are on the disk when this returns.
+    fn create_folder(&self, _folder: &str) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// Removes a file or an empty folder, if it exists. A power failure may bring it back.
+    fn remove(&self, _name: &str) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// None if there is no such file or folder.
+    fn info(&self, _name: &str) -> io::Result<Option<FileInfo>> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// Sets [`FileInfo::modified_ms`] of a file.
+    fn set_modified(&self, _name: &str, _unix_ms: u64) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// Part of a file, which is shorter than `max_bytes` only at the file's end.
+    fn read_at(&self, _name: &str, _offset: u64, _max_bytes: usize) -> io::Result<Vec<u8>> {
+        Err(io::ErrorKind::Unsupported.into())
     }
 }
 
@@ -142,11 +184,62 @@ impl Disk for DataDirectory {
     }
 
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        match fs::read(self.path.join(name)) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
+        if_found(fs::read(self.path.join(name)))
+    }
+
+    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+        let mut names = Vec::new();
+        for entry in if_found(fs::read_dir(self.path.join(folder)))?.into_iter().flatten() {
+            names.extend(entry?.file_name().into_string().ok());
         }
+        names.sort_unstable();
+        Ok(names)
+    }
+
+    fn create_folder(&self, folder: &str) -> io::Result<()> {
+        let mut parent = self.path.clone();
+        for name in folder.split('/') {
+            let path = parent.join(name);
+            if !path.is_dir() {
+                Self::open(&path)?;
+                #[cfg(unix)]
+                {
+                    use rustix::fs::{Mode, OFlags, open};
+
+                    // The owner may have put a link to a folder of root's in its place.
+                    let flags = OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+                    give_to_owner(&File::from(open(&path, flags, Mode::empty())?), &self.path)?;
+                    File::open(&parent)?.sync_all()?;
+                }
+            }
+            parent = path;
+        }
+        Ok(())
+    }
+
+    fn remove(&self, name: &str) -> io::Result<()> {
+        let path = self.path.join(name);
+        if_found(if path.is_dir() { fs::remove_dir(path) } else { fs::remove_file(path) }).map(drop)
+    }
+
+    fn info(&self, name: &str) -> io::Result<Option<FileInfo>> {
+        let Some(found) = if_found(fs::metadata(self.path.join(name)))? else { return Ok(None) };
+        let modified = found.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+        let modified_ms = u64::try_from(modified.as_millis()).unwrap_or(u64::MAX);
+        Ok(Some(FileInfo { bytes: found.len(), modified_ms, is_folder: found.is_dir() }))
+    }
+
+    fn set_modified(&self, name: &str, unix_ms: u64) -> io::Result<()> {
+        let file = OpenOptions::new().write(true).open(self.path.join(name))?;
+        file.set_modified(UNIX_EPOCH + Duration::from_millis(unix_ms))
+    }
+
+    fn read_at(&self, name: &str, offset: u64, max_bytes: usize) -> io::Result<Vec<u8>> {
+        let mut file = File::open(self.path.join(name))?;
+        file.seek(SeekFrom::Start(offset))?;
+        let mut bytes = Vec::with_capacity(max_bytes);
+        file.take(max_bytes as u64).read_to_end(&mut bytes)?;
+        Ok(bytes)
     }
 
     fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
@@ -167,7 +260,7 @@ impl Disk for DataDirectory {
         rename_when_unread(&self.path.join(name), &new_path)?;
         // The rename itself lasts only once the directory is on the disk.
         #[cfg(unix)]
-        File::open(&self.path)?.sync_all()?;
+        File::open(new_path.parent().unwrap_or(&self.path))?.sync_all()?;
         // Windows cannot flush a directory, but flushing the file also flushes the journal with its
         // rename. If a virus scanner holds the file, Windows does that itself some seconds later.
         #[cfg(windows)]
@@ -271,6 +364,17 @@ impl StorageBackend for ReadOnly {
     }
 }
 
+/// A file in a folder's place hides nothing either.
+fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Ok(found) => Ok(Some(found)),
+        Err(error) => match error.kind() {
+            io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => Ok(None),
+            _ => Err(error),
+        },
+    }
+}
+
 fn is_read_only(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::ReadOnlyFilesystem | io::ErrorKind::PermissionDenied)
 }
@@ -343,6 +447,27 @@ mod tests {
             );
         } else {
             eprintln!("skipped: this needs root");
+        }
+        fs::remove_dir_all(path).unwrap();
+    }
+
+    #[test]
+    fn files_in_folders_are_listed_read_in_parts_and_removed() {
+        let path = std::env::temp_dir().join(format!("fipple-disk-tree-{}", std::process::id()));
+        let disk = DataDirectory::open(&path).unwrap();
+        assert!(disk.list("a/b").unwrap().is_empty());
+        disk.create_folder("a/b").unwrap();
+        disk.replace("a/b/2", b"second").unwrap();
+        disk.replace("a/b/1", b"first").unwrap();
+        assert_eq!(disk.list("a/b").unwrap(), ["1", "2"]);
+        assert_eq!(disk.read_at("a/b/2", 3, 10).unwrap(), b"ond");
+        disk.set_modified("a/b/2", 7_000).unwrap();
+        let info = FileInfo { bytes: 6, modified_ms: 7_000, is_folder: false };
+        assert_eq!(disk.info("a/b/2").unwrap(), Some(info));
+        assert!(disk.remove("a/b").is_err(), "it is not empty");
+        for name in ["a/b/1", "a/b/1", "a/b/2", "a/b"] {
+            disk.remove(name).unwrap();
+            assert_eq!(disk.info(name).unwrap(), None);
         }
         fs::remove_dir_all(path).unwrap();
     }

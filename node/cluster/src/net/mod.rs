@@ -33,7 +33,7 @@ pub(crate) mod system;
 mod udp;
 
 pub use capacity::Room;
-pub use disk::{DataDirectory, Disk};
+pub use disk::{DataDirectory, Disk, FileInfo};
 #[cfg(unix)]
 pub use interfaces::{InterfaceAddress, interface_addresses};
 pub use locked::Locked;
