@@ -100,10 +100,27 @@ impl Client {
         accepted(self.send(Method::PUT, put, None, bytes).await?, "s3:PutObject").map(drop)
     }
 
-    pub(crate) async fn has(&self, name: &str) -> io::Result<bool> {
+    /// None if there is no such object.
+    pub(crate) async fn get(&self, name: &str) -> io::Result<Option<Bytes>> {
+        let get = self.bucket.get_object(Some(&self.credentials), name);
+        let response = self.send(Method::GET, get, None, Bytes::new()).await?;
+        if element(response.body(), "Code") == Some("NoSuchKey") && !response.status().is_success()
+        {
+            return Ok(None);
+        }
+        accepted(response, "s3:GetObject and s3:ListBucket").map(Some)
+    }
+
+    /// An object's length; none if there is no such object.
+    pub(crate) async fn size(&self, name: &str) -> io::Result<Option<u64>> {
         let head = self.bucket.head_object(Some(&self.credentials), name);
         let response = self.send(Method::HEAD, head, None, Bytes::new()).await?;
-        Ok(!may_be_missing(&response) && accepted(response, "s3:GetObject").map(|_| true)?)
+        if may_be_missing(&response) {
+            return Ok(None);
+        }
+        let length = response.headers().get(CONTENT_LENGTH);
+        let length = length.and_then(|it| it.to_str().ok()?.parse().ok());
+        accepted(response, "s3:GetObject").map(|_| length)
     }
 
     /// A part of an object, and the length of the whole; none if there is no such object.

@@ -64,7 +64,7 @@ impl Store {
     /// Stores a recording, if the store does not have it.
     pub(super) async fn put(&self, sound: &SoundId, bytes: Vec<u8>) -> Result<(), Error> {
         let name = object(sound);
-        if self.client.has(&name).await.map_err(failed)? {
+        if self.client.size(&name).await.map_err(failed)?.is_some() {
             return Ok(());
         }
         self.client.put(&name, bytes.into()).await.map_err(failed)
