@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use fipple_protocol::NodeId;
+use tokio::time::Instant;
 
 use super::peers::Peers;
-use super::time::EARLIEST_UNIX_MS;
 use crate::authority::CERTIFICATE_BACKDATE;
+use crate::net::Locked;
 use crate::{Role, Standing};
 
 /// The furthest that another member's clock is believed to be from ours, in milliseconds: a
@@ -17,6 +18,8 @@ pub const CLOCK_SKEW_MAX_MS: i64 = 100 * 365 * 86_400_000;
 #[derive(Default)]
 pub(super) struct Clocks {
     ahead_ms: BTreeMap<NodeId, i64>,
+    /// What each has last said, and when. Unlike `ahead_ms`, this holds if our clock jumps.
+    readings: BTreeMap<NodeId, (u64, Instant)>,
     /// Whether this clock was found to be too far from the others', which is said once.
     is_off: bool,
 }
@@ -27,9 +30,16 @@ impl Clocks {
         self.ahead_ms.get(&node).copied()
     }
 
+    /// What a peer's clock says now.
+    pub(super) fn reading_ms(&self, node: NodeId) -> Option<u64> {
+        let (unix_ms, heard) = self.readings.get(&node)?;
+        Some(unix_ms.saturating_add(heard.elapsed().as_millis() as u64))
+    }
+
     /// Forgets a peer that is connected no longer.
     pub(super) fn forget(&mut self, node: NodeId) {
         self.ahead_ms.remove(&node);
+        self.readings.remove(&node);
     }
 
     /// Takes note of a peer's clock. The one in the middle of all, ours among them, is returned:
@@ -73,8 +83,9 @@ impl Peers {
     /// have no say, because others can walk away with them, nor has a clock that cannot be right.
     pub(super) fn agreed_ahead_ms(&self) -> Option<i64> {
         let (clock_ms, trust) = (self.endpoint().time().clock_ms(), self.trust());
+        let earliest_ms = self.confirmation.locked().earliest_ms();
         let counts = |node, ahead_ms| {
-            clock_ms.saturating_add_signed(ahead_ms) >= EARLIEST_UNIX_MS
+            clock_ms.saturating_add_signed(ahead_ms) >= earliest_ms
                 && trust.standing(node) == Standing::Enrolled(Role::Full)
         };
         let own_counts = counts(self.local(), 0);
@@ -88,6 +99,7 @@ impl Peers {
         let ahead_ms = sent_ms.wrapping_sub(self.endpoint().time().clock_ms()) as i64;
         let ahead_ms = ahead_ms.clamp(-CLOCK_SKEW_MAX_MS, CLOCK_SKEW_MAX_MS);
         let mut table = self.lock();
+        table.clocks.readings.insert(node, (sent_ms, Instant::now()));
         let is_first = table.clocks.ahead_ms(node).is_none();
         let others_ahead_ms = table.clocks.hear(node, ahead_ms);
         let turns = table.clocks.turns(others_ahead_ms);
@@ -124,7 +136,7 @@ mod tests {
             let seen_by = |(own, own_ms): (usize, &i64)| {
                 let others = errors.clone().filter(|(other, _)| *other != own);
                 let ahead = others.map(|(other, ms)| (node(other as u8), ms - own_ms)).collect();
-                let clocks = Clocks { ahead_ms: ahead, is_off: false };
+                let clocks = Clocks { ahead_ms: ahead, ..Clocks::default() };
                 clocks.agreed(true, |_, _| true).map(|ahead_ms| own_ms + ahead_ms)
             };
             errors.clone().map(seen_by).collect::<Vec<_>>()
@@ -133,7 +145,7 @@ mod tests {
         assert_eq!(agreed(&[0]), [None]);
         assert_eq!(agreed(&[0, month_ms]), [Some(0); 2]);
         assert_eq!(agreed(&[month_ms, 5, 0]), [Some(5); 3]);
-        let clocks = Clocks { ahead_ms: [(node(1), month_ms)].into(), is_off: false };
+        let clocks = Clocks { ahead_ms: [(node(1), month_ms)].into(), ..Clocks::default() };
         assert_eq!(clocks.agreed(false, |_, _| true), Some(month_ms), "ours cannot be right");
         assert_eq!(clocks.agreed(true, |_, _| false), None, "an edge has no say");
     }

@@ -116,6 +116,9 @@ pub(super) struct Facts {
     /// How many switches are left out here; none in a release without annexes and keepers.
     #[n(22)]
     pub(super) more_switches: Option<u32>,
+    /// The number of its [`Storage`](crate::Storage); none in a release that does not watch it.
+    #[n(23)]
+    pub(super) storage: Option<u8>,
 }
 
 /// Facts as they travel.
@@ -385,6 +388,7 @@ mod tests {
             is_steward: Some(true),
             stream_address: None,
             more_switches: Some(0),
+            storage: Some(0),
         }
     }
 

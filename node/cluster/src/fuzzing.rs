@@ -158,6 +158,7 @@ mod tests {
             gives_tickets: Some(true),
             is_steward: Some(true),
             stream_address: None,
+            storage: None,
             more_switches: None,
         };
         let signed = own.sign(&identity).unwrap().0;

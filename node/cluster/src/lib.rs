@@ -10,6 +10,7 @@
 mod allowance;
 mod authority;
 mod clocks;
+mod confirmed;
 mod connection;
 pub mod counters;
 mod door;
@@ -45,6 +46,7 @@ mod saved_file;
 mod scrape;
 mod seeds;
 mod shared;
+mod storage;
 mod strangers;
 mod streams;
 mod table;
@@ -73,6 +75,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
+use confirmed::Confirmation;
 use endpoint::Endpoint;
 use facts::{Facts, check_text};
 use gossip::Gossip;
@@ -85,6 +88,7 @@ use time::Time;
 use trust::Trust;
 
 pub use clocks::is_off;
+pub use confirmed::{Doubt, is_dated};
 pub use error::Error;
 pub use founding::{found, issue_token, let_in, read_registry, tokens, withdraw_token};
 pub use identity::Identity;
@@ -99,6 +103,7 @@ pub use newcomer::{Joined, Newcomer};
 pub use registry::{Enrolled, Exclusion, Registry, Role, Standing};
 pub use scrape::Scrape;
 pub use shared::Shared;
+pub use storage::{Storage, prefer_storing};
 pub use task::{boxed, spawn};
 pub use time::EARLIEST_UNIX_MS;
 pub use token::{InvalidToken, IssuedToken, JoinToken, Terms};
@@ -222,6 +227,7 @@ impl Cluster {
             None => None,
         };
         let identity = Arc::new(identity);
+        let confirmation = Confirmation::load(&host);
         let (started_at_ms, time) = Time::start(&host)?;
         let trust = Arc::new(Trust::load(&host, time.clone(), identity.clone())?);
         check_own_standing(&trust, &config.zone)?;
@@ -259,7 +265,8 @@ impl Cluster {
             statements: statement_sender,
             relayed: relayed_sender,
         });
-        let peers = Peers::new(endpoint, trust, host.random.clone(), inbox, metrics.clone());
+        let peers =
+            Peers::new(endpoint, trust, host.random.clone(), inbox, metrics.clone(), confirmation);
         let registry = peers.trust().registry().borrow().clone();
         let first =
             view::members(identity.id(), &own, &facts::FactBook::default(), &registry, |_| None);
@@ -586,6 +593,7 @@ fn own_facts(
         is_steward: Some(config.is_steward),
         stream_address: config.stream_address.map(|address| address.to_string()),
         more_switches: Some(0),
+        storage: Some(Storage::Healthy as u8),
     }
 }
 

@@ -22,7 +22,7 @@ use super::metrics::Metrics;
 use super::peers::Peers;
 use super::registry::{Registry, Role, Standing};
 use super::relay::Reach;
-use super::{Load, Members, SwitchFact, view};
+use super::{Load, Members, Storage, SwitchFact, view};
 
 /// How often a node looks after its connections and its list of members.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(1);
@@ -59,6 +59,7 @@ pub(super) struct Publication {
     pub(super) switches: Vec<SwitchFact>,
     pub(super) leaving: bool,
     pub(super) load: Load,
+    pub(super) storage: Storage,
 }
 
 /// The members' task.
@@ -408,6 +409,7 @@ impl Membership {
         self.own.switches = publication.switches;
         self.own.leaving = publication.leaving;
         self.own.load = publication.load;
+        self.own.storage = Some(publication.storage as u8);
         self.tell_what_changed();
     }
 
@@ -569,8 +571,13 @@ impl Membership {
             self.prober.verdict(node)
         });
         self.metrics.count_members(&members, registry.members().count());
+        drop(registry);
+        let all = self.book.iter().chain([(self.identity.id(), &self.own)]);
+        let storage: BTreeMap<_, _> =
+            all.filter_map(|(node, it)| Some((node, Storage::from_code(it.storage?)))).collect();
+        let before = std::mem::replace(&mut self.peers.lock().storage, storage.clone());
         self.members.send_if_modified(|shown| {
-            let changed = shown.all != members.all;
+            let changed = shown.all != members.all || before != storage;
             if changed {
                 *shown = Arc::new(members);
             }

@@ -13,6 +13,7 @@ use rustls::AlertDescription;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
+use super::confirmed::Confirmation;
 use super::connection::{Close, Connection};
 use super::door::{self, Answer, Ask};
 use super::endpoint::{Endpoint, make_room};
@@ -54,6 +55,7 @@ pub(super) struct Peers {
     random: Arc<dyn Random>,
     pub(super) inbox: Arc<Inbox>,
     pub(super) lobby: Lobby,
+    pub(super) confirmation: Mutex<Confirmation>,
     metrics: Arc<Metrics>,
     table: Mutex<Table>,
     strangers: Mutex<Strangers>,
@@ -80,6 +82,7 @@ impl Peers {
         random: Arc<dyn Random>,
         inbox: Arc<Inbox>,
         metrics: Arc<Metrics>,
+        confirmation: Confirmation,
     ) -> Arc<Self> {
         let local = trust.node();
         Arc::new(Self {
@@ -90,6 +93,7 @@ impl Peers {
             inbox,
             metrics,
             lobby: Lobby::default(),
+            confirmation: Mutex::new(confirmation),
             table: Mutex::default(),
             strangers: Mutex::default(),
             renewal: tokio::sync::Mutex::default(),

@@ -45,6 +45,10 @@ impl Collector for Scrape {
         };
         let draining = f64::from(u8::from(own.state == MemberState::Leaving));
         gauge("fipple_draining", "1 while this node is draining", draining)?;
+        let failed = f64::from(u8::from(!self.0.can_store(own.id)));
+        gauge("fipple_storage_failed", "1 while this node cannot store", failed)?;
+        let confirmed = f64::from(u8::from(self.0.confirmed_ms().is_some()));
+        gauge("fipple_clock_confirmed", "0 while this node deletes nothing by age", confirmed)?;
         let help = "When the certificate of this node expires, in Unix time; the node renews it \
                     long before";
         let expires = own.certificate_expires_at_ms as f64 / 1e3;

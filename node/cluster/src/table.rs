@@ -36,6 +36,8 @@ pub(super) struct Table {
     pub(super) dials: BTreeMap<SocketAddr, Dial>,
     /// Of connected peers.
     pub(super) clocks: Clocks,
+    /// What members report about their disks, this node included.
+    pub(super) storage: BTreeMap<NodeId, crate::Storage>,
     /// Who was named as a liar, and when.
     pub(super) accused: BTreeMap<NodeId, Instant>,
     /// Where this node is for others, once it knows.

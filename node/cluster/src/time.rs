@@ -49,13 +49,7 @@ impl Time {
     /// is later than all earlier ones whatever the clock says, because peers use it as the node's
     /// incarnation.
     pub(super) fn start(host: &Host) -> Result<(u64, Self), Error> {
-        let bytes =
-            host.disk.read(STARTED_FILE).map_err(Error::io(format!("read {STARTED_FILE}")))?;
-        // A damaged file only costs what it protects from; refusing to start would cost the node.
-        let last: u64 = bytes
-            .and_then(|bytes| String::from_utf8(bytes).ok())
-            .and_then(|text| text.trim().parse().ok())
-            .unwrap_or_default();
+        let last = last_start_ms(host)?;
         let now = Self::of(host).unix_ms();
         if last > now.saturating_add(CLOCK_BEHIND_MS) {
             tracing::warn!(
@@ -117,6 +111,14 @@ impl Time {
     fn since_1970(&self) -> Duration {
         Duration::from_millis(self.unix_ms())
     }
+}
+
+/// When a node of this data directory was last started; 0 if never.
+pub(super) fn last_start_ms(host: &Host) -> Result<u64, Error> {
+    let bytes = host.disk.read(STARTED_FILE).map_err(Error::io(format!("read {STARTED_FILE}")))?;
+    // A damaged file only costs what it protects from; refusing to start would cost the node.
+    let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
+    Ok(text.and_then(|text| text.trim().parse().ok()).unwrap_or_default())
 }
 
 impl std::fmt::Debug for Time {

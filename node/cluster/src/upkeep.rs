@@ -64,6 +64,7 @@ pub(super) async fn run(peers: Arc<Peers>, mut statements: mpsc::Receiver<Stated
                     keep_fresh(&peers);
                 }
                 remember_members(&peers, &mut remembered, &mut file);
+                peers.save_time();
             }
         }
     }
@@ -127,6 +128,7 @@ pub(super) fn confirm(peers: &Arc<Peers>) {
 /// Renews the certificate in time, and writes what a full disk has not taken.
 fn keep_fresh(peers: &Arc<Peers>) {
     peers.trust().keep();
+    peers.retry_saving_time();
     if peers.endpoint().is_certificate_old()
         && let Err(error) = peers.endpoint().renew()
     {

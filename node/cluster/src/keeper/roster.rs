@@ -23,6 +23,9 @@ pub(super) struct Contact {
     /// Whether it is in the keeper's zone.
     #[n(1)]
     is_near: bool,
+    #[n(2)]
+    #[cbor(default)]
+    cannot_store: bool,
 }
 
 /// What a member tells a keeper.
@@ -53,7 +56,8 @@ impl Cluster {
         let zone = members.all.get(&home).map(|home| &home.zone);
         let contacts = members.all.values().filter_map(|member| {
             let addresses = self.inner.peers.addresses_for_keepers(member.id)?;
-            Some((member.id, Contact { addresses, is_near: zone == Some(&member.zone) }))
+            let (is_near, cannot_store) = (zone == Some(&member.zone), !self.can_store(member.id));
+            Some((member.id, Contact { addresses, is_near, cannot_store }))
         });
         contacts.collect()
     }
@@ -76,11 +80,12 @@ impl Roster {
         self.book.merge(0, briefing.statements.iter().map(|signed| signed.as_slice()));
         let registry = self.book.registry();
         if from == self.home || registry.standing(from) == Standing::Enrolled(Role::Full) {
-            for (member, Contact { addresses, is_near }) in briefing.contacts {
+            for (member, Contact { addresses, is_near, cannot_store }) in briefing.contacts {
                 let known = self.contacts.entry(member).or_default();
                 known.addresses.retain(|address| !addresses.contains(address));
                 known.addresses.splice(..0, addresses);
                 known.addresses.truncate(ADDRESSES_MAX);
+                known.cannot_store = cannot_store;
                 known.is_near = if from == self.home { is_near } else { known.is_near || is_near };
             }
         }
@@ -95,7 +100,10 @@ impl Roster {
             weight: 1,
             in_zone: contact.is_near,
         });
-        ranking(self.home.as_bytes(), candidates)
+        let mut ranking = ranking(self.home.as_bytes(), candidates);
+        // Last, not left out: the keeper may reach no other.
+        ranking.sort_by_key(|node| self.contacts.get(node).is_some_and(|it| it.cannot_store));
+        ranking
     }
 
     pub(super) fn addresses(&self, member: NodeId) -> Vec<SocketAddr> {

@@ -69,4 +69,8 @@ pub enum Planted {
     ForgesFacts,
     /// A standby keeps a managed switch although the switch's own node is back.
     NeverHandsBack,
+    /// A node never reports that it cannot store.
+    HidesFullDisk,
+    /// A node deletes by its own clock, whatever the others say.
+    TrustsOwnClock,
 }

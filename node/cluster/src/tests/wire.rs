@@ -110,6 +110,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         is_steward: None,
         stream_address: None,
         more_switches: None,
+        storage: None,
     };
     vec![
         ("admission", admission),
