@@ -17,8 +17,15 @@ use fipple_protocol::Fence;
 /// The newest format of documents that this release reads and writes.
 pub const DOCUMENT_FORMAT: u32 = 2;
 
-/// The newest format of the log that this release reads and writes.
+/// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;
+
+/// The log format that this release announces: its members also repair each other's copies.
+pub const REPAIR_FORMAT: u32 = 2;
+
+/// How long a member may be down before the others replace its copies. A restart or an upgrade
+/// takes less, and must not copy its whole disk.
+pub const REPAIR_DELAY: Duration = Duration::from_secs(5 * 60);
 
 /// The members of the cluster at one moment, as this node sees them. Other nodes may see others.
 #[derive(Clone, Debug, Default)]

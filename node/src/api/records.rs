@@ -248,15 +248,19 @@ pub(super) struct WantedNews {
     account: Option<String>,
     /// `next` of the previous response.
     after: u64,
+    /// `seen` of the previous response, if it had one.
+    seen: Option<u64>,
 }
 
 /// `GET /v2/records/new`
 async fn follow(
     State(state): State<Arc<ApiState>>,
-    Parameters(WantedNews { account, after }): Parameters<WantedNews>,
+    Parameters(WantedNews { account, after, seen }): Parameters<WantedNews>,
 ) -> Result<Success, Failure> {
-    let latest = state.records.follow(News { account, after_ms: after }).await?;
-    Ok(Success::ok(&with_sound(&latest.records))?.next(Some(latest.after_ms.to_string())))
+    let seen_ms = seen.unwrap_or(after);
+    let latest = state.records.follow(News { account, after_ms: after }, seen_ms).await?;
+    let page = Success::ok(&with_sound(&latest.records))?.next(Some(latest.after_ms.to_string()));
+    Ok(if latest.has_more { page.with("seen", seen_ms) } else { page })
 }
 
 /// Selects the next records of a feed.
@@ -278,9 +282,9 @@ async fn feed(
     let position = after.as_deref().unwrap_or("0").parse();
     let mut position =
         position.map_err(|()| invalid("after", "must come from the previous page"))?;
-    let (records, unanswered) = state.records.feed(account, &mut position).await?;
+    let (records, unanswered, truncated) = state.records.feed(account, &mut position).await?;
     position.follow_members(state.cluster.members().borrow().all.keys().copied());
-    let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
+    let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated };
     Ok(Success::ok(&with_sound(&records))?.gaps(gaps).next(Some(position.to_string())))
 }
 

@@ -277,8 +277,10 @@ async fn follow(
 ) -> Result<(), Error> {
     let mut printed = BTreeSet::new();
     let mut has_answered = false;
+    let mut seen = String::new();
     loop {
-        match client.get_envelope(&format!("/v2/records/new?after={after_ms}{account}")).await {
+        let path = format!("/v2/records/new?after={after_ms}{seen}{account}");
+        match client.get_envelope(&path).await {
             Ok(news) => {
                 has_answered = true;
                 let key = |record: &Value| (record["ended_at_ms"].as_u64(), text(&record["uuid"]));
@@ -290,7 +292,12 @@ async fn follow(
                     printed.pop_first();
                 }
                 let next = news["next"].as_str().and_then(|next| next.parse().ok());
+                let has_advanced = next > Some(after_ms);
                 after_ms = next.unwrap_or(after_ms);
+                seen = news["seen"].as_u64().map(|ms| format!("&seen={ms}")).unwrap_or_default();
+                if !seen.is_empty() && has_advanced {
+                    continue;
+                }
             }
             Err(error) if !has_answered => return Err(error),
             // The node may have been restarted. No record is lost meanwhile.

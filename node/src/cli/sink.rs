@@ -125,7 +125,7 @@ impl Follower<'_> {
             position = text(&page["next"]);
             let records = page["data"].as_array_mut().map(std::mem::take).unwrap_or_default();
             self.written += self.sink.write(&records, &position).await?;
-            if records.is_empty() {
+            if records.is_empty() && page["truncated"] != true {
                 return match list(&page["unanswered"]).next() {
                     Some(node) => Err(failure(
                         format!("read the records of node {}", text(&node["name"])),

@@ -123,6 +123,30 @@ impl Line {
         waiting.failures >= FAILURES_MAX && arrived > waiting.arrived_before
     }
 
+    /// Drops the entries of nodes that another member sends for by now.
+    pub(super) fn release(&mut self, is_ours: impl Fn(&str) -> bool) {
+        let nodes: BTreeSet<_> = self.waiting.iter().map(|waiting| &waiting.entry.node).collect();
+        let released: Vec<_> = nodes.into_iter().filter(|node| !is_ours(node)).cloned().collect();
+        for node in released {
+            // The outcome of a request that is under way still has to be noted.
+            if !self.waiting.iter().any(|it| it.entry.node == node && it.state == State::IsSent) {
+                self.read.extend(self.position().remove_entry(&node));
+                self.waiting.retain(|waiting| waiting.entry.node != node);
+            }
+        }
+        while self.waiting.front().is_some_and(|first| first.state == State::Done) {
+            self.waiting.pop_front();
+        }
+    }
+
+    /// Skips what other members have sent meanwhile.
+    pub(super) fn skip_to(&mut self, position: Position) {
+        for (node, number) in position {
+            let read = self.read.entry(node).or_default();
+            *read = number.max(*read);
+        }
+    }
+
     /// Up to where the receiver has everything.
     pub(super) fn position(&self) -> Position {
         let mut position = self.read.clone();

@@ -17,7 +17,6 @@ use futures_util::stream::FuturesUnordered;
 use serde_json::json;
 use tokio::time::{Instant, interval, sleep_until};
 
-use crate::cluster::MemberState;
 use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::log::{Entry, Kind, receiver_of};
 use crate::outbox::Outbox;
@@ -100,20 +99,11 @@ impl Deliveries {
         }
         let mut queued = log.queued();
         let (mut changed, mut count) = (self.outbox.documents.changed(), None);
-        let (mut members, mut living) = (self.outbox.cluster.members(), BTreeSet::new());
         let mut settling = interval(SETTLE_INTERVAL);
         let mut is_complete = false;
         loop {
             queued.borrow_and_update();
             changed.borrow_and_update();
-            let alive: BTreeSet<_> = {
-                let members = members.borrow_and_update();
-                let alive = members.all.values().filter(|one| one.state != MemberState::Down);
-                alive.map(|member| member.id).collect()
-            };
-            // What a dead node had to send is up to another one.
-            is_complete &= living.is_subset(&alive);
-            living = alive;
             let (next, places) = self.outbox.documents.changed_since(count);
             count = Some(next);
             match places {
@@ -148,7 +138,6 @@ impl Deliveries {
                         return;
                     }
                 }
-                Ok(()) = members.changed() => {}
                 () = sleep_until(next.unwrap_or_else(Instant::now)), if next.is_some() => {}
             }
         }

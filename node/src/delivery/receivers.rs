@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::is_enabled;
@@ -91,6 +92,9 @@ impl Addressee {
     }
 }
 
+/// How soon an account is tried again while the log holds everything back.
+const HOLD_PAUSE: Duration = Duration::from_millis(200);
+
 /// A receiver and what waits for it.
 #[derive(Debug)]
 pub(super) struct Receiver {
@@ -155,10 +159,16 @@ impl Receiver {
 
     /// Reads from the log what comes next.
     async fn read(&mut self, outbox: &Outbox, account: &str) -> Result<(), Error> {
+        self.line.release(|node| outbox.log.sends_for(account, node));
         while self.line.next().is_none() && !self.is_at_end {
             let room = self.line.room();
             if room == 0 {
                 return Ok(());
+            }
+            if let Some(mut noted) = outbox.log.progress(&receiver_of(account, self.id())).await? {
+                // This node knows best which of its own entries have been sent.
+                noted.position.remove(&outbox.cluster.local().to_string());
+                self.line.skip_to(noted.position);
             }
             let found = outbox.log.pending(account, self.line.read(), room).await?;
             self.is_at_end = found.len() < room;
@@ -263,6 +273,9 @@ impl Receivers {
         servers: &Servers,
         now: Instant,
     ) -> Result<Next, Error> {
+        if outbox.log.holds_back() {
+            return Ok(Next::Paused(now + HOLD_PAUSE));
+        }
         if !self.is_current {
             self.load(outbox, account).await?;
         }

@@ -7,18 +7,18 @@ use fipple_protocol::NodeId;
 use serde_json::{Map, Value};
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::Log;
 use super::calendar::day_of;
 use super::days::{Appended, COPIED_BYTES};
 use super::entry::{Entry, Kind};
 use super::head::Head;
 use super::nodes::{Answer, Question, ask};
 use super::series::Series;
+use super::{Log, provenance};
 use crate::Error;
 use crate::net::Locked;
 use crate::planted::Planted;
 
-/// How often old entries are deleted and missing copies made.
+/// How often old entries are deleted.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(60);
 
 /// How many nodes are asked to keep a copy before the node goes on without one. Each can take four
@@ -79,7 +79,7 @@ impl Log {
         Ok(())
     }
 
-    /// Notes that entries have no copy yet. The next round of upkeep makes one.
+    /// Notes that entries have no copy yet. The next round of repair makes one.
     pub(super) async fn mark_uncopied(&self, series: Series, stored: &Stored) -> Result<(), Error> {
         if self.inner.host.bugs().has(Planted::ForgetsUncopied) {
             return Ok(());
@@ -152,6 +152,7 @@ impl Log {
         let mut able = others.alive();
         able.retain(|other| {
             other.is_full
+                && other.can_store
                 && (other.has_log || series == Series::Calls)
                 && !self.inner.questions.locked().is_silent(other.node)
         });
@@ -189,12 +190,13 @@ impl Log {
     }
 
     /// Copies the entries that no other node took when they were stored.
-    async fn copy_rest(&self, series: Series) -> Result<(), Error> {
+    pub(super) async fn copy_rest(&self, series: Series) -> Result<(), Error> {
         let node = self.inner.node.to_string();
         while let Some(uncopied) = self.on_disk(series, |days| days.uncopied()).await? {
             // The others are copies themselves.
             let is_own = |line: &&String| Head::read(line).is_some_and(|head| head.node == node);
-            let lines: Vec<_> = uncopied.lines.iter().filter(is_own).cloned().collect();
+            let late = |line: &String| provenance::delayed(line, self.inner.node);
+            let lines: Vec<_> = uncopied.lines.iter().filter(is_own).map(late).collect();
             let is_copied = match series {
                 Series::Queue => self.copy_queued(&lines).await,
                 _ => self.copy(series, &lines).await,
@@ -230,14 +232,13 @@ impl Log {
             rounds.tick().await;
             for series in Series::ALL {
                 if let Err(error) = self.keep_up_once(series).await {
-                    tracing::warn!(%error, "cannot copy or delete log files, retrying");
+                    tracing::warn!(%error, "cannot index or delete log files, retrying");
                 }
             }
         }
     }
 
     pub(super) async fn keep_up_once(&self, series: Series) -> Result<(), Error> {
-        self.copy_rest(series).await?;
         self.delete_old(series).await?;
         self.complete_indexes(series).await
     }

@@ -124,7 +124,7 @@ pub(super) fn read_places(
 }
 
 /// Most lines are shorter, so that one read is enough.
-const LINE_USUAL_BYTES: usize = 1024;
+const LINE_USUAL_BYTES: usize = 2048;
 
 /// Reads the line that starts at a place. Empty if it is damaged.
 pub(super) fn line_at(file: &BoxStorage, place: u64) -> io::Result<String> {

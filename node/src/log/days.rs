@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
+use super::audit::Audits;
 use super::calendar::day_of;
 use super::day_file::{self, Backwards};
 use super::head::{Head, Identity};
@@ -41,6 +42,7 @@ const COPIED_AGAIN_BYTES: u64 = 256 * 1024;
 /// All files of a series.
 pub(super) struct Days {
     pub(super) series: Series,
+    pub(super) audits: Audits,
     disk: Arc<dyn Disk>,
     clock: Arc<dyn Clock>,
     call_terms: CallTerms,
@@ -82,8 +84,8 @@ pub(super) struct Appended {
     /// Where the first of them starts.
     pub(super) start: u64,
     pub(super) lines: Vec<String>,
-    /// Whether none of them was there before.
-    pub(super) is_new: bool,
+    /// How many of them were not there before.
+    pub(super) added: usize,
 }
 
 /// Entries that may have no copy on another node.
@@ -98,6 +100,7 @@ impl Days {
     pub(super) fn new(host: &Host, series: Series, call_terms: CallTerms) -> Self {
         Self {
             series,
+            audits: Audits::new(host, series),
             disk: host.disk.clone(),
             clock: host.clock.clone(),
             call_terms,
@@ -222,7 +225,7 @@ impl Days {
         }
         let Some(done) = self.with_index(day, |index| Ok(index.done())) else { return Ok(None) };
         if done > length {
-            self.discard_index(day)?;
+            self.rewritten(day)?;
             return Ok(Some(false));
         }
         if done == length {
@@ -319,6 +322,18 @@ impl Days {
         file.sync_data()
     }
 
+    /// Forgets all that was derived from a day's file, because lines have moved or are gone.
+    pub(super) fn rewritten(&mut self, day: u32) -> io::Result<()> {
+        self.known.remove(&day);
+        if self.has_indexes {
+            self.discard_index(day)?;
+        }
+        self.audits.forget(day)?;
+        self.change_listing(|listing| {
+            listing.uncopied.entry(day).and_modify(|start| *start = 0);
+        })
+    }
+
     /// Does something with the index of a day if it covers all lines.
     pub(super) fn with_complete_index<T>(
         &mut self,
@@ -332,7 +347,11 @@ impl Days {
 
     /// Where the latest line about something starts, if the day has an index, and its mark. None if
     /// there is no such entry. The day must have been learned.
-    fn latest_of(&mut self, day: u32, identity: &Identity) -> Option<(Option<u64>, u64)> {
+    pub(super) fn latest_of(
+        &mut self,
+        day: u32,
+        identity: &Identity,
+    ) -> Option<(Option<u64>, u64)> {
         match self.with_index(day, |index| index.latest(identity)) {
             Some(found) => found.map(|(place, mark)| (Some(place), mark)),
             None => self.known.get(&day)?.marks.get(identity).map(|mark| (None, *mark)),
@@ -358,7 +377,7 @@ impl Days {
     ) -> io::Result<Appended> {
         while !self.learn(day)? {}
         let (mut text, mut added) = (String::new(), BTreeMap::new());
-        let mut appended = Appended { start: u64::MAX, lines: Vec::new(), is_new: true };
+        let mut appended = Appended { start: u64::MAX, lines: Vec::new(), added: 0 };
         let mut number = self.last_number;
         for mut entry in entries {
             let mut line = Value::Object(entry.clone()).to_string();
@@ -375,7 +394,6 @@ impl Days {
             }
             let known = self.latest_of(day, &head.identity);
             if let Some((place, _)) = known.filter(|(_, mark)| *mark >= head.known_from) {
-                appended.is_new = false;
                 appended.start = appended.start.min(place.unwrap_or(0));
                 appended.lines.push(match place {
                     Some(place) => day_file::line_at(&self.open(day)?, place)?,
@@ -401,6 +419,7 @@ impl Days {
         if added.is_empty() {
             return Ok(appended);
         }
+        appended.added = added.len();
         self.add_day(day)?;
         let start = day_file::append(&self.open(day)?, &text)?;
         appended.start = appended.start.min(start);

@@ -5,7 +5,7 @@ use std::io;
 
 use minicbor::{Decode, Encode};
 
-use super::day_file::{line_at, read_places};
+use super::day_file::{LINE_MAX_BYTES, line_at, read_places};
 use super::days::Days;
 use super::head::Head;
 use super::search::{ANSWER_BYTES, PAGE_MAX, mark_of};
@@ -37,6 +37,14 @@ pub(crate) struct Heard {
     /// There may be more that were stored after this time.
     #[n(1)]
     pub(super) until_ms: u64,
+}
+
+impl Heard {
+    /// Whether the node may have had more records than fit.
+    pub(super) fn is_full(&self) -> bool {
+        let bytes: usize = self.lines.iter().map(String::len).sum();
+        self.lines.len() >= PAGE_MAX as usize || bytes + LINE_MAX_BYTES > ANSWER_BYTES
+    }
 }
 
 /// A search for new records that is under way.

@@ -4,9 +4,12 @@
 //! There are three series of files (`series`), each with a file of lines for every day (`days`,
 //! `day_file`). Full members also keep an index of each (`index`), which follows from the lines.
 //! `copies` looks after copies and deletes what is old, `search`, `follow` and `feed` read,
-//! `queue` holds what is to be sent, and `positions` how far its receivers are.
+//! `queue` holds what is to be sent, and `positions` how far its receivers are. `repair`
+//! replaces lost copies, `census` counts them, and `transfer` moves whole days.
 
+mod audit;
 mod calendar;
+mod census;
 mod copies;
 mod day_file;
 mod days;
@@ -19,9 +22,14 @@ mod index;
 mod listing;
 mod nodes;
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
+mod orphans;
+mod placement;
+#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod positions;
+mod provenance;
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod queue;
+mod repair;
 mod search;
 mod series;
 mod terms;
@@ -29,14 +37,16 @@ mod terms;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+mod transfer;
 
 use std::collections::BTreeSet;
 use std::io;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use fipple_protocol::NodeId;
 use futures_util::future::{join, join_all};
-use tokio::sync::{Semaphore, oneshot, watch};
+use tokio::sync::{Notify, Semaphore, oneshot, watch};
 use tokio::task::AbortHandle;
 
 use crate::cluster::Cluster;
@@ -48,10 +58,10 @@ use follow::{Heard, Listening};
 use nodes::{Answer, Message, Others, Question, Questions, ask};
 use positions::Positions;
 use search::{Found, Scan, merge};
-use series::Series;
 use terms::CallTerms;
 
 pub(crate) use calendar::{read_time, time_text};
+pub(crate) use census::{CopyReport, Counts};
 pub(crate) use entry::{Entry, Kind};
 #[cfg(feature = "sinks")]
 pub(crate) use feed::FeedPosition;
@@ -59,13 +69,14 @@ pub(crate) use follow::News;
 pub(crate) use head::DAMAGED;
 #[cfg(test)]
 pub(crate) use nodes::examples;
-pub(crate) use nodes::{Custody, Leg};
+pub(crate) use nodes::{Custody, Holder, Leg};
 #[cfg(feature = "webhooks")]
 pub(crate) use positions::Progress;
 pub(crate) use positions::{MAIL, receiver_of};
 #[cfg(feature = "webhooks")]
 pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
+pub(crate) use series::Series;
 pub(crate) use terms::Term;
 
 /// Questions of other nodes that are answered at a time. Each can hold a megabyte.
@@ -96,6 +107,13 @@ struct Inner {
     /// Accounts that got something to send since somebody asked last.
     waiting: Mutex<BTreeSet<String>>,
     queued: watch::Sender<()>,
+    orphans: Mutex<orphans::Orphans>,
+    orphans_due: Notify,
+    census: Mutex<census::Census>,
+    repair: tokio::sync::Mutex<repair::Repair>,
+    repair_due: Notify,
+    /// See [`Log::close`].
+    is_closed: AtomicBool,
     questions: Mutex<Questions>,
     answering: Arc<Semaphore>,
     searching: Shares,
@@ -109,7 +127,7 @@ pub(crate) struct Page {
     pub(crate) lines: Vec<String>,
     /// Where the next page starts; none if there is none.
     pub(crate) next: Option<Key>,
-    /// Nodes that did not answer. Other nodes have copies of most of their entries.
+    /// Nodes whose entries may be missing: they did not answer, or are down with the only copies.
     pub(crate) unanswered: Vec<NodeId>,
 }
 
@@ -137,6 +155,12 @@ impl Log {
             custody: Mutex::default(),
             waiting: Mutex::default(),
             queued: watch::Sender::default(),
+            orphans: Mutex::default(),
+            orphans_due: Notify::new(),
+            census: Mutex::default(),
+            repair: tokio::sync::Mutex::default(),
+            repair_due: Notify::new(),
+            is_closed: AtomicBool::new(false),
             questions: Mutex::default(),
             answering: Arc::new(Semaphore::new(ANSWERING_MAX)),
             searching: Shares::new("searches", SEARCHES_MAX, 1),
@@ -150,7 +174,7 @@ impl Log {
     pub(crate) fn run(&self, cluster: Cluster, custody: Arc<dyn Custody>) {
         *self.inner.custody.locked() = Some(custody);
         let watchdog = cluster.watchdog();
-        let others: Arc<dyn Others> = Arc::new(cluster);
+        let others: Arc<dyn Others> = Arc::new(cluster.clone());
         if others.is_full(self.inner.node) {
             self.keep_indexes();
         }
@@ -158,6 +182,19 @@ impl Log {
         let log = self.clone();
         let keeping_up = crate::spawn(watchdog.restarting("log", move || log.clone().keep_up()));
         self.inner.tasks.locked().push(keeping_up.abort_handle());
+        let log = self.clone();
+        let repairing = cluster.watchdog().restarting("log repair", move || {
+            let (log, cluster) = (log.clone(), cluster.clone());
+            async move {
+                let prompting = nodes::on_each_change(cluster, || {
+                    log.repair_soon();
+                    log.inner.orphans_due.notify_one();
+                });
+                let orphans = log.clone().keep_finding_orphans();
+                join(prompting, join(orphans, log.clone().keep_repairing())).await;
+            }
+        });
+        self.inner.tasks.locked().push(crate::spawn(repairing).abort_handle());
     }
 
     fn keep_indexes(&self) {
@@ -218,7 +255,7 @@ impl Log {
             _ => None,
         }));
         let (lines, next) = merge(&search, parts, self.inner.call_terms);
-        Ok(Page { lines, next, unanswered })
+        Ok(Page { lines, next, unanswered: self.with_missing(&search, unanswered) })
     }
 
     /// The latest revision of an entry, from whatever node has it.
@@ -241,11 +278,16 @@ impl Log {
     }
 
     /// The call records that any node has stored after a time: begin with the present, or with the
-    /// time from which on you want them, and go on with the time in the result.
+    /// time from which on you want them, and go on with the time in the result. Late copies of
+    /// what was stored by `seen_ms` are left out. Also returns whether more is waiting.
     ///
     /// # Errors
     /// As for [`Log::page`].
-    pub(crate) async fn follow(&self, news: News) -> Result<(Vec<String>, u64), Error> {
+    pub(crate) async fn follow(
+        &self,
+        news: News,
+        seen_ms: u64,
+    ) -> Result<(Vec<String>, u64, bool), Error> {
         let asked = self.ask_all(Question::Hear(news.clone()));
         let (own, (answers, _)) = join(self.hear(news), asked).await;
         let mut parts = vec![own?];
@@ -254,7 +296,15 @@ impl Log {
             _ => None,
         }));
         let after_ms = parts.iter().map(|part| part.until_ms).min().unwrap_or_default();
-        Ok((parts.into_iter().flat_map(|part| part.lines).collect(), after_ms))
+        let has_more = parts.iter().any(Heard::is_full);
+        let is_new = |line: &String| {
+            let provenance = provenance::Provenance::of(line);
+            // Only this node is sure to have been heard all the time.
+            let position = |node| if node == self.inner.node { seen_ms } else { 0 };
+            !provenance.was_listed_by(seen_ms) && !provenance.was_read(position)
+        };
+        let lines = parts.into_iter().flat_map(|part| part.lines).filter(is_new);
+        Ok((lines.collect(), after_ms, has_more))
     }
 
     /// Which of these legs have records at any node that answers.
@@ -269,6 +319,11 @@ impl Log {
             }
         }
         Ok(known)
+    }
+
+    /// Asks another node. None if it does not answer in time.
+    async fn ask(&self, node: NodeId, question: Question) -> Option<Answer> {
+        ask(&*self.others()?, &self.inner.questions, node, question).await
     }
 
     /// Asks all other nodes that can answer. Returns their answers, and who did not answer.
@@ -336,6 +391,9 @@ impl Log {
     async fn answer(&self, from: NodeId, question: Question) -> Answer {
         // An edge may only see the calls of its own zone, and it has their records itself.
         let is_full = self.others().is_some_and(|others| others.is_full(from));
+        if self.is_closed() && question.entrusts() {
+            return Answer::Failed;
+        }
         let answer = match question {
             Question::Keep(lines) => {
                 self.keep_copies(from, Series::Calls, lines).await.map(|()| Answer::Kept)
@@ -359,6 +417,19 @@ impl Log {
             Question::Hear(news) => self.hear(news).await.map(Answer::Heard),
             Question::Know(_) if !is_full => Ok(Answer::Known(Vec::new())),
             Question::Know(legs) => self.known(legs).await.map(Answer::Known),
+            Question::Survey(survey) => self.surveyed(from, survey).await,
+            Question::Have(series, day, entries) => self.held(series, day, entries).await,
+            Question::Adopt(Series::Queue, ..) if !is_full => Ok(Answer::Failed),
+            Question::Adopt(series, day, lines) => {
+                self.adopt_from(from, (series, day), lines).await
+            }
+            _ if !is_full => Ok(Answer::Failed),
+            Question::List => self.own_inventory().await.map(Answer::Files),
+            Question::Read(series, day, start) => {
+                self.own_part(series, day, start).await.map(Answer::Part)
+            }
+            Question::Orphans(among, first) => self.list_orphans(&among, &first).await,
+            Question::Queued(wanted) => self.own_queued(wanted).await,
         };
         answer.unwrap_or_else(|error| {
             tracing::warn!(%from, %error, "cannot answer another node about the log");

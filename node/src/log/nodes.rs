@@ -6,12 +6,16 @@ use std::sync::Mutex;
 use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
 
+use super::census::{CopyReport, Survey};
 use super::entry::Kind;
 use super::follow::{Heard, News};
+use super::orphans::{Ends, Wanted};
 use super::positions::Report;
+use super::queue::Position;
 use super::search::{Found, Search};
 use super::series::Series;
-use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
+use super::transfer::{DayFile, DayPart, Fingerprint, Held};
+use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, REPAIR_FORMAT, Role};
 use crate::questions;
 use crate::topic::Topic;
 
@@ -27,6 +31,48 @@ pub(super) struct Other {
     pub(super) has_log: bool,
     /// Whether it can send webhooks and emails.
     pub(super) is_sender: bool,
+    /// Whether its disk takes new entries.
+    pub(super) can_store: bool,
+}
+
+/// An enrolled member, up or not.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Holder {
+    pub(crate) node: NodeId,
+    pub(crate) is_full: bool,
+    pub(crate) is_up: bool,
+    /// Whether its release lists, reads and repairs day files.
+    pub(crate) can_transfer: bool,
+    pub(crate) can_store: bool,
+    pub(crate) is_draining: bool,
+    pub(crate) zone: String,
+    /// Whether it is in this node's zone.
+    pub(super) is_near: bool,
+    pub(super) has_log: bool,
+    pub(super) may_have_switch: bool,
+}
+
+/// Calls a function whenever a full member comes, goes, restarts, or changes what it can take.
+pub(super) async fn on_each_change(cluster: Cluster, changed: impl Fn()) {
+    let (mut members, mut registry) = (cluster.members(), cluster.registry());
+    let mut known = Vec::new();
+    loop {
+        let all = members.borrow_and_update().clone();
+        registry.mark_unchanged();
+        let full = cluster.holders().into_iter().filter(|holder| holder.is_full);
+        let view: Vec<_> =
+            full.map(|it| (all.all.get(&it.node).map(|member| member.started_at_ms), it)).collect();
+        if view != known {
+            known = view;
+            changed();
+        }
+        tokio::select! {
+            biased;
+            Ok(()) = members.changed() => {}
+            Ok(()) = registry.changed() => {}
+            else => return,
+        }
+    }
 }
 
 /// Knows which members have to do with an account.
@@ -43,6 +89,8 @@ pub(super) trait Others: Send + Sync {
     fn local(&self) -> NodeId;
     /// All other nodes that are alive.
     fn alive(&self) -> Vec<Other>;
+    /// All enrolled members, this node included.
+    fn holders(&self) -> Vec<Holder>;
     /// Whether another zone has a full member with a log, alive or not.
     fn has_other_zone(&self) -> bool;
     /// Whether this node can send webhooks and emails.
@@ -78,8 +126,34 @@ impl Others for Cluster {
             is_near: Some(&member.zone) == zone.as_ref(),
             has_log: member.log_format >= LOG_FORMAT,
             is_sender: is_sender(member),
+            can_store: Cluster::can_store(self, member.id),
         };
         others.map(other).collect()
+    }
+
+    fn holders(&self) -> Vec<Holder> {
+        let members = self.members().borrow().clone();
+        let registry = self.registry().borrow().clone();
+        let zone = |node| members.all.get(&node).map(|member| &member.zone);
+        let holders = registry.members().map(|(node, enrolled)| {
+            // A member that has been down since this node started is only in the registry.
+            let member = members.all.get(&node);
+            let state = member.map_or(MemberState::Down, |member| member.state);
+            let format = member.map_or(0, |member| member.log_format);
+            Holder {
+                node,
+                is_full: enrolled.role == Role::Full,
+                is_up: state != MemberState::Down,
+                can_transfer: format >= REPAIR_FORMAT,
+                can_store: Cluster::can_store(self, node),
+                is_draining: state == MemberState::Leaving,
+                zone: zone(node).cloned().unwrap_or_default(),
+                is_near: zone(node) == zone(Cluster::local(self)),
+                has_log: format >= LOG_FORMAT,
+                may_have_switch: member.is_none_or(|member| !member.switches.is_empty()),
+            }
+        });
+        holders.collect()
     }
 
     fn has_other_zone(&self) -> bool {
@@ -146,9 +220,36 @@ pub(super) enum Question {
     /// How far are the receivers after this one? Only nodes that have a log understand it.
     #[n(7)]
     Report(#[n(0)] String),
+    /// This is my report; what is yours? From here on, questions need [`REPAIR_FORMAT`].
+    #[n(8)]
+    Survey(#[n(0)] Survey),
+    /// Which day files do you have?
+    #[n(9)]
+    List,
+    /// Send me the lines of this day from this place on.
+    #[n(10)]
+    Read(#[n(0)] Series, #[n(1)] u32, #[n(2)] u64),
+    /// Which of these entries of this day do you have?
+    #[n(11)]
+    Have(#[n(0)] Series, #[n(1)] u32, #[n(2)] Vec<Fingerprint>),
+    /// Keep copies of these entries of this day, whichever node wrote them.
+    #[n(12)]
+    Adopt(#[n(0)] Series, #[n(1)] u32, #[n(2)] Vec<String>),
+    /// What do you have in your queue of other nodes than these, from this account on?
+    #[n(13)]
+    Orphans(#[n(0)] BTreeSet<String>, #[n(1)] String),
+    /// Send me these entries of your queue.
+    #[n(14)]
+    Queued(#[n(0)] Wanted),
 }
 
 impl Question {
+    /// Whether the node that asks will count on this one to keep something.
+    pub(super) fn entrusts(&self) -> bool {
+        use Question::{Adopt, Have, Keep, Store, Take};
+        matches!(self, Keep(_) | Store(..) | Take(_) | Have(..) | Adopt(..))
+    }
+
     /// Whether edges are not asked: they are spared, or their answers could not be believed.
     pub(super) fn is_for_full_members(&self) -> bool {
         let Self::Find(search) = self else { return false };
@@ -184,6 +285,21 @@ pub(super) enum Answer {
     Failed,
     #[n(5)]
     Progress(#[n(0)] Report),
+    /// The files are left out if the other node knows them.
+    #[n(6)]
+    Surveyed(#[n(0)] Option<CopyReport>, #[n(1)] Option<Vec<DayFile>>),
+    #[n(7)]
+    Files(#[n(0)] Vec<DayFile>),
+    #[n(8)]
+    Part(#[n(0)] DayPart),
+    #[n(9)]
+    Held(#[n(0)] Held),
+    /// With the account that the next page starts with.
+    #[n(10)]
+    Orphans(#[n(0)] Ends, #[n(1)] Option<String>),
+    /// With the position to continue from, if there may be more.
+    #[n(11)]
+    Queued(#[n(0)] Vec<String>, #[n(1)] Option<Position>),
 }
 
 impl Message {
@@ -224,6 +340,13 @@ pub(crate) fn examples() -> Vec<Vec<u8>> {
         Question::Take(vec!["{}".to_owned()]),
         Question::Settle(vec![("webhook".to_owned(), Default::default())]),
         Question::Report(String::new()),
+        Question::Survey(Survey { report: Some(CopyReport::default()), ..Survey::default() }),
+        Question::List,
+        Question::Read(Series::Calls, 1, 2),
+        Question::Have(Series::Calls, 1, vec![Fingerprint::of(&super::head::Head::default())]),
+        Question::Adopt(Series::Log, 1, vec!["{}".to_owned()]),
+        Question::Orphans(BTreeSet::new(), String::new()),
+        Question::Queued(Wanted::default()),
     ];
     questions.map(|question| Message::Question(1, question).to_bytes()).into()
 }

@@ -192,8 +192,37 @@ impl Log {
     /// # Errors
     /// If the disk does not take it. The same events are sent again then after a restart.
     pub(crate) async fn settle(&self, report: Report) -> Result<(), Error> {
-        self.join(report.clone()).await?;
-        let Some(others) = self.others() else { return Ok(()) };
+        let saved = self.join(report.clone()).await;
+        self.announce(&report).await;
+        saved
+    }
+
+    /// How far all receivers are.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub(crate) async fn positions(&self) -> Result<Report, Error> {
+        let mut all = Report::new();
+        loop {
+            let after = all.last().map(|(last, _)| format!("{last}\0")).unwrap_or_default();
+            let page = self.report(after).await?;
+            if page.is_empty() {
+                return Ok(all);
+            }
+            all.extend(page);
+        }
+    }
+
+    /// Tells the other members all positions, in case they have missed some.
+    pub(super) async fn share_positions(&self) {
+        match self.positions().await {
+            Ok(all) => self.announce(&all).await,
+            Err(error) => tracing::warn!(%error, "some events may be sent again"),
+        }
+    }
+
+    async fn announce(&self, report: &[(String, Progress)]) {
+        let Some(others) = self.others() else { return };
         for other in others.alive().into_iter().filter(|other| other.is_sender) {
             for part in report.chunks(PER_MESSAGE) {
                 let question = Question::Settle(part.to_vec());
@@ -201,7 +230,6 @@ impl Log {
                 let _answer = ask(&*others, &self.inner.questions, other.node, question).await;
             }
         }
-        Ok(())
     }
 
     pub(super) async fn join(&self, report: Report) -> Result<(), Error> {

@@ -1,8 +1,8 @@
 //! What is to be sent, such as events for webhooks, until its receivers have it.
 //!
 //! All nodes agree on the order in which the members would send for an account. The first one that
-//! lives stores what the others hand to it, and sends it. The second one keeps a copy, and goes on
-//! if the first one dies.
+//! lives stores what the others hand to it, and sends it. The second one keeps a copy. If the
+//! first one dies, its entries become `orphans`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,10 @@ use tokio::sync::watch;
 use super::copies::{Fields, account_of, parts, read_fields, stored_by};
 use super::entry::Entry;
 use super::head::Head;
-use super::index::{EVERYBODY, Spot, scope_of};
+use super::index::{EVERYBODY, scope_of};
 use super::nodes::{Answer, Question, ask};
+use super::orphans::Wanted;
+use super::search::{ANSWER_BYTES, PAGE_MAX};
 use super::series::Series;
 use super::terms::{RECEIVING_ACCOUNT, of_sender};
 use super::{Log, day_file};
@@ -30,7 +32,7 @@ const HAND_OVER_ATTEMPTS: usize = 2;
 
 impl Log {
     /// The members that can send for an account and live: the first one does.
-    fn senders(&self, account: &str) -> Vec<NodeId> {
+    pub(super) fn senders(&self, account: &str) -> Vec<NodeId> {
         let Some(others) = self.others() else { return vec![self.inner.node] };
         let keepers = self.custody().and_then(|custody| custody.keepers(account));
         let keeps = |node: &NodeId| keepers.as_ref().is_none_or(|keepers| keepers.contains(node));
@@ -68,6 +70,9 @@ impl Log {
         for (senders, entries) in by_senders {
             let mut is_taken = false;
             for sender in senders {
+                if sender == self.inner.node && self.is_closed() {
+                    continue;
+                }
                 if sender == self.inner.node {
                     break;
                 }
@@ -115,9 +120,33 @@ impl Log {
         if !self.copy_queued(&lines).await {
             self.mark_uncopied(Series::Queue, &stored).await?;
         }
+        self.wake_senders(accounts);
+        Ok(())
+    }
+
+    pub(super) fn wake_senders(&self, accounts: impl IntoIterator<Item = String>) {
         self.inner.waiting.locked().extend(accounts);
         self.inner.queued.send_replace(());
-        Ok(())
+    }
+
+    /// The member that gets the copies of what this node queues for an account.
+    pub(super) fn next_sender(&self, account: &str) -> Option<NodeId> {
+        self.senders(account).into_iter().find(|node| *node != self.inner.node)
+    }
+
+    /// Whether this node has only held an entry until a member that can send it took it over.
+    pub(super) fn is_for_others_to_send(&self, head: &Head) -> bool {
+        let keepers = || self.custody().and_then(|custody| custody.keepers(&head.account));
+        head.node == self.inner.node.to_string()
+            && (self.others().is_some_and(|others| !others.is_sender())
+                || keepers().is_some_and(|keepers| !keepers.contains(&self.inner.node)))
+    }
+
+    /// How many such entries are still waiting, at least.
+    pub(super) async fn untaken(&self) -> u64 {
+        let uncopied = self.on_disk(Series::Queue, |days| days.uncopied()).await.ok().flatten();
+        let heads = uncopied.iter().flat_map(|it| &it.lines).filter_map(|line| Head::read(line));
+        heads.filter(|head| self.is_for_others_to_send(head)).count() as u64
     }
 
     /// Copies entries of this node to those that would send them next. If this node cannot send
@@ -192,34 +221,68 @@ impl Log {
         after: &Position,
         limit: usize,
     ) -> Result<Vec<Entry>, Error> {
-        let alive = self.others().map(|others| others.alive()).unwrap_or_default();
-        let alive: BTreeSet<_> = alive.iter().map(|other| other.node.to_string()).collect();
-        let (scope, after) = (scope_of(account), after.clone());
+        let mut found = self.pending_orphans(account, after, limit).await;
+        let own = self.inner.node.to_string();
+        let sent = after.get(&own).copied().unwrap_or_default();
+        let (account, limit) = (account.to_owned(), limit - found.len());
+        let wanted = Wanted { account, after: Position::from([(own, sent)]), limit };
+        found.extend(self.queued_on(self.inner.node, wanted).await?);
+        Ok(found)
+    }
+
+    /// Reads entries from a member's queue, by rising number.
+    pub(super) async fn queued_on(
+        &self,
+        node: NodeId,
+        mut wanted: Wanted,
+    ) -> Result<Vec<Entry>, Error> {
+        let mut found = Vec::new();
+        while wanted.limit > 0 {
+            let answer = if node == self.inner.node {
+                Some(self.own_queued(wanted.clone()).await?)
+            } else {
+                self.ask(node, Question::Queued(wanted.clone())).await
+            };
+            let Some(Answer::Queued(lines, next)) = answer else { return Err(Error::StoreBusy) };
+            for entry in lines.into_iter().filter_map(|line| Entry::read(&line)).take(wanted.limit)
+            {
+                found.push(entry);
+                wanted.limit -= 1;
+            }
+            let Some(next) = next else { break };
+            wanted.after = next;
+        }
+        Ok(found)
+    }
+
+    pub(super) async fn own_queued(&self, wanted: Wanted) -> Result<Answer, Error> {
+        let Wanted { account, after, limit } = wanted;
+        let (scope, limit) = (scope_of(&account), limit.clamp(1, PAGE_MAX as usize));
         self.on_disk(Series::Queue, move |days| {
-            let mut found = Vec::new();
+            let mut spots = BTreeSet::new();
             for day in days.all()? {
-                let spots = days.with_complete_index(day, |index| {
-                    let mut spots: Vec<Spot> = Vec::new();
-                    for word in index.terms((scope, &of_sender("")))? {
-                        let node = &word[of_sender("").len()..];
-                        if !alive.contains(node) {
-                            let start =
-                                (after.get(node).copied().unwrap_or_default(), u64::MAX - 1);
-                            spots.extend(index.after((scope, &word), start, limit)?);
-                        }
+                // Skipping a day whose index is being rebuilt would move positions past it.
+                while !days.learn(day)? {}
+                days.with_complete_index(day, |index| {
+                    for (node, sent) in &after {
+                        let start = (*sent, u64::MAX - 1);
+                        let found = index.after((scope, &of_sender(node)), start, limit)?;
+                        spots.extend(found.into_iter().map(|spot| (spot, day, node)));
                     }
-                    spots.sort_unstable_by_key(|(_, place)| *place);
-                    Ok(spots)
+                    Ok(())
                 })?;
-                let file = days.open(day)?;
-                for (_, place) in spots.into_iter().flatten() {
-                    found.extend(Entry::read(&day_file::line_at(&file, place)?));
-                    if found.len() >= limit {
-                        return Ok(found);
-                    }
+            }
+            let (mut lines, mut bytes, mut next) = (Vec::new(), 0, after.clone());
+            for ((number, place), day, node) in spots {
+                let line = day_file::line_at(&days.open(day)?, place)?;
+                bytes += line.len();
+                lines.push(line);
+                next.insert(node.clone(), number);
+                if lines.len() >= limit || bytes > ANSWER_BYTES {
+                    return Ok(Answer::Queued(lines, Some(next)));
                 }
             }
-            Ok(found)
+            Ok(Answer::Queued(lines, None))
         })
         .await
     }

@@ -23,7 +23,7 @@ pub(crate) enum Series {
 pub(crate) const QUEUE_KEPT_DAYS: u16 = 7;
 
 impl Series {
-    pub(super) const ALL: [Self; 3] = [Self::Calls, Self::Log, Self::Queue];
+    pub(crate) const ALL: [Self; 3] = [Self::Calls, Self::Log, Self::Queue];
 
     fn name(self) -> &'static str {
         match self {
@@ -36,6 +36,11 @@ impl Series {
     /// The file that lists the days. The data directory has no way to list its files.
     pub(super) fn listing(self) -> String {
         format!("{}.json", self.name())
+    }
+
+    /// The file that says where the copies of each day are.
+    pub(super) fn audits(self) -> String {
+        format!("{}.copies", self.name())
     }
 
     /// The file with the entries of a day.

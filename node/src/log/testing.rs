@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use fipple_protocol::NodeId;
 
-use super::nodes::{Other, Others};
+use super::nodes::{Holder, Other, Others};
 use super::{CallTerms, Log, Search};
 use crate::net::{Host, Locked};
 use crate::testing::TestDirectory;
@@ -21,6 +21,9 @@ pub(crate) struct Wires {
     /// Those of an older release, which have only call records.
     old: Mutex<BTreeSet<NodeId>>,
     edges: Mutex<BTreeSet<NodeId>>,
+    /// All that are enrolled, with their zones.
+    zones: Mutex<BTreeMap<NodeId, &'static str>>,
+    full_disks: Mutex<BTreeSet<NodeId>>,
 }
 
 struct Endpoint {
@@ -48,8 +51,26 @@ impl Others for Endpoint {
             is_near: false,
             has_log: !old.contains(&node),
             is_sender: !old.contains(&node),
+            can_store: !self.wires.full_disks.locked().contains(&node),
         };
         others.map(other).collect()
+    }
+
+    fn holders(&self) -> Vec<Holder> {
+        let (zones, old) = (self.wires.zones.locked().clone(), self.wires.old.locked().clone());
+        let holders = zones.iter().map(|(node, zone)| Holder {
+            node: *node,
+            is_full: self.is_full(*node),
+            is_up: self.wires.logs.locked().contains_key(node),
+            can_transfer: !old.contains(node),
+            can_store: !self.wires.full_disks.locked().contains(node),
+            is_draining: false,
+            zone: (*zone).to_owned(),
+            is_near: zones.get(&self.node) == Some(zone),
+            has_log: !old.contains(node),
+            may_have_switch: true,
+        });
+        holders.collect()
     }
 
     fn has_other_zone(&self) -> bool {
@@ -87,12 +108,26 @@ impl Wires {
         let log = Log::new(host, node, RECORD_DAYS, call_terms);
         log.keep_indexes();
         *log.inner.others.locked() = Some(Arc::new(Endpoint { wires: self.clone(), node }));
+        self.zones.locked().entry(node).or_default();
         self.logs.locked().insert(node, log.clone());
         log
     }
 
     pub(crate) fn kill(&self, number: u8) {
         self.logs.locked().remove(&id(number));
+    }
+
+    pub(crate) fn remove(&self, number: u8) {
+        self.kill(number);
+        self.zones.locked().remove(&id(number));
+    }
+
+    pub(crate) fn move_to(&self, number: u8, zone: &'static str) {
+        self.zones.locked().insert(id(number), zone);
+    }
+
+    pub(crate) fn fill_disk(&self, number: u8) {
+        self.full_disks.locked().insert(id(number));
     }
 
     pub(crate) fn make_edge(&self, number: u8) {
@@ -118,6 +153,8 @@ impl Log {
 
     /// Does what is done every minute.
     pub(crate) async fn look_after(&self) {
+        self.repair(super::repair::Purpose::Upkeep).await.unwrap();
+        self.find_orphans().await.unwrap();
         for series in super::Series::ALL {
             self.keep_up_once(series).await.unwrap();
         }

@@ -80,6 +80,7 @@ async fn what_is_to_be_sent_survives_its_sender_and_a_restart_of_all_nodes() {
     logs[sender].settle(vec![("acme/hook".into(), progress)]).await.unwrap();
     wires.kill(sender as u8 + 1);
     let next = (0..3).find(|other| *other != sender && logs[*other].is_sender("acme")).unwrap();
+    logs[next].find_orphans().await.unwrap();
     let position = logs[next].progress("acme/hook").await.unwrap().unwrap().position;
     let rest = logs[next].pending("acme", &position, 200).await.unwrap();
     assert_eq!(ids(rest), ids(events[40..].to_vec()));

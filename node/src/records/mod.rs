@@ -93,6 +93,8 @@ pub(crate) struct Latest {
     pub(crate) records: Vec<Record>,
     /// What to ask for next time.
     pub(crate) after_ms: u64,
+    /// Whether the reader has yet to catch up.
+    pub(crate) has_more: bool,
 }
 
 /// Knows the accounts of calls.
@@ -177,15 +179,16 @@ impl Records {
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
-    pub(crate) async fn follow(&self, news: News) -> Result<Latest, Error> {
-        let (lines, after_ms) = self.inner.log.follow(news).await?;
+    pub(crate) async fn follow(&self, news: News, seen_ms: u64) -> Result<Latest, Error> {
+        let (lines, after_ms, has_more) = self.inner.log.follow(news, seen_ms).await?;
         let mut records: Vec<_> = lines.iter().filter_map(|line| Record::read(line)).collect();
         records.sort_by_key(|record| record.stored_at_ms);
-        Ok(Latest { records, after_ms })
+        Ok(Latest { records, after_ms, has_more })
     }
 
     /// The records that each node has stored after its place in the position, which moves on. Most
-    /// records come twice, because two nodes have them. Also returns the nodes that did not answer.
+    /// records come twice, because two nodes have them. Also returns the nodes that did not answer,
+    /// and whether there is more after an empty page.
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
@@ -194,9 +197,10 @@ impl Records {
         &self,
         account: Option<String>,
         position: &mut crate::log::FeedPosition,
-    ) -> Result<(Vec<Record>, Vec<NodeId>), Error> {
-        let (lines, unanswered) = self.inner.log.feed(account, position).await?;
-        Ok((lines.iter().filter_map(|line| Record::read(line)).collect(), unanswered))
+    ) -> Result<(Vec<Record>, Vec<NodeId>, bool), Error> {
+        let fed = self.inner.log.feed(account, position).await?;
+        let records = fed.lines.iter().filter_map(|line| Record::read(line)).collect();
+        Ok((records, fed.unanswered, fed.is_skipping))
     }
 
     /// Stores records. After that, their sources can be deleted.

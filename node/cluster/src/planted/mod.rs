@@ -58,6 +58,12 @@ pub enum Planted {
     BeginsAtPresent,
     /// A node stores an entry of the log that it could not copy, and never tries again.
     ForgetsUncopied,
+    /// A node never replaces a lost copy of a log entry or of audio.
+    NeverRepairs,
+    /// A node leaves without handing over its data.
+    LeavesEarly,
+    /// Members that are down never make a list or a sum incomplete.
+    HidesMissing,
     /// A node always sends for the accounts with the lowest IDs first.
     OneOrder,
     /// A node notes that lines are in the index before they are.

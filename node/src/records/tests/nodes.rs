@@ -46,18 +46,18 @@ async fn new_records_can_be_followed() {
     let (first, second) = (join(&wires, &directories[0], 1), join(&wires, &directories[1], 2));
     first.keep(made_up(2_500, "old")).await.unwrap();
     let mut news = News { account: Some(ACCOUNT.into()), after_ms: 0 };
-    let latest = second.follow(news.clone()).await.unwrap();
+    let latest = second.follow(news.clone(), news.after_ms).await.unwrap();
     assert!(latest.records.is_empty());
     news.after_ms = latest.after_ms;
     collect(&first, &Switch::with(&FILES)).await.unwrap();
-    let latest = second.follow(news.clone()).await.unwrap();
+    let latest = second.follow(news.clone(), news.after_ms).await.unwrap();
     let uuids: BTreeSet<_> = latest.records.iter().map(|record| record.uuid.as_str()).collect();
     // The phone that only rang does not say whose it is.
     assert_eq!(uuids, BTreeSet::from([TRANSFERRED_CALLER, TRANSFERRING_PHONE, UNANSWERED_CALLER]));
     // Nothing is missing if there is more than one answer can hold.
     let (mut news, mut found) = (News { account: None, after_ms: 0 }, BTreeSet::new());
     for _ in 0..8 {
-        let latest = second.follow(news.clone()).await.unwrap();
+        let latest = second.follow(news.clone(), news.after_ms).await.unwrap();
         found.extend(latest.records.into_iter().map(|record| record.uuid));
         news.after_ms = latest.after_ms;
     }
@@ -75,7 +75,7 @@ async fn a_feed_skips_nothing_of_a_node_that_was_away() {
         let mut found = BTreeSet::new();
         loop {
             position = position.to_string().parse().unwrap();
-            let (records, _) = reader.feed(None, &mut position).await.unwrap();
+            let (records, ..) = reader.feed(None, &mut position).await.unwrap();
             if records.is_empty() {
                 return found.len();
             }
