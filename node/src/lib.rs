@@ -18,6 +18,7 @@ mod chains;
 mod changes;
 pub mod cli;
 pub mod config;
+mod copies;
 #[cfg(feature = "stewards")]
 mod credit;
 #[cfg(feature = "webhooks")]

@@ -28,6 +28,7 @@ use crate::changes::Changes;
 use crate::cluster::{Cluster, ClusterConfig, Exclusion, Identity, Scrape, Standing};
 use crate::config::Config;
 use crate::config::shown::{secrets, shown};
+use crate::copies::Copies;
 #[cfg(feature = "stewards")]
 use crate::credit::Credit;
 #[cfg(feature = "webhooks")]
@@ -271,6 +272,9 @@ impl Node {
         let (leaving, leaving_receiver) = watch::channel(false);
         let chores =
             Chores { host: &host, leaving: &leaving_receiver, watchdog: cluster.watchdog() };
+        let copies = Copies::new(cluster.clone(), log.clone(), sounds.clone());
+        registry.register_collector(Box::new(copies.clone()));
+        chores.start("audio repair", copies.clone(), Copies::run);
         chores
             .start("catalog", (catalog.clone(), cluster.clone()), |(it, cluster)| it.run(cluster));
         let parts = (carriers.clone(), catalog.clone(), cluster.clone(), calls.clone());
@@ -359,6 +363,7 @@ impl Node {
         #[cfg(feature = "fax")]
         chores.start("faxes", faxes.clone(), Faxes::run);
         let notices = Notices {
+            copies: copies.clone(),
             host: host.clone(),
             cluster: cluster.clone(),
             calls: calls.clone(),
@@ -404,8 +409,7 @@ impl Node {
         #[cfg(feature = "console")]
         {
             let (cluster, documents) = (cluster.clone(), documents.clone());
-            let (catalog, log, sounds) = (catalog.clone(), log.clone(), sounds.clone());
-            let reporter = CopyReporter { cluster, documents, catalog, log, sounds };
+            let reporter = CopyReporter { cluster, documents, catalog: catalog.clone(), copies };
             chores.start("single copies", reporter, CopyReporter::run);
         }
         #[cfg(feature = "webhooks")]

@@ -44,6 +44,7 @@ const SOURCES = [
   "notices/branches.rs",
   "notices/callbacks.rs",
   "notices/collisions.rs",
+  "notices/copies.rs",
   "notices/credit.rs",
   "notices/deliveries.rs",
   "notices/dropped_calls.rs",

@@ -71,7 +71,11 @@ function Download() {
     const since = toGregorian(new Date(today.getFullYear(), today.getMonth() - 1, 1).getTime());
     // The session does not count for a link that the browser follows.
     const response = await fetch(below(`calls?accept=csv&created_from=${since}`));
-    if (!response.ok) throw new Error((await response.json()).message);
+    if (!response.ok) {
+      const { message } = await response.json();
+      const isIncomplete = message.includes("partial=true");
+      throw new Error(isIncomplete ? t`Calls may be missing: a node does not answer.` : message);
+    }
     const href = URL.createObjectURL(await response.blob());
     Object.assign(document.createElement("a"), { href, download: "calls.csv" }).click();
     URL.revokeObjectURL(href);

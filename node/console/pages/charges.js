@@ -55,6 +55,7 @@ export function Charges() {
   const months = [...new Set(entries.map(({ month }) => month))].toSorted().toReversed();
   const month = chosen ?? months[0];
   const ofMonth = entries.filter((entry) => entry.month === month);
+  const isEmpty = isComplete && !hasGaps && !month;
   const isSeller = entries.some((entry) => entry.resource_id);
   /** @param {string} heading @param {Doc[]} sums @param {(sum: Doc) => string} nameOf */
   const table = (heading, sums, nameOf) => {
@@ -85,7 +86,7 @@ export function Charges() {
       </header>
       ${hasGaps && html`<p class="refused">${t`Calls may be missing: a node does not answer.`}</p>`}
       ${!isComplete && html`<${Waiting} refusal=${refusal} />`}
-      ${isComplete && !month && html`<p class="empty">${t`No call has a price or a cost.`}</p>`}
+      ${isEmpty && html`<p class="empty">${t`No call has a price or a cost.`}</p>`}
       ${
         month &&
         html`

@@ -19,10 +19,10 @@ use super::route::Content::{self, List};
 use super::route::{Route, route};
 use super::state::ApiState;
 use crate::accounts::zones::ZoneAccount;
-use crate::calls::Calls;
 use crate::cluster::{
     Exclusion, IssuedToken, MemberState, Role, Standing, Terms, issue_token, tokens, withdraw_token,
 };
+use crate::log::Counts;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -35,7 +35,8 @@ pub(super) fn routes() -> Vec<Route> {
         .describe(
             "`id` is the member's ID or name. revoke: its keys may have been stolen. remove: it \
              is dead and will not come back. drain: it gives its work to other nodes. leave: it \
-             leaves the cluster for good. Repeating the request changes nothing.",
+             hands over its data, which can take hours, and leaves for good. It stays if the \
+             client disconnects first. Repeating the request changes nothing.",
         )
         .takes("MemberAction")
         .returns(Content::Data("ChangedMember"))
@@ -98,8 +99,12 @@ pub(super) enum MemberAction {
     Drain {},
     /// It takes new work again.
     Resume {},
-    /// It gives its work to other nodes, leaves the cluster for good, and stops.
-    Leave {},
+    /// It gives its work and data to other nodes, leaves the cluster for good, and stops.
+    Leave {
+        /// Even with data that no other member takes.
+        #[serde(default)]
+        force: bool,
+    },
 }
 
 impl RequestData for MemberAction {
@@ -111,6 +116,14 @@ impl RequestData for MemberAction {
 struct ChangedMember {
     id: String,
     state: &'static str,
+    /// What only a former member had; null if that is not known.
+    #[serde(skip_serializing_if = "is_nothing")]
+    may_be_lost: Option<Counts>,
+}
+
+#[allow(clippy::ref_option, reason = "serde passes a reference")]
+fn is_nothing(counts: &Option<Counts>) -> bool {
+    *counts == Some(Counts::default())
 }
 
 fn conflict(code: &'static str, message: impl Into<String>) -> Failure {
@@ -128,7 +141,7 @@ async fn act(
     let node = find(&state, &id_or_name)?;
     let is_local = node == state.cluster.local();
     let is_final = match action {
-        MemberAction::Revoke {} | MemberAction::Remove {} | MemberAction::Leave {} => true,
+        MemberAction::Revoke {} | MemberAction::Remove {} | MemberAction::Leave { .. } => true,
         MemberAction::Drain {} | MemberAction::Resume {} => false,
     };
     if is_final && is_last_full_member(&state, node) {
@@ -137,6 +150,11 @@ async fn act(
                        cluster, stop its nodes and delete their data.";
         return Err(conflict("last_full_member", message));
     }
+    let is_enrolled = state.cluster.registry().borrow().member(node).is_some();
+    let mut may_be_lost = match is_final && is_enrolled {
+        true => state.notices.copies.only_on(node),
+        false => Some(Counts::default()),
+    };
     let new_state = match action {
         MemberAction::Revoke {} => {
             let revoked = exclude(&state, node, Exclusion::Revoked, admin_key).await?;
@@ -179,22 +197,17 @@ async fn act(
             state.calls.resume();
             MemberState::Alive.word()
         }
-        MemberAction::Leave {} => {
+        MemberAction::Leave { force } => {
             check_keys_remain(&state, node).await?;
             check_databases_remain(&state).await?;
             if let Some(switch) = state.catalog.now().managed_by(node) {
                 super::added_switches::check_idle(&state, &switch.name).await?;
             }
-            let cluster = state.cluster.clone();
-            let leave = |calls: Calls| async move {
-                calls.drain().await;
-                cluster.leave().await.inspect_err(|_| calls.resume())
-            };
-            state.ask_calls(leave).await?;
+            may_be_lost = super::leaving::leave(&state, force).await?;
             Exclusion::Left.word()
         }
     };
-    Success::ok(&ChangedMember { id: node.to_string(), state: new_state })
+    Success::ok(&ChangedMember { id: node.to_string(), state: new_state, may_be_lost })
 }
 
 /// Refuses to lose the last copy of a key for secrets.

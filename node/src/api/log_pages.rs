@@ -6,9 +6,10 @@ use serde_json::{Value, json};
 
 use super::account_request::AccountRequest;
 use super::outcome::{Failure, Success};
+use super::refusal::try_again;
 use crate::accounts::filters::LIST_ROWS_DEFAULT;
 use crate::accounts::{Problems, Rejection};
-use crate::log::{Key, PAGE_MAX};
+use crate::log::{Key, PAGE_MAX, Search};
 
 /// The error for a parameter of the wrong form.
 pub(super) fn invalid(name: &str, problem: &str) -> Failure {
@@ -52,4 +53,21 @@ pub(super) fn log_page(
         success = success.with("unanswered", json!(request.state.with_names(unanswered)));
     }
     Ok(success.into_response())
+}
+
+/// A file has no place to say that it is incomplete, so it is refused unless the client accepts a
+/// part.
+pub(super) fn check_whole(request: &AccountRequest, unanswered: &[NodeId]) -> Result<(), Failure> {
+    if unanswered.is_empty() || request.parameter("partial") == Some("true") {
+        return Ok(());
+    }
+    let message = "The file may be incomplete, because a node does not answer. Try again later, or \
+                   accept a part with partial=true (--partial on the command line).";
+    Err(try_again("incomplete", message.to_owned()))
+}
+
+/// The same before a file is begun. Later, the download can only be broken off.
+pub(super) async fn check_export(request: &AccountRequest, search: &Search) -> Result<(), Failure> {
+    let page = request.state.log.page(Search { limit: 1, ..search.clone() }).await?;
+    check_whole(request, &page.unanswered)
 }

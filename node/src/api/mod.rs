@@ -53,6 +53,7 @@ mod idempotency;
 mod idle;
 pub(crate) mod join_commands;
 mod kinds;
+mod leaving;
 #[cfg(feature = "stewards")]
 mod ledgers;
 mod log_pages;

@@ -4,31 +4,30 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::body::{Body, Bytes};
+use axum::body::Body;
 use axum::extract::State;
 use axum::http::Method;
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_rates::Money;
-use futures_util::stream;
+use futures_util::{StreamExt, stream};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::account_request::AccountRequest;
 use super::documents::Parameters;
-use super::log_pages::{invalid, log_page, number, page_size, place};
+use super::log_pages::{check_export, check_whole, invalid, log_page, number, page_size, place};
 use super::outcome::{Failure, Gaps, Success};
 use super::route::Access::{AccountAdmin, AccountUser};
 use super::route::Content::{Data, List};
 use super::route::{LIST, Route, account_route, route};
 use super::state::ApiState;
-use crate::Error;
 use crate::accounts::filters::LIST_ROWS_DEFAULT;
 use crate::accounts::types::type_of_collection;
 use crate::accounts::{Rejection, Rights};
 use crate::log::{Key, News, PAGE_MAX, Search, Term, time_text};
-use crate::records::{Record, Records, csv, words};
+use crate::records::{Record, csv, words};
 
 /// The parameters of lists of call records.
 const CDRS: &[&str] = &[
@@ -40,6 +39,7 @@ const CDRS: &[&str] = &[
     "RecordCall",
     "RecordUser",
     "RecordMissed",
+    "Partial",
 ];
 
 pub(super) fn routes() -> Vec<Route> {
@@ -61,7 +61,7 @@ pub(super) fn routes() -> Vec<Route> {
             .returns(List("CallRecord")),
         route(Method::GET, "/v2/records/new", follow, "Get new call records")
             .describe("`after` is `next` of the previous response, or 0.")
-            .parameters(&["RecordAccount", "RecordAfter"])
+            .parameters(&["RecordAccount", "RecordAfter", "RecordSeen"])
             .returns(List("CallRecord")),
         #[cfg(feature = "sinks")]
         route(Method::GET, "/v2/records/feed", feed, "Get every call record, page by page")
@@ -290,24 +290,25 @@ async fn feed(
 
 /// `GET /v2/accounts/{account_id}/cdrs`
 async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
-    respond(&request, false).await
+    respond(request, false).await
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/interaction`
 async fn interactions(request: AccountRequest) -> Result<Response, Failure> {
-    respond(&request, true).await
+    respond(request, true).await
 }
 
-async fn respond(request: &AccountRequest, calls_only: bool) -> Result<Response, Failure> {
-    let (mut search, owners) = (search_of(request, calls_only)?, owners(request).await?);
+async fn respond(request: AccountRequest, calls_only: bool) -> Result<Response, Failure> {
+    let (mut search, owners) = (search_of(&request, calls_only)?, owners(&request).await?);
     if let Some(user) = request.parameter("user") {
         search.terms.insert(0, of_devices(&owners, user));
     }
     let accepted = request.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
     if request.parameter("accept").or(accepted).is_some_and(|accepted| accepted.contains("csv")) {
-        return Ok(as_csv(request.state.records.clone(), search, owners));
+        check_export(&request, &search).await?;
+        return Ok(as_csv(request, search, owners));
     }
-    page(request, search, &owners).await
+    page(&request, search, &owners).await
 }
 
 async fn page(
@@ -448,21 +449,19 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
 }
 
 /// Sends all records that a search finds, page by page.
-fn as_csv(records: Records, search: Search, owners: Owners) -> Response {
-    let search = Search { limit: PAGE_MAX, ..search };
-    let rest = Some((Some(format!("{}{}", csv::BYTE_ORDER_MARK, csv::heading(&COLUMNS))), search));
-    let pages = stream::try_unfold(rest, move |rest| {
-        let (records, owners) = (records.clone(), owners.clone());
-        async move {
-            let Some((heading, search)) = rest else { return Ok(None) };
-            let page = records.page(search.clone()).await?;
-            let lines =
-                page.records.iter().map(|record| csv::line(&cdr(record, &owners), &COLUMNS));
-            let text: String = heading.into_iter().chain(lines).collect();
-            let rest = page.next.map(|before| (None, Search { before, ..search }));
-            Ok::<_, Error>(Some((Bytes::from(text), rest)))
-        }
+fn as_csv(request: AccountRequest, search: Search, owners: Owners) -> Response {
+    let heading = stream::iter([Ok(format!("{}{}", csv::BYTE_ORDER_MARK, csv::heading(&COLUMNS)))]);
+    let search = Some(Search { limit: PAGE_MAX, ..search });
+    let pages = stream::try_unfold((request, owners, search), async |state| {
+        let (request, owners, Some(search)) = state else { return Ok(None) };
+        let page = request.state.records.page(search.clone()).await?;
+        check_whole(&request, &page.unanswered)?;
+        let lines = page.records.iter().map(|record| csv::line(&cdr(record, &owners), &COLUMNS));
+        let text: String = lines.collect();
+        let next = page.next.map(|before| Search { before, ..search });
+        Ok::<_, Failure>(Some((text, (request, owners, next))))
     });
+    let pages = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));
     let headers = [
         (CONTENT_TYPE, "text/csv; charset=utf-8"),
         (CONTENT_DISPOSITION, "attachment; filename=\"cdrs.csv\""),

@@ -18,6 +18,7 @@ pub(super) fn all() -> Vec<Route> {
         super::records::routes(),
         super::cluster::routes(),
         super::belonging::routes(),
+        super::leaving::routes(),
         super::zones::routes(),
         super::notices::routes(),
         super::emergency::routes(),

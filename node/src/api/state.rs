@@ -95,8 +95,7 @@ impl ApiState {
 
     /// Adds the names of nodes that did not answer.
     pub(super) fn with_names(&self, nodes: &[NodeId]) -> Vec<UnansweredNode> {
-        let members = self.cluster.members().borrow().clone();
-        let name = |id| members.all.get(id).map(|member| member.name.clone());
+        let name = |id: &NodeId| Some(self.notices.copies.name_of(*id));
         nodes.iter().map(|id| UnansweredNode { id: id.to_string(), name: name(id) }).collect()
     }
 }

@@ -175,9 +175,13 @@ pub(super) enum Command {
         #[arg(long)]
         undo: bool,
     },
-    /// Hand this node's calls to other nodes, leave the cluster for good, and stop the node and
-    /// its managed switch
-    Leave,
+    /// Hand this node's calls and data to other nodes, leave the cluster for good, and stop the
+    /// node and its managed switch
+    Leave {
+        /// Leave even with records or audio that no other member can take, and lose them
+        #[arg(long)]
+        force: bool,
+    },
     /// Manage the cluster's certificate authority
     #[command(subcommand)]
     Ca(Ca),

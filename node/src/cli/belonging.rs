@@ -1,4 +1,4 @@
-//! `fipple token`, `revoke`, `members remove`, `drain`, `leave` and `ca`: the cluster's members.
+//! `fipple token`, `revoke`, `members remove`, `drain` and `ca`: the cluster's members.
 
 use std::io;
 use std::path::Path;
@@ -133,8 +133,15 @@ pub(super) async fn act(
     json: bool,
 ) -> Result<(), Error> {
     let acted = request(client, node, action).await?;
+    super::copies::warn_of_loss(node, &acted);
     if json {
         return print_json(&acted);
+    }
+    if action == "remove" {
+        eprintln!(
+            "Anything that {node} stored while it was cut off is gone with it. The other members \
+             now replace its copies: check `fipple status` before you remove another one."
+        );
     }
     print(&format!("{node}: {}", text(&acted["state"])))
 }
@@ -144,7 +151,7 @@ async fn request(client: &Client, node: &str, action: &str) -> Result<Value, Err
     client.post(&path, json!({ "action": action })).await
 }
 
-/// Drains the local node, or has it leave.
+/// Drains or resumes the local node.
 pub(super) async fn act_here(client: &Client, action: &str, json: bool) -> Result<(), Error> {
     let health = client.get("/health").await?;
     let acted = request(client, &text(&health["node"]), action).await?;

@@ -45,6 +45,9 @@ enum Command {
         /// How many
         #[arg(long, default_value_t = 50)]
         limit: u32,
+        /// Accept a ledger that may lack the entries of nodes that are down
+        #[arg(long)]
+        partial: bool,
     },
     /// Pay in
     Pay {
@@ -110,9 +113,11 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
         Some(Command::WriteOff { switch, yes }) => {
             return write_off(client, &switch, yes, json).await;
         }
-        Some(Command::Ledger { account, limit }) => {
+        Some(Command::Ledger { account, limit, partial }) => {
             let path = format!("{}/ledgers?page_size={limit}", account.path(client).await?);
-            return ledger(&client.get(&path).await?, json);
+            let page = client.get_envelope(&path).await?;
+            super::copies::Completeness::new(partial).check(&page)?;
+            return ledger(&page["data"], json);
         }
         Some(Command::Pay { payment, at }) => {
             return record(client, payment, "credit", at, json).await;

@@ -18,6 +18,7 @@ mod check;
 mod config_file;
 #[cfg(feature = "console")]
 mod console;
+mod copies;
 #[cfg(feature = "stewards")]
 mod credit;
 mod daemon;
@@ -186,7 +187,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Drain { undo } => {
             belonging::act_here(&client()?, if undo { "resume" } else { "drain" }, json).await
         }
-        Command::Leave => belonging::act_here(&client()?, "leave", json).await,
+        Command::Leave { force } => copies::leave(client()?, force, json).await,
         Command::Ca(Ca::Rotate) => belonging::rotate_authority(&client()?, json).await,
         Command::Switches => listings::switches(&client()?, json).await,
         Command::Switch(Switch::Install(wanted)) => install::install(&data_dir, wanted).await,

@@ -9,6 +9,7 @@ use serde_json::Value;
 use tokio::time::sleep;
 
 use super::client::{Client, segment};
+use super::copies::Completeness;
 use super::listings::{list, text};
 use super::output::print_on;
 use super::phones::find_account;
@@ -88,6 +89,9 @@ pub(super) struct Options {
     /// Only calls that nobody took
     #[arg(long, conflicts_with = "follow")]
     missed: bool,
+    /// Accept sums and exports that may lack the records of nodes that are down
+    #[arg(long, conflicts_with = "follow")]
+    partial: bool,
     /// The time zone of the table and of your times, such as Europe/Berlin
     #[arg(long, value_name = "ZONE", default_value = "UTC", value_parser = timezone)]
     timezone: String,
@@ -213,11 +217,14 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
             list(records).for_each(|record| adder.add(record));
             Ok(true)
         };
-        pages(client, &path, usize::MAX, add).await?;
+        pages(client, &path, usize::MAX, wanted.partial, add).await?;
         return adder.print(client, json, wanted.csv).await;
     }
     let most = if since_ms.is_some() { usize::MAX } else { limit };
-    pages(client, &path, most, |records| printer.print(list(records))).await
+    // A table is for looking something up, and a warning will do.
+    let is_export = wanted.csv || json && since_ms.is_some();
+    pages(client, &path, most, wanted.partial || !is_export, |records| printer.print(list(records)))
+        .await
 }
 
 /// Hands over the pages of a list until it has had `most` records, or `take` returns false.
@@ -225,17 +232,14 @@ async fn pages(
     client: &Client,
     path: &str,
     most: usize,
+    accepts_part: bool,
     mut take: impl FnMut(&Value) -> Result<bool, Error>,
 ) -> Result<(), Error> {
+    let mut completeness = Completeness::new(accepts_part);
     let (mut count, mut after) = (0, String::new());
     loop {
         let page = client.get_envelope(&format!("{path}&after={after}")).await?;
-        for node in list(&page["unanswered"]) {
-            eprintln!(
-                "warning: node {} did not answer, so records may be missing",
-                text(&node["name"])
-            );
-        }
+        completeness.check(&page)?;
         let is_open = take(&page["data"])?;
         count += list(&page["data"]).count();
         match page["next"].as_str() {
@@ -263,8 +267,8 @@ async fn spreadsheet(
         Some(format!("&created_{name}={}", at_ms? / 1_000 + GREGORIAN_1970_S))
     });
     let (account, query) = (segment(wanted.account.as_deref().unwrap_or_default()), wanted.query());
-    let path =
-        format!("/v2/accounts/{account}/calls?accept=csv{query}{}", times.collect::<String>());
+    let (times, partial) = (times.collect::<String>(), wanted.partial);
+    let path = format!("/v2/accounts/{account}/calls?accept=csv&partial={partial}{query}{times}");
     client.download(&path, &mut std::io::stdout()).await.map(drop)
 }
 

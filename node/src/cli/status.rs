@@ -6,10 +6,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::client::Client;
-use super::failover;
 use super::listings::{clock, list, profiles_down, text};
 use super::output::{print, print_json};
 use super::table::{moment, or_dash};
+use super::{copies, failover};
 use crate::Error;
 use crate::cluster::is_off;
 use crate::notices::CERTIFICATE_WARNING_BEFORE_END;
@@ -60,6 +60,7 @@ pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
         format!("clock        {}", or_dash(local["clock_skew_ms"].as_i64().map(clock))),
         format!("certificate  ends {}", moment(expires_at_ms, client.now_ms())),
     ];
+    lines.extend(copies::status_line(&status["copies"]));
     if let Some(count @ 1..) = status["notices"].as_u64() {
         lines.push(format!("notices      {count}. To read them, run `fipple notices`"));
     }
@@ -116,6 +117,7 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
         "channels": list(&channels).count(),
         "documents": documents,
         "recording_copies": recording_copies(&members),
+        "copies": client.get(copies::ROUTE).await.unwrap_or_default(),
         "machines": client.get(failover::ROUTE).await.unwrap_or_default(),
         "warnings": warnings,
         "notices": list(&notices).count(),

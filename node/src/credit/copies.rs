@@ -94,7 +94,7 @@ impl Credit {
         let full = || members.all.values().filter(|member| member.role == Role::Full);
         // Two nodes have each copy, unless the other one did not answer then either.
         let is_doubtful = full().filter(|member| member.state == MemberState::Down).count() > 1
-            || full().any(|member| page.unanswered.contains(&member.id));
+            || full().any(|it| it.state != MemberState::Down && page.unanswered.contains(&it.id));
         Ok(Copy { pot, at_ms, is_doubtful })
     }
 

@@ -2,6 +2,7 @@
 //! whether a list is complete while members are down.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
@@ -33,7 +34,37 @@ pub(crate) struct Counts {
     pub(crate) audio: u64,
 }
 
+impl fmt::Display for Counts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kinds = [
+            (self.cdrs, "CDR", "CDRs"),
+            (self.log_entries, "log entry", "log entries"),
+            (self.queued, "webhook event or email", "webhook events or emails"),
+            (self.audio, "audio or fax file", "audio or fax files"),
+        ];
+        let mut separator = "";
+        for (count, one, many) in kinds.into_iter().filter(|(count, ..)| *count > 0) {
+            write!(f, "{separator}{count} {}", if count == 1 { one } else { many })?;
+            separator = ", ";
+        }
+        Ok(())
+    }
+}
+
 impl Counts {
+    pub(crate) fn plus(self, other: Self) -> Self {
+        Self {
+            cdrs: self.cdrs.saturating_add(other.cdrs),
+            log_entries: self.log_entries.saturating_add(other.log_entries),
+            queued: self.queued.saturating_add(other.queued),
+            audio: self.audio.saturating_add(other.audio),
+        }
+    }
+
+    pub(crate) fn total(self) -> u64 {
+        [self.log_entries, self.queued, self.audio].into_iter().fold(self.cdrs, u64::saturating_add)
+    }
+
     pub(super) fn of(&mut self, series: Series) -> &mut u64 {
         match series {
             Series::Calls => &mut self.cdrs,

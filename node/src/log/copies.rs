@@ -183,12 +183,6 @@ impl Log {
         true
     }
 
-    /// Whether some CDRs are still waiting for their second copy.
-    #[cfg(feature = "console")]
-    pub(crate) async fn has_uncopied_calls(&self) -> Result<bool, Error> {
-        Ok(self.on_disk(Series::Calls, |days| days.uncopied()).await?.is_some())
-    }
-
     /// Copies the entries that no other node took when they were stored.
     pub(super) async fn copy_rest(&self, series: Series) -> Result<(), Error> {
         let node = self.inner.node.to_string();

@@ -186,7 +186,7 @@ impl Log {
         checked
     }
 
-    pub(super) fn other_full_members(&self) -> Vec<Holder> {
+    pub(crate) fn other_full_members(&self) -> Vec<Holder> {
         self.holders().into_iter().filter(|it| it.is_full && it.node != self.inner.node).collect()
     }
 
@@ -302,6 +302,9 @@ impl Log {
             repair.offered = None;
         } else if offers_again {
             repair.offered = Some((peers.present.clone(), Instant::now()));
+        }
+        if let Purpose::Handover(progress) = purpose {
+            progress(total, total);
         }
         let single = self.publish(&work, untaken);
         unreadable.map_or(Ok(Some(single)), Err)

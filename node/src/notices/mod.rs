@@ -10,6 +10,7 @@ mod board;
 mod branches;
 mod callbacks;
 mod collisions;
+mod copies;
 #[cfg(feature = "stewards")]
 mod credit;
 mod deliveries;
@@ -86,6 +87,7 @@ pub(crate) struct Notices {
     pub(crate) records: Records,
     pub(crate) sounds: Sounds,
     pub(crate) log: Log,
+    pub(crate) copies: crate::copies::Copies,
     pub(crate) events: Events,
     pub(crate) announcer: Announcer,
     pub(crate) carriers: Carriers,
@@ -208,6 +210,7 @@ impl Notices {
             #[cfg(feature = "stewards")]
             findings.extend(self.about_fraud(&mut watch.alarmed).await?);
             findings.extend(self.about_namesakes());
+            findings.extend(self.about_copies());
             findings.extend(self.about_sip().await);
             findings.extend(watch.thorough.iter().cloned());
         }

@@ -170,8 +170,10 @@ impl Records {
     pub(crate) async fn page(&self, search: Search) -> Result<Page, Error> {
         let page = self.inner.log.page(search).await?;
         let mut records: Vec<_> = page.lines.iter().filter_map(|line| Record::read(line)).collect();
-        self.add_taxes(&mut records).await?;
-        Ok(Page { records, next: page.next, unanswered: page.unanswered })
+        let mut unanswered = [page.unanswered, self.add_taxes(&mut records).await?].concat();
+        unanswered.sort_unstable();
+        unanswered.dedup();
+        Ok(Page { records, next: page.next, unanswered })
     }
 
     /// The records that any node has stored after a time: begin with the present, or with the time

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_protocol::NodeId;
 use fipple_rates::Money;
 use serde::{Deserialize, Serialize};
 
@@ -35,8 +36,9 @@ impl Record {
 }
 
 impl Records {
-    /// Adds to records the taxes that are known.
-    pub(super) async fn add_taxes(&self, records: &mut [Record]) -> Result<(), Error> {
+    /// Adds to records the taxes that are known. Returns the nodes whose taxes may be missing.
+    pub(super) async fn add_taxes(&self, records: &mut [Record]) -> Result<Vec<NodeId>, Error> {
+        let mut unanswered = Vec::new();
         let taxable = records.iter().filter(|record| record.is_taxable());
         for seller in taxable.map(|record| record.seller.clone()).collect::<BTreeSet<_>>() {
             let sold = records.iter_mut().filter(|one| one.is_taxable() && one.seller == seller);
@@ -58,10 +60,11 @@ impl Records {
                         record.taxes = serde_json::from_value(taxes).ok();
                     }
                 }
+                unanswered.extend(page.unanswered);
                 let Some(next) = page.next else { break };
                 search.before = next;
             }
         }
-        Ok(())
+        Ok(unanswered)
     }
 }

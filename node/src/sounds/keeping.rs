@@ -1,34 +1,34 @@
 //! Keeps each recording on two nodes, and finds it again.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
-
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 use ring::digest::{SHA256, digest};
-use tokio::time::{MissedTickBehavior, interval};
 
 use super::disk::PIECE_BYTES;
 use super::others::{Answer, Question};
 use super::{SOUND_MAX_BYTES, SoundId, Sounds};
 use crate::Error;
-use crate::cluster::{MemberState, Role};
+use crate::cluster::{Cluster, MemberState, Role};
 use crate::hex::to_hex;
 use crate::net::Locked;
 
 /// How many nodes keep each recording.
-const COPIES: usize = 2;
-
-/// How often a node checks that others have copies of what it has.
-const UPKEEP_INTERVAL: Duration = Duration::from_secs(10 * 60);
-
-/// How often a node looks for recordings in the store that nobody needs, and how long it must have
-/// heard all full members before.
-#[cfg(feature = "s3")]
-const CLEAN_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
+pub(super) const COPIES: usize = 2;
 
 /// Recordings that are checked at a time: some 10 KB of names.
-const PAGE_SOUNDS: usize = 100;
+pub(super) const PAGE_SOUNDS: usize = 100;
+
+/// Sorts members, each with its zone, into the order in which they are to keep a recording. All
+/// nodes agree on it. The second is in another zone than the first, if there is one.
+pub(super) fn ranked(sound: &SoundId, mut members: Vec<(NodeId, &str)>) -> Vec<NodeId> {
+    members.sort_by_cached_key(|(node, _)| {
+        digest(&SHA256, &[sound.hash.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
+    });
+    if let Some(((_, zone), rest)) = members.split_first_mut() {
+        rest.sort_by_key(|(_, other)| other == zone);
+    }
+    members.into_iter().map(|(node, _)| node).collect()
+}
 
 impl Sounds {
     /// Stores a recording of this database on two nodes, or on one if there are no more. Returns
@@ -50,7 +50,7 @@ impl Sounds {
     /// Sends a recording that too few nodes have to others, if they are there. Returns whether
     /// enough have it; none if no node that works has it.
     pub(super) async fn keep_another(&self, sound: &SoundId) -> Result<Option<bool>, Error> {
-        if self.keepers(sound).len() < self.copies_wanted() {
+        if self.targets(sound).len() < self.copies_wanted() {
             return Ok(Some(false));
         }
         let Some(bytes) = self.read(sound).await? else { return Ok(None) };
@@ -66,23 +66,24 @@ impl Sounds {
     ) -> Result<(SoundId, usize), Error> {
         let hash = to_hex(digest(&SHA256, bytes).as_ref());
         let sound = SoundId { database: database.to_owned(), hash };
-        let keepers = self.keepers(&sound);
+        let keepers = self.targets(&sound);
         let (first, others) = keepers.split_at(keepers.len().min(COPIES));
         let first = first.iter().map(|node| self.put_on(*node, &sound, bytes));
-        let mut copies = 0;
-        for kept in join_all(first).await {
-            copies += usize::from(kept?);
-        }
+        let mut results = join_all(first).await;
+        let count =
+            |results: &[Result<bool, Error>]| results.iter().flatten().filter(|it| **it).count();
         for node in others {
-            if copies < COPIES && self.put_on(*node, &sound, bytes).await? {
-                copies += 1;
+            if count(&results) < COPIES {
+                results.push(self.put_on(*node, &sound, bytes).await);
             }
         }
-        if copies == 0 { Err(Error::StoreBusy) } else { Ok((sound, copies)) }
+        match count(&results) {
+            0 => Err(results.into_iter().find_map(Result::err).unwrap_or(Error::StoreBusy)),
+            copies => Ok((sound, copies)),
+        }
     }
 
-    /// The full members that work, in the order in which they are to keep a recording. All nodes
-    /// agree on it. The second is in another zone than the first, if there is one.
+    /// The full members that work, those first that should have a recording.
     fn keepers(&self, sound: &SoundId) -> Vec<NodeId> {
         let Some(cluster) = self.inner.cluster.get() else { return Vec::new() };
         let members = cluster.members().borrow().clone();
@@ -90,17 +91,17 @@ impl Sounds {
             .all
             .values()
             .filter(|member| member.role == Role::Full && member.state != MemberState::Down);
-        let score = |node: NodeId| {
-            let key = [sound.hash.as_bytes(), node.as_bytes()].concat();
-            digest(&SHA256, &key).as_ref().to_vec()
-        };
-        let mut able: Vec<_> =
-            able.map(|member| (score(member.id), &member.zone, member.id)).collect();
-        able.sort_unstable();
-        if let Some(zone) = able.first().map(|(_, zone, _)| (*zone).clone()) {
-            able[1..].sort_by_key(|(_, other, _)| **other == zone);
-        }
-        able.into_iter().map(|(_, _, node)| node).collect()
+        ranked(sound, able.map(|member| (member.id, &*member.zone)).collect())
+    }
+
+    /// Those of them that can store a new one.
+    fn targets(&self, sound: &SoundId) -> Vec<NodeId> {
+        let Some(cluster) = self.inner.cluster.get() else { return Vec::new() };
+        let members = cluster.members().borrow().clone();
+        let mut able = self.keepers(sound);
+        cluster.prefer_storing(&mut able, |node| *node);
+        let able = able.iter().filter_map(|node| members.all.get(node));
+        ranked(sound, able.map(|member| (member.id, &*member.zone)).collect())
     }
 
     /// Whether any node that keeps recordings can be reached.
@@ -112,7 +113,12 @@ impl Sounds {
         self.inner.cluster.get().is_some_and(|cluster| cluster.local() == node)
     }
 
-    async fn put_on(&self, node: NodeId, sound: &SoundId, bytes: &[u8]) -> Result<bool, Error> {
+    pub(super) async fn put_on(
+        &self,
+        node: NodeId,
+        sound: &SoundId,
+        bytes: &[u8],
+    ) -> Result<bool, Error> {
         let last = bytes.len().div_ceil(PIECE_BYTES).saturating_sub(1);
         for (number, piece) in bytes.chunks(PIECE_BYTES).enumerate() {
             let length = (number == last).then_some(bytes.len() as u64);
@@ -140,10 +146,16 @@ impl Sounds {
     ) -> Result<Answer, Error> {
         let is_possible = (number as usize) < SOUND_MAX_BYTES.div_ceil(PIECE_BYTES);
         let sound = SoundId::read(&sound).filter(|_| is_possible && bytes.len() <= PIECE_BYTES);
-        let Some(sound) = sound else { return Ok(Answer::Failed) };
-        let now_ms = self.inner.host.clock.unix_ms();
+        let is_open = !self.inner.repair.locked().is_closed;
+        let Some(sound) = sound.filter(|_| is_open) else { return Ok(Answer::Failed) };
+        let agreed_ms = self.inner.cluster.get().map(Cluster::agreed_ms);
+        let now_ms = agreed_ms.unwrap_or_else(|| self.inner.host.clock.unix_ms());
+        let whole = length.map(|_| sound.clone());
         let is_right =
             self.on_disk(move |disk| disk.put(&sound, number, &bytes, length, now_ms)).await?;
+        if let Some(sound) = whole.filter(|_| is_right) {
+            self.inner.repair.locked().arrived(sound, now_ms);
+        }
         Ok(if is_right { Answer::Kept } else { Answer::Failed })
     }
 
@@ -165,6 +177,9 @@ impl Sounds {
 
     /// Which of these recordings this node lacks.
     pub(super) async fn lacks(&self, sounds: Vec<String>) -> Result<Answer, Error> {
+        if self.inner.repair.locked().is_closed {
+            return Ok(Answer::Failed);
+        }
         // This node has moved them there, or will.
         #[cfg(feature = "s3")]
         if self.store().await?.is_some() {
@@ -192,7 +207,11 @@ impl Sounds {
         Ok(None)
     }
 
-    async fn read_from(&self, node: NodeId, sound: &SoundId) -> Result<Option<Vec<u8>>, Error> {
+    pub(super) async fn read_from(
+        &self,
+        node: NodeId,
+        sound: &SoundId,
+    ) -> Result<Option<Vec<u8>>, Error> {
         let mut bytes = Vec::new();
         for number in 0.. {
             let answer = if self.is_local(node) {
@@ -209,111 +228,5 @@ impl Sounds {
         // Another node may be wrong, or lie.
         let is_right = to_hex(digest(&SHA256, &bytes).as_ref()) == sound.hash;
         Ok(is_right.then_some(bytes))
-    }
-
-    /// Looks after the copies until the task is aborted.
-    pub(super) async fn keep_up(self) {
-        let mut rounds = interval(UPKEEP_INTERVAL);
-        rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        #[cfg(feature = "s3")]
-        let mut since_cleaning = tokio::time::Instant::now();
-        // The first tick comes at once, before the others are known.
-        rounds.tick().await;
-        loop {
-            rounds.tick().await;
-            if let Err(error) = self.keep_up_once().await {
-                tracing::warn!(%error, "cannot copy or delete recordings, retrying");
-            }
-            #[cfg(feature = "s3")]
-            if !self.hears_all() {
-                since_cleaning = tokio::time::Instant::now();
-            } else if since_cleaning.elapsed() >= CLEAN_INTERVAL {
-                since_cleaning = tokio::time::Instant::now();
-                if let Err(error) = self.clean_store().await {
-                    tracing::warn!(%error, "cannot delete old recordings from the store");
-                }
-            }
-        }
-    }
-
-    /// Makes missing copies, and deletes those that are not needed. If the operator has named a
-    /// store, all recordings move there.
-    pub(super) async fn keep_up_once(&self) -> Result<(), Error> {
-        #[cfg(feature = "s3")]
-        let store = self.store().await?;
-        #[cfg(feature = "s3")]
-        if let Some(store) = &store {
-            store.announce(&self.cluster_id()).await?;
-        }
-        let mut after = String::new();
-        loop {
-            let start = after.clone();
-            let page = self.on_disk(move |disk| disk.page(&start, PAGE_SOUNDS)).await?;
-            let Some((last, _)) = page.last() else { return Ok(()) };
-            after = last.key();
-            let mut kept_by: BTreeMap<NodeId, Vec<SoundId>> = BTreeMap::new();
-            for (sound, came_at_ms) in page {
-                if self.is_forgotten(&sound, came_at_ms).await? {
-                    self.on_disk(move |disk| disk.remove(&sound)).await?;
-                    continue;
-                }
-                #[cfg(feature = "s3")]
-                if let Some(store) = &store {
-                    if let Some(bytes) = self.read(&sound).await? {
-                        store.put(&sound, bytes).await?;
-                        self.on_disk(move |disk| disk.remove(&sound)).await?;
-                    }
-                    continue;
-                }
-                let keepers = self.keepers(&sound).into_iter().take(COPIES);
-                for node in keepers.filter(|node| !self.is_local(*node)) {
-                    kept_by.entry(node).or_default().push(sound.clone());
-                }
-            }
-            for (node, sounds) in kept_by {
-                self.complete(node, &sounds).await?;
-            }
-        }
-    }
-
-    /// Whether this node has a recording that no other working node has.
-    #[cfg(feature = "console")]
-    pub(crate) async fn has_single_copy(&self) -> Result<bool, Error> {
-        let mut after = String::new();
-        loop {
-            let page = self.on_disk(move |disk| disk.page(&after, PAGE_SOUNDS)).await?;
-            let Some((last, _)) = page.last() else { return Ok(false) };
-            after = last.key();
-            let mut single: Vec<_> = page.into_iter().map(|(sound, _)| sound).collect();
-            let mut asked = Vec::new();
-            while let Some(sound) = single.first() {
-                let is_next = |node: &NodeId| !self.is_local(*node) && !asked.contains(node);
-                let Some(node) = self.keepers(sound).into_iter().find(is_next) else {
-                    return Ok(true);
-                };
-                asked.push(node);
-                let keys = single.iter().map(SoundId::key).collect();
-                if let Some(Answer::Lacks(lacking)) = self.ask(node, Question::Lack(keys)).await {
-                    single.retain(|sound| lacking.contains(&sound.key()));
-                }
-            }
-        }
-    }
-
-    /// Sends another node what it lacks of these recordings.
-    async fn complete(&self, node: NodeId, sounds: &[SoundId]) -> Result<(), Error> {
-        if self.inner.questions.locked().is_silent(node) {
-            return Ok(());
-        }
-        let keys = sounds.iter().map(SoundId::key).collect();
-        let Some(Answer::Lacks(lacking)) = self.ask(node, Question::Lack(keys)).await else {
-            return Ok(());
-        };
-        for sound in sounds.iter().filter(|sound| lacking.contains(&sound.key())) {
-            if let Some(bytes) = self.read(sound).await? {
-                self.put_on(node, sound, &bytes).await?;
-            }
-        }
-        Ok(())
     }
 }

@@ -7,6 +7,7 @@
 //! switch is, and `reporting` writes the documents. `bucket` moves recordings to a store that the
 //! operator may have named. `expiring` finds those that nobody needs any more. `uploading` takes
 //! files from people, and `converting` reads them. `others` has the messages between nodes.
+//! `repairing` and `spreading` replace lost copies.
 
 #[cfg(feature = "s3")]
 mod bucket;
@@ -17,11 +18,15 @@ mod disk;
 mod expiring;
 mod keeping;
 mod measuring;
+#[cfg(feature = "s3")]
+mod moving;
 mod others;
 mod placing;
 mod prefetch;
+mod repairing;
 mod reporting;
 mod script;
+mod spreading;
 #[cfg(test)]
 mod tests;
 mod uploading;
@@ -49,6 +54,7 @@ use crate::{Error, Shared};
 pub(crate) use self::measuring::Length;
 #[cfg(test)]
 pub(crate) use self::others::examples;
+pub(crate) use self::spreading::AudioCopies;
 pub(crate) use self::uploading::Refused;
 #[cfg(feature = "email")]
 pub(crate) use self::wav::seconds;
@@ -90,6 +96,7 @@ struct Inner {
     /// Documents that this node has written on another one, and whose recordings it has to fetch.
     reported: Mutex<BTreeMap<(String, String), Map<String, Value>>>,
     reported_more: Notify,
+    repair: Mutex<repairing::Repair>,
     upkeep: Mutex<Option<AbortHandle>>,
     /// One file is converted at a time: it takes a processor, and up to 100 MB of memory.
     converting: Shares,
@@ -140,6 +147,7 @@ impl Sounds {
             answering: Arc::new(Semaphore::new(ANSWERING_MAX)),
             reported: Mutex::default(),
             reported_more: Notify::new(),
+            repair: Mutex::default(),
             upkeep: Mutex::default(),
             converting: Shares::new("converting sound", 1, 0),
         };
@@ -148,10 +156,14 @@ impl Sounds {
 
     /// Exchanges recordings with the other nodes, until [`Sounds::shutdown`].
     pub(crate) fn run(&self, cluster: Cluster) {
-        let sounds = self.clone();
-        let upkeep = cluster.watchdog().restarting("recordings", move || sounds.clone().keep_up());
+        #[cfg(feature = "s3")]
+        {
+            let sounds = self.clone();
+            let task =
+                cluster.watchdog().restarting("recordings", move || sounds.clone().keep_moving());
+            *self.inner.upkeep.locked() = Some(crate::spawn(task).abort_handle());
+        }
         let _ = self.inner.cluster.set(cluster);
-        *self.inner.upkeep.locked() = Some(crate::spawn(upkeep).abort_handle());
     }
 
     pub(crate) fn shutdown(&self) {

@@ -189,7 +189,7 @@ async fn recordings_move_to_the_store_that_the_operator_names() {
         "endpoint": parts[0], "bucket": parts[1], "access_key": parts[2], "secret": parts[3],
     });
     create("cluster", "recordings", settings).await;
-    sounds.keep_up_once().await.unwrap();
+    sounds.move_to_store().await.unwrap();
     assert_eq!(on_disk().await, 0);
     assert_eq!(sounds.read(&kept).await.unwrap(), Some(bytes));
     sounds.store().await.unwrap().unwrap().remove(&kept).await.unwrap();

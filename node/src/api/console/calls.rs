@@ -15,7 +15,7 @@ use super::legs::{Call, Leg, calls_of};
 use super::timezone;
 use crate::accounts::{Rejection, Rights};
 use crate::api::account_request::AccountRequest;
-use crate::api::log_pages::log_page;
+use crate::api::log_pages::{check_export, check_whole, log_page};
 use crate::api::outcome::{Failure, Success};
 use crate::api::records::{of_devices, owners, search_of};
 use crate::api::route::Access::AccountUser;
@@ -42,7 +42,14 @@ pub(super) fn routes() -> Vec<Route> {
                 "A search can find a call again on the next page, by another of its legs. With \
                  `accept=csv`, the response is a file for spreadsheets with all calls that fit.",
             )
-            .parameters(&["PageSize", "StartKey", "RecordText", "RecordUser", "RecordMissed"])
+            .parameters(&[
+                "PageSize",
+                "StartKey",
+                "RecordText",
+                "RecordUser",
+                "RecordMissed",
+                "Partial",
+            ])
             .returns(List("Call")),
         account_route(
             get.clone(),
@@ -90,6 +97,7 @@ async fn entries(request: &AccountRequest, found: Vec<Record>) -> Result<Vec<Val
 
 /// Sends all calls that a search finds, page by page.
 async fn spreadsheet(request: AccountRequest, search: Search) -> Result<Response, Failure> {
+    check_export(&request, &search).await?;
     let country = request.state.accounts.country(request.account()).await?;
     let sheet = Spreadsheet::new(&country, timezone(&request).await?);
     let heading = stream::iter([Ok(sheet.heading())]);
@@ -97,6 +105,7 @@ async fn spreadsheet(request: AccountRequest, search: Search) -> Result<Response
     let pages = stream::try_unfold((request, sheet, search, Vec::new()), async |state| {
         let (request, sheet, Some(search), last_page) = state else { return Ok(None) };
         let page = request.state.records.page(search.clone()).await?;
+        check_whole(&request, &page.unanswered)?;
         let calls = entries(&request, page.records).await?;
         let new = calls.iter().filter(|call| !last_page.contains(&call["id"]));
         let rows: String = new.map(|call| sheet.row(call)).collect();

@@ -1,0 +1,129 @@
+//! `fipple leave`, and what other commands say about missing copies.
+
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use super::client::{Client, segment};
+use super::listings::{list, text};
+use super::output::{print, print_json};
+use crate::Error;
+use crate::copies::{Handover, Redundancy};
+use crate::log::Counts;
+
+pub(super) const ROUTE: &str = "/v2/cluster/copies";
+
+/// A terabyte takes about a day at 100 Mbit/s.
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(7 * 24 * 3_600);
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+/// `fipple leave`
+pub(super) async fn leave(client: Client, force: bool, json: bool) -> Result<(), Error> {
+    let node = text(&client.get("/health").await?["node"]);
+    let client = client.with_timeout(HANDOVER_TIMEOUT);
+    let path = format!("/v2/cluster/members/{}", segment(&node));
+    let mut action = json!({ "action": "leave" });
+    // An older node refuses the field.
+    if force {
+        action["force"] = true.into();
+    }
+    let acted = tokio::select! {
+        biased;
+        acted = client.post(&path, action) => acted?,
+        never = show_progress(&client) => match never {},
+    };
+    warn_of_loss("this node", &acted);
+    if json { print_json(&acted) } else { print(&format!("this node: {}", text(&acted["state"]))) }
+}
+
+async fn show_progress(client: &Client) -> Infallible {
+    let mut shown = None;
+    loop {
+        sleep(PROGRESS_INTERVAL).await;
+        let answer = client.get(ROUTE).await.unwrap_or_default();
+        let handover = Redundancy::deserialize(&answer).ok().and_then(|it| it.handover);
+        let Some(handover) = handover.filter(|_| handover != shown) else { continue };
+        if shown.replace(handover).is_none() {
+            eprintln!("Handing over this node's data. If you interrupt this, it stays a member.");
+        }
+        eprintln!("{}", progress(handover));
+    }
+}
+
+fn progress(handover: Handover) -> String {
+    let Handover { log_bytes_done, log_bytes, audio_files_done, audio_files } = handover;
+    let [done, all] = [log_bytes_done, log_bytes].map(|bytes| bytes.div_ceil(1_000_000));
+    match audio_files {
+        0 => format!("records: {done} of {all} MB"),
+        _ => {
+            format!("records: {done} of {all} MB, audio: {audio_files_done} of {audio_files} files")
+        }
+    }
+}
+
+/// Says what may be gone with a member, given the answer to its removal.
+pub(super) fn warn_of_loss(node: &str, acted: &Value) {
+    let Some(lost) = acted.get("may_be_lost") else { return };
+    match Counts::deserialize(lost) {
+        Ok(lost) if lost.total() == 0 => {}
+        Ok(lost) => eprintln!(
+            "warning: {lost} may be lost: only {node} is known to have had them. Keep its data \
+             directory, or restore a backup"
+        ),
+        Err(_) => eprintln!(
+            "warning: it is not known whether {node} had the only copy of any records or audio"
+        ),
+    }
+}
+
+/// The line of `fipple status`. An older node has nothing to say.
+pub(super) fn status_line(answer: &Value) -> Option<String> {
+    let Redundancy { single, total, is_counting, is_alone, not_counted, handover } =
+        Redundancy::deserialize(answer).ok()?;
+    let mut parts = vec![match total {
+        0 if is_alone => "one, as this is the only full member".to_owned(),
+        _ if is_alone => format!("one of {single}, as this is the only full member"),
+        0 if is_counting => "still being checked".to_owned(),
+        0 => "two of all records and audio".to_owned(),
+        _ => format!("ONLY ONE of {single}"),
+    }];
+    if !not_counted.is_empty() {
+        parts.push(format!("Not checked until upgraded: {}", not_counted.join(", ")));
+    }
+    parts.extend(handover.map(|handover| format!("Handing over {}", progress(handover))));
+    Some(format!("copies       {}", parts.join(". ")))
+}
+
+/// Fails a command whose result may lack records, unless the user accepts that.
+pub(super) struct Completeness {
+    accepts_part: bool,
+    warned: BTreeSet<String>,
+}
+
+impl Completeness {
+    pub(super) fn new(accepts_part: bool) -> Self {
+        Self { accepts_part, warned: BTreeSet::new() }
+    }
+
+    pub(super) fn check(&mut self, page: &Value) -> Result<(), Error> {
+        let mut names: Vec<_> = list(&page["unanswered"]).map(|it| text(&it["name"])).collect();
+        if self.accepts_part || names.is_empty() {
+            names.retain(|name| self.warned.insert(name.clone()));
+            for name in names {
+                eprintln!("warning: node {name} did not answer, so records may be missing");
+            }
+            return Ok(());
+        }
+        let message = format!(
+            "the result may be incomplete: no answer from {}. Try again when they are back, or add \
+             --partial to accept what the other nodes have",
+            names.join(", ")
+        );
+        Err(Error::Answer { status: 503, code: "incomplete".to_owned(), message })
+    }
+}
