@@ -30,6 +30,8 @@ mod provenance;
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod queue;
 mod repair;
+#[cfg(test)]
+mod repair_tests;
 mod search;
 mod series;
 mod terms;

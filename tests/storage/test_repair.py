@@ -1,0 +1,270 @@
+"""Machines are replaced, die and lose files. Nothing may be lost, or delivered twice."""
+
+import json
+import os
+import shutil
+import signal
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+
+from bakery import Bakery, add_greeting
+from cluster import meet, start_all, wait_for
+
+KEEP_ALL = ("--record-days", 36500)
+SINCE = ("--since", "2026-01-01")
+
+
+def copies(node):
+    return node.ask("GET", "/v2/cluster/copies")
+
+
+def wait_until_repaired(*nodes, seconds=120):
+    def is_done():
+        return all(it["total"] == 0 and not it["is_counting"] for it in map(copies, nodes))
+
+    wait_for("everything has two copies", is_done, seconds)
+
+
+def stored_cdrs(node):
+    lines = [line for file in node.dir.glob("records-*.jsonl") for line in file.open("rb")]
+    return {json.loads(line)["uuid"] for line in lines if line.endswith(b"}\n")}
+
+
+def audio_files(*nodes):
+    return sorted(file.name for node in nodes for file in node.dir.glob("audio/account.*/*/*"))
+
+
+def newcomer(cluster, name, seed, *flags):
+    node = cluster.node(name, *KEEP_ALL, *flags).join(seed)
+    wait_for("it has the account", lambda: node.ask("GET", Bakery.path))
+    return node
+
+
+def leave(node, *flags):
+    """Waits only for a new member to get the keys for secrets."""
+
+    def attempt():
+        done = node.cli("leave", *flags)
+        return "all of its keys" not in done.stderr and done
+
+    return wait_for("its keys are on another member", attempt)
+
+
+def retire(node, how, survivors):
+    if how == "leave":
+        left = leave(node)
+        assert left.returncode == 0, left.stderr
+        assert node.process.wait(60) == 0
+    else:
+        wait_until_repaired(node, *survivors)
+        node.kill()
+        removed = wait_for("removal", lambda: survivors[-1].run("members", "remove", node.name))
+        assert "may_be_lost" not in removed
+    shutil.rmtree(node.dir)
+
+
+def kill(node, witness):
+    node.kill()
+    wait_for(f"{node.name} is down", lambda: not witness.sees(node))
+
+
+def read_feed(node, position):
+    uuids = set()
+    while True:
+        page = json.loads(node.raw("GET", f"/v2/records/feed?after={position}")[1])
+        uuids |= {record["uuid"] for record in page["data"]}
+        position = page["next"]
+        if not page["data"] and not page["truncated"]:
+            return uuids, position
+
+
+class Webhook(ThreadingHTTPServer):
+    """Hears about the bakery's new users."""
+
+    def __init__(self, cluster, node):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.is_up, self.received, self.expected = True, [], []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        cluster.callback(self.shutdown)
+        address = f"127.0.0.1:{self.server_port}"
+        node.run("account", "allow", "Bakery", address)
+        hook = {"name": "CRM", "uri": f"http://{address}", "hook": "object", "format": "json"}
+        node.ask("PUT", f"{Bakery.path}/webhooks", hook | {"custom_data": {"type": "user"}})
+
+    def add_users(self, node):
+        for _ in range(5):
+            user = {"first_name": "User", "last_name": os.urandom(4).hex()}
+            self.expected.append(node.ask("PUT", f"{Bakery.path}/users", user)["id"])
+
+    def check(self):
+        wait_for("all events arrive", lambda: set(self.received) >= set(self.expected))
+        time.sleep(5)
+        assert sorted(self.received) == sorted(self.expected)
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self):
+            event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+            if is_up := self.server.is_up:
+                self.server.received.append(event["id"])
+            self.send_response(204 if is_up else 503)
+            self.send_header("Retry-After", "2")
+            self.end_headers()
+
+        def log_message(self, *_):
+            pass
+
+
+@pytest.mark.parametrize("how", ["leave", "death"])
+def test_all_machines_are_replaced(cluster, how):
+    nodes = start_all(cluster.unpack())
+    webhook = Webhook(cluster, nodes[0])
+    bakery = Bakery(nodes[0], greetings=28)
+    before = bakery.contents(nodes[0])
+    assert len(before["records"]) == 20 and all(before["audio"].values())
+    _, position = read_feed(nodes[0], 0)
+    now_ms = int(time.time() * 1000)
+    webhook.add_users(nodes[0])
+    webhook.check()
+    webhook.is_up = False
+
+    for number in range(3):
+        old = nodes.pop(0)
+        webhook.add_users(nodes[0])
+        nodes.append(new := newcomer(cluster, f"new-{number}", old))
+        webhook.add_users(nodes[0])
+        retire(old, how, nodes)
+        assert wait_for("a whole answer", lambda: bakery.contents(nodes[-1])) == before
+        again, position = read_feed(new, position)
+        assert not again
+        assert new.ask("GET", f"/v2/records/new?after={now_ms}") == []
+
+    assert sorted(read_feed(new, 0)[0]) == before["records"]
+    webhook.is_up = True
+    webhook.check()
+    wait_until_repaired(*nodes)
+    assert "two of all records and audio" in new.cli("status").stdout
+    assert all(sum(it in stored_cdrs(node) for node in nodes) >= 2 for it in before["records"])
+
+
+def test_sums_fail_only_if_they_may_be_incomplete(cluster):
+    nodes = start_all(cluster.unpack())
+    wait_until_repaired(*nodes)
+    asked, first, second = sorted(nodes, key=lambda node: len(stored_cdrs(node)))
+    commands = [
+        ("records", *SINCE, "--by", "account"),
+        ("records", *SINCE, "--csv"),
+        ("records", *SINCE, "--account", "Bakery", "--excel"),
+        ("credit", "ledger", "Bakery", "--json"),
+    ]
+    whole = [asked.cli(*command).stdout for command in commands]
+    assert all(whole)
+    kill(first, asked)
+    assert [asked.cli(*command).stdout for command in commands] == whole
+    assert copies(asked)["single"]["cdrs"] == 20
+    assert "ONLY ONE of 20 CDRs" in asked.cli("status").stdout
+    assert b'fipple_single_copies{kind="cdrs"} 20' in asked.raw("GET", "/metrics")[1]
+    wait_for("a notice", lambda: "only one copy" in asked.cli("notices").stdout)
+
+    kill(second, asked)
+    # After a restart, it knows the others only from its disk.
+    asked.stop()
+    asked.start()
+    for command in commands:
+        refused = asked.cli(*command)
+        assert refused.returncode and not refused.stdout and "--partial" in refused.stderr
+        assert asked.cli(*command, "--partial").returncode == 0
+    for path in ["charges", "ledgers"]:
+        page = json.loads(asked.raw("GET", f"{Bakery.path}/{path}")[1])
+        assert {node["name"] for node in page["unanswered"]} == {first.name, second.name}
+    assert asked.raw("GET", f"{Bakery.path}/cdrs?accept=csv")[0] == 503
+
+    assert "20 CDRs" in asked.cli("members", "remove", first.name).stderr
+    assert asked.cli(*commands[0]).returncode, "the other dead member has the only copies"
+
+
+def test_survivors_repair_without_a_removal_and_delete_surplus_audio(cluster):
+    nodes = start_all(cluster.unpack())
+    nodes[0].run("docs", "upgrade")
+    Bakery(nodes[0], greetings=18)
+    wait_for("audio is in files", lambda: len(audio_files(*nodes)) >= 40)
+    wait_until_repaired(*nodes)
+    before = audio_files(*nodes)
+    empty, other, dead = sorted(nodes, key=lambda node: len(stored_cdrs(node)))
+    kill(dead, empty)
+    time.sleep(30)
+    assert not stored_cdrs(empty), "a restart copies nothing"
+    wait_until_repaired(empty, other, seconds=420)
+    assert len(stored_cdrs(empty)) == 20 and audio_files(empty, other) == before
+    dead.start()
+    wait_for("the third copies are gone", lambda: audio_files(*nodes) == before)
+
+
+def test_wiped_files_are_restored_while_the_node_runs(cluster):
+    nodes = start_all(cluster.unpack())
+    nodes[0].run("docs", "upgrade")
+    Bakery(nodes[0], greetings=18)
+    wait_for("audio is in files", lambda: len(audio_files(*nodes)) >= 40)
+    wait_until_repaired(*nodes)
+    before = audio_files(*nodes)
+    wiped = next(node for node in nodes if stored_cdrs(node))
+    for file in [*wiped.dir.glob("records-*.jsonl"), *wiped.dir.glob("audio/account.*/*/*")]:
+        file.unlink()
+    wait_for("CDRs", lambda: sum(len(stored_cdrs(node)) for node in nodes) == 40, 180)
+    wait_for("audio", lambda: audio_files(*nodes) == before, 180)
+
+
+def test_leave_is_refused_if_nobody_can_take_the_data_unless_forced(cluster):
+    (old,) = cluster.start(["old"])
+    account = f"/v2/accounts/{old.ask('PUT', '/v2/accounts', {'name': 'Office'})['id']}"
+    add_greeting(old, account)
+    wait_for("it is counted", lambda: copies(old)["single"]["audio"] == 1)
+    assert "the only full member" in old.cli("status").stdout
+    assert b'fipple_single_copies{kind="audio"} 0' in old.raw("GET", "/metrics")[1]
+    new = cluster.node("new").small_disk().join(old)
+    wait_until_repaired(old, new)
+
+    new.fill_disk()
+    wait_for("it steps back", lambda: new.raw("GET", "/ready")[0] == 503)
+    add_greeting(old, account)
+    refused = leave(old)
+    assert refused.returncode == 4 and "1 audio or fax file" in refused.stderr
+    assert "new cannot write to its disk" in refused.stderr and old.sees(old)
+    forced = leave(old, "--force")
+    assert forced.returncode == 0 and "may be lost" in forced.stderr
+
+
+def test_an_interrupted_leave_changes_nothing_and_can_be_repeated(cluster):
+    nodes = start_all(cluster.unpack())
+    webhook = Webhook(cluster, nodes[0])
+    wait_until_repaired(*nodes)
+    # A node with queued events pauses before it leaves.
+    old = max(nodes, key=lambda node: len(list(node.dir.glob("queue-*.jsonl"))))
+    others = [node for node in nodes if node is not old]
+    webhook.add_users(old)
+    command = cluster.spawn("leave", old.command("leave"))
+    wait_for("it drains", lambda: "draining" in str(old.ask("GET", "/v2/cluster/members")))
+    command.send_signal(signal.SIGTERM)
+    meet(nodes)
+    assert copies(old)["handover"] is None
+    webhook.add_users(old)
+    webhook.check()
+    retire(old, "leave", others)
+
+
+def test_a_node_hands_over_to_the_previous_release(cluster, previous):
+    nodes = cluster.unpack(previous)
+    empty, old, upgraded = sorted(nodes, key=lambda node: len(stored_cdrs(node)))
+    upgraded.binary = os.environ["FIPPLE"]
+    start_all(nodes)
+    bakery = Bakery(upgraded, greetings=10)
+    before = bakery.contents(old)
+    wait_until_repaired(upgraded)
+    assert set(copies(upgraded)["not_counted"]) == {empty.name, old.name}
+    assert not stored_cdrs(empty), "the copies on the previous release count"
+    retire(upgraded, "leave", [old, empty])
+    assert bakery.contents(empty) == before
+    assert len(stored_cdrs(empty)) == 20
+    assert all("malformed" not in node.log.read_text() for node in nodes)
