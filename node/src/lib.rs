@@ -50,6 +50,7 @@ mod https;
 mod keeper;
 mod location;
 mod log;
+mod lookups;
 #[cfg(managed)]
 mod managed;
 mod node;
@@ -78,6 +79,7 @@ mod sounds;
 mod standby;
 #[cfg(feature = "stewards")]
 mod stewards;
+mod storage;
 mod stories;
 pub mod streams;
 mod stun;

@@ -44,6 +44,7 @@ use crate::health::{Health, Monitor};
 #[cfg(feature = "console")]
 use crate::https::Https;
 use crate::log::{Custody, Log};
+use crate::lookups::{LookupInbox, Lookups};
 use crate::net::Host;
 use crate::notices::Notices;
 use crate::notifications::Lamps;
@@ -64,6 +65,7 @@ use crate::sounds::Sounds;
 use crate::standby::Standby;
 #[cfg(feature = "stewards")]
 use crate::stewards::{Bells, Stewards};
+use crate::storage::StorageWatch;
 use crate::streams::SoundNodes;
 #[cfg(feature = "streams")]
 use crate::streams::{Endpoint, Port, Transcriber};
@@ -130,11 +132,12 @@ impl Node {
     }
 
     pub(crate) async fn start_with(
-        host: Host,
+        mut host: Host,
         config: Config,
         surroundings: Surroundings,
     ) -> Result<Self, Error> {
         host.bugs().admit();
+        let storage = StorageWatch::install(&mut host);
         let own_switches = own_switches(&config, surroundings.managed_switch.as_deref());
         let log = surroundings.log;
         let missing = || Error::NotInitialised { directory: "the data directory".into() };
@@ -176,7 +179,7 @@ impl Node {
         );
         let router = Arc::new(router);
         calls.decide_by(router.clone());
-        calls.add_service(Arc::new(Expiry(host.clone())));
+        calls.add_service(Arc::new(Expiry(documents.clone())));
         let records = Records::new(host.clone(), log.clone());
         records.deliver_to(sounds.clone());
         records.look_in(router.clone());
@@ -202,7 +205,6 @@ impl Node {
         let sound_nodes = SoundNodes::default();
         calls.add_service(Arc::new(sound_nodes.clone()));
         let provisioning = Provisioning::new(host.clone(), documents.clone());
-        let phones = Phones::new(directory.clone(), provisioning, calls.clone());
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
         #[cfg(feature = "streams")]
         let port = match config.streams {
@@ -238,7 +240,9 @@ impl Node {
         let inbox = Inbox::default();
         #[cfg(managed)]
         let remote_switches = crate::managed::RemoteSwitches::default();
+        let lookup_inbox = LookupInbox::default();
         let rooms = Arc::new(Rooms {
+            lookups: lookup_inbox.clone(),
             #[cfg(managed)]
             remote_switches: remote_switches.clone(),
             catalog: catalog.clone(),
@@ -275,6 +279,8 @@ impl Node {
         let copies = Copies::new(cluster.clone(), log.clone(), sounds.clone());
         registry.register_collector(Box::new(copies.clone()));
         chores.start("audio repair", copies.clone(), Copies::run);
+        let parts = (storage, cluster.clone(), documents.clone());
+        chores.start("storage", parts, |(it, cluster, documents)| it.run(cluster, documents));
         chores
             .start("catalog", (catalog.clone(), cluster.clone()), |(it, cluster)| it.run(cluster));
         let parts = (carriers.clone(), catalog.clone(), cluster.clone(), calls.clone());
@@ -395,13 +401,22 @@ impl Node {
             #[cfg(managed)]
             remote_switches,
         };
+        let lookups = Lookups {
+            cluster: cluster.clone(),
+            documents: documents.clone(),
+            catalog: catalog.clone(),
+            directory: notices.directory.clone(),
+            health: notices.health.clone(),
+            inbox: lookup_inbox,
+        };
+        chores.start("relayed lookups", lookups.clone(), Lookups::serve);
+        let phones = Phones::new(lookups.clone(), provisioning, calls.clone());
         let standby = Standby {
             cluster: cluster.clone(),
             calls: calls.clone(),
             documents: documents.clone(),
             catalog: catalog.clone(),
-            directory: notices.directory.clone(),
-            health: notices.health.clone(),
+            lookups,
             only_zone,
         };
         chores.start("standby", standby, Standby::run);
@@ -420,7 +435,7 @@ impl Node {
                 mail: Arc::new(Mailer::new(outbox.clone(), sounds.clone())),
             };
             chores.start("deliveries", (outbox.clone(), couriers), |(outbox, couriers)| {
-                Deliveries::new(outbox, couriers).run()
+                Deliveries::run_unless_relieved(outbox, couriers)
             });
             let preparations: Vec<Arc<dyn Preparation>> = vec![
                 #[cfg(feature = "streams")]

@@ -119,7 +119,9 @@ impl Outbox {
         let left_s = fields.get("timestamp").and_then(Value::as_u64).unwrap_or_default();
         let now_s = self.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
         let turn = (now_s.saturating_sub(left_s) / TURN_S) as usize;
-        able.get(turn % able.len().max(1)) == Some(&self.cluster.local())
+        let first = turn % able.len().max(1);
+        able.rotate_left(first);
+        self.cluster.elect(&able) == Some(self.cluster.local())
     }
 
     /// Puts into the queue what documents ask for, until it is canceled.

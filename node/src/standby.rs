@@ -14,9 +14,9 @@ use crate::calls::Calls;
 use crate::catalog::{Catalog, Listed, Origin, stored};
 use crate::cluster::keeper::KeeperLink;
 use crate::cluster::{Cluster, SwitchFact};
-use crate::directory::{Directory, FETCH_MAX_BYTES};
+use crate::directory::FETCH_MAX_BYTES;
 use crate::documents::{CLUSTER_DATABASE, Documents};
-use crate::health::Health;
+use crate::lookups::Lookups;
 use crate::switch::SwitchConfig;
 
 /// The pause after the documents could not be read.
@@ -28,8 +28,7 @@ pub(crate) struct Standby {
     pub(crate) calls: Calls,
     pub(crate) documents: Documents,
     pub(crate) catalog: Catalog,
-    pub(crate) directory: Directory,
-    pub(crate) health: Health,
+    pub(crate) lookups: Lookups,
     /// The node's zone, if it does not keep all accounts. It then serves no other zone, because it
     /// would take the trunks and phones that it does not know off the switch.
     pub(crate) only_zone: Option<String>,
@@ -110,21 +109,8 @@ impl Standby {
         let (this, keeper) = (&self, &keeper);
         let look_up = |form: Vec<u8>| async move {
             let switch = this.switch_of(keeper)?;
-            look_up(&this.directory, &this.health, &switch, &form).await.map(String::into_bytes)
+            this.lookups.answer(&switch, &form).await.map(String::into_bytes)
         };
         keeper.serve(&self.cluster, FETCH_MAX_BYTES + 1, look_up).await;
     }
-}
-
-/// Answers a switch's directory lookup, however it has arrived.
-pub(crate) async fn look_up(
-    directory: &Directory,
-    health: &Health,
-    switch: &str,
-    form: &[u8],
-) -> Option<String> {
-    if let Some(report) = health.last_report(switch) {
-        directory.guard.configure(switch, report.logins);
-    }
-    directory.fetch(switch, form).await
 }

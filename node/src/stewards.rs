@@ -4,6 +4,7 @@
 //! or an older release, another full member does the work through it, and polls instead of hearing
 //! events. Nodes can disagree for a while, so everything that a steward does is safe to repeat.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -120,12 +121,18 @@ impl Stewards {
         able
     }
 
+    /// The order in which they would do some work.
+    fn ranking(&self, members: &Members, work: &str) -> Vec<NodeId> {
+        let mut able = self.able(members);
+        able.sort_by_cached_key(|node| {
+            digest(&SHA256, &[work.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
+        });
+        able
+    }
+
     /// The node for some work that one node should do, such as binding to an SMSC.
     pub(crate) fn chosen_for(&self, work: &str) -> Option<NodeId> {
-        let rank = |node: &NodeId| {
-            digest(&SHA256, &[work.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
-        };
-        self.able(&self.members()).into_iter().min_by_key(rank)
+        self.cluster.elect(&self.ranking(&self.members(), work))
     }
 
     /// Whether that is this node.
@@ -146,14 +153,12 @@ impl Stewards {
 
     /// Whether this node is the steward of a switch.
     pub(crate) fn is_steward(&self, switch: &str) -> bool {
-        let members = self.members();
-        let able = self.able(&members);
+        let (members, local) = (self.members(), self.cluster.local());
         let attached: Vec<_> = attached(&members, switch).map(|member| member.id).collect();
-        if attached.iter().any(|node| able.contains(node)) {
-            attached.contains(&self.cluster.local()) && able.contains(&self.cluster.local())
-        } else {
-            !attached.is_empty() && self.is_chosen_for(switch)
-        }
+        let mut ranking = self.ranking(&members, switch);
+        // During a takeover two are attached, and each puts itself first.
+        ranking.sort_by_key(|node| Reverse(attached.contains(node).then_some(*node == local)));
+        !attached.is_empty() && self.cluster.elect(&ranking) == Some(local)
     }
 
     /// Runs an API command on a switch, through whichever node is attached.

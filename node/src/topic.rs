@@ -7,6 +7,7 @@
 pub(crate) enum Topic {
     Events = b'E',
     Log = b'R',
+    Lookups = b'L',
     Managed = b'M',
     Sounds = b'S',
     Texts = b'T',
@@ -16,7 +17,8 @@ impl Topic {
     /// The topic of a message, and the rest of it. None for a message about documents.
     pub(crate) fn split(message: &[u8]) -> Option<(Self, &[u8])> {
         let (first, rest) = message.split_first()?;
-        let all = [Self::Events, Self::Log, Self::Managed, Self::Sounds, Self::Texts];
+        let all =
+            [Self::Events, Self::Log, Self::Lookups, Self::Managed, Self::Sounds, Self::Texts];
         Some((all.into_iter().find(|topic| *topic as u8 == *first)?, rest))
     }
 }

@@ -131,7 +131,7 @@ impl Accounts {
     }
 
     async fn forget_old(&self, database: &str) -> Result<(), Error> {
-        let last_kept = name_at(self.now_ms()?.saturating_sub(AUDIT_KEPT_MS));
+        let last_kept = name_at(self.documents().expiry_ms().saturating_sub(AUDIT_KEPT_MS));
         self.forget_after(database, last_kept, AUDIT_PRUNED_ROWS).await
     }
 

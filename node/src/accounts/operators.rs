@@ -152,7 +152,8 @@ impl Accounts {
     pub(super) async fn log_operator_out(&self, session: &OperatorSession) -> Result<(), Error> {
         let Some(operator) = self.operator(&session.name).await? else { return Ok(()) };
         let now_s = self.now_ms()? / 1_000;
-        let over = operator.ended.iter().filter(|(_, until_s)| **until_s <= now_s);
+        let expiry_s = self.documents().expiry_ms() / 1_000;
+        let over = operator.ended.iter().filter(|(_, until_s)| **until_s <= expiry_s);
         let mut ended: Map<_, _> = over.map(|(id, _)| (id.clone(), Value::Null)).collect();
         let change = if operator.ended.len() - ended.len() < USER_ENDED_KEPT {
             ended.insert(session.id.clone(), (now_s + SESSION_SECONDS).into());

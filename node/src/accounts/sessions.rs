@@ -380,9 +380,10 @@ impl Accounts {
     /// If the logout cannot be stored.
     pub async fn log_out(&self, session: &Session) -> Result<(), Error> {
         let now_s = self.now_ms()? / 1_000;
+        let expiry_s = self.documents().expiry_ms() / 1_000;
         let Ended { ended, subjects, all_of, .. } = self.ended(&session.account).await?;
         let (over, ended): (BTreeMap<_, _>, BTreeMap<_, _>) =
-            ended.into_iter().partition(|(_, until_s)| *until_s <= now_s);
+            ended.into_iter().partition(|(_, until_s)| *until_s <= expiry_s);
         let none = |ids: Vec<String>| -> Map<String, Value> {
             ids.into_iter().map(|id| (id, Value::Null)).collect()
         };
@@ -390,7 +391,7 @@ impl Accounts {
         let own: Vec<String> = ended.keys().filter(is_own).cloned().collect();
         let is_full = own.len() >= USER_ENDED_KEPT;
         let mut removed: Vec<String> = over.into_keys().collect();
-        let past = all_of.into_iter().filter(|(_, until_s)| *until_s <= now_s);
+        let past = all_of.into_iter().filter(|(_, until_s)| *until_s <= expiry_s);
         let mut all_of = none(past.map(|(subject, _)| subject).collect());
         if is_full {
             removed.extend(own);

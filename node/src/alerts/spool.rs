@@ -86,7 +86,7 @@ impl Alerts {
         self.unstored.locked().retain(|id, alert| alert.switch != switch || is_waiting(id));
         for call in &calls {
             if !raised.contains(&call.call_id) && !call.account_id.is_empty() {
-                let age_ms = self.log.now_ms().saturating_sub(call.started_at_ms);
+                let age_ms = self.documents.expiry_ms().saturating_sub(call.started_at_ms);
                 match self.raise(call.clone()).await {
                     Ok(false) if age_ms < WAITING_MAX_MS => continue,
                     Ok(_) => _ = raised.insert(call.call_id.clone()),

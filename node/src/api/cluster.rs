@@ -17,7 +17,7 @@ use super::state::ApiState;
 use crate::calls::Calls;
 use crate::catalog::choices::drained_switches;
 use crate::catalog::{Control, Origin};
-use crate::cluster::{Member, SwitchLink, SwitchTrouble};
+use crate::cluster::{Member, Storage, SwitchLink, SwitchTrouble};
 use crate::switch::Fence;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -78,6 +78,9 @@ struct MemberEntry<'a> {
     /// node that sent the response.
     issues_certificates: Option<bool>,
     copied: Option<bool>,
+    /// Why it cannot store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disk: Option<&'static str>,
     /// The round trip between this node and the member; `None` if they are not connected.
     round_trip_ms: Option<f64>,
     /// How far its clock is ahead of this node's clock; for this node itself, how far it is ahead
@@ -137,6 +140,7 @@ async fn members(State(state): State<Arc<ApiState>>) -> Result<Success, Failure>
                 if id == local { own_skew_ms } else { link.and_then(|link| link.clock_skew_ms) };
             entry.issues_certificates = (id == local).then(|| state.cluster.authority_id().is_ok());
             entry.copied = (id == local).then(|| state.cluster.is_copied());
+            entry.disk = state.cluster.storage_fault(id).map(Storage::word);
             entry.wire_version = state.cluster.wire_version(id);
             Entry::Heard(Box::new(entry))
         }
@@ -171,6 +175,7 @@ fn member_entry(member: &Member, local: NodeId, enrolled_at_ms: u64) -> MemberEn
         certificate_expires_at_ms: member.certificate_expires_at_ms,
         issues_certificates: None,
         copied: None,
+        disk: None,
         round_trip_ms: None,
         clock_skew_ms: None,
         calls: member.load.calls,

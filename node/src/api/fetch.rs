@@ -14,7 +14,6 @@ use super::route::Content::Other;
 use super::route::{Route, route};
 use super::state::ApiState;
 use crate::directory::{FETCH_MAX_BYTES, NOT_FOUND};
-use crate::standby::look_up;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -41,7 +40,7 @@ async fn fetch(State(state): State<Arc<ApiState>>, request: Request) -> Response
     };
     let start = Body::from_stream(request.into_body().into_data_stream().map_ok(truncate));
     let answer = match body::read_up_to(FETCH_MAX_BYTES + 1, Request::new(start)).await {
-        Ok(form) => look_up(&state.phones.directory, &state.notices.health, &switch, &form).await,
+        Ok(form) => state.phones.lookups.answer(&switch, &form).await,
         Err(_) => None,
     };
     let answer = answer.unwrap_or_else(|| NOT_FOUND.to_owned());

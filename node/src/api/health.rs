@@ -17,7 +17,7 @@ use super::refusal::API_RETRY_AFTER_SECONDS;
 use super::route::Content::{Data, Other};
 use super::route::{Route, route};
 use super::state::ApiState;
-use crate::cluster::{MemberState, SwitchLink};
+use crate::cluster::{MemberState, Role, SwitchLink};
 use crate::support;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -91,6 +91,11 @@ async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     }
     if let Some(task) = state.cluster.watchdog().failed() {
         return Err(not_ready(&format!("The node stops, because its task {task} has failed.")));
+    }
+    if let Some(fault) = state.cluster.storage_fault(local.id)
+        && !state.cluster.relief(|it| it.role == Role::Full).is_empty()
+    {
+        return Err(not_ready(&format!("The node's disk is {}. Use another node.", fault.word())));
     }
     let catalog = state.catalog.now();
     let controls = catalog.controls(&members, local.id);

@@ -25,6 +25,7 @@ mod calls;
 mod channels;
 #[cfg(feature = "rates")]
 mod charges;
+pub(crate) mod clock;
 mod cluster;
 mod conferences;
 mod conflicts;

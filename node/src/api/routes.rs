@@ -17,6 +17,7 @@ pub(super) fn all() -> Vec<Route> {
         super::events::routes(),
         super::records::routes(),
         super::cluster::routes(),
+        super::clock::routes(),
         super::belonging::routes(),
         super::leaving::routes(),
         super::zones::routes(),

@@ -359,5 +359,11 @@ fn selection<'a>(switch: &'a Switch, members: &'a Members, started: Instant) -> 
         unknown_may_live: started.elapsed() < Duration::from_millis(UNKNOWN_NODE_GRACE_MS),
         reach,
         deciders: switch.deciders.as_deref(),
+        unable_to_store: members
+            .all
+            .keys()
+            .copied()
+            .filter(|it| !switch.peers.can_store(*it))
+            .collect(),
     }
 }

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::channel::{Acceptance, Claim, Control};
 use super::reach::OwnerReach;
 use super::table::Table;
-use crate::cluster::{MemberState, Members};
+use crate::cluster::{MemberState, Members, prefer_storing};
 
 /// The highest epoch of a call. The scripts in the switch count in floating point, which is exact
 /// below 2^53.
@@ -46,6 +46,8 @@ pub(crate) struct OwnerSelection<'a> {
     pub(crate) reach: &'a OwnerReach,
     /// Which nodes can own the calls of accounts.
     pub(crate) deciders: Option<&'a Deciders>,
+    /// The members that cannot store. They keep their calls, but are the last to get new ones.
+    pub(crate) unable_to_store: Vec<NodeId>,
 }
 
 impl OwnerSelection<'_> {
@@ -164,7 +166,9 @@ impl Table {
         let candidates = selection.members.candidates(selection.zone);
         let candidates = candidates
             .filter(|candidate| !runs_callflow || selection.members.runs_callflows(candidate.node));
-        let ranking = ownership::ranking(call.as_bytes(), candidates);
+        let mut ranking = ownership::ranking(call.as_bytes(), candidates);
+        ranking.retain(may_own);
+        prefer_storing(&mut ranking, |node| !selection.unable_to_store.contains(node));
         let next = ranking.into_iter().chain([selection.local]).find(may_own);
         let (written, renewed, parked_us) = (false, claim.needs_new_epoch, claim.since_us);
         Some(Appointment { owner: next?, epoch: next_epoch, written, renewed, parked_us })
@@ -243,13 +247,38 @@ mod tests {
         static REACH: OwnerReach = OwnerReach::new();
         let (now, local, deciders) = (Instant::now(), id(1), None);
         let (zone, reach) = ("west", &REACH);
-        OwnerSelection { now, members, zone, local, unknown_may_live, reach, deciders }
+        OwnerSelection {
+            now,
+            members,
+            zone,
+            local,
+            unknown_may_live,
+            reach,
+            deciders,
+            unable_to_store: Vec::new(),
+        }
     }
 
     fn decide(table: &Table, members: &Members, refused: &[u8]) -> Option<(NodeId, u64, bool)> {
         let refused = refused.iter().map(|number| id(*number)).collect();
         let appointment = table.decide("call", &selection(members, false), &refused)?;
         Some((appointment.owner, appointment.epoch, appointment.written))
+    }
+
+    #[test]
+    fn a_node_that_cannot_store_keeps_its_calls_and_gets_only_those_that_others_refuse() {
+        let members = members(&[MemberState::Alive; 2]);
+        for (failed, healthy) in [(id(1), id(2)), (id(2), id(1))] {
+            let selection =
+                OwnerSelection { unable_to_store: vec![failed], ..selection(&members, false) };
+            let owner = |present, refused: Option<NodeId>| {
+                let refused = refused.into_iter().collect();
+                table(present).decide("call", &selection, &refused).unwrap().owner
+            };
+            assert_eq!(owner(None, None), healthy);
+            assert_eq!(owner(Some(failed), None), failed);
+            assert_eq!(owner(None, Some(healthy)), failed);
+        }
     }
 
     #[test]

@@ -17,6 +17,10 @@ pub(crate) trait Peers: Send + Sync {
     fn local(&self) -> NodeId;
     /// See [`Cluster::is_full`].
     fn is_full(&self, node: NodeId) -> bool;
+    /// See [`Cluster::can_store`].
+    fn can_store(&self, _node: NodeId) -> bool {
+        true
+    }
     /// See [`Cluster::members`].
     fn members(&self) -> watch::Receiver<Arc<Members>>;
     /// See [`Cluster::request`].
@@ -37,6 +41,10 @@ pub(crate) trait Peers: Send + Sync {
 
 #[async_trait]
 impl Peers for Cluster {
+    fn can_store(&self, node: NodeId) -> bool {
+        Cluster::can_store(self, node)
+    }
+
     fn watchdog(&self) -> Watchdog {
         Cluster::watchdog(self)
     }

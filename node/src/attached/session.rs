@@ -150,7 +150,7 @@ impl<'a> Session<'a> {
                 self.note_reply(*reply);
             }
             let mut view = self.supervisor.members();
-            if self.yields_to_home(&view) && view.intent == Intent::Serve {
+            if (self.yields_to_home(&view) || view.steps_back()) && view.intent == Intent::Serve {
                 view.intent = Intent::Leave;
             }
             self.gate.set_slow(self.supervisor.switch.metrics.traffic.pace.is_slow());
@@ -279,6 +279,7 @@ impl<'a> Session<'a> {
                 format!("lost the gate: {} holds it now", name(holder, switch.peers.local()))
             }
             Why::Unread => "detached: could not read the gate for too long".to_owned(),
+            Why::LetGo if view.steps_back() => "detached: this node cannot store".to_owned(),
             Why::LetGo if view.is_home_ready() => {
                 "detached: the node on the switch's machine is back".to_owned()
             }

@@ -9,7 +9,7 @@ use fipple_protocol::ownership::{self, Candidate};
 use tokio::time::Instant;
 
 use super::switch::Switch;
-use crate::cluster::{Member, MemberState, Members, SwitchFact, SwitchLink};
+use crate::cluster::{Member, MemberState, Members, SwitchFact, SwitchLink, prefer_storing};
 
 /// How long an unknown node counts as alive, in milliseconds from this node's start: it may really
 /// hold a gate or own a call that names it. A node meets all members within a few seconds.
@@ -43,9 +43,27 @@ pub(crate) fn has_successor(switch: &Switch) -> bool {
 }
 
 impl SwitchMembers<'_> {
-    /// The other nodes that reach the switch, directly or through its keeper, and are not leaving.
+    /// The nodes that should contend for the gate, which can include this one.
+    fn contenders(&self) -> Vec<NodeId> {
+        let peers = &self.switch.peers;
+        let own = (self.intent == Intent::Serve).then(|| peers.local());
+        let others = successors(self.switch, &self.members).map(|member| member.id);
+        let mut all: Vec<_> = others.chain(own).collect();
+        prefer_storing(&mut all, |node| peers.can_store(*node));
+        all
+    }
+
+    /// Whether this node cannot store, and one that can reaches the switch.
+    pub(super) fn steps_back(&self) -> bool {
+        let peers = &self.switch.peers;
+        !peers.can_store(peers.local()) && self.contenders().iter().any(|it| peers.can_store(*it))
+    }
+
+    /// The other contenders that reach the switch directly, or those that use its keeper.
     fn others(&self, is_direct: bool) -> impl Iterator<Item = Candidate> {
         let (name, others) = (&self.switch.config.name, successors(self.switch, &self.members));
+        let contenders = self.contenders();
+        let others = others.filter(move |member| contenders.contains(&member.id));
         others.filter(move |member| member.has_switch(name) == is_direct).map(|member| Candidate {
             node: member.id,
             weight: member.weight,
@@ -86,7 +104,8 @@ impl Cluster for SwitchMembers<'_> {
     fn goes_first(&self) -> bool {
         // After a start of the switch, its own node may need a moment longer to connect.
         let home = self.switch.keeper.as_ref().map(|keeper| keeper.home());
-        if home.is_some_and(|home| self.members.is_alive(home)) {
+        if home.is_some_and(|home| self.members.is_alive(home) && self.switch.peers.can_store(home))
+        {
             return false;
         }
         let local = self.switch.peers.local();

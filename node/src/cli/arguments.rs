@@ -199,6 +199,11 @@ pub(super) enum Command {
     /// List what needs attention, what people notice of it, and what to do
     #[command(after_help = super::notices::HELP)]
     Notices,
+    /// Show whether this node trusts its clock enough to delete old data, or confirm the clock
+    Clock {
+        #[command(subcommand)]
+        command: Option<super::clock::Command>,
+    },
     /// Read and write documents, the shared configuration of accounts, devices and call flows
     #[command(subcommand, after_help = super::documents::HELP)]
     Docs(super::documents::Docs),

@@ -41,11 +41,12 @@ pub(super) async fn members(client: &Client, json: bool) -> Result<(), Error> {
         };
         let attached = list(&member["switches"]).filter(|switch| switch["link"] == "attached");
         let attached: Vec<_> = attached.map(|switch| text(&switch["name"])).collect();
+        let disk = member["disk"].as_str().map(|fault| format!(", disk {fault}"));
         let here = if member["local"] == true { " (this)" } else { "" };
         let expires_at_ms = member["certificate_expires_at_ms"].as_u64();
         table.row([
             format!("{}{here}", text(&member["name"])),
-            text(&member["state"]),
+            text(&member["state"]) + &disk.unwrap_or_default(),
             text(&member["role"]),
             text(&member["zone"]),
             text(&member["version"]),

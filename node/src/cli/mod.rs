@@ -15,6 +15,7 @@ mod call;
 mod call_arguments;
 mod carriers;
 mod check;
+mod clock;
 mod config_file;
 #[cfg(feature = "console")]
 mod console;
@@ -210,6 +211,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         }
         Command::Zones { command } => zones::run(&client()?, command, json).await,
         Command::Route(wanted) => route::show(&client()?, wanted, json).await,
+        Command::Clock { command } => clock::run(&client()?, command, json).await,
         Command::Notices => notices::show(&client()?, json).await,
         Command::Docs(docs) => documents::run(client()?, docs, json).await,
         Command::Backup(wanted) => backup::back_up(&client()?, wanted, json).await,

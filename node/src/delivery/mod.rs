@@ -12,11 +12,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use futures_util::StreamExt;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use futures_util::stream::FuturesUnordered;
 use serde_json::json;
 use tokio::time::{Instant, interval, sleep_until};
 
+use crate::cluster::Member;
 use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::log::{Entry, Kind, receiver_of};
 use crate::outbox::Outbox;
@@ -75,7 +76,7 @@ struct Sent {
 }
 
 impl Deliveries {
-    pub(crate) fn new(outbox: Outbox, couriers: Couriers) -> Self {
+    fn new(outbox: Outbox, couriers: Couriers) -> Self {
         Self {
             outbox,
             couriers,
@@ -90,8 +91,33 @@ impl Deliveries {
         }
     }
 
+    /// Sends, except while this node cannot store and others can. They then send their copies of
+    /// its queue, as if it were down.
+    pub(crate) async fn run_unless_relieved(outbox: Outbox, couriers: Couriers) {
+        let (cluster, mut members) = (&outbox.cluster, outbox.cluster.members());
+        let keeps_all = |node| {
+            outbox.documents.keepers(ACCOUNT_DATABASE).is_some_and(|all| all.contains(&node))
+        };
+        let is_able =
+            |it: &Member| it.is_sender && cluster.storage(it.id).is_some() && keeps_all(it.id);
+        let mut sending = None;
+        loop {
+            if !cluster.relief(is_able).is_empty() {
+                sending = None;
+            } else if sending.is_none() {
+                sending = Some(Box::pin(Self::new(outbox.clone(), couriers.clone()).run()));
+            }
+            tokio::select! {
+                biased;
+                Ok(()) = members.changed() => {}
+                Some(()) = OptionFuture::from(sending.as_mut()) => return,
+                else => return,
+            }
+        }
+    }
+
     /// Sends until it is canceled.
-    pub(crate) async fn run(mut self) {
+    async fn run(mut self) {
         let log = self.outbox.log.clone();
         // Another node may have sent some of it while this one was away.
         if let Err(error) = log.catch_up().await {
@@ -261,7 +287,8 @@ impl Deliveries {
                 }
             }));
         }
-        if to.is_hopeless(now_ms, FAILING_MAX_MS) {
+        let confirmed_ms = self.outbox.cluster.confirmed_ms();
+        if confirmed_ms.is_some_and(|now_ms| to.is_hopeless(now_ms, FAILING_MAX_MS)) {
             let (outbox, id) = (self.outbox.clone(), to.id().to_owned());
             self.noting.push(Box::pin(async move {
                 let problem = format!("nothing has arrived for three days: {problem}");

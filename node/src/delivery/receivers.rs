@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::line::Line;
 use super::servers::{Permission, Server, Servers, mail_server};
 use crate::Error;
+use crate::cluster::is_dated;
 use crate::documents::{TYPE_INDEX, database_of};
 use crate::log::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 #[cfg(feature = "email")]
@@ -154,7 +155,9 @@ impl Receiver {
     /// Whether a webhook has failed for so long that it has to be disabled.
     pub(super) fn is_hopeless(&self, now_ms: u64, failing_max_ms: u64) -> bool {
         let since_ms = self.failing_since_ms.filter(|_| self.to.webhook.is_some());
-        since_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) > failing_max_ms)
+        since_ms.is_some_and(|since_ms| {
+            is_dated(since_ms) && now_ms.saturating_sub(since_ms) > failing_max_ms
+        })
     }
 
     /// Reads from the log what comes next.

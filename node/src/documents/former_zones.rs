@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::is_dated;
 use crate::net::Host;
 
 const FILE: &str = "former-zones.json";
@@ -22,9 +23,29 @@ struct Move {
 /// The recent moves, by database.
 fn read(host: &Host) -> BTreeMap<String, Move> {
     let bytes = host.disk.read(FILE).ok().flatten().unwrap_or_default();
-    let mut moves: BTreeMap<String, Move> = serde_json::from_slice(&bytes).unwrap_or_default();
-    moves.retain(|_, moved| host.clock.unix_ms().saturating_sub(moved.at_ms) < REMEMBERED_MS);
-    moves
+    serde_json::from_slice(&bytes).unwrap_or_default()
+}
+
+fn write(host: &Host, moves: &BTreeMap<String, Move>) {
+    if let Err(error) = host.disk.replace(FILE, &serde_json::to_vec(moves).unwrap_or_default()) {
+        tracing::warn!(%error, "cannot save from which zones databases have moved");
+    }
+}
+
+/// Forgets the old moves by the confirmed time, and dates those that an unset clock has saved.
+pub(super) fn expire(host: &Host, now_ms: u64) {
+    let (mut moves, mut has_changed) = (read(host), false);
+    moves.retain(|_, moved| {
+        if !is_dated(moved.at_ms) && is_dated(now_ms) {
+            (moved.at_ms, has_changed) = (now_ms, true);
+        }
+        let is_recent = now_ms.saturating_sub(moved.at_ms) < REMEMBERED_MS;
+        has_changed |= !is_recent;
+        is_recent
+    });
+    if has_changed {
+        write(host, &moves);
+    }
 }
 
 /// The former zones, by database.
@@ -38,7 +59,5 @@ pub(super) fn save(host: &Host, database: &str, zones: Option<&BTreeSet<String>>
     moves.remove(database);
     let moved = |zones: &BTreeSet<_>| Move { zones: zones.clone(), at_ms: host.clock.unix_ms() };
     moves.extend(zones.map(|zones| (database.to_owned(), moved(zones))));
-    if let Err(error) = host.disk.replace(FILE, &serde_json::to_vec(&moves).unwrap_or_default()) {
-        tracing::warn!(%error, database, "cannot save from which zones a database has moved");
-    }
+    write(host, &moves);
 }

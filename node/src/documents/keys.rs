@@ -219,9 +219,12 @@ impl Documents {
             self.set_own_field(MEMBER_KEY, public.into()).await?;
         }
         let (scope, members) = (self.scope(cluster), cluster.members().borrow().clone());
+        let mut able: Vec<_> =
+            members.all.keys().copied().filter(|it| members.is_alive(*it)).collect();
+        cluster.prefer_storing(&mut able, |node| *node);
         let writes = self
             .on_store_thread(move |store| {
-                let is_alive = |member| member == own || members.is_alive(member);
+                let is_alive = |member| member == own || able.contains(&member);
                 Ok(missing_keys(&inner, store, &scope, &is_alive))
             })
             .await??;

@@ -6,7 +6,7 @@ use fipple_crdt::LongHistory;
 use fipple_protocol::NodeId;
 
 use super::scope::Extent;
-use super::{Documents, Inner, PROBED_BYTES, ROOM_FILE, Scope};
+use super::{Documents, Inner, PROBED_BYTES, ROOM_FILE, Scope, former_zones};
 use crate::Error;
 use crate::cluster::Cluster;
 use crate::planted::Planted;
@@ -54,8 +54,11 @@ impl Documents {
         cluster: &Cluster,
         last: &mut Option<String>,
     ) -> Result<(), Error> {
-        let inner = self.inner.clone();
+        let (inner, now_ms) = (self.inner.clone(), self.expiry_ms());
         self.on_store_thread(move |store| {
+            if !inner.said().former_zones.is_empty() {
+                former_zones::expire(&inner.host, now_ms);
+            }
             let Some(detail) = store.refusal() else { return Ok(()) };
             if !inner.has_room() {
                 return Err(fipple_crdt::Error::WritesRefused { detail });
@@ -112,9 +115,9 @@ impl Documents {
 
     async fn forget_in(&self, scope: &Scope, database: String) -> Result<(), Error> {
         let (inner, scope) = (self.inner.clone(), scope.clone());
+        let now_ms = self.expiry_ms();
         self.on_store_thread(move |store| {
-            let (everybody, now_ms) =
-                (inner.heard_by_all(&scope, &database), inner.host.clock.unix_ms());
+            let everybody = inner.heard_by_all(&scope, &database);
             store.forget(&database, everybody, now_ms)?;
             if inner.host.bugs().has(Planted::ForgetsEarly) {
                 // Pretend that much time has passed, so that nothing is left to recognize an old

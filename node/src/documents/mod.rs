@@ -359,6 +359,12 @@ impl Documents {
         Some(clock_ms).filter(|now_ms| *now_ms >= earliest_ms)
     }
 
+    /// The time by which to delete: see [`Cluster::confirmed_time`]. While there is none, it is 0,
+    /// by which nothing is old.
+    pub(crate) fn expiry_ms(&self) -> u64 {
+        self.cluster().and_then(|cluster| cluster.confirmed_ms()).unwrap_or_default()
+    }
+
     fn tell_change(&self) {
         self.inner.changed.send_modify(|count| *count = count.wrapping_add(1));
     }

@@ -259,7 +259,10 @@ fn home_of(cluster: &Cluster, scope: &Scope, claim: &Claim) -> NodeId {
     let full = members.all.values().filter(|member| {
         member.role == Role::Full && members.is_alive(member.id) && knows(member.id)
     });
-    let candidates = full.map(|member| Candidate { node: member.id, weight: 1, in_zone: true });
+    let mut full: Vec<_> = full.collect();
+    cluster.prefer_storing(&mut full, |member| member.id);
+    let candidates =
+        full.iter().map(|member| Candidate { node: member.id, weight: 1, in_zone: true });
     let (index, value) = claim.key();
     owner(format!("{index}\0{value}").as_bytes(), candidates).unwrap_or_else(|| cluster.local())
 }

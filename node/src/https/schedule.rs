@@ -61,8 +61,10 @@ impl Https {
     /// How many living full members come before this node.
     fn rank(&self) -> u64 {
         let members = self.cluster.members().borrow().clone();
-        let before = members.all.range(..self.cluster.local());
-        before.filter(|(id, one)| one.role == Role::Full && members.is_alive(**id)).count() as u64
+        let full = members.all.values().filter(|it| it.role == Role::Full);
+        let mut able: Vec<_> = full.map(|it| it.id).filter(|it| members.is_alive(*it)).collect();
+        self.cluster.prefer_storing(&mut able, |node| *node);
+        able.iter().take_while(|node| **node != self.cluster.local()).count() as u64
     }
 
     async fn attempt(&self, settings: &Settings, mut order: Order) -> Result<(), Error> {

@@ -10,6 +10,7 @@ use crate::cluster::Handler;
 use crate::documents::Documents;
 use crate::events::Events;
 use crate::log::Log;
+use crate::lookups::LookupInbox;
 #[cfg(feature = "stewards")]
 use crate::sms::Inbox;
 use crate::sounds::Sounds;
@@ -22,6 +23,7 @@ pub(super) struct Rooms {
     pub(super) calls: Calls,
     pub(super) documents: Documents,
     pub(super) log: Log,
+    pub(super) lookups: LookupInbox,
     pub(super) sounds: Sounds,
     pub(super) events: Events,
     #[cfg(feature = "stewards")]
@@ -42,6 +44,7 @@ impl Handler for Rooms {
         match Topic::split(message) {
             Some((Topic::Events, rest)) => self.events.receive(from, rest),
             Some((Topic::Log, rest)) => self.log.receive(from, rest),
+            Some((Topic::Lookups, rest)) => self.lookups.receive(from, rest),
             Some((Topic::Sounds, rest)) => self.sounds.receive(from, rest),
             #[cfg(feature = "stewards")]
             Some((Topic::Texts, rest)) => self.inbox.receive(from, rest),

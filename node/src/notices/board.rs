@@ -52,7 +52,7 @@ impl Board {
         self.differing.retain(|key, _| found.contains_key(key) != self.open.contains_key(key));
         let mut lasts = |key: &String| {
             let since_ms = *self.differing.entry(key.clone()).or_insert(now_ms);
-            (now_ms.saturating_sub(since_ms) >= HOLD_MS).then_some(since_ms)
+            (now_ms.abs_diff(since_ms) >= HOLD_MS).then_some(since_ms.min(now_ms))
         };
         let gone = self.open.iter().filter(|(key, _)| !found.contains_key(*key));
         let cleared = gone.filter(|(key, _)| lasts(key).is_some());
@@ -74,7 +74,7 @@ impl Board {
             };
             if notice.severity < open.severity {
                 updates.push(Update::Tell(notice));
-            } else if now_ms.saturating_sub(*stored_ms) >= wait_ms {
+            } else if now_ms.abs_diff(*stored_ms) >= wait_ms {
                 updates.push(Update::Store(notice));
             }
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Notice, Notices};
+use super::{Notice, Notices, clock};
 use crate::cluster::is_off;
 use crate::net::Room;
 
@@ -31,6 +31,8 @@ impl Notices {
                 "Set the clock of its machine, and let NTP keep it.",
             ));
         }
+        let doubt = self.cluster.confirmed_time().err();
+        found.extend(doubt.and_then(|doubt| clock::unconfirmed(name, doubt)));
         let warned_ms = self.log.now_ms() + CERTIFICATE_WARNING_BEFORE_END.as_millis() as u64;
         if own.certificate_expires_at_ms < warned_ms {
             found.push(Notice::new(

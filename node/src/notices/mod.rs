@@ -9,6 +9,7 @@
 mod board;
 mod branches;
 mod callbacks;
+mod clock;
 mod collisions;
 mod copies;
 #[cfg(feature = "stewards")]
@@ -33,6 +34,7 @@ mod outbound;
 mod probes;
 mod sip;
 mod sound;
+mod storage;
 mod switches;
 mod telling;
 mod ties;
@@ -52,7 +54,7 @@ use crate::alerts::Alerts;
 use crate::calls::Calls;
 use crate::carriers::Carriers;
 use crate::catalog::Catalog;
-use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role};
+use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role, is_off};
 use crate::directory::Directory;
 use crate::documents::{ACCOUNT_DATABASE, Documents, database_of};
 use crate::events::Events;
@@ -137,6 +139,9 @@ impl Notices {
         // The operator has one notice for the switch, instead of one for each tenant.
         stored.retain(|(it, _)| account.is_some() || !it.key.starts_with(emergency::ROUTE_KEY));
         let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
+        if account.is_none() {
+            self.add_own_storage(&mut notices);
+        }
         notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
         Ok((notices, unanswered))
     }
@@ -148,10 +153,13 @@ impl Notices {
             since_ms: self.log.now_ms().saturating_sub(2 * RENEWAL_MS),
             ..among
         };
+        // What a clock that was ahead has stored would otherwise outlast its own clearing.
+        let now_ms = self.log.now_ms();
+        let is_past = |entry: &Entry| !is_off(entry.at_ms.saturating_sub(now_ms).cast_signed());
         let mut latest = BTreeMap::new();
         let unanswered = loop {
             let page = self.log.page(search.clone()).await?;
-            for Entry { content, at_ms, .. } in page.entries() {
+            for Entry { content, at_ms, .. } in page.entries().filter(is_past) {
                 let notice: Notice = serde_json::from_value(content.into()).unwrap_or_default();
                 latest.entry(notice.key.clone()).or_insert((notice, at_ms));
             }
@@ -205,6 +213,7 @@ impl Notices {
         }
         if is_lead {
             findings.extend(self.about_members_and_switches().await);
+            findings.extend(self.about_storage());
             #[cfg(feature = "console")]
             findings.extend(self.about_certificate());
             #[cfg(feature = "stewards")]
@@ -215,19 +224,28 @@ impl Notices {
             findings.extend(watch.thorough.iter().cloned());
         }
         let now_ms = self.log.now_ms();
+        let mut outcome = Ok(());
         for update in watch.board.compare(findings, now_ms) {
-            // First, because a node with a full disk can still hand this to another one.
-            if let Update::Tell(notice) = &update {
-                self.tell(notice).await?;
+            // One that fails must not keep people from hearing of the others.
+            match self.carry_out(update, now_ms).await {
+                Ok(notice) => watch.board.stored(notice, now_ms),
+                Err(error) => outcome = Err(error),
             }
-            let (Update::Tell(notice) | Update::Store(notice)) = update;
-            let content = json!(notice).as_object().cloned().unwrap_or_default();
-            let id = format!("{}@{now_ms}", notice.key);
-            let entry = Entry::new(&notice.account_id, Kind::Notice, id, now_ms, content);
-            self.log.append(&[entry]).await?;
-            watch.board.stored(notice, now_ms);
         }
-        Ok(())
+        outcome
+    }
+
+    async fn carry_out(&self, update: Update, now_ms: u64) -> Result<Notice, Error> {
+        // First, because a node with a full disk can still hand this to another one.
+        if let Update::Tell(notice) = &update {
+            self.tell(notice).await?;
+        }
+        let (Update::Tell(notice) | Update::Store(notice)) = update;
+        let content = json!(notice).as_object().cloned().unwrap_or_default();
+        let id = format!("{}@{now_ms}", notice.key);
+        let entry = Entry::new(&notice.account_id, Kind::Notice, id, now_ms, content);
+        self.log.append(&[entry]).await?;
+        Ok(notice)
     }
 
     async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
@@ -249,7 +267,7 @@ impl Notices {
     }
 
     /// Whether this node looks at the cluster: the first living full member that has a log, and
-    /// that keeps all accounts if any does.
+    /// that can store and keeps all accounts if any does.
     fn is_lead(&self) -> bool {
         let members = self.cluster.members().borrow().clone();
         let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
@@ -261,8 +279,10 @@ impl Notices {
         // Older releases choose without regard to stewards, and all have to agree.
         let all_know = able.clone().all(|member| member.is_steward.is_some());
         let is_small = |member: &Member| all_know && member.is_steward == Some(false);
-        let lead = able.map(|it| (!keep_all.contains(&it.id), is_small(it), it.id)).min();
-        lead.is_some_and(|(.., lead)| lead == self.cluster.local())
+        let mut ranking: Vec<_> = able.collect();
+        ranking.sort_by_key(|it| (!keep_all.contains(&it.id), is_small(it), it.id));
+        let ranking: Vec<_> = ranking.iter().map(|member| member.id).collect();
+        self.cluster.elect(&ranking) == Some(self.cluster.local())
     }
 
     /// A field of a document; null if this node does not have it.

@@ -10,7 +10,8 @@ use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, interval, interval_at};
 
 use crate::calls::SwitchStore;
-use crate::net::{Host, Locked};
+use crate::documents::Documents;
+use crate::net::Locked;
 use crate::switch::service::{SwitchApi, SwitchService};
 
 /// How long a switch keeps a callflow after the last start, in seconds. The longest pause in a
@@ -63,7 +64,7 @@ impl Starts {
 }
 
 /// Deletes old callflows from attached switches.
-pub(crate) struct Expiry(pub(crate) Host);
+pub(crate) struct Expiry(pub(crate) Documents);
 
 #[async_trait]
 impl SwitchService for Expiry {
@@ -72,7 +73,7 @@ impl SwitchService for Expiry {
         let mut sweeping = interval_at(Instant::now() + SWEEP_INTERVAL, SWEEP_INTERVAL);
         loop {
             let deleted = tokio::select! {
-                _ = looking.tick() => expire(&api, self.0.clock.unix_ms() / 1_000).await,
+                _ = looking.tick() => expire(&api, self.0.expiry_ms() / 1_000).await,
                 _ = sweeping.tick() => sweep(&api).await,
             };
             if let Err(error) = deleted {

@@ -76,8 +76,7 @@ impl Store {
     }
 
     /// Whether another cluster uses the bucket.
-    async fn is_shared(&self, cluster: &str) -> Result<bool, Error> {
-        let now_ms = self.host.clock.unix_ms();
+    async fn is_shared(&self, cluster: &str, now_ms: u64) -> Result<bool, Error> {
         let (found, _) = self.client.list(CLUSTERS, None).await.map_err(failed)?;
         Ok(found.iter().any(|it| {
             it.name.strip_prefix(CLUSTERS) != Some(cluster) && it.modified_ms + GONE_MS > now_ms
@@ -150,7 +149,8 @@ impl Sounds {
     /// this one cannot know what the other needs, and only deletes what its own documents name.
     pub(super) async fn clean_store(&self) -> Result<(), Error> {
         let Some(store) = self.store().await? else { return Ok(()) };
-        let is_shared = store.is_shared(&self.cluster_id()).await?;
+        let is_shared =
+            store.is_shared(&self.cluster_id(), self.inner.documents.expiry_ms()).await?;
         if is_shared {
             tracing::warn!(
                 "another cluster keeps recordings in the same bucket, so those that somebody has \
