@@ -8,7 +8,7 @@
 --          Answers +OK with `unknown`, `running`, `sent <pages>` or `failed <pages> <cause>`.
 --   API: lua fipple_fax.lua version
 --
--- Each attempt has a file in STORAGE_DIR/fipple_faxes for a week.
+-- Each attempt has a file in STORAGE_DIR/fipple_faxes for at least a week.
 
 local VERSION = "fipple_fax 1"
 
@@ -73,8 +73,10 @@ local function send(attempt)
 end
 
 local function run(attempt)
-  os.execute(is_windows and "mkdir " .. quoted
-    or ("mkdir -p %s; find %s -type f -mtime +7 -delete"):format(quoted, quoted))
+  -- The latest 1,000 stay whatever the clock says: without its file, a fax would be sent again.
+  local prune = "mkdir -p %s && cd %s && ls -t | sed '1,1000d; s|^|./|'"
+    .. [[ | xargs -r sh -c 'find "$@" -type f -mtime +7 -delete' sh]]
+  os.execute(is_windows and "mkdir " .. quoted or prune:format(quoted, quoted))
   local _, state = pcall(function()
     note(attempt, "begun")
     return dial(unpack(argv, 3))

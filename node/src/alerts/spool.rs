@@ -8,6 +8,7 @@ use fipple_protocol::esl::Event;
 use tokio::time::timeout;
 
 use super::{Alert, Alerts};
+use crate::cluster::is_dated;
 use crate::net::Locked;
 use crate::switch::service::{SwitchApi, SwitchService};
 
@@ -88,7 +89,9 @@ impl Alerts {
             if !raised.contains(&call.call_id) && !call.account_id.is_empty() {
                 let age_ms = self.documents.expiry_ms().saturating_sub(call.started_at_ms);
                 match self.raise(call.clone()).await {
-                    Ok(false) if age_ms < WAITING_MAX_MS => continue,
+                    Ok(false) if age_ms < WAITING_MAX_MS || !is_dated(call.started_at_ms) => {
+                        continue;
+                    }
                     Ok(_) => _ = raised.insert(call.call_id.clone()),
                     Err(error) => {
                         tracing::error!(switch, %error, "an emergency alert has to wait");

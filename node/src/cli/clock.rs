@@ -13,7 +13,7 @@ use crate::cluster::is_off;
 
 const CONFIRM: &str = "If the time above is right, run `fipple clock confirm`.";
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub(super) enum Command {
     /// Confirm that this machine's clock is right. The node then deletes what has expired by it
     Confirm,

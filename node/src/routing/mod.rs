@@ -165,10 +165,11 @@ impl Router {
         }
         let (name, text) = programs::encode(&program)?;
         let now_ms = self.host.clock.unix_ms();
+        let started_ms = now_ms.max(self.documents.expiry_ms());
         // Another switch may not have it yet, so it is stored even if this node knows it.
         let (stored, ()) = tokio::join!(
             call.switch.put(&name, &text),
-            self.starts.note(&call.channel.switch, &name, &call.switch, now_ms),
+            self.starts.note(&call.channel.switch, &name, &call.switch, started_ms),
         );
         stored?;
         let program = Arc::new(program);

@@ -17,7 +17,7 @@ use super::link::WINDOW;
 use super::message::{Direction, State};
 use super::{Message, Sms, text_at};
 use crate::Error;
-use crate::cluster::MemberState;
+use crate::cluster::{MemberState, is_dated};
 use crate::documents::{ACCOUNT_DATABASE, TYPE_INDEX};
 use crate::log::{Kind, Search};
 use crate::net::Locked;
@@ -34,6 +34,9 @@ const SENDING_MAX: usize = 200;
 
 /// How long a message waits for a phone, in milliseconds. No message is open for longer.
 const PHONE_WAITS_MS: u64 = 7 * 86_400_000;
+
+/// By an unconfirmed clock, a message gets old enough for slower retries, but is never given up.
+const UNCONFIRMED_AGE_MAX_MS: u64 = 3_600_000;
 
 /// How often the log is searched for messages that no node has handed over, and how far back.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(15);
@@ -345,7 +348,11 @@ impl Dispatcher<'_> {
     /// Does what is next for a message, and says when to look at it again.
     async fn attempt(&self, message: Message) {
         let key = key_of(&message);
-        let age_ms = self.sms.outbox.log.now_ms().saturating_sub(message.at_ms);
+        let outbox = &self.sms.outbox;
+        let age_ms = match outbox.cluster.confirmed_ms().filter(|_| is_dated(message.at_ms)) {
+            Some(now_ms) => now_ms.saturating_sub(message.at_ms),
+            None => outbox.log.now_ms().saturating_sub(message.at_ms).min(UNCONFIRMED_AGE_MAX_MS),
+        };
         let done = match (message.state, message.direction) {
             (State::Receiving, _) => self.stop_waiting_for_parts(&key, age_ms).await,
             (State::Sent, _) => self.stop_waiting_for_receipts(&key, age_ms).await,

@@ -33,7 +33,6 @@ const GONE_MS: u64 = 7 * 24 * 3_600 * 1_000;
 const SUFFIX: &str = ".wav";
 
 pub(super) struct Store {
-    host: Host,
     client: Client,
 }
 
@@ -56,9 +55,8 @@ impl Store {
         let wrong = |what| Error::Usage(format!("the document `{SETTINGS}` in `cluster`: {what}"));
         let settings: Settings = serde_json::from_value(settings.clone().into())
             .map_err(|error| wrong(error.to_string()))?;
-        let client =
-            Client::new(host.clone(), &settings, secret, REQUEST_TIMEOUT).map_err(wrong)?;
-        Ok(Self { host, client })
+        let client = Client::new(host, &settings, secret, REQUEST_TIMEOUT).map_err(wrong)?;
+        Ok(Self { client })
     }
 
     /// Stores a recording, if the store does not have it.
@@ -276,8 +274,9 @@ mod tests {
             (200, list)
         };
         let (store, _) = store_that(&directory, answer).await;
-        assert!(store.is_shared("old").await.unwrap());
-        assert!(!store.is_shared("new").await.unwrap());
+        let now_ms = directory.host().clock.unix_ms();
+        assert!(store.is_shared("old", now_ms).await.unwrap());
+        assert!(!store.is_shared("new", now_ms).await.unwrap());
     }
 
     /// `FIPPLE_TEST_S3=http://127.0.0.1:9000 BUCKET ACCESS_KEY SECRET`, with an empty bucket.

@@ -1,0 +1,162 @@
+"""A node that cannot store keeps only the work that no healthy member can do."""
+
+import base64
+import json
+import signal
+import subprocess
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+
+from cluster import form, free_address, wait_for
+
+
+@pytest.fixture
+def switch(cluster):
+    """The flags of a node that reaches it."""
+    address = free_address()
+    cluster.switch(address)
+    return ["--switch", f"fs1={address}"]
+
+
+def member(witness, node):
+    return next(one for one in witness.run("members") if one["name"] == node.name)
+
+
+def is_attached(node):
+    return [one["link"] for one in member(node, node)["switches"]] == ["attached"]
+
+
+def is_ready(node):
+    return node.raw("GET", "/ready")[0] == 200
+
+
+def notices(node):
+    return [one["title"] for one in node.run("notices") if one["key"].startswith("storage/")]
+
+
+def new_call(node):
+    """Returns its UUID and its owner."""
+    uuid = node.run("originate", "null/x")["uuid"]
+    return uuid, wait_for("an owner", lambda: node.ask("GET", f"/v2/channels/{uuid}")["owner"])
+
+
+def knows_phone(node, user):
+    headers = {"Authorization": "Basic " + base64.b64encode(b"fs1:ClueCon").decode()}
+    form = f"section=directory&tag_name=domain&key_value=a.example&domain=a.example&user={user}"
+    return b"a1-hash" in node.raw("POST", "/fetch", form, headers)[1]
+
+
+def test_switch_and_new_calls_move_to_a_healthy_node(cluster, switch):
+    full = cluster.node("full", *switch).small_disk().found()
+    wait_for("it attaches", lambda: is_attached(full))
+    call, _ = new_call(full)
+    healthy = cluster.node("healthy", *switch).join(full)
+
+    full.fill_disk()
+    wait_for("the switch moves", lambda: is_attached(healthy), 20)
+    assert not is_ready(full) and is_ready(healthy)
+    assert "alive, disk full" in healthy.cli("members").stdout
+    assert {new_call(full)[1] for _ in range(10)} == {member(healthy, healthy)["id"]}
+    healthy.run("call", call, "hangup")
+    wait_for("the CDR arrives", lambda: call in healthy.cli("--json", "records").stdout)
+
+    healthy.kill()
+    wait_for("alone, it works again", lambda: is_attached(full) and is_ready(full), 30)
+    assert new_call(full)[1] == member(full, full)["id"]
+    assert notices(full) and not full.run("status")["healthy"]
+
+
+def test_a_peer_reports_the_lead_which_returns_by_itself(cluster):
+    nodes = form([cluster.node(name).small_disk() for name in "ab"])
+    lead, peer = sorted(nodes, key=lambda node: member(node, node)["id"])
+    lead.fill_disk()
+    expected = [f"Node {lead.name} cannot store: its disk is full"]
+    assert wait_for("the peer reports it", lambda: notices(peer)) == expected
+    lead.free_disk()
+    time.sleep(10)
+    assert not is_ready(lead), "it is on probation"
+    wait_for("it returns", lambda: is_ready(lead))
+    lead.run("docs", "put", "notes", "back", "{}")
+    wait_for("the notice is cleared", lambda: not notices(peer))
+
+
+def test_the_only_node_that_reaches_a_switch_keeps_it_and_relays_lookups(cluster, switch):
+    full, healthy = form([cluster.node("full", *switch).small_disk(), cluster.node("healthy")])
+    healthy.run("account", "create", "Office", "--realm", "a.example")
+    healthy.run("phone", "add", "Office", "101")
+    wait_for("it has the phone", lambda: knows_phone(full, "101") and is_attached(full))
+    full.fill_disk()
+    wait_for("it steps back", lambda: not is_ready(full))
+    # More than fits into the database's free pages.
+    for number in range(20):
+        healthy.run("docs", "put", "notes", number, json.dumps({"text": "x" * 50_000}))
+    healthy.run("phone", "add", "Office", "102")
+    wait_for("the new phone can register", lambda: knows_phone(full, "102"), 10)
+    assert is_attached(full)
+    assert new_call(full)[1] == member(healthy, healthy)["id"]
+
+    healthy.process.send_signal(signal.SIGSTOP)
+    assert knows_phone(full, "101") and not knows_phone(full, "102")
+
+
+def test_a_read_only_disk_counts(cluster):
+    node, healthy = form([cluster.node("a").small_disk(), cluster.node("b")])
+    node.stop()
+    subprocess.check_call(["mount", "-o", "remount,ro", node.dir])
+    node.start()
+    wait_for("it steps back", lambda: member(healthy, node).get("disk") == "read-only")
+    subprocess.check_call(["mount", "-o", "remount,rw", node.dir])
+    wait_for("it returns", lambda: "disk" not in member(healthy, node))
+    node.run("docs", "put", "notes", "back", "{}")
+
+
+def test_the_previous_release_takes_over_the_switch(cluster, switch, previous):
+    full = cluster.node("full", *switch).small_disk().found()
+    wait_for("it attaches", lambda: is_attached(full))
+    old = cluster.node("old", *switch, binary=previous).join(full)
+    full.fill_disk()
+    wait_for("the switch moves", lambda: is_attached(old), 30)
+
+
+class Webhook(BaseHTTPRequestHandler):
+    def do_POST(self):
+        body, status = self.rfile.read(int(self.headers["Content-Length"])), self.server.status
+        self.server.requests.append((status, body))
+        self.send_response(status)
+        self.end_headers()
+
+
+def test_waiting_and_new_webhook_events_arrive_once(cluster):
+    server = cluster.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Webhook))
+    server.status, server.requests = 503, []
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    cluster.callback(server.shutdown)
+    nodes = form([cluster.node(name).small_disk() for name in "ab"])
+    nodes[0].run("docs", "put", "cluster", "webhooks", '{"allow": ["127.0.0.1"]}')
+    account = "/v2/accounts/" + nodes[0].ask("PUT", "/v2/accounts", {"name": "Office"})["id"]
+    hook = {"name": "CRM", "hook": "object", "uri": f"http://127.0.0.1:{server.server_port}"}
+    nodes[0].ask("PUT", f"{account}/webhooks", hook)
+
+    def change(node):
+        return node.ask("PUT", f"{account}/menus", {"name": "IVR"})["id"].encode()
+
+    def arrivals(event):
+        return sum(status == 204 and event in body for status, body in server.requests)
+
+    events = [change(nodes[0])]
+    wait_for("an attempt fails", lambda: server.requests)
+    queued = json.loads(next(nodes[0].dir.glob("queue-*.jsonl")).read_text().splitlines()[0])
+    other, sender = sorted(nodes, key=lambda node: member(node, node)["id"] == queued["node"])
+    sender.fill_disk()
+    wait_for("it steps back", lambda: not is_ready(sender))
+    server.status = 204
+    events.append(change(other))
+    wait_for("both arrive", lambda: all(map(arrivals, events)))
+    sender.free_disk()
+    wait_for("it returns", lambda: is_ready(sender))
+    events.append(change(sender))
+    wait_for("the third arrives", lambda: arrivals(events[-1]))
+    assert list(map(arrivals, events)) == [1, 1, 1]
