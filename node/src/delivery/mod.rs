@@ -17,7 +17,7 @@ use futures_util::stream::FuturesUnordered;
 use serde_json::json;
 use tokio::time::{Instant, interval, sleep_until};
 
-use crate::cluster::Member;
+use crate::cluster::{Member, Role};
 use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::log::{Entry, Kind, receiver_of};
 use crate::outbox::Outbox;
@@ -91,15 +91,19 @@ impl Deliveries {
         }
     }
 
-    /// Sends, except while this node cannot store and others can. They then send their copies of
-    /// its queue, as if it were down.
+    /// Sends, except while this node cannot store and others can. They then send its queue,
+    /// as if it were down.
     pub(crate) async fn run_unless_relieved(outbox: Outbox, couriers: Couriers) {
         let (cluster, mut members) = (&outbox.cluster, outbox.cluster.members());
         let keeps_all = |node| {
             outbox.documents.keepers(ACCOUNT_DATABASE).is_some_and(|all| all.contains(&node))
         };
-        let is_able =
-            |it: &Member| it.is_sender && cluster.storage(it.id).is_some() && keeps_all(it.id);
+        let is_able = |it: &Member| {
+            it.role == Role::Full
+                && it.is_sender
+                && cluster.storage(it.id).is_some()
+                && keeps_all(it.id)
+        };
         let mut sending = None;
         loop {
             if !cluster.relief(is_able).is_empty() {

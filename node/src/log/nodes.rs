@@ -97,6 +97,10 @@ pub(super) trait Others: Send + Sync {
     fn is_sender(&self) -> bool;
     /// Whether a node may see the entries of all accounts and switches.
     fn is_full(&self, node: NodeId) -> bool;
+    /// See [`Cluster::can_store`].
+    fn can_store(&self, _node: NodeId) -> bool {
+        true
+    }
     /// Sends a message without waiting. Returns whether it is on its way.
     fn send(&self, to: NodeId, message: &[u8]) -> bool;
     /// Whether this machine's clock is wrong, compared with other nodes.
@@ -110,6 +114,10 @@ fn is_sender(member: &Member) -> bool {
 }
 
 impl Others for Cluster {
+    fn can_store(&self, node: NodeId) -> bool {
+        Cluster::can_store(self, node)
+    }
+
     fn local(&self) -> NodeId {
         Cluster::local(self)
     }

@@ -59,9 +59,12 @@ pub(super) struct Wanted {
 }
 
 impl Log {
-    /// The full members that are up, this node included, as entries name them.
+    /// The full members that are up, this node included, as entries name them. To a healthy
+    /// node, one that cannot store is absent.
     fn running(&self) -> BTreeSet<String> {
-        let alive = self.others().map(|others| others.alive()).unwrap_or_default();
+        let mut alive = self.others().map(|others| others.alive()).unwrap_or_default();
+        let can_relieve = self.others().is_some_and(|others| others.can_store(self.inner.node));
+        alive.retain(|other| other.can_store || !can_relieve);
         let full = alive.iter().filter(|other| other.is_full).map(|other| other.node);
         full.chain([self.inner.node]).map(|node| node.to_string()).collect()
     }

@@ -77,12 +77,18 @@ pub(super) type Report = Vec<(String, Progress)>;
 pub(super) struct Positions {
     database: Option<Database>,
     all: BTreeMap<String, Progress>,
+    /// Whether a write has failed, so that `all` is ahead of the file.
+    is_unsaved: bool,
 }
 
 impl Positions {
     /// Loads the saved positions, unless that has been done. A damaged file is recreated, and some
     /// events are then sent again.
-    fn load(&mut self, disk: &Arc<dyn Disk>) -> io::Result<&Database> {
+    fn load(&mut self, disk: &Arc<dyn Disk>) -> io::Result<()> {
+        if self.is_unsaved { Ok(()) } else { self.database(disk).map(drop) }
+    }
+
+    fn database(&mut self, disk: &Arc<dyn Disk>) -> io::Result<&Database> {
         if self.database.is_none() {
             // redb trusts the structure of its file, and panics where a disk has changed it.
             let opened = catch_unwind(AssertUnwindSafe(|| open(&**disk)));
@@ -97,7 +103,9 @@ impl Positions {
                     open(&**disk)?
                 }
             };
-            self.all.extend(all);
+            for (receiver, progress) in all {
+                self.all.entry(receiver).or_insert(progress);
+            }
             self.database = Some(database);
         }
         self.database.as_ref().ok_or_else(|| io::Error::other("the file is closed"))
@@ -116,10 +124,15 @@ impl Positions {
         let is_old = |progress: &Progress| progress.at_ms.saturating_add(KEPT_MS) < now_ms;
         let old: Vec<_> = self.all.iter().filter(|(_, progress)| is_old(progress)).collect();
         let old: Vec<_> = old.into_iter().map(|(receiver, _)| receiver.clone()).collect();
-        if news.is_empty() && old.is_empty() {
+        if news.is_empty() && old.is_empty() && !self.is_unsaved {
             return Ok(news);
         }
-        let transaction = self.load(disk)?.begin_write().map_err(failed)?;
+        if std::mem::replace(&mut self.is_unsaved, true) {
+            // redb refuses everything after an error, until it is opened again.
+            self.database = None;
+            news = self.all.clone().into_iter().collect();
+        }
+        let transaction = self.database(disk)?.begin_write().map_err(failed)?;
         {
             let mut table = transaction.open_table(TABLE).map_err(failed)?;
             for (receiver, progress) in &news {
@@ -133,6 +146,7 @@ impl Positions {
             }
         }
         transaction.commit().map_err(failed)?;
+        self.is_unsaved = false;
         old.iter().for_each(|receiver| drop(self.all.remove(receiver)));
         Ok(news)
     }

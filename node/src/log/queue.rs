@@ -42,6 +42,7 @@ impl Log {
         able.sort_by_cached_key(|node| {
             digest(&SHA256, &[account.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
         });
+        able.sort_by_key(|node| !others.can_store(*node));
         able
     }
 
