@@ -60,6 +60,10 @@ impl Changes {
                 Action::Edited => "doc_edited",
                 Action::Deleted => "doc_deleted",
             };
+            entries.push(entry(account, action, &change, now_ms));
+            if change.is_restored() {
+                continue;
+            }
             let told_account = self.told_account(account, &change).await?;
             // Programs hear of each change once, even if the log takes it later.
             if number > *told {
@@ -69,7 +73,6 @@ impl Changes {
             }
             let revision = (action, change.id.as_str());
             announcements.push(document_changed(&told_account, object, revision, now_ms));
-            entries.push(entry(account, action, &change, now_ms));
         }
         self.log.append(&entries).await?;
         self.announcer.announce(announcements).await?;

@@ -10,6 +10,7 @@ mod address;
 mod alerts;
 pub mod api;
 mod attached;
+mod backup;
 mod callback;
 pub mod calls;
 mod carriers;

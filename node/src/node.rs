@@ -93,6 +93,10 @@ pub struct Node {
 #[derive(Default)]
 pub(crate) struct Surroundings {
     pub(crate) log: RecentLog,
+    /// Whether it runs inside `fipple restore`, and must not act on what it stores.
+    pub(crate) is_restoring: bool,
+    #[cfg(feature = "server")]
+    pub(crate) files: crate::backup::machines::Paths,
     /// Which of the configured switches has a keeper on this machine.
     pub(crate) managed_switch: Option<String>,
     #[cfg(managed)]
@@ -241,7 +245,12 @@ impl Node {
         #[cfg(managed)]
         let remote_switches = crate::managed::RemoteSwitches::default();
         let lookup_inbox = LookupInbox::default();
+        #[cfg(feature = "server")]
+        let machines =
+            crate::backup::machines::Machines::new(surroundings.files, config.record_days);
         let rooms = Arc::new(Rooms {
+            #[cfg(feature = "server")]
+            machines: machines.clone(),
             lookups: lookup_inbox.clone(),
             #[cfg(managed)]
             remote_switches: remote_switches.clone(),
@@ -274,8 +283,12 @@ impl Node {
         events.metrics().register(&mut registry);
         directory.guard.register(&mut registry);
         let (leaving, leaving_receiver) = watch::channel(false);
-        let chores =
-            Chores { host: &host, leaving: &leaving_receiver, watchdog: cluster.watchdog() };
+        let chores = Chores {
+            host: &host,
+            leaving: &leaving_receiver,
+            watchdog: cluster.watchdog(),
+            is_restoring: surroundings.is_restoring,
+        };
         let copies = Copies::new(cluster.clone(), log.clone(), sounds.clone());
         registry.register_collector(Box::new(copies.clone()));
         chores.start("audio repair", copies.clone(), Copies::run);
@@ -368,6 +381,16 @@ impl Node {
         let faxes = Faxes::new(outbox.clone(), stewards.clone(), sounds.clone(), router.clone());
         #[cfg(feature = "fax")]
         chores.start("faxes", faxes.clone(), Faxes::run);
+        #[cfg(feature = "server")]
+        let backup_engine = {
+            chores.start("machine files", (machines.clone(), cluster.clone()), |(it, cluster)| {
+                it.serve(cluster)
+            });
+            let (cluster, documents, catalog) =
+                (cluster.clone(), documents.clone(), catalog.clone());
+            let (log, sounds, credit) = (log.clone(), sounds.clone(), credit.clone());
+            crate::backup::Engine { cluster, documents, catalog, log, sounds, credit, machines }
+        };
         let notices = Notices {
             copies: copies.clone(),
             host: host.clone(),
@@ -456,6 +479,8 @@ impl Node {
             cors: config.api_cors,
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
+            #[cfg(feature = "server")]
+            backup: backup_engine,
             phones,
             router,
             #[cfg(any(feature = "rates", feature = "stewards"))]

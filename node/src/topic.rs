@@ -5,6 +5,7 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Topic {
+    Backup = b'B',
     Events = b'E',
     Log = b'R',
     Lookups = b'L',
@@ -17,8 +18,15 @@ impl Topic {
     /// The topic of a message, and the rest of it. None for a message about documents.
     pub(crate) fn split(message: &[u8]) -> Option<(Self, &[u8])> {
         let (first, rest) = message.split_first()?;
-        let all =
-            [Self::Events, Self::Log, Self::Lookups, Self::Managed, Self::Sounds, Self::Texts];
+        let all = [
+            Self::Backup,
+            Self::Events,
+            Self::Log,
+            Self::Lookups,
+            Self::Managed,
+            Self::Sounds,
+            Self::Texts,
+        ];
         Some((all.into_iter().find(|topic| *topic as u8 == *first)?, rest))
     }
 }

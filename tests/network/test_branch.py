@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from lab import notices
-from lab.calls import call
+from lab.calls import call, dialing, leave_message, play_message
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
@@ -81,35 +81,6 @@ class Company:
 @pytest.fixture(scope="module")
 def it(internet):
     return Company(internet)
-
-
-@contextlib.contextmanager
-def dialing(phone, number):
-    """Yields a function that waits until the phone has heard a tone in this call."""
-    mark = phone.recorded()
-    phone.do("dial", number)
-    try:
-        yield lambda source, seconds=2: wait_for(
-            f"{phone.name} hears {source.name}",
-            lambda: time.sleep(2) or phone.heard(source, mark) >= seconds,
-            45,
-        )
-    finally:
-        phone.do("hangup")
-
-
-def leave_message(caller, number):
-    with dialing(caller, number):
-        wait_for("the mailbox answers", caller.is_talking)
-        time.sleep(20)
-
-
-def play_message(owner, caller):
-    with dialing(owner, "*97") as hear:
-        wait_for("the mailbox answers", owner.is_talking)
-        time.sleep(6)
-        owner.do("sndcode", "1")
-        hear(caller)
 
 
 @contextlib.contextmanager

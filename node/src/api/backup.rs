@@ -1,4 +1,4 @@
-//! `/v2/backup` and `/v2/restore`.
+//! `/v2/backup`
 
 use std::sync::Arc;
 
@@ -8,17 +8,16 @@ use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::json;
 
-use super::body::{Data, RequestData};
-use super::idempotency::NoKey;
+use super::documents::Parameters;
 use super::outcome::{Failure, Success};
 use super::route::Content::{Lines, List};
 use super::route::{Route, route};
 use super::state::ApiState;
 use crate::Error;
-use crate::documents::{BACKUP_FORMAT, Backup, Restored, SavedDocument};
+use crate::documents::{BACKUP_FORMAT, Backup, SavedDocument};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -27,6 +26,7 @@ pub(super) fn routes() -> Vec<Route> {
                 "Sends lines of JSON: one about the backup, one for each document, and one with \
                  the number of documents. Secrets are encrypted.",
             )
+            .parameters(&["ExtendedBackup"])
             .returns(Lines)
             .errors(&[429, 503]),
         route(
@@ -37,21 +37,30 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .returns(List("BackupKey"))
         .errors(&[429, 503]),
-        route(
-            Method::POST,
-            "/v2/restore",
-            restore,
-            "Restore documents from a backup, or report what that would change",
-        )
-        .takes("Restore")
-        .returns(List("RestoredDocument"))
-        .errors(&[409, 429, 503]),
     ]
+}
+
+#[derive(Deserialize)]
+struct Wanted {
+    #[serde(default)]
+    extended: bool,
 }
 
 /// `GET /v2/backup`: one line about the backup, one line for each document, and one line with the
 /// number of documents. If the last line is missing, the backup is incomplete.
-async fn documents(State(state): State<Arc<ApiState>>) -> Result<Response, Failure> {
+async fn documents(
+    State(state): State<Arc<ApiState>>,
+    Parameters(Wanted { extended }): Parameters<Wanted>,
+) -> Result<Response, Failure> {
+    let body = match extended {
+        #[cfg(feature = "server")]
+        true => super::backup_contents::lines(&state).await?,
+        _ => document_lines(&state).await?,
+    };
+    Ok(([(CONTENT_TYPE, "application/x-ndjson")], body).into_response())
+}
+
+async fn document_lines(state: &ApiState) -> Result<Body, Error> {
     let backup = state.documents.back_up().await?;
     let mut first = json!({
         "fipple_backup": BACKUP_FORMAT,
@@ -64,7 +73,7 @@ async fn documents(State(state): State<Arc<ApiState>>) -> Result<Response, Failu
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     let pages = stream::try_unfold((Some(backup), 0_usize), next_lines);
     let lines = futures_util::StreamExt::chain(first, pages);
-    Ok(([(CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(lines)).into_response())
+    Ok(Body::from_stream(lines))
 }
 
 /// The rest of a backup, and how many documents have been sent.
@@ -91,60 +100,4 @@ async fn next_lines((backup, count): Rest) -> Result<Option<(Bytes, Rest)>, Erro
 async fn keys(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let keys: Vec<String> = state.documents.export_keys().await?.into_values().collect();
     Success::ok(&keys)
-}
-
-/// A part of a backup.
-#[derive(Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Restore {
-    documents: Vec<SavedDocument>,
-    /// The keys that decrypt the secrets in them.
-    keys: Vec<String>,
-    /// Whether to only report what would change. On by default, for safety.
-    trial: bool,
-}
-
-impl Default for Restore {
-    fn default() -> Self {
-        Self { documents: Vec::new(), keys: Vec::new(), trial: true }
-    }
-}
-
-impl RequestData for Restore {
-    const EXAMPLE: &'static str = concat!(
-        r#"{"data":{"documents":[{"database":"account.1","document":"desk","fields":{}}],"#,
-        r#""trial":true}}"#
-    );
-}
-
-/// What happened to a document, or would happen.
-#[derive(Serialize)]
-struct RestoredEntry {
-    database: String,
-    document: String,
-    outcome: Option<Restored>,
-    /// Why it could not be restored.
-    error: Option<String>,
-}
-
-/// `POST /v2/restore`
-async fn restore(
-    State(state): State<Arc<ApiState>>,
-    _: NoKey,
-    Data(Restore { documents, keys, trial }): Data<Restore>,
-) -> Result<Success, Failure> {
-    if !trial {
-        state.documents.import_keys(&keys).await?;
-    }
-    let names: Vec<_> =
-        documents.iter().map(|saved| (saved.database.clone(), saved.document.clone())).collect();
-    let outcomes = state.documents.restore(documents, trial).await?;
-    let entries = names.into_iter().zip(outcomes).map(|((database, document), outcome)| {
-        let (outcome, error) = match outcome {
-            Ok(outcome) => (Some(outcome), None),
-            Err(error) => (None, Some(error.to_string())),
-        };
-        RestoredEntry { database, document, outcome, error }
-    });
-    Success::ok(&entries.collect::<Vec<_>>())
 }

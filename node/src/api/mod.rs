@@ -17,6 +17,8 @@ mod admission;
 mod allowed_addresses;
 mod authentication;
 mod backup;
+#[cfg(feature = "server")]
+mod backup_contents;
 pub(crate) mod belonging;
 #[cfg(feature = "websocket")]
 mod blackhole;
@@ -81,6 +83,7 @@ mod recheck;
 mod records;
 pub(crate) mod refusal;
 mod registered;
+mod restore;
 mod route;
 mod router;
 mod routes;
@@ -176,6 +179,8 @@ pub(crate) struct ApiParts {
     /// What machines have written.
     pub(crate) log: Log,
     pub(crate) sounds: Sounds,
+    #[cfg(feature = "server")]
+    pub(crate) backup: crate::backup::Engine,
     /// What needs attention. It also has the accounts.
     pub(crate) notices: Notices,
     /// What happens to calls.
@@ -206,6 +211,8 @@ impl Api {
             documents,
             admin_key,
             mut registry,
+            #[cfg(feature = "server")]
+            backup,
             leaving,
             support,
             cors,
@@ -234,6 +241,8 @@ impl Api {
         let routes = routes::all();
         let state = Arc::new(ApiState {
             catalog: notices.catalog.clone(),
+            #[cfg(feature = "server")]
+            backup,
             host: host.clone(),
             accounts: notices.accounts.clone(),
             #[cfg(feature = "console")]

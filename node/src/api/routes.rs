@@ -29,6 +29,9 @@ pub(super) fn all() -> Vec<Route> {
         super::documents::routes(),
         super::conflicts::routes(),
         super::backup::routes(),
+        super::restore::routes(),
+        #[cfg(feature = "server")]
+        super::backup_contents::routes(),
         super::accounts::routes(),
         super::account_switches::routes(),
         super::dry_run::routes(),

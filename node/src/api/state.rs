@@ -56,6 +56,8 @@ pub(super) struct ApiState {
     pub(super) records: Records,
     pub(super) log: Log,
     pub(super) sounds: Sounds,
+    #[cfg(feature = "server")]
+    pub(super) backup: crate::backup::Engine,
     pub(super) events: Events,
     pub(super) notices: Notices,
     #[cfg(feature = "console")]

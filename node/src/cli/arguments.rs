@@ -207,10 +207,10 @@ pub(super) enum Command {
     /// Read and write documents, the shared configuration of accounts, devices and call flows
     #[command(subcommand, after_help = super::documents::HELP)]
     Docs(super::documents::Docs),
-    /// Save all documents to a file
+    /// Back up the whole cluster to a file, a folder or S3
     #[command(after_help = super::backup::BACKUP_HELP)]
     Backup(super::backup::Backup),
-    /// Restore documents from a backup
+    /// Restore a backup, on an empty machine or in a running cluster
     #[command(after_help = super::backup::RESTORE_HELP)]
     Restore(super::backup::Restore),
     /// Create accounts

@@ -21,9 +21,17 @@ pub(super) fn remember(host: &Host, settings: &[(&str, Value)]) -> Result<bool, 
 }
 
 /// Sets a top-level key, and keeps all other lines.
-fn with_setting(toml: &str, key: &str, value: &Value) -> String {
+pub(super) fn with_setting(toml: &str, key: &str, value: &Value) -> String {
     // JSON's strings and arrays of strings are TOML's as well.
-    let setting = format!("{key} = {value}");
+    with_line(toml, key, &format!("{key} = {value}"))
+}
+
+#[cfg(feature = "server")]
+pub(super) fn without_setting(toml: &str, key: &str) -> String {
+    with_line(toml, key, "").trim_start().to_owned()
+}
+
+fn with_line(toml: &str, key: &str, setting: &str) -> String {
     let mut lines: Vec<_> = toml.trim_start_matches('\u{feff}').lines().collect();
     let place_of = |start: &str| {
         let mut top = lines.iter().take_while(|line| !line.trim_start().starts_with('['));
@@ -36,9 +44,9 @@ fn with_setting(toml: &str, key: &str, value: &Value) -> String {
                 |end: &usize| Settings::parse(&lines[place..=*end].join("\n"), CONFIG_FILE).is_ok();
             let end = (place..lines.len()).find(is_whole).unwrap_or(place);
             lines.drain(place..end);
-            lines[place] = &setting;
+            lines[place] = setting;
         }
-        None => lines.insert(0, &setting),
+        None => lines.insert(0, setting),
     }
     lines.join("\n") + "\n"
 }

@@ -254,6 +254,18 @@ async fn record(
     print(&format!("booked {}; the balance is {}", signed(&entry), amount(&credit, "balance")))
 }
 
+/// Writes a switch off without asking, in all accounts that have a balance there.
+#[cfg(managed)]
+pub(super) async fn write_off_all(client: &Client, switch: &str) -> Result<(), Error> {
+    for (account, credit) in all(client).await? {
+        if list(&credit["pots"]).any(|pot| pot["switch"] == switch) {
+            let path = format!("{}/credit/{}", path_of(&account), segment(switch));
+            client.send_for_data(Method::DELETE, &path).await?;
+        }
+    }
+    Ok(())
+}
+
 async fn write_off(client: &Client, switch: &str, yes: bool, json: bool) -> Result<(), Error> {
     let is_lost = |pot: &&Value| pot["switch"] == switch && pot["state"] != "written_off";
     let mut accounts = all(client).await?;

@@ -24,6 +24,8 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         }
         return Ok(());
     }
+    #[cfg(feature = "server")]
+    super::backup::empty_machine::check_finished(data_dir)?;
     let mut stop = StopSignals::listen()?;
     let reload = ReloadSignal::listen()?;
     let loaded = Config::load(settings.clone(), config.as_deref(), data_dir)?;
@@ -65,7 +67,16 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     let settings = setup::as_admitted(&host, id, settings, &loaded);
     let settings = settings.map_err(|error| named(error, data_dir))?;
     let loaded = Config::load(settings.clone(), config.as_deref(), data_dir)?;
-    let surroundings = Surroundings { log, ..Surroundings::default() };
+    let surroundings = Surroundings {
+        log,
+        #[cfg(feature = "server")]
+        files: crate::backup::machines::Paths {
+            config: config.clone().or_else(|| Some(data_dir.join(crate::config::CONFIG_FILE))),
+            #[cfg(managed)]
+            switch: Some(crate::managed::folder::Folder::of_node(data_dir)),
+        },
+        ..Surroundings::default()
+    };
     #[cfg(not(managed))]
     let switch_removed = std::future::pending::<()>();
     #[cfg(managed)]

@@ -13,7 +13,7 @@ pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Opens a text. UTF-16, which Windows programs write, is read as a whole.
 #[expect(clippy::disallowed_methods, reason = "the user's own file, not a node's")]
-pub(super) fn open(path: &Path) -> io::Result<Box<dyn BufRead>> {
+pub(super) fn open(path: &Path) -> io::Result<Box<dyn BufRead + Send>> {
     let mut text = BufReader::new(File::open(path)?);
     let start = text.fill_buf()?;
     if start.starts_with(&[0xff, 0xfe]) || start.starts_with(&[0xfe, 0xff]) {

@@ -9,7 +9,7 @@ use crate::net::process::user_id;
 /// The user's own directory, if it takes the place of the machine's.
 pub(super) fn data_dir(command: &Command) -> Option<PathBuf> {
     let creates = match command {
-        Command::Up(_) => true,
+        Command::Up(_) | Command::Restore(_) => true,
         Command::Node(node) => node.token.is_some() || node.token_file.is_some(),
         _ => false,
     };

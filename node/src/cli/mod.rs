@@ -214,8 +214,8 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Clock { command } => clock::run(&client()?, command, json).await,
         Command::Notices => notices::show(&client()?, json).await,
         Command::Docs(docs) => documents::run(client()?, docs, json).await,
-        Command::Backup(wanted) => backup::back_up(&client()?, wanted, json).await,
-        Command::Restore(wanted) => backup::restore(&client()?, wanted, json).await,
+        Command::Backup(wanted) => Box::pin(backup::run(&data_dir, wanted, json)).await,
+        Command::Restore(wanted) => Box::pin(backup::restore::run(&data_dir, wanted, json)).await,
         Command::Account(wanted) => {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
             phones::account(&client()?, &host, wanted, json).await

@@ -50,14 +50,22 @@ pub(super) async fn create(
     name: Option<&str>,
 ) -> Result<NodeId, Error> {
     let identity = found(host, cluster_name, name.unwrap_or_default())?;
-    let documents = Documents::open(host, &identity)?;
+    furnish(host, &identity, name).await.map(|()| identity.id())
+}
+
+/// Gives a new cluster its first documents and files. It can be repeated.
+pub(super) async fn furnish(
+    host: &Host,
+    identity: &Identity,
+    name: Option<&str>,
+) -> Result<(), Error> {
+    let documents = Documents::open(host, identity)?;
     // A new cluster has no members of releases without automerge.
     documents.upgrade_format().await?;
     #[cfg(feature = "stewards")]
     crate::probes::probe_all_switches(&documents).await?;
     ensure_admin_key(host)?;
-    write_first_config(host, name, None, &[])?;
-    Ok(identity.id())
+    write_first_config(host, name, None, &[])
 }
 
 /// Joins a cluster with a token. The data directory then contains a member.

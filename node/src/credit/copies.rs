@@ -14,7 +14,7 @@ use crate::log::{Entry, Kind, Search, Term};
 /// stored need not be the latest.
 const COPIES_COMPARED: u32 = 20;
 
-/// How old a checkpoint may be while its pot changes, in milliseconds: what a backup lacks at most.
+/// How old a checkpoint may be while its pot changes, in milliseconds.
 const CHECKPOINT_AGE_MS: u64 = 3_600_000;
 
 /// The last that nodes know of a pot.

@@ -6,6 +6,7 @@
 //! (`watching`), and keep `copies` in the log. `books` has the documents, `payments` what people
 //! do, and `ledger` what they read.
 
+mod backup;
 mod books;
 mod copies;
 mod ledger;
@@ -25,6 +26,9 @@ use crate::net::Locked;
 use crate::planted::Bugs;
 use crate::stewards::Stewards;
 
+#[cfg(feature = "server")]
+pub(crate) use backup::Freshness;
+pub(crate) use backup::is_later_checkpoint;
 pub(crate) use books::{Payment, Source};
 pub(crate) use ledger::{CALLS_SERVICE, SMS_SERVICE};
 pub(crate) use payments::Refused;

@@ -229,8 +229,13 @@ impl Credit {
         let is_missing = |other: &String| {
             other != switch && !pots.contains_key(other) && !books.is_written_off(other)
         };
-        if let Some(missing) = books.switches().into_iter().find(is_missing) {
-            return Err(out_of_reach(&missing));
+        // Switches that are gone together, as after a restore, must not wait for each other.
+        let mut gone = Vec::new();
+        for missing in books.switches().into_iter().filter(is_missing) {
+            if stewards.switches().contains(&missing) {
+                return Err(out_of_reach(&missing));
+            }
+            gone.push((self.copy((account, &missing), &books).await?.pot, missing));
         }
         let copy = self.copy((account, switch), &books).await?;
         let heir = books.seat().filter(|seat| pots.contains_key(*seat)).or(pots.keys().next());
@@ -246,6 +251,9 @@ impl Credit {
         }
         for (other, known) in &pots {
             pot.given.insert(other.clone(), pot.given_to(other).max(known.taken_from(switch)));
+        }
+        for (last, other) in gone {
+            pot.given.insert(other.clone(), pot.given_to(&other).max(last.taken_from(switch)));
         }
         let lost = AboutSwitch { switch: switch.to_owned(), pot: pot.text(), heir, at_ms: 0 };
         self.note(account, WRITE_OFF, lost).await?;

@@ -1,13 +1,19 @@
 //! Backups: a snapshot of all documents, and restoring from it.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use fipple_crdt::{Edit, Entry, Snapshot, Write};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::edge_keys::EDGE_KEYS_DOCUMENT;
+use super::format::FORMAT_DOCUMENT;
+use super::keys::read_key;
+use super::outgoing::restorer;
+use super::schema::OPERATORS_DATABASE;
 use super::scope::MEMBER_DOCUMENT;
-use super::secrets::KEY_DOCUMENT;
+use super::secrets::{KEY_DOCUMENT, Key, key_id, key_of};
 use super::{CLUSTER_DATABASE, Documents};
 use crate::Error;
 use crate::net::Locked;
@@ -59,7 +65,40 @@ impl Backup {
     }
 }
 
+/// The cluster's keys by their IDs, for a command that reads a backup.
+pub(crate) struct BackupKeys(BTreeMap<String, Key>);
+
+impl BackupKeys {
+    /// From [`Documents::export_keys`].
+    pub(crate) fn new<'a>(texts: impl Iterator<Item = &'a String>) -> Result<Self, Error> {
+        let entry = |key| (key_id(&key), key_of(&key, OPERATORS_DATABASE));
+        texts.map(|text| read_key(text).map(entry)).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Whether this document is about a key that is not among them.
+    pub(crate) fn lacks(&self, saved: &SavedDocument) -> bool {
+        let id = saved.document.strip_prefix(KEY_DOCUMENT);
+        saved.database == CLUSTER_DATABASE && id.is_some_and(|id| !self.0.contains_key(id))
+    }
+
+    /// Reverses [`Documents::seal_for_backup`].
+    #[cfg(feature = "server")]
+    pub(crate) fn open(&self, sealed: &Value) -> Option<Value> {
+        super::secrets::open_value(&self.0, OPERATORS_DATABASE, sealed)
+    }
+}
+
 impl Documents {
+    /// Encrypts a value with a key that no edge has.
+    #[cfg(feature = "server")]
+    pub(crate) async fn seal_for_backup(&self, value: Value) -> Result<Value, Error> {
+        let (random, database) = (&*self.inner.host.random, OPERATORS_DATABASE);
+        let keys = &self.sealing_keys(database).await?;
+        let mut fields = Map::from_iter([("secret".to_owned(), value)]);
+        super::secrets::Sealer { random, database, keys }.seal_fields(&mut fields, None)?;
+        Ok(fields.remove("secret").unwrap_or_default())
+    }
+
     /// Begins a backup.
     ///
     /// # Errors
@@ -72,36 +111,40 @@ impl Documents {
     /// Restores documents from a backup, or only reports the effect on each.
     ///
     /// # Errors
-    /// If the disk cannot be read. A failure to write a document is returned as that document's
-    /// result.
+    /// A failure to read or write a document is returned as that document's result.
     pub async fn restore(
         &self,
         saved: Vec<SavedDocument>,
         is_trial: bool,
     ) -> Result<Vec<Result<Restored, Error>>, Error> {
-        let saved = Arc::new(saved);
-        let wanted = saved.clone();
-        let present = self.on_store_thread(move |store| {
-            wanted
-                .iter()
-                .map(|saved| store.get(&saved.database, &saved.document))
-                .collect::<Result<Vec<_>, _>>()
-        });
-        let all = saved.iter().zip(present.await?);
-        let work = all.map(|(saved, present)| {
-            self.restore_one(saved, present.map(|entry| entry.fields()), is_trial)
+        let work = saved.into_iter().map(|saved| async move {
+            let (present, _) = self.present(&saved).await?;
+            self.restore_one(&saved, present.as_deref(), is_trial).await
         });
         Ok(self.in_bulk(work).await)
     }
 
-    async fn restore_one(
+    /// What this node has in a saved document's place, and whether that was deleted lately.
+    pub(crate) async fn present(
         &self,
         saved: &SavedDocument,
-        present: Option<Map<String, Value>>,
+    ) -> Result<(Option<Arc<Entry>>, bool), Error> {
+        let (database, document) = (saved.database.clone(), saved.document.clone());
+        self.on_store_thread(move |store| {
+            Ok((store.get(&database, &document)?, store.is_deleted(&database, &document)?))
+        })
+        .await
+    }
+
+    pub(crate) async fn restore_one(
+        &self,
+        saved: &SavedDocument,
+        present: Option<&Entry>,
         is_trial: bool,
     ) -> Result<Restored, Error> {
         let SavedDocument { database, document, fields } = saved;
-        if database == CLUSTER_DATABASE && document.starts_with(MEMBER_DOCUMENT) {
+        let about_nodes = [MEMBER_DOCUMENT, EDGE_KEYS_DOCUMENT, FORMAT_DOCUMENT];
+        if database == CLUSTER_DATABASE && about_nodes.iter().any(|it| document.starts_with(it)) {
             return Ok(Restored::Skipped);
         }
         // A key that this cluster has may since have been wrapped for other members, and one that
@@ -112,12 +155,15 @@ impl Documents {
         }
         let (restored, edit) = match present {
             None => (Restored::New, Edit::Create(fields.clone())),
-            Some(present) if present == *fields => return Ok(Restored::Same),
+            Some(present) if present.fields() == *fields => return Ok(Restored::Same),
             Some(_) => (Restored::Changed, Edit::Replace(fields.clone())),
         };
         if !is_trial {
             // A file that somebody wrote by hand can contain plain passwords.
             let write = Write::new(database.as_str(), document.as_str(), edit);
+            // An edit in the meantime may be a revocation.
+            let expected = present.map(|entry| entry.revision);
+            let write = Write { requester: Some(restorer()), expected, ..write };
             self.write_sealed(self.seal(write).await?).await?;
         }
         Ok(restored)

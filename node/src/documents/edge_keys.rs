@@ -12,7 +12,7 @@ use crate::net::Random;
 
 /// The name prefix of the documents in the cluster's database that hold a database's keys for
 /// edges, by edge and by the id of the cluster key that they are derived from.
-const EDGE_KEYS_DOCUMENT: &str = "edge_secret.";
+pub(super) const EDGE_KEYS_DOCUMENT: &str = "edge_secret.";
 
 /// The field of a cluster key's document in which previous releases look for the keys of edges, by
 /// database and edge.

@@ -57,13 +57,7 @@ impl Documents {
     pub async fn import_keys(&self, keys: &[String]) -> Result<(), Error> {
         let held = self.export_keys().await?;
         for text in keys {
-            let key: Key =
-                from_hex(text).and_then(|bytes| bytes.try_into().ok()).ok_or_else(|| {
-                    Error::Damaged {
-                        file: "the key file".into(),
-                        detail: "each key must have 64 hexadecimal digits".into(),
-                    }
-                })?;
+            let key = read_key(text)?;
             if !held.contains_key(&key_id(&key)) {
                 self.found_key(&key).await?;
             }
@@ -92,7 +86,10 @@ impl Documents {
 
     /// The keys of a database; the first is used for sealing. Creates one if the cluster has none
     /// yet.
-    async fn sealing_keys(&self, database: &str) -> Result<BTreeMap<String, Key>, Error> {
+    pub(super) async fn sealing_keys(
+        &self,
+        database: &str,
+    ) -> Result<BTreeMap<String, Key>, Error> {
         let keys = self.keys_of(database).await?;
         if !keys.is_empty() {
             return Ok(keys);
@@ -233,6 +230,13 @@ impl Documents {
         }
         Ok(())
     }
+}
+
+pub(super) fn read_key(text: &str) -> Result<Key, Error> {
+    from_hex(text).and_then(|bytes| bytes.try_into().ok()).ok_or_else(|| Error::Damaged {
+        file: "the key file".into(),
+        detail: "each key must have 64 hexadecimal digits".into(),
+    })
 }
 
 /// A key whose ID comes before this one. All releases seal with the key that has the lowest ID.

@@ -50,6 +50,7 @@ use crate::cluster::{Cluster, EARLIEST_UNIX_MS, Identity};
 use crate::net::{Host, Locked, StoreJob, StoreThread};
 use crate::{Error, Shared};
 
+pub(crate) use backup::BackupKeys;
 pub use backup::{BACKUP_FORMAT, Backup, Restored, SavedDocument};
 pub use format::FormatState;
 pub use keeping::Pulled;

@@ -81,6 +81,18 @@ pub struct Change {
     pub requester: Option<Map<String, Value>>,
 }
 
+/// Who asks for the writes of a restore.
+pub(super) fn restorer() -> Map<String, Value> {
+    Map::from_iter([("by".to_owned(), serde_json::json!({ "name": "fipple restore" }))])
+}
+
+impl Change {
+    /// Such a change is only logged: applications have heard of this content before.
+    pub(crate) fn is_restored(&self) -> bool {
+        self.requester == Some(restorer())
+    }
+}
+
 /// Whether a change is announced. Changes that people and programs make to accounts' documents are;
 /// fipple's own bookkeeping in them is not.
 fn is_announced(change: &Change) -> bool {
@@ -88,6 +100,7 @@ fn is_announced(change: &Change) -> bool {
     let remembered = BOOKKEEPING_FIELDS.iter().find(|(one, _)| one == kind);
     let remembered = remembered.map_or(&[][..], |(_, fields)| *fields);
     let is_bookkeeping = BOOKKEEPING_TYPES.contains(&kind.as_str())
+        || *action == Action::Created && change.is_restored()
         || kind == "attachment" && document.ends_with(TASK_OUTPUT)
         || *action == Action::Edited && fields.iter().all(|one| remembered.contains(&one.as_str()));
     database.starts_with(ACCOUNT_DATABASE) && !is_bookkeeping

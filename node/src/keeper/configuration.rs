@@ -6,11 +6,11 @@
 use std::fmt::Display;
 
 use super::installation::PROMPTS;
-use super::overrides;
 use super::plan::Plan;
 use crate::Error;
 use crate::emergency;
 use crate::managed::folder::{Folder, Machine};
+use crate::managed::operator_files::FOLDERS;
 use crate::managed::report::{Listener, Profile};
 use crate::packed::packed;
 use crate::switch::files::{FRAGMENTS, SCRIPTS, SITE, VISITS};
@@ -19,7 +19,7 @@ use crate::switch::files::{FRAGMENTS, SCRIPTS, SITE, VISITS};
 const HOLD_TONE: &str = "tone_stream://%(200,3800,440);loops=-1";
 
 pub(super) fn write(folder: &Folder, machine: &Machine, plan: &Plan) -> Result<(), Error> {
-    overrides::FOLDERS.iter().try_for_each(|name| folder.create(name).map(drop))?;
+    FOLDERS.iter().try_for_each(|name| folder.create(name).map(drop))?;
     let pem = plan.certificate.as_ref().map_or("", |certificate| &certificate.pem);
     for name in ["certs/tls.pem", "certs/wss.pem"] {
         folder.put(name, pem)?;

@@ -81,6 +81,7 @@ pub(crate) async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infa
         never = directory::serve(&keeper, &directory_problem) => never,
         never = keeper.uplink.run(&keeper.host, connect) => never,
         never = node => never,
+        never = overrides::share(folder) => never,
         ended = removal::follow(&keeper, data_dir.is_some()) => return Err(ended),
         never = public::follow(&keeper, &lookup) => never,
         never = Box::pin(keeper.keep(&binary, &lookup, problems)) => never,

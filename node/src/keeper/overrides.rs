@@ -3,18 +3,17 @@
 //! One typo in them keeps FreeSWITCH from starting, and its error names no file. Its parser accepts
 //! much that is not XML, so a file is blamed only after FreeSWITCH has refused the whole.
 
+use std::convert::Infallible;
+use std::time::Duration;
+
 use crate::Error;
 use crate::managed::folder::Folder;
+use crate::managed::operator_files::{FOLDERS, OperatorFiles};
 use crate::managed::problem::Problem;
 use crate::net::Disk;
 
-pub(super) const FOLDERS: [&str; 5] = [
-    "conf/sip_profiles/internal.d",
-    "conf/sip_profiles/external.d",
-    "conf/sip_profiles/external",
-    "conf/dialplan/public",
-    "conf/dialplan/default",
-];
+/// How often the node's copy of the files is brought up to date.
+const COPY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Added to the name of a file that was set aside.
 const INVALID: &str = ".invalid";
@@ -49,6 +48,15 @@ pub(super) fn set_aside(folder: &Folder) -> Result<(), Error> {
         let renamed = folder.create(parent)?.rename(&name, &format!("{name}{INVALID}"));
         renamed.map_err(Error::io(format!("rename {parent}/{name}")))
     })
+}
+
+pub(super) async fn share(folder: &Folder) -> Infallible {
+    loop {
+        if let Err(error) = folder.write(&OperatorFiles::of(folder)) {
+            tracing::debug!(%error, "cannot copy the operator's files for backups");
+        }
+        tokio::time::sleep(COPY_INTERVAL).await;
+    }
 }
 
 /// One for each file that was set aside.

@@ -11,6 +11,7 @@ use minicbor::{Decode, Encode};
 use super::calendar::{day_of, start_of};
 use super::day_file::{Backwards, PART_BYTES, line_at};
 use super::days::Days;
+use super::entry::Kind;
 use super::head::Head;
 use super::index::{EVERYBODY, Spot, scope_of};
 use super::series::Series;
@@ -124,7 +125,12 @@ impl Search {
 
     /// Whether a line is looked for.
     fn fits(&self, line: &str, call_terms: CallTerms) -> Option<Key> {
-        let head = Head::read(line)?;
+        let mut head = Head::read(line)?;
+        // A customer and its resellers each have such an entry for the same leg.
+        if self.account.is_none() && [Kind::Booking.name(), Kind::Tax.name()].contains(&&*head.kind)
+        {
+            head.key.id = format!("{}!{}", head.key.id, head.account);
+        }
         let words = || terms::of(self.series(), &head, line, call_terms);
         let is_wanted = self.account.as_ref().is_none_or(|account| *account == head.account)
             && self.kind.as_deref().unwrap_or_default() == head.kind

@@ -12,6 +12,7 @@ pub(crate) mod fields;
 mod first_settings;
 pub(crate) mod folder;
 mod local;
+pub(crate) mod operator_files;
 pub(crate) mod problem;
 mod remote;
 pub(crate) mod report;

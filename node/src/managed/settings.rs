@@ -137,7 +137,7 @@ impl Settings {
     }
 
     /// The settings that differ from their defaults.
-    pub(super) fn customized(&self) -> Map<String, Value> {
+    pub(crate) fn customized(&self) -> Map<String, Value> {
         let defaults = json!(Self::default());
         let mut fields = json!(self).as_object().cloned().unwrap_or_default();
         fields.retain(|name, value| *value != defaults[name]);

@@ -9,6 +9,8 @@ pub(super) struct Chores<'a> {
     pub(super) host: &'a Host,
     pub(super) leaving: &'a watch::Receiver<bool>,
     pub(super) watchdog: Watchdog,
+    /// Whether the node only stores a backup, and starts none of them.
+    pub(super) is_restoring: bool,
 }
 
 impl Chores<'_> {
@@ -22,6 +24,9 @@ impl Chores<'_> {
         Parts: Clone + Send + 'static,
         Work: Future<Output = ()> + Send + 'static,
     {
+        if self.is_restoring {
+            return;
+        }
         let work = self.watchdog.clone().restarting(name, move || run(parts.clone()));
         let mut leaving = self.leaving.clone();
         self.host.store_thread.serve(Box::pin(async move {

@@ -20,6 +20,8 @@ pub(super) struct Rooms {
     #[cfg(managed)]
     pub(super) remote_switches: crate::managed::RemoteSwitches,
     pub(super) catalog: Catalog,
+    #[cfg(feature = "server")]
+    pub(super) machines: crate::backup::machines::Machines,
     pub(super) calls: Calls,
     pub(super) documents: Documents,
     pub(super) log: Log,
@@ -54,6 +56,10 @@ impl Handler for Rooms {
             Some((Topic::Managed, rest)) => self.remote_switches.receive(from, rest),
             #[cfg(not(managed))]
             Some((Topic::Managed, _)) => {}
+            #[cfg(feature = "server")]
+            Some((Topic::Backup, rest)) => self.machines.receive(from, rest),
+            #[cfg(not(feature = "server"))]
+            Some((Topic::Backup, _)) => {}
             None => self.documents.receive(from, message),
         }
     }

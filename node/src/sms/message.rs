@@ -103,6 +103,17 @@ impl Message {
         matches!(self.state, State::Receiving | State::Queued | State::Sent)
     }
 
+    /// Ends a message from a backup, which may have been sent since. False if it was not open.
+    #[cfg(feature = "server")]
+    pub(crate) fn abandon(entry: &mut Entry) -> bool {
+        let Some(mut message) = Self::read(entry.clone()).filter(Self::is_open) else {
+            return false;
+        };
+        message.end(State::Unknown, "it was restored from a backup, and is not sent again");
+        entry.content = message.entry().content;
+        true
+    }
+
     pub(super) fn end(&mut self, state: State, reason: impl Into<String>) {
         (self.state, self.reason) = (state, reason.into());
     }

@@ -33,7 +33,7 @@ pub(super) fn ranked(sound: &SoundId, mut members: Vec<(NodeId, &str)>) -> Vec<N
 impl Sounds {
     /// Stores a recording of this database on two nodes, or on one if there are no more. Returns
     /// its name.
-    pub(super) async fn keep(&self, database: &str, bytes: &[u8]) -> Result<SoundId, Error> {
+    pub(crate) async fn keep(&self, database: &str, bytes: &[u8]) -> Result<SoundId, Error> {
         Ok(self.keep_copies(database, bytes).await?.0)
     }
 

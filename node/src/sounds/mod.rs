@@ -63,7 +63,7 @@ pub(crate) use self::wav::telephone_sound;
 
 /// The longest recording, in bytes: half an hour of a call. The node holds it in memory while it
 /// fetches it.
-const SOUND_MAX_BYTES: usize = 32 * 1024 * 1024;
+pub(crate) const SOUND_MAX_BYTES: usize = 32 * 1024 * 1024;
 
 /// Questions of other nodes that are answered at a time. Each holds a piece of a recording.
 const ANSWERING_MAX: usize = 16;

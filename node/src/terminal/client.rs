@@ -53,6 +53,22 @@ pub struct Reply {
     pub body: Bytes,
 }
 
+/// An answer that is still arriving.
+pub(crate) struct Download(hyper::body::Incoming);
+
+impl Download {
+    /// The next bytes; none at the end.
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
+        let frame = self.0.frame().await.transpose().map_err(broken)?;
+        Ok(frame.map(|frame| frame.into_data().unwrap_or_default()))
+    }
+}
+
+fn broken(error: impl std::fmt::Display) -> Error {
+    let message = format!("the node's answer stopped in the middle: {error}");
+    Error::Answer { status: 502, code: String::new(), message }
+}
+
 impl Client {
     /// The node of this data directory.
     ///
@@ -180,7 +196,6 @@ impl Client {
     ///
     /// # Errors
     /// If the node cannot be reached or answers with an error.
-    #[cfg(feature = "rates")]
     pub(crate) async fn upload(&self, path: &str, file: Bytes) -> Result<Value, Error> {
         Ok(envelope(&self.send_any(Method::POST, path, file, None).await?)?["data"].take())
     }
@@ -194,45 +209,28 @@ impl Client {
         path: &str,
         out: &mut impl std::io::Write,
     ) -> Result<(), Error> {
-        let stream = self.reach().await?;
-        let broken = |error: &dyn std::fmt::Display| Error::Answer {
-            status: 502,
-            code: String::new(),
-            message: format!("the node's answer stopped in the middle: {error}"),
-        };
-        let (mut sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(|error| broken(&error))?;
-        let request = self
-            .head(Method::GET, path, None)
-            .body(Full::new(Bytes::new()))
-            .map_err(|error| broken(&error))?;
-        let receive = async {
-            self.check_node(&mut sender)
-                .await
-                .map_err(|error| self.not_running(&error.to_string()))?;
-            let mut response =
-                sender.send_request(request).await.map_err(|error| broken(&error))?;
-            let status = response.status().as_u16();
-            if status != 200 {
-                let body =
-                    Limited::new(response.into_body(), CLIENT_ANSWER_MAX_BYTES).collect().await;
-                let body = body.map_err(|error| broken(&error))?.to_bytes();
-                return envelope(&Reply { status, body }).map(drop);
-            }
-            while let Some(frame) = response.frame().await {
-                let frame = frame.map_err(|error| broken(&error))?;
-                out.write_all(frame.data_ref().unwrap_or(&Bytes::new()))
-                    .map_err(Error::io("write the answer"))?;
-            }
-            Ok(())
-        };
-        tokio::pin!(receive);
-        tokio::select! {
-            biased;
-            received = &mut receive => received,
-            // The connection may end with the answer already read into it.
-            _ended = connection => receive.await,
+        let mut download = self.begin_download(path).await?;
+        while let Some(bytes) = download.next().await? {
+            out.write_all(&bytes).map_err(Error::io("write the answer"))?;
         }
+        Ok(())
+    }
+
+    /// Sends a GET whose answer the caller reads at its own pace.
+    pub(crate) async fn begin_download(&self, path: &str) -> Result<Download, Error> {
+        let stream = TokioIo::new(self.reach().await?);
+        let (mut sender, connection) = http1::handshake(stream).await.map_err(broken)?;
+        // It ends with the answer, which also reports its errors.
+        crate::spawn(async move { drop(connection.await) });
+        self.check_node(&mut sender).await.map_err(|error| self.not_running(&error.to_string()))?;
+        let request = self.head(Method::GET, path, None).body(Full::default()).map_err(broken)?;
+        let response = sender.send_request(request).await.map_err(broken)?;
+        let (status, body) = (response.status().as_u16(), response.into_body());
+        if status == 200 {
+            return Ok(Download(body));
+        }
+        let body = Limited::new(body, CLIENT_ANSWER_MAX_BYTES).collect().await.map_err(broken)?;
+        envelope(&Reply { status, body: body.to_bytes() }).and(Err(broken(status)))
     }
 
     /// Any request, with any answer.

@@ -49,3 +49,32 @@ def call(caller, callee, number=None, seconds=CALL_SECONDS):
     """Asserts that a whole call works. By default, the caller dials the callee's extension."""
     with connected(caller, number or callee.extension, callee):
         talk((caller, callee), seconds=seconds)
+
+
+@contextlib.contextmanager
+def dialing(phone, number):
+    """Yields a function that waits until the phone has heard a tone in this call."""
+    mark = phone.recorded()
+    phone.do("dial", number)
+    try:
+        yield lambda source, seconds=2: wait_for(
+            f"{phone.name} hears {source.name}",
+            lambda: time.sleep(2) or phone.heard(source, mark) >= seconds,
+            45,
+        )
+    finally:
+        phone.do("hangup")
+
+
+def leave_message(caller, number):
+    with dialing(caller, number):
+        wait_for("the mailbox answers", caller.is_talking)
+        time.sleep(20)
+
+
+def play_message(owner, caller):
+    with dialing(owner, "*97") as hear:
+        wait_for("the mailbox answers", owner.is_talking)
+        time.sleep(6)
+        owner.do("sndcode", "1")
+        hear(caller)

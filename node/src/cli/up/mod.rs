@@ -12,6 +12,8 @@ use clap::Args;
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
+use super::backup::empty_machine::check_finished;
+use super::backup::successor::Inheritance;
 use super::client::Client;
 use super::listings::list;
 use super::output::{agrees, print, print_json};
@@ -81,6 +83,9 @@ pub(super) struct Up {
     foreground: bool,
     #[command(flatten)]
     settings: Flags,
+    /// What a restore has left for the switch.
+    #[arg(skip)]
+    inheritance: Option<Inheritance>,
 }
 
 #[derive(Args)]
@@ -92,8 +97,13 @@ pub(super) struct Run {
 }
 
 /// `fipple up`
-pub(super) async fn up(data_dir: &Path, up: Up, json: bool) -> Result<(), Error> {
+pub(super) async fn up(data_dir: &Path, mut up: Up, json: bool) -> Result<(), Error> {
     let data_dir = std::path::absolute(data_dir).map_err(Error::io("find the data directory"))?;
+    check_finished(&data_dir)?;
+    up.inheritance = Inheritance::pending(&data_dir)?;
+    for (name, value) in up.inheritance.iter().flat_map(|it| &it.settings) {
+        up.settings.0.entry(name).or_insert_with(|| value.clone());
+    }
     let mut processes = Processes::new(&data_dir, up.foreground);
     if !up.foreground {
         return start(&mut processes, &up, json).await;
@@ -117,6 +127,7 @@ pub(super) async fn up(data_dir: &Path, up: Up, json: bool) -> Result<(), Error>
 
 async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Error> {
     let prepared = prepare::prepare(processes, up).await?;
+    up.inheritance.iter().try_for_each(|it| it.write_files(&processes.folder()))?;
     processes.start(&prepared).await?;
     let finished = finish(processes, &prepared, up, json).await;
     // A machine that was removed while it was off learns that only now.
@@ -163,6 +174,9 @@ async fn finish(
             list(&client.get("/v2/cluster/switches").await.ok()?).any(is_attached).then_some(())
         };
         wait_for(processes, "attach to the switch", attached).await?;
+        if let Some(inheritance) = &up.inheritance {
+            inheritance.take_balances(&client, &processes.data_dir, name).await?;
+        }
     }
     if json {
         let folder = processes.folder();

@@ -1,0 +1,143 @@
+//! `/v2/restore`: the documents of a backup.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::Method;
+use serde::{Deserialize, Serialize};
+
+use super::body::{Data, RequestData};
+use super::documents::Parameters;
+use super::idempotency::NoKey;
+use super::outcome::{Failure, Success};
+use super::route::Content::List;
+use super::route::{Route, route};
+use super::state::ApiState;
+use crate::Error;
+use crate::backup::policy::{Verdict, goes_first, review};
+use crate::cluster::Standing;
+use crate::documents::{PAYMENT_DOCUMENT, Restored, SavedDocument};
+
+pub(super) fn routes() -> Vec<Route> {
+    let summary = "Restore documents from a backup, or report what that would change";
+    vec![
+        route(Method::POST, "/v2/restore", restore, summary)
+            .describe("It never sets back balances, credentials or erasures.")
+            .parameters(&["BackupOrigin"])
+            .takes("Restore")
+            .returns(List("RestoredDocument"))
+            .errors(&[409, 429, 503]),
+    ]
+}
+
+#[derive(Deserialize)]
+pub(super) struct Origin {
+    /// The node that took the backup.
+    origin: Option<String>,
+}
+
+impl Origin {
+    pub(super) fn is_same_cluster(&self, state: &ApiState) -> bool {
+        let node = self.origin.as_ref().and_then(|node| node.parse().ok());
+        node.is_some_and(|it| state.cluster.registry().borrow().standing(it) != Standing::Unknown)
+    }
+}
+
+/// A part of a backup.
+#[derive(Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Restore {
+    documents: Vec<SavedDocument>,
+    /// The keys that decrypt the secrets in them.
+    keys: Vec<String>,
+    /// Whether to only report what would change. On by default, for safety.
+    trial: bool,
+}
+
+impl Default for Restore {
+    fn default() -> Self {
+        Self { documents: Vec::new(), keys: Vec::new(), trial: true }
+    }
+}
+
+impl RequestData for Restore {
+    const EXAMPLE: &'static str = concat!(
+        r#"{"data":{"documents":[{"database":"account.1","document":"desk","fields":{}}],"#,
+        r#""trial":true}}"#
+    );
+}
+
+/// What happened to a document, or would happen.
+#[derive(Serialize)]
+struct RestoredEntry {
+    database: String,
+    document: String,
+    outcome: Option<Restored>,
+    /// Why it could not be restored.
+    error: Option<String>,
+    /// Why it differs from the backup on purpose.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kept: Option<&'static str>,
+}
+
+/// `POST /v2/restore`
+async fn restore(
+    State(state): State<Arc<ApiState>>,
+    _: NoKey,
+    Parameters(origin): Parameters<Origin>,
+    Data(Restore { documents, keys, trial }): Data<Restore>,
+) -> Result<Success, Failure> {
+    if !trial {
+        state.documents.import_keys(&keys).await?;
+    }
+    let run = &Run { state: &state, is_same_cluster: origin.is_same_cluster(&state), trial };
+    let (first, others): (Vec<_>, Vec<_>) =
+        documents.into_iter().enumerate().partition(|(_, saved)| goes_first(saved));
+    let mut entries = Vec::new();
+    for group in [first, others] {
+        let work =
+            group.into_iter().map(|(place, saved)| async move { (place, run.entry(saved).await) });
+        entries.extend(state.documents.in_bulk(work.collect::<Vec<_>>()).await);
+    }
+    entries.sort_by_key(|(place, _)| *place);
+    Success::ok(&entries.into_iter().map(|(_, entry)| entry).collect::<Vec<_>>())
+}
+
+struct Run<'a> {
+    state: &'a ApiState,
+    is_same_cluster: bool,
+    trial: bool,
+}
+
+impl Run<'_> {
+    async fn entry(&self, mut saved: SavedDocument) -> RestoredEntry {
+        let (outcome, kept, error) = match self.restore(&mut saved).await {
+            Ok((outcome, kept)) => (Some(outcome), kept, None),
+            Err(error) => (None, None, Some(error.to_string())),
+        };
+        RestoredEntry { database: saved.database, document: saved.document, outcome, error, kept }
+    }
+
+    async fn restore(
+        &self,
+        saved: &mut SavedDocument,
+    ) -> Result<(Restored, Option<&'static str>), Error> {
+        let documents = &self.state.documents;
+        let (present, is_deleted) = documents.present(saved).await?;
+        let fields = present.as_ref().map(|entry| entry.fields());
+        // Deletions are forgotten after a week, but this cluster once had all that its backup has.
+        let kept = match review(saved, fields.as_ref(), is_deleted || self.is_same_cluster) {
+            Verdict::Skip => return Ok((Restored::Skipped, None)),
+            Verdict::Withhold(why) => return Ok((Restored::Skipped, Some(why))),
+            Verdict::Amend(why) => Some(why),
+            Verdict::Restore => None,
+        };
+        Ok(match documents.restore_one(saved, present.as_deref(), self.trial).await? {
+            // A checkpoint has caught up with its switch, which sets nothing back.
+            Restored::Changed if saved.document.starts_with(PAYMENT_DOCUMENT) => {
+                (Restored::Same, kept)
+            }
+            outcome => (outcome, kept),
+        })
+    }
+}

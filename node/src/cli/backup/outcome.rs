@@ -1,0 +1,82 @@
+//! What a restore has done, or would do.
+
+use serde::{Deserialize, Serialize};
+
+use crate::documents::Restored;
+
+/// How many documents of each kind are named.
+const EXAMPLES_MAX: usize = 10;
+const PROBLEMS_MAX: usize = 1_000;
+
+/// A node's answer about one document.
+#[derive(Deserialize)]
+pub(super) struct Answer {
+    database: String,
+    document: String,
+    outcome: Option<Restored>,
+    error: Option<String>,
+    kept: Option<String>,
+}
+
+#[derive(Default, Serialize)]
+pub(super) struct Outcome {
+    pub(super) new: u64,
+    pub(super) changed: u64,
+    same: u64,
+    skipped: u64,
+    /// Some of the changed ones.
+    #[serde(skip)]
+    examples: Vec<String>,
+    kept: Vec<String>,
+    refused: Vec<String>,
+    #[serde(skip)]
+    pub(super) refusals: u64,
+    /// These three count only what the cluster lacked.
+    pub(super) audio_files: u64,
+    pub(super) records: u64,
+    pub(super) entries: u64,
+    /// CDRs and log entries that are erased, or past their retention period.
+    pub(super) expired: u64,
+    /// What else could not be restored.
+    pub(super) omissions: Vec<String>,
+}
+
+impl Outcome {
+    pub(super) fn count(&mut self, Answer { database, document, outcome, error, kept }: Answer) {
+        let name = format!("{database} {document}");
+        let explained = |why| format!("{name}: {why}");
+        self.kept.extend(kept.filter(|_| self.kept.len() < PROBLEMS_MAX).map(explained));
+        self.refused.extend(error.filter(|_| self.refused.len() < PROBLEMS_MAX).map(explained));
+        match outcome {
+            Some(Restored::New) => self.new += 1,
+            Some(Restored::Changed) => {
+                self.changed += 1;
+                self.examples.extend((self.examples.len() < EXAMPLES_MAX).then_some(name));
+            }
+            Some(Restored::Same) => self.same += 1,
+            Some(Restored::Skipped) => self.skipped += 1,
+            None => self.refusals += 1,
+        }
+    }
+
+    pub(super) fn documents(&self, verb: &str) -> String {
+        let Self { new, changed, same, skipped, .. } = self;
+        let mut text = format!(
+            "documents: {new} {verb} created, {changed} {verb} set back, {same} have not changed"
+        );
+        if *skipped > 0 {
+            text += &format!(", {skipped} are skipped (nodes, logins, balances, erased data)");
+        }
+        let lists =
+            [("set back", &self.examples), ("not undone", &self.kept), ("rejected", &self.refused)];
+        for (label, names) in lists {
+            names.iter().for_each(|name| text += &format!("\n  {label}: {name}"));
+        }
+        text
+    }
+
+    pub(super) fn others(&self) -> String {
+        let Self { audio_files, records, entries, .. } = self;
+        format!("added: {audio_files} audio and fax files, {records} CDRs, {entries} log entries")
+    }
+}

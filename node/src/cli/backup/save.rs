@@ -1,0 +1,138 @@
+//! Takes a backup through a node's REST API.
+
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+
+use async_trait::async_trait;
+use serde_json::json;
+
+use super::{incomplete, name_gaps, summary_json, understood};
+use crate::Error;
+use crate::backup::{Audio, FileOutput, Input, Reader, Source, Summary, retrying, write};
+use crate::cli::belonging::write_secret;
+use crate::cli::client::{Client, Download, segment};
+use crate::cli::files::Saving;
+use crate::cli::output::{print, print_json};
+
+const NEVER_SAVED: &str =
+    "not in any backup: calls in progress, unsent webhooks and emails, and the nodes' own keys";
+
+struct NodeInput {
+    client: Client,
+    lines: Download,
+}
+
+#[async_trait]
+impl Input for NodeInput {
+    async fn chunk(&mut self) -> Result<Option<Vec<u8>>, Error> {
+        Ok(self.lines.next().await?.map(Vec::from))
+    }
+
+    async fn audio(&mut self, audio: &Audio) -> Result<Option<Vec<u8>>, Error> {
+        let path = format!("/v2/backup/audio/{}/{}", segment(&audio.database), audio.hash);
+        let client = &self.client;
+        let fetch = || async {
+            let mut content = Vec::new();
+            client.download(&path, &mut content).await.map(|()| Some(content))
+        };
+        match retrying(fetch).await {
+            Err(Error::Answer { status: 404, .. }) => Ok(None),
+            fetched => fetched,
+        }
+    }
+
+    async fn keys(&mut self) -> Result<Vec<String>, Error> {
+        understood(self.client.get("/v2/backup/keys").await?)
+    }
+}
+
+/// A node that cannot give more than documents ignores the parameter.
+async fn cluster(client: Client) -> Result<Reader, Error> {
+    let lines = client.begin_download("/v2/backup?extended=true").await?;
+    Reader::open("the node's answer".into(), Box::new(NodeInput { client, lines })).await
+}
+
+pub(super) async fn to_file(
+    client: Client,
+    file: PathBuf,
+    key_file: Option<&Path>,
+    json: bool,
+) -> Result<(), Error> {
+    if key_file == Some(&file) {
+        return Err(Error::Usage("the keys need a file of their own".into()));
+    }
+    let mut source = cluster(client).await?;
+    let keys = source.keys().await?;
+    let (saving, part) = Saving::begin(file.clone())?;
+    let (name, is_output) = (file.display().to_string(), saving.is_output());
+    let written = async {
+        // A temporary file for all of it might be in memory.
+        let out: Box<dyn Write + Send> =
+            if is_output { Box::new(io::stdout()) } else { Box::new(&part) };
+        let mut output = FileOutput { name: &name, file: &mut BufWriter::new(out) };
+        let summary = write(&mut source, &mut output).await?;
+        part.sync_all().map(|()| summary).map_err(Error::io(format!("write {name}")))
+    };
+    let summary: Summary =
+        written.await.inspect_err(|_| drop(std::fs::remove_file(saving.part())))?;
+    drop(part);
+    let has_failed = summary.has_failures(source.head());
+    // The last complete backup may have the only copy of what is missing now.
+    if has_failed
+        && file.is_file()
+        && !is_output
+        && std::fs::hard_link(&file, format!("{name}.previous")).is_ok()
+    {
+        eprintln!("note: the file that this one replaces is kept as {name}.previous");
+    }
+    saving.finish()?;
+    if let Some(key_file) = key_file {
+        write_secret(key_file, json!(keys).to_string().as_bytes())?;
+    }
+    if json && !is_output {
+        let more = [("file", json!(name)), ("partial", json!(source.head().partial))];
+        print_json(&summary_json(&summary, more))?;
+    } else if !is_output {
+        print(&format!("saved {summary} to {name}\n{NEVER_SAVED}"))?;
+    }
+    if key_file.is_none() && !keys.is_empty() {
+        let hint = "its passwords, PINs and keys can be restored only in this cluster. To restore \
+                    them elsewhere, save their keys too: --keys FILE";
+        if json || is_output { eprintln!("note: {hint}") } else { print(hint)? }
+    }
+    name_gaps(&summary);
+    if has_failed { Err(incomplete("rely on this backup")) } else { Ok(()) }
+}
+
+#[cfg(feature = "server")]
+pub(super) async fn to_repository(
+    client: Client,
+    target: &Path,
+    key_file: &Path,
+    json: bool,
+) -> Result<(), Error> {
+    use crate::backup::{RecoveryKey, Repository};
+
+    let host = crate::net::Host::without_data().map_err(Error::io("start"))?;
+    let store = crate::backup::target::open_target(&target.to_string_lossy(), &host)?;
+    if !key_file.exists() && !Repository::exists(&*store).await? {
+        write_secret(key_file, format!("{}\n", RecoveryKey::generate(&host)?.text()).as_bytes())?;
+        eprintln!(
+            "Created the recovery key {}. Keep a copy off this machine: nobody can restore these \
+             backups without it.",
+            key_file.display()
+        );
+    }
+    let repository = Repository::create(store, &super::place::read_key(key_file)?, &host).await?;
+    let snapshot = repository.save(&mut cluster(client).await?).await?;
+    let (id, summary) = (&snapshot.id, &snapshot.summary);
+    if json {
+        let more = [("snapshot", json!(id)), ("added_bytes", json!(snapshot.added_bytes))];
+        print_json(&summary_json(summary, more))?;
+    } else {
+        let added = snapshot.added_bytes as f64 / 1e6;
+        print(&format!("saved {summary}\nsnapshot {id} adds {added:.1} MB\n{NEVER_SAVED}"))?;
+    }
+    name_gaps(summary);
+    if summary.is_complete() { Ok(()) } else { Err(incomplete("rely on this backup")) }
+}

@@ -1,0 +1,193 @@
+"""`fipple backup` and `fipple restore`."""
+
+import json
+import subprocess
+import sys
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+
+from bakery import Bakery, add_greeting, audio_hash, wav
+from cluster import start_all, wait_for
+from s3 import S3
+from seeding import store_recordings
+
+
+@pytest.fixture
+def file(tmp_path):
+    return [tmp_path / "backup", "--keys", tmp_path / "keys"]
+
+
+@pytest.fixture
+def folder(tmp_path):
+    return [tmp_path / "snapshots", "--recovery-key", tmp_path / "recovery.key"]
+
+
+def office(node):
+    return "/v2/accounts/" + node.ask("PUT", "/v2/accounts", {"name": "Office"})["id"]
+
+
+def said(node, status, *words):
+    done = node.cli(*words)
+    assert done.returncode == status, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def test_a_greeting_plays_in_another_running_cluster(cluster, file):
+    old, new = cluster.node("old").found(), cluster.node("new").found()
+    greeting = add_greeting(old, office(old), seconds=30)
+    old.run("backup", *file)
+    assert all(json.loads(line) for line in file[0].read_text().splitlines())
+    assert "cannot be decrypted" in said(new, 2, "restore", file[0])
+    assert new.run("restore", *file, "--yes")["audio_files"] == 1
+    assert audio_hash(new, greeting) == audio_hash(old, greeting) is not None
+
+
+def test_an_empty_machine_gets_all_that_three_nodes_had(cluster, file, folder):
+    nodes = start_all(cluster.unpack())
+    bakery = Bakery(nodes[0], greetings=9)
+    before = bakery.contents(nodes[0])
+    for name, place in [("one", file), ("two", folder)]:
+        assert nodes[0].run("backup", *place)["records"] == 20
+        new = cluster.node(name)
+        new.run("restore", *place, "--yes")
+        assert "record_days = 36500" in (new.dir / "fipple.toml").read_text()
+        assert bakery.contents(new.start()) == before
+        assert new.ask("GET", "/v2/records/feed?after=0") == []
+    assert nodes[0].run("backup", *folder)["added_bytes"] < 3000
+    assert not any(b"Bakery" in it.read_bytes() for it in folder[0].rglob("*") if it.is_file())
+
+    nodes[1].kill()
+    wait_for("it is down", lambda: not nodes[0].sees(nodes[1]))
+    assert "beta is down" in said(nodes[0], 1, "backup", *file)
+    assert "beta is down" in said(new, 1, "backup", "verify", file[0])
+
+
+def test_missing_and_damaged_audio_is_named(cluster, file, folder):
+    node, empty = cluster.node("a").found(), cluster.node("empty")
+    account = office(node)
+    short, long = add_greeting(node, account), add_greeting(node, account, seconds=9)
+    node.run("backup", *folder)
+    assert empty.run("backup", "verify", *folder)["complete"]
+    largest = max(folder[0].glob("data/*/*"), key=lambda it: it.stat().st_size)
+    largest.write_bytes(largest.read_bytes()[:-1])
+    for command in (["backup", "verify"], ["restore", "--yes"]):
+        assert long.split("/")[-2] in said(empty, 1, *command, *folder)
+    assert audio_hash(empty.start(), short) and not audio_hash(empty, long)
+    assert long.split("/")[-2] in said(empty, 1, "backup", *file)
+    node.run("backup", *folder)
+    assert empty.run("restore", *folder, "--yes")["audio_files"] == 1
+
+
+def test_a_damaged_file_is_restored_only_on_request(cluster, file):
+    node, empty = cluster.node("a").found(), cluster.node("empty")
+    account = office(node)
+    node.run("backup", *file)
+    file[0].write_bytes(file[0].read_bytes()[:-100])
+    assert "--salvage" in said(empty, 1, "restore", *file, "--yes") and not empty.dir.exists()
+    said(empty, 1, "restore", *file, "--yes", "--salvage")
+    assert empty.start().ask("GET", account)["name"] == "Office"
+
+
+def test_revocations_and_erasures_stay(cluster, file):
+    node = start_all(cluster.unpack())[0]
+    account = Bakery.path
+    key = f"{account}/api_keys/" + node.ask("PUT", f"{account}/api_keys", {"name": "CRM"})["id"]
+    phone = node.ask("GET", f"{account}/devices")[0]
+    path, audio = f"{account}/devices/{phone['id']}", Bakery(node).recordings[0]
+    node.run("backup", *file)
+    node.ask("DELETE", key)
+    node.ask("PATCH", path, {"enabled": False, "name": "Stolen"})
+    assert "it was revoked" in said(node, 0, "restore", *file, "--yes")
+    assert node.raw("GET", key)[0] == 404
+    assert [node.ask("GET", path)[it] for it in ("name", "enabled")] == [phone["name"], False]
+
+    node.run("erase", "account", "Bakery", "--yes")
+    wait_for("it is erased", lambda: node.raw("GET", account)[0] == 404)
+    assert node.run("restore", *file, "--yes")["audio_files"] == 0
+    assert node.raw("GET", account)[0] == 404 and not audio_hash(node, audio)
+    assert b"+491713920001" not in node.raw("GET", "/v2/records?since_ms=0")[1]
+
+
+def test_nothing_is_sent_again(cluster, file):
+    events = []
+
+    class Receiver(BaseHTTPRequestHandler):
+        def do_POST(self):
+            events.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
+            self.send_response(204)
+            self.end_headers()
+
+    server = cluster.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
+    threading.Thread(target=server.serve_forever).start()
+    cluster.callback(server.shutdown)
+    old, new = cluster.node("old").found(), cluster.node("new").found()
+    account, address = office(old), f"127.0.0.1:{server.server_port}"
+    old.run("account", "allow", "Office", address)
+    old.run("person", "add", "Office", "Desk")
+    hook = {"name": "CRM", "hook": "object", "uri": f"http://{address}/"}
+    old.ask("PUT", f"{account}/webhooks", hook)
+    old.ask("PUT", f"{account}/sms", {"from": "101", "to": "101", "body": "waiting"})
+    old.run("backup", *file)
+    old.stop()
+    events.clear()
+    new.run("restore", *file, "--yes")
+    later = new.ask("PUT", f"{account}/media", {"name": "Later"})["id"]
+    wait_for("a new change is sent", lambda: any(later in event for event in events))
+    assert len(events) == 1
+    assert [text["state"] for text in new.ask("GET", f"{account}/sms")] == ["unknown"]
+
+
+def test_a_customer_and_its_reseller_both_keep_their_entry_for_a_call(cluster, file):
+    node = cluster.node("a").found()
+    entry = {"kind": "booking", "id": "leg", "at_ms": int(time.time() * 1000), "content": {}}
+    node.ask("POST", "/v2/restore/log", {"entries": [entry | {"account": it} for it in "ab"]})
+    assert node.run("backup", *file)["entries"] == 2
+
+
+def test_recordings_in_s3_outlive_their_bucket(cluster, folder):
+    node, empty, store = cluster.node("a").found(), cluster.node("empty"), S3(cluster)
+    account = office(node)
+    settings = {"endpoint": f"http://{store.address}", "bucket": "backups", "region": "us-east-1"}
+    settings |= {"access_key": "fipple", "secret": store.secret}
+    node.run("docs", "put", "cluster", "recordings", json.dumps(settings))
+    [(path, expected)] = store_recordings(node, account, [wav(40)]).items()
+    node.stop()
+    node.start()
+    wait_for("it moves to S3", lambda: not list(node.dir.glob("audio/*/*/*.wav")), 700)
+    node.run("backup", *folder)
+    store.stop()
+    empty.run("restore", *folder, "--yes")
+    assert audio_hash(empty.start(), path) == expected
+
+
+def test_a_file_of_the_previous_release_says_what_it_lacks(cluster, tmp_path):
+    cluster.unpack()
+    node, old = cluster.node("new"), [tmp_path / "backup.jsonl", "--keys", tmp_path / "backup.keys"]
+    assert "only documents" in said(node, 0, "restore", *old, "--yes")
+    assert node.start().ask("GET", Bakery.path)["name"] == "Bakery"
+
+
+def test_both_releases_work_together(cluster, previous, file):
+    nodes = cluster.unpack()
+    new, old, current = nodes[0], nodes[1], nodes[0].binary
+    old.binary = nodes[2].binary = previous
+    start_all(nodes)
+    saved = new.run("backup", *file)
+    assert (saved["records"], saved["audio_files"]) == (20, 3)
+    assert old.run("restore", *file, "--yes")["refused"] == []
+    new.binary, old.binary = previous, current
+    assert "were not restored" in said(old, 1, "restore", *file, "--yes")
+    assert "only documents" in said(old, 0, "backup", *file)
+    new.ask("PATCH", Bakery.path, {"name": "Wrong"})
+    assert new.run("restore", *file, "--yes")["changed"] == 1
+    assert new.run("backup", *file)["documents"] > 0
+
+
+def test_killed_runs_can_be_repeated(tmp_path):
+    benchmark = Path(__file__).with_name("benchmark_backup.py")
+    sizes = ["--audio-mb", "40", "--records", "2000"]
+    subprocess.check_call([sys.executable, benchmark, "--folder", tmp_path, *sizes])
