@@ -12,6 +12,9 @@ use super::transfer::{DayFile, Fingerprint, Held};
 use super::{Log, provenance};
 use crate::Error;
 
+/// How often a member is asked. One slow write must not rule it out for a round of hours.
+const ATTEMPTS: usize = 2;
+
 /// The other full members during one round of repair.
 pub(super) struct Peers {
     /// Those that answer, the best place for a copy first.
@@ -192,8 +195,12 @@ impl Log {
     }
 
     async fn ask_held(&self, node: NodeId, question: Question) -> Option<Held> {
-        let Answer::Held(held) = self.ask(node, question).await? else { return None };
-        Some(held)
+        for _ in 0..ATTEMPTS {
+            if let Some(Answer::Held(held)) = self.ask(node, question.clone()).await {
+                return Some(held);
+            }
+        }
+        None
     }
 
     /// Releases without repair can only be asked about CDRs. They have what they wrote themselves.
