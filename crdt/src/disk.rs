@@ -41,7 +41,7 @@ impl StorageBackend for Backend {
 /// A file that can be read, with what would have been written to it in memory. redb writes when it
 /// opens a file that was not closed, and could not read a full disk otherwise.
 #[derive(Debug)]
-pub(crate) struct Overlay {
+pub struct Overlay {
     file: Box<dyn StorageBackend>,
     written: Mutex<Written>,
 }
@@ -57,7 +57,8 @@ struct Written {
 const PAGE_BYTES: usize = 4096;
 
 impl Overlay {
-    pub(crate) fn over(file: Box<dyn StorageBackend>) -> Self {
+    /// Never writes to `file`.
+    pub fn over(file: Box<dyn StorageBackend>) -> Self {
         Self { file, written: Mutex::default() }
     }
 

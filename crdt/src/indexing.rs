@@ -1,13 +1,24 @@
 //! Fills indexes that a store lacks because an earlier version of the program has written it.
 
+use std::sync::atomic::Ordering;
+
 use crate::records::{key, split};
 use crate::transaction::{claim_key, values};
 use crate::{Entry, Error, Index, Scope, Store};
 
-/// The record with the names of the indexes that all documents are in.
-const INDEXES: &str = "indexes";
+/// The record with the names of the indexes and orders that all documents are in.
+const INDEXES: &str = "indexed";
+
+/// The same record of earlier releases, which write it only if it lacks one of their indexes. It is
+/// removed, so that it reappears after a downgrade and tells which indexes were kept up to date.
+const EARLIER_INDEXES: &str = "indexes";
 
 impl Store {
+    /// Whether [`Store::complete_indexes`] has succeeded.
+    pub fn is_indexed(&self) -> bool {
+        self.is_indexed.load(Ordering::Relaxed)
+    }
+
     /// Puts all documents into the indexes that the store does not have yet. Only indexes for
     /// values that need not be unique can be added to a schema: the others also need the time when
     /// each value was written. If such an index is narrowed to a type, documents of other types
@@ -16,17 +27,37 @@ impl Store {
     /// # Errors
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`].
     pub fn complete_indexes(&self) -> Result<(), Error> {
-        let known: Option<Vec<String>> =
-            self.read(|tables| tables.store.get_value(&key(&[INDEXES])))?;
-        let known = known.unwrap_or_default();
+        self.fill_indexes()?;
+        self.is_indexed.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    fn fill_indexes(&self) -> Result<(), Error> {
+        let read = |name| self.read(|tables| tables.store.get_value::<Vec<String>>(&key(&[name])));
+        let (earlier, own) = (read(EARLIER_INDEXES)?, read(INDEXES)?.unwrap_or_default());
+        let known = earlier.as_ref().unwrap_or(&own);
         let may_change = |index: &&Index| matches!(index.unique, None | Some(Scope::OfType { .. }));
         let indexes: Vec<_> = self.schema().indexes.iter().filter(may_change).collect();
         let missing = indexes.iter().filter(|index| !known.iter().any(|one| one == index.name));
         let missing: Vec<_> = missing.collect();
-        if missing.is_empty() {
+        let orders = self.orders.iter().map(|order| order.name);
+        let names: Vec<_> = indexes.iter().map(|index| index.name).chain(orders).collect();
+        if earlier.is_none() && *known == names {
             return Ok(());
         }
+        let is_unique =
+            |name: &str| indexes.iter().any(|it| it.name == name && it.unique.is_some());
+        let is_current = |name: &String| known.contains(name) && names.contains(&name.as_str());
+        let stale = own.iter().filter(|name| !is_current(name) && !is_unique(name.as_str()));
+        let stale: Vec<_> = stale.map(String::as_bytes).collect();
         self.commit(|transaction| {
+            if !stale.is_empty() {
+                for place in transaction.tables.index.keys()? {
+                    if place.split(|byte| *byte == 0).nth(1).is_some_and(|it| stale.contains(&it)) {
+                        transaction.tables.index.remove(&place)?;
+                    }
+                }
+            }
             for document_key in transaction.tables.documents.keys()? {
                 let Some((database, document)) = split(&document_key) else { continue };
                 // A damaged document gets into its indexes when it is repaired.
@@ -35,6 +66,7 @@ impl Store {
                 };
                 let Some(entry) = Entry::read(&content, document) else { continue };
                 let fields = entry.fields();
+                transaction.keep_orders((database, document), None, Some(&fields))?;
                 for index in &missing {
                     for value in values(index, &fields) {
                         match index.unique {
@@ -52,7 +84,7 @@ impl Store {
                 }
                 transaction.database(database)?;
             }
-            let names: Vec<_> = indexes.iter().map(|index| index.name).collect();
+            transaction.tables.store.remove(&key(&[EARLIER_INDEXES]))?;
             transaction.tables.store.put_value(&key(&[INDEXES]), names)
         })
     }

@@ -31,6 +31,7 @@ mod maintenance;
 mod merging;
 mod message;
 mod operation;
+mod ordering;
 mod outgoing;
 mod part;
 mod planted;
@@ -48,13 +49,14 @@ mod testing;
 mod tests;
 
 pub use change::{Authorship, ChangeId, SignedChange, Signer, Verifier};
-pub use disk::Backend;
+pub use disk::{Backend, Overlay};
 pub use edit::Edit;
 pub use entry::{Entry, Revision};
 pub use erasing::Erasure;
 pub use error::Error;
 pub use longest::LongHistory;
 pub use message::{BucketSet, Cursor, Elsewhere, SyncMessage};
+pub use ordering::Order;
 pub use outgoing::{Announcer, Edited};
 pub use part::{Part, Selection};
 #[doc(hidden)]

@@ -19,7 +19,7 @@ use crate::merging::Memory;
 use crate::part::Parts;
 use crate::records::{ReadTable, Tables, key};
 use crate::transaction::{BEGINNING, Transaction};
-use crate::{Announcer, Error, Schema, StorageBackend};
+use crate::{Announcer, Error, Order, Schema, StorageBackend};
 
 /// The format of the store that this program writes, and the newest that it reads.
 const STORE_FORMAT: u32 = 1;
@@ -35,6 +35,8 @@ type OpenFile = Box<dyn Fn() -> io::Result<Box<dyn StorageBackend>> + Send + Syn
 pub struct Store {
     open_file: OpenFile,
     schema: Schema,
+    pub(crate) orders: &'static [Order],
+    pub(crate) is_indexed: AtomicBool,
     disk: RwLock<Disk>,
     cache: Mutex<Cache>,
     merges: AtomicBool,
@@ -100,6 +102,8 @@ impl Store {
         Ok(Self {
             open_file: Box::new(open_file),
             schema,
+            orders: &[],
+            is_indexed: AtomicBool::new(false),
             disk: RwLock::new(disk),
             cache: Mutex::default(),
             merges: AtomicBool::new(false),

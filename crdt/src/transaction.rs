@@ -19,7 +19,7 @@ use crate::records::{
     key_below,
 };
 use crate::schema::{Index, Scope};
-use crate::{Announcer, Entry, Error, Revision, Schema, Store};
+use crate::{Announcer, Entry, Error, Order, Revision, Schema, Store};
 
 /// The key of the counter from which databases begin.
 pub(crate) const BEGINNING: &str = "beginning";
@@ -67,6 +67,7 @@ impl Loaded {
 pub(crate) struct Transaction<'a> {
     pub(crate) tables: Tables<WriteTable<'a>>,
     schema: &'a Schema,
+    pub(crate) orders: &'static [Order],
     /// Whether documents that automerge does not merge yet are written so that it does.
     pub(crate) merges: bool,
     /// What was merged lately.
@@ -108,6 +109,7 @@ impl<'a> Transaction<'a> {
         Ok(Self {
             tables: Tables::write(transaction)?,
             schema: store.schema(),
+            orders: store.orders,
             merges: store.merges(),
             memory: store.memory().clone(),
             longest: store.longest(),
@@ -280,6 +282,7 @@ impl<'a> Transaction<'a> {
         content: &Content<'_>,
         fields: Option<&Map<String, Value>>,
     ) -> Result<(), Error> {
+        self.keep_orders((&loaded.database, &loaded.name), loaded.fields.as_ref(), fields)?;
         for index in self.schema.indexes {
             let values = |fields: Option<&Map<String, Value>>| -> BTreeSet<String> {
                 fields.map(|fields| values(index, fields)).unwrap_or_default()

@@ -75,18 +75,19 @@ export function useMessages() {
   return all && latestFirst(messages);
 }
 
-/** Those of one call, or all. @param {string} [call] */
+/** @param {any} recording @returns {Sound} */
+export const soundOfRecording = (recording) => ({
+  id: recording.id,
+  call: recording.call,
+  who: recording.caller_name || recording.caller_number,
+  where: recording.dialled_number,
+  at_ms: fromGregorian(recording.timestamp),
+  is_new: false,
+  path: below(`recordings/${recording.id}/raw`),
+});
+
+/** @param {string} call @returns {Sound[]} */
 export function useRecordings(call) {
-  const filter = call ? `&filter_call=${encodeURIComponent(call)}` : "";
-  const { data, refusal } = useAnswer(isAdmin() && below(`recordings?paginate=false${filter}`));
-  const recordings = data?.map((/** @type {any} */ recording) => ({
-    id: recording.id,
-    call: recording.call,
-    who: recording.caller_name || recording.caller_number,
-    where: recording.dialled_number,
-    at_ms: fromGregorian(recording.timestamp),
-    is_new: false,
-    path: below(`recordings/${recording.id}/raw`),
-  }));
-  return { recordings: recordings && latestFirst(recordings), refusal };
+  const path = below(`recordings?paginate=false&filter_call=${encodeURIComponent(call)}`);
+  return useData(isAdmin() && path)?.map(soundOfRecording) ?? [];
 }

@@ -41,6 +41,7 @@ const SOURCES = [
   "https/stored.rs",
   "location.rs",
   "managed/problem.rs",
+  "notices/audio_store.rs",
   "notices/branches.rs",
   "notices/callbacks.rs",
   "notices/clock.rs",

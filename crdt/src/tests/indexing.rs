@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::testing::{DATABASE, Member, SCHEMA, VolatileDisk, fields};
-use crate::{Edit, Error, Index, Schema, Scope};
+use crate::{Edit, Error, Index, Order, Schema, Scope};
 
 #[test]
 fn documents_are_found_by_an_index_that_is_newer_than_they() {
@@ -43,4 +43,27 @@ fn documents_of_other_types_give_up_a_value_that_belongs_to_one_type() {
         let refused = member.try_write(&store, name, edit).unwrap_err();
         assert!(matches!(refused, Error::Taken { .. }), "{name}: {refused}");
     }
+}
+
+#[test]
+fn an_order_catches_up_with_what_a_version_without_it_has_written() {
+    const ORDERS: &[Order] =
+        &[Order { name: "rank", key: |fields| Some(fields.get("rank")?.as_str()?.to_owned()) }];
+    let (disk, member) = (VolatileDisk::default(), Member::new(1));
+    let rank = |rank: &str| fields(json!({ "rank": rank }));
+    let open = |orders| {
+        let store = disk.store().unwrap().with_orders(orders);
+        store.complete_indexes().unwrap();
+        store
+    };
+    let listed = |from| -> Vec<String> {
+        let entries = open(ORDERS).in_order(DATABASE, ("rank", ""), from, 10).unwrap();
+        entries.iter().map(|entry| entry.document.clone()).collect()
+    };
+    for (name, value) in [("a", "3"), ("b", "2"), ("c", "2")] {
+        member.write(&open(ORDERS), name, Edit::Create(rank(value)));
+    }
+    assert_eq!(listed(("2", "c")), ["c", "a"]);
+    member.write(&open(&[]), "a", Edit::Patch(rank("1")));
+    assert_eq!(listed(("", "")), ["a", "b", "c"]);
 }

@@ -17,6 +17,9 @@ use fipple_protocol::Fence;
 /// The newest format of documents that this release reads and writes.
 pub const DOCUMENT_FORMAT: u32 = 2;
 
+/// The [`Member::document_format`] of a node that can also store audio as files.
+pub const AUDIO_FILES_FORMAT: u32 = 3;
+
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;
 

@@ -2,12 +2,13 @@
 import { exchange } from "../api.js";
 import { answeredLegs, calledOf, partyOf, stateOf, talkOf } from "../calls.js";
 import { useNow } from "../changes.js";
-import { useLiveCalls, useMessages, usePastCalls, useRecordings } from "../lists.js";
+import { soundOfRecording, useLiveCalls, useMessages, usePastCalls } from "../lists.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
 import { Player } from "../parts/player.js";
 import { below, isAdmin } from "../session.js";
+import { useAnswer } from "../store.js";
 import { clock, day, span, toGregorian } from "../times.js";
 import { html, useEffect, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -111,26 +112,35 @@ function Live({ calls, chosen }) {
     </ul>`;
 }
 
+/**
+ * The rows of a list's latest page, and of the earlier pages that the footer's button has loaded.
+ * @param {string} path @param {{ data: any[], next_start_key?: string }} [latest]
+ */
+function usePages(path, latest = { data: [] }) {
+  // With the first page as it was: new rows push others off it.
+  const [[pages, setPages], more] = [useState([]), useAction()];
+  const next = (pages.at(-1) ?? latest).next_start_key;
+  const readOn = async () => {
+    const page = await exchange("GET", below(`${path}&start_key=${encodeURIComponent(next)}`));
+    setPages([latest, ...pages, page]);
+  };
+  /** @type {Map<string, any>} */
+  const rows = new Map([latest, ...pages].flatMap(({ data }) => data.map((one) => [one.id, one])));
+  const footer = html`
+    <${Refused} refusal=${more.refusal} />
+    ${next && html`<button onClick=${() => more.run(readOn)}>${t`Show earlier ones`}</button>`}`;
+  return { rows: [...rows.values()], hasMore: Boolean(next), footer };
+}
+
 /** @param {{ text: string, isMissed: boolean, chosen?: string }} properties */
 function Past({ text, isMissed, chosen }) {
   const query = `text=${encodeURIComponent(text)}&missed=${isMissed}`;
   const { answer: latest, refusal } = usePastCalls(query);
-  // With the first page as it was: new calls push others off it.
-  const [pages, setPages] = useState([]);
-  const [more, messages] = [useAction(), useMessages() ?? []];
+  const { rows, hasMore, footer } = usePages(`calls?${query}`, latest);
+  const messages = useMessages() ?? [];
   if (!latest) return html`<${Waiting} refusal=${refusal} />`;
-  const next = (pages.at(-1) ?? latest).next_start_key;
-  const readOn = async () => {
-    const page = await exchange(
-      "GET",
-      below(`calls?${query}&start_key=${encodeURIComponent(next)}`),
-    );
-    setPages([latest, ...pages, page]);
-  };
-  /** @type {Map<string, Call>} */
-  const calls = new Map([latest, ...pages].flatMap(({ data }) => data.map((one) => [one.id, one])));
   const startOf = (/** @type {Call} */ call) => call.legs[0].started_at_ms;
-  const sorted = [...calls.values()].toSorted((one, other) => startOf(other) - startOf(one));
+  const sorted = rows.toSorted((one, other) => startOf(other) - startOf(one));
   const hasMessage = new Set(messages.map(({ call }) => call));
   const nothing = text || isMissed ? t`No call fits.` : t`Calls appear here when they end.`;
   return html`
@@ -148,9 +158,8 @@ function Past({ text, isMissed, chosen }) {
         </ul>
       </section>`,
     )}
-    ${!calls.size && !next && html`<p class="empty">${nothing}</p>`}
-    <${Refused} refusal=${more.refusal} />
-    ${next && html`<button onClick=${() => more.run(readOn)}>${t`Show earlier ones`}</button>`}`;
+    ${!rows.length && !hasMore && html`<p class="empty">${nothing}</p>`}
+    ${footer}`;
 }
 
 /** @param {{ call: Call, isChosen: boolean, hasMessage: boolean }} properties */
@@ -176,25 +185,27 @@ function PastCall({ call, isChosen, hasMessage }) {
 }
 
 /** @param {{ text: string }} properties */
-const Messages = ({ text }) =>
-  html`<${Sounds} sounds=${useMessages()} text=${text} nothing=${t`No messages.`} />`;
-
-/** @param {{ text: string }} properties */
 function Recordings({ text }) {
-  const { recordings, refusal } = useRecordings();
+  const path = `recordings?text=${encodeURIComponent(text)}`;
+  const { answer: latest, refusal } = useAnswer(below(path));
+  const { rows, hasMore, footer } = usePages(path, latest);
+  if (!latest) return html`<${Waiting} refusal=${refusal} />`;
+  if (!rows.length && !hasMore) return html`<p class="empty">${t`No recordings.`}</p>`;
   return html`
-    <${Sounds} sounds=${recordings} refusal=${refusal} text=${text}
-      nothing=${t`No recordings.`} />`;
+    <ul class="rows">
+      ${rows.map(soundOfRecording).map((one) => html`<${Player} key=${one.id} ...${one} />`)}
+    </ul>
+    ${footer}`;
 }
 
-/** @param {{ sounds?: Sound[], refusal?: Error, text: string, nothing: string }} properties */
-function Sounds({ sounds, refusal, text, nothing }) {
-  const [count, setCount] = useState(SOUNDS_SHOWN);
-  if (!sounds) return html`<${Waiting} refusal=${refusal} />`;
+/** @param {{ text: string }} properties */
+function Messages({ text }) {
+  const [sounds, [count, setCount]] = [useMessages(), useState(SOUNDS_SHOWN)];
+  if (!sounds) return html`<${Waiting} />`;
   const found = sounds.filter((one) =>
     `${one.who} ${one.where}`.toLowerCase().includes(text.toLowerCase()),
   );
-  if (!found.length) return html`<p class="empty">${nothing}</p>`;
+  if (!found.length) return html`<p class="empty">${t`No messages.`}</p>`;
   return html`
     <ul class="rows">
       ${found.slice(0, count).map((one) => html`<${Player} key=${one.id} ...${one} />`)}

@@ -37,6 +37,10 @@ export function Updates() {
       </span>
       ${version}
     </li>`;
+  const canUpgrade =
+    (format?.format < format?.newest && !format.behind.length) ||
+    (format?.audio?.is_upgraded === false && !format.audio.behind.length);
+  const leftMb = Math.ceil((format?.audio?.migration?.remaining_bytes ?? 0) / 1e6);
   const steps = [
     t`Read the changelog of the new release. Do not skip a release.`,
     t`On one machine, install the new package: \`sudo apt install ./fipple_*.deb\` Its node
@@ -55,13 +59,13 @@ export function Updates() {
         </div>
       </header>
       <ul class="rows">${nodes.map(row)}</ul>
+      ${leftMb > 0 && html`<p>${t`This node is moving its audio to files: ${leftMb} MB left.`}</p>`}
       ${
-        format?.format < format?.newest &&
-        !format.behind.length &&
+        canUpgrade &&
         html`
         <div class="card buttons">
-          <p class="who">${t`All nodes can use the new format of documents.`}</p>
-          <button onClick=${() => setAsking(true)}>${t`Upgrade the documents`}</button>
+          <p class="who">${t`All nodes can use the new storage format.`}</p>
+          <button onClick=${() => setAsking(true)}>${t`Upgrade the storage format`}</button>
         </div>`
       }
       <section class="card">
@@ -73,7 +77,7 @@ export function Updates() {
       ${
         isAsking &&
         html`
-        <${Confirm} title=${t`Upgrade the documents`} button=${t`Upgrade`}
+        <${Confirm} title=${t`Upgrade the storage format`} button=${t`Upgrade`}
           close=${() => setAsking(false)}
           action=${() => ask("POST", FORMAT, {}, 60).then(() => refresh())}>
           <p>${t`Afterwards, no node can go back to a release without this format.`}</p>

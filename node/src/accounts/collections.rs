@@ -82,7 +82,7 @@ const COMPUTED_FOR_ACCOUNTS: [&str; 5] =
     ["billing_mode", "created", "is_reseller", "reseller_id", "superduper_admin"];
 
 /// The document as clients see it.
-fn show(id: &str, mut fields: Map<String, Value>) -> Value {
+pub(super) fn show(id: &str, mut fields: Map<String, Value>) -> Value {
     webhook_login::hide(&mut fields);
     let times =
         json!({ "created": fields.get("pvt_created"), "modified": fields.get("pvt_modified") });
@@ -195,7 +195,7 @@ impl Accounts {
         Err(unknown(place).into())
     }
 
-    /// Lists the documents of a kind, sorted by ID.
+    /// Lists the documents of a kind, sorted by ID. Recordings come newest first.
     ///
     /// # Errors
     /// If the disk cannot be read.
@@ -206,6 +206,9 @@ impl Accounts {
         kind: &'static Type,
         query: &Query,
     ) -> Result<Page, Error> {
+        if kind.name == RECORDING {
+            return Box::pin(self.list_recordings(rights, (account, kind), query, &|_| true)).await;
+        }
         let database = database_of(account);
         let mut page = Page { entries: Vec::new(), next_start_key: None };
         let mut batch = Vec::new();

@@ -14,6 +14,9 @@ pub const UNPAGED_ROWS_MAX: usize = 10_000;
 /// How many documents a page has by default, as in Crossbar.
 pub const LIST_ROWS_DEFAULT: usize = 50;
 
+/// The field that `created_from` and `created_to` compare.
+pub(super) const CREATED: &str = "pvt_created";
+
 /// The query parameters of a list. Their names are those of Crossbar.
 #[derive(Clone, Debug)]
 pub struct Query {
@@ -23,6 +26,8 @@ pub struct Query {
     pub start_key: Option<String>,
     /// Whether the list has whole documents instead of summaries.
     pub(crate) is_full: bool,
+    /// Part of a name or number, in lists of recordings.
+    pub(super) text: String,
     pub(super) filters: Vec<Filter>,
 }
 
@@ -83,13 +88,17 @@ impl Query {
                     query.start_key = Some(value.clone()).filter(|key| !key.is_empty());
                     continue;
                 }
+                "text" => {
+                    query.text.clone_from(value);
+                    continue;
+                }
                 "has_key" => has(true),
                 "key_missing" => has(false),
                 "has_value" => filled(true),
                 // Kazoo's documentation has the first name, its code the second.
                 "missing_value" | "value_missing" => filled(false),
-                "created_from" => time("pvt_created", true)?,
-                "created_to" => time("pvt_created", false)?,
+                "created_from" => time(CREATED, true)?,
+                "created_to" => time(CREATED, false)?,
                 "modified_from" => time("pvt_modified", true)?,
                 "modified_to" => time("pvt_modified", false)?,
                 other => {
@@ -111,7 +120,13 @@ impl Query {
 
     /// The first documents, without conditions.
     pub(crate) fn first(page_size: usize) -> Self {
-        Self { page_size, start_key: None, is_full: false, filters: Vec::new() }
+        Self {
+            page_size,
+            start_key: None,
+            is_full: false,
+            text: String::new(),
+            filters: Vec::new(),
+        }
     }
 
     /// Only documents that belong to this user.

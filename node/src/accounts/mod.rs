@@ -29,6 +29,7 @@ pub(crate) mod people;
 pub(crate) mod quantities;
 mod ratedecks;
 pub(crate) mod rates;
+mod recordings;
 mod recovery;
 mod rejection;
 pub(crate) mod reviews;

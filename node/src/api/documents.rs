@@ -24,7 +24,7 @@ use super::route::{Route, route};
 use super::slot::Slot;
 use super::state::ApiState;
 use crate::accounts::filters::API_PAGE_ROWS_MAX;
-use crate::documents::{FormatState, Pulled, redact};
+use crate::documents::{Pulled, redact};
 use crate::shares::Who;
 use axum::Extension;
 
@@ -132,24 +132,6 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .returns(List("ContestedDocument"))
         .errors(&[429, 503]),
-        route(
-            Method::GET,
-            "/v2/cluster/document-format",
-            format,
-            "Show the document format that the cluster uses",
-        )
-        .returns(Content::Data("DocumentFormat")),
-        route(
-            Method::POST,
-            "/v2/cluster/document-format",
-            upgrade,
-            "Start merging documents with automerge",
-        )
-        .describe(
-            "Nodes that run an older release cannot read these documents. You cannot undo this.",
-        )
-        .returns(Content::Data("DocumentFormat"))
-        .errors(&[409, 429, 503]),
     ]
 }
 
@@ -472,26 +454,6 @@ async fn contested(State(state): State<Arc<ApiState>>) -> Result<Success, Failur
         fields: fields.into_iter().map(|(path, values)| ContestedField { path, values }).collect(),
     });
     Success::ok(&contested.collect::<Vec<_>>())
-}
-
-/// In which format the cluster writes documents.
-#[derive(Serialize)]
-struct FormatEntry {
-    format: u32,
-    newest: u32,
-    behind: Vec<String>,
-}
-
-/// `GET /v2/cluster/document-format`
-async fn format(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    let FormatState { format, newest, behind } = state.documents.format();
-    Success::ok(&FormatEntry { format, newest, behind })
-}
-
-/// `POST /v2/cluster/document-format`
-async fn upgrade(state: State<Arc<ApiState>>, _: NoKey) -> Result<Success, Failure> {
-    state.documents.upgrade_format().await?;
-    format(state).await
 }
 
 /// The result of copying a database.

@@ -28,7 +28,10 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
     } else {
         kind_route(kind, Method::GET, &collection, accounts::list, summary).returns(List("Summary"))
     };
-    let list = list.parameters(LIST);
+    let mut list = list.parameters(LIST);
+    if kind.name == RECORDING {
+        list = list.describe("Newest first. The parameter `text` finds part of a name or number.");
+    }
     let read = kind_route(kind, Method::GET, place, accounts::read, format!("Get {one}"))
         .returns(Data(schema));
     let replace =

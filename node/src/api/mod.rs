@@ -48,6 +48,7 @@ mod events;
 mod faxes;
 mod feed;
 mod fetch;
+pub(crate) mod formats;
 #[cfg(feature = "stewards")]
 mod fraud;
 mod health;

@@ -27,6 +27,7 @@ pub(super) fn all() -> Vec<Route> {
         super::channels::routes(),
         super::calls::routes(),
         super::documents::routes(),
+        super::formats::routes(),
         super::conflicts::routes(),
         super::backup::routes(),
         super::restore::routes(),

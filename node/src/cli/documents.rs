@@ -149,8 +149,8 @@ pub(super) enum Docs {
         /// The document that keeps it
         document: String,
     },
-    /// Start merging documents with automerge. All nodes must run this release, and you cannot go
-    /// back to an older one
+    /// Switch to the newest storage formats: automerge for documents, and files for audio. All
+    /// nodes must run this release, and you cannot go back to an older one
     Upgrade,
 }
 
@@ -288,13 +288,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
                 print(&format!("{document}: restored to change {change}"))
             }
         }
-        Docs::Upgrade => {
-            let format = client.send_for_data(Method::POST, "/v2/cluster/document-format").await?;
-            if json {
-                return print_json(&format);
-            }
-            print("The cluster now merges documents with automerge")
-        }
+        Docs::Upgrade => super::formats::upgrade(client, json).await,
         Docs::Delete { database, document } => {
             client.send_for_data(Method::DELETE, &path_of(&database, &document)).await?;
             if json {

@@ -37,6 +37,7 @@ mod failover;
 mod features;
 mod files;
 mod flow;
+mod formats;
 #[cfg(managed)]
 mod home;
 mod install;

@@ -70,16 +70,7 @@ pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
         let title = text(&problem["title"]).replace(char::is_control, " ");
         lines.push(format!("{label:<13}{title}"));
     }
-    let documents = &status["documents"];
-    if documents["format"].as_u64() < documents["newest"].as_u64() {
-        lines.push(match list(&documents["behind"]).next() {
-            None => {
-                "documents    all nodes support automerge. To use it, run `fipple docs upgrade`"
-                    .to_owned()
-            }
-            Some(_) => "documents    to merge them with automerge, upgrade all nodes first".into(),
-        });
-    }
+    lines.extend(super::formats::status_lines(&status["documents"]));
     lines
         .extend(list(&status["warnings"]).map(|warning| format!("warning      {}", text(warning))));
     lines.push(format!("\n{}", failover::overview(&status["machines"])));

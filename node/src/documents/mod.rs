@@ -25,6 +25,7 @@ mod per_account;
 mod putting;
 mod reading;
 mod receiving;
+pub(crate) mod recordings;
 pub(crate) mod replication;
 mod reporters;
 pub(crate) mod reservations;
@@ -170,6 +171,7 @@ impl Documents {
             }
             opened => opened?,
         };
+        let store = store.with_orders(recordings::ORDERS);
         if let Err(error) = store.complete_indexes() {
             tracing::warn!(%error, "some documents will not be found until the disk takes writes");
         }

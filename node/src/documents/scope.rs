@@ -8,7 +8,7 @@ use fipple_protocol::NodeId;
 use serde_json::{Map, Value, json};
 
 use super::CLUSTER_DATABASE;
-use super::format::{FORMAT_DOCUMENT, FORMAT_FIELD};
+use super::format::{AUDIO_FIELD, FORMAT_DOCUMENT, FORMAT_FIELD};
 use super::schema::{OPERATORS_DATABASE, PAYMENT_DOCUMENT};
 use crate::cluster::{DOCUMENT_FORMAT, Members, Registry, Role, Standing};
 use crate::planted::{Bugs, Planted};
@@ -143,6 +143,7 @@ pub(super) struct Said {
     salts: BTreeMap<String, String>,
     /// Whether automerge merges documents from now on.
     merges: bool,
+    pub(super) has_audio_files: bool,
 }
 
 impl Said {
@@ -229,6 +230,7 @@ impl Said {
         } else if document == FORMAT_DOCUMENT {
             // There is no way back: documents in the new format exist.
             self.merges |= field(FORMAT_FIELD).as_u64() >= Some(DOCUMENT_FORMAT.into());
+            self.has_audio_files |= field(AUDIO_FIELD).as_bool() == Some(true);
         }
     }
 }

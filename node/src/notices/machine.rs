@@ -54,6 +54,7 @@ impl Notices {
             found.push(lost.of_account(&account));
         }
         found.extend(self.about_guessing());
+        found.extend(self.about_audio_store(name));
         if self.cluster.is_copied() {
             let copied = Notice::new(
                 "copied",

@@ -6,6 +6,7 @@
 //! notice. The log keeps it, so every node can list it, and `telling` sends the event, the webhook
 //! and the email.
 
+mod audio_store;
 mod board;
 mod branches;
 mod callbacks;

@@ -8,6 +8,7 @@
 //! operator may have named. `expiring` finds those that nobody needs any more. `uploading` takes
 //! files from people, and `converting` reads them. `others` has the messages between nodes.
 //! `repairing` and `spreading` replace lost copies.
+//! `maintenance` looks after this node's files.
 
 #[cfg(feature = "s3")]
 mod bucket;
@@ -17,6 +18,7 @@ mod converting;
 mod disk;
 mod expiring;
 mod keeping;
+mod maintenance;
 mod measuring;
 #[cfg(feature = "s3")]
 mod moving;
@@ -51,6 +53,7 @@ use crate::shares::Shares;
 use crate::switch::service::SwitchApi;
 use crate::{Error, Shared};
 
+pub(crate) use self::maintenance::Migration;
 pub(crate) use self::measuring::Length;
 #[cfg(test)]
 pub(crate) use self::others::examples;
@@ -84,6 +87,8 @@ struct Inner {
     catalog: Catalog,
     /// None until something has to be read or stored.
     disk: Mutex<Option<SoundDisk>>,
+    store_state: Mutex<maintenance::StoreState>,
+    maintenance: Mutex<Option<AbortHandle>>,
     /// None until the node has joined its cluster.
     cluster: OnceLock<Cluster>,
     /// The switches that this node is attached to.
@@ -139,6 +144,8 @@ impl Sounds {
             documents,
             catalog,
             disk: Mutex::default(),
+            store_state: Mutex::default(),
+            maintenance: Mutex::default(),
             cluster: OnceLock::new(),
             attached: Mutex::default(),
             transfers: Mutex::default(),
@@ -156,6 +163,9 @@ impl Sounds {
 
     /// Exchanges recordings with the other nodes, until [`Sounds::shutdown`].
     pub(crate) fn run(&self, cluster: Cluster) {
+        let sounds = self.clone();
+        let task = cluster.watchdog().restarting("audio files", move || sounds.clone().maintain());
+        *self.inner.maintenance.locked() = Some(crate::spawn(task).abort_handle());
         #[cfg(feature = "s3")]
         {
             let sounds = self.clone();
@@ -167,6 +177,9 @@ impl Sounds {
     }
 
     pub(crate) fn shutdown(&self) {
+        if let Some(maintenance) = self.inner.maintenance.locked().take() {
+            maintenance.abort();
+        }
         if let Some(upkeep) = self.inner.upkeep.locked().take() {
             upkeep.abort();
         }
@@ -228,7 +241,7 @@ impl Sounds {
         answer.filter(|answer| *answer != Answer::Failed)
     }
 
-    /// Runs a job on the store thread.
+    /// Runs a job on the audio thread.
     async fn on_disk<T: Send + 'static>(
         &self,
         job: impl FnOnce(&SoundDisk) -> Result<T, Error> + Send + 'static,
@@ -239,17 +252,18 @@ impl Sounds {
             let mut disk = inner.disk.locked();
             let opened = match disk.take() {
                 Some(open) => Ok(open),
-                None => SoundDisk::open(&inner.host),
+                None => SoundDisk::open(inner.host.disk.clone()),
             };
-            let done = opened.and_then(|open| job(disk.insert(open)));
-            if done.is_err() {
-                // redb does nothing any more after an error: the file has to be opened again.
-                *disk = None;
-            }
+            let done = opened.and_then(|mut open| {
+                if inner.documents.has_audio_files() {
+                    open.upgrade();
+                }
+                job(disk.insert(open))
+            });
             // The caller may have stopped waiting.
             let _ = sender.send(done);
         });
-        self.inner.host.store_thread.run(job).map_err(|_| Error::StoreBusy)?;
+        self.inner.host.store_thread.audio(job).map_err(|_| Error::StoreBusy)?;
         result.await.map_err(|_| Error::StoreBusy)?
     }
 }

@@ -9,7 +9,6 @@ use fipple_protocol::peer::{CallEvent, Request, Response};
 use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 
-use super::disk::{PIECE_BYTES, SoundDisk};
 use super::others::Answer;
 use super::{SoundId, Sounds};
 use crate::catalog::Catalog;
@@ -18,28 +17,8 @@ use crate::documents::Documents;
 use crate::hex::to_hex;
 use crate::testing::TestDirectory;
 
-fn sound(bytes: &[u8]) -> SoundId {
+pub(super) fn sound(bytes: &[u8]) -> SoundId {
     SoundId::new("account.a", &to_hex(digest(&SHA256, bytes).as_ref())).unwrap()
-}
-
-#[test]
-fn a_recording_is_kept_if_it_is_what_its_name_says() {
-    let directory = TestDirectory::new("sounds-kept");
-    let disk = SoundDisk::open(&directory.host()).unwrap();
-    let bytes: Vec<u8> = (0..PIECE_BYTES + 10).map(|at| at as u8).collect();
-    let (first, last) = bytes.split_at(PIECE_BYTES);
-    let (kept, other) = (sound(&bytes), sound(b"other"));
-    let length = Some(bytes.len() as u64);
-    assert!(disk.put(&kept, 0, first, None, 7).unwrap());
-    assert_eq!(disk.piece(&kept, 0).unwrap(), None, "the rest is missing");
-    assert!(disk.put(&kept, 1, last, length, 7).unwrap());
-    assert_eq!(disk.piece(&kept, 1).unwrap(), Some((last.to_vec(), bytes.len() as u64)));
-    assert!(!disk.put(&other, 0, b"no other", Some(8), 7).unwrap());
-    assert_eq!(disk.lacking(&[kept.clone(), other.clone()]).unwrap(), [other]);
-    assert_eq!(disk.page("", 10).unwrap(), [(kept.clone(), 7)]);
-    assert_eq!(disk.page(&kept.key(), 10).unwrap(), []);
-    disk.remove(&kept).unwrap();
-    assert_eq!(disk.piece(&kept, 0).unwrap(), None);
 }
 
 #[test]
@@ -47,43 +26,6 @@ fn a_name_is_a_hash() {
     assert!(SoundId::new("account.a", &"0f".repeat(32)).is_some());
     for hash in ["", "0f", "../../etc", &"0F".repeat(32), &"0g".repeat(32)] {
         assert_eq!(SoundId::new("account.a", hash), None, "{hash}");
-    }
-}
-
-#[test]
-fn a_recording_that_the_disk_has_changed_counts_as_missing_once_it_was_read() {
-    let directory = TestDirectory::new("sounds-changed");
-    let host = directory.host();
-    let bytes = b"a recording that the disk changes";
-    let changed = sound(bytes);
-    let disk = SoundDisk::open(&host).unwrap();
-    assert!(disk.put(&changed, 0, bytes, Some(bytes.len() as u64), 7).unwrap());
-    drop(disk);
-    let mut file = host.disk.read("sounds.redb").unwrap().unwrap();
-    while let Some(at) = file.windows(bytes.len()).position(|part| part == bytes) {
-        file[at] ^= 1;
-    }
-    host.disk.replace("sounds.redb", &file).unwrap();
-    let disk = SoundDisk::open(&host).unwrap();
-    assert_eq!(disk.lacking(std::slice::from_ref(&changed)).unwrap(), []);
-    assert_eq!(disk.piece(&changed, 0).unwrap(), None);
-    assert_eq!(disk.lacking(std::slice::from_ref(&changed)).unwrap(), [changed]);
-}
-
-#[test]
-fn only_a_damaged_file_is_put_aside() {
-    let directory = TestDirectory::new("sounds-damaged");
-    let host = directory.host();
-    let aside = || host.disk.read("sounds.redb.damaged").unwrap();
-    let disk = SoundDisk::open(&host).unwrap();
-    assert!(SoundDisk::open(&host).is_err(), "it is in use");
-    assert_eq!(aside(), None);
-    drop(disk);
-    let whole = host.disk.read("sounds.redb").unwrap().unwrap();
-    for damaged in [&vec![7; 9_000], &whole[..whole.len() / 2].to_vec()] {
-        host.disk.replace("sounds.redb", damaged).unwrap();
-        SoundDisk::open(&host).unwrap();
-        assert_eq!(aside().as_ref(), Some(damaged));
     }
 }
 
@@ -178,7 +120,7 @@ async fn recordings_move_to_the_store_that_the_operator_names() {
         let fields = fields.as_object().unwrap().clone();
         documents.write(Write::new(database, name, Edit::Create(fields))).await.unwrap();
     };
-    let bytes: Vec<u8> = (0..PIECE_BYTES + 10).map(|at| at as u8).collect();
+    let bytes: Vec<u8> = (0..super::disk::PIECE_BYTES + 10).map(|at| at as u8).collect();
     let kept = sounds.keep("account.a", &bytes).await.unwrap();
     create("account.a", "message", json!({ "sound": { "hash": kept.hash } })).await;
     let on_disk = async || sounds.on_disk(|disk| disk.page("", 10)).await.unwrap().len();

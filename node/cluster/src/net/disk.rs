@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
-use std::ops::Bound;
+use std::ops::{Bound, Range};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -79,6 +79,11 @@ pub trait Disk: Send + Sync {
 
     /// Sets [`FileInfo::modified_ms`] of a file.
     fn set_modified(&self, _name: &str, _unix_ms: u64) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// Frees the space of part of a file, which then reads as zeros. Not all file systems can.
+    fn discard(&self, _name: &str, _bytes: Range<u64>) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
 
@@ -234,6 +239,15 @@ impl Disk for DataDirectory {
         file.set_modified(UNIX_EPOCH + Duration::from_millis(unix_ms))
     }
 
+    #[cfg(target_os = "linux")]
+    fn discard(&self, name: &str, bytes: Range<u64>) -> io::Result<()> {
+        use rustix::fs::{FallocateFlags, fallocate};
+
+        let file = OpenOptions::new().write(true).open(self.path.join(name))?;
+        let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
+        Ok(fallocate(file, flags, bytes.start, bytes.end - bytes.start)?)
+    }
+
     fn read_at(&self, name: &str, offset: u64, max_bytes: usize) -> io::Result<Vec<u8>> {
         let mut file = File::open(self.path.join(name))?;
         file.seek(SeekFrom::Start(offset))?;
@@ -364,7 +378,7 @@ impl StorageBackend for ReadOnly {
     }
 }
 
-/// A file in a folder's place hides nothing either.
+/// None if the path does not exist, or leads through a file.
 fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Ok(found) => Ok(Some(found)),

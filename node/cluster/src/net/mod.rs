@@ -151,6 +151,14 @@ pub trait StoreThread: Send + Sync {
         self.run(job)
     }
 
+    /// Queues a job for stored audio, for which neither documents nor the log wait.
+    ///
+    /// # Errors
+    /// As for [`StoreThread::run`].
+    fn audio(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.run(job)
+    }
+
     /// Queues a job that keeps a processor busy for seconds, such as converting sound. It gives way
     /// to everything else.
     ///

@@ -222,6 +222,7 @@ struct SystemThreads {
     writing: JobThread,
     reading: JobThread,
     log: JobThread,
+    audio: JobThread,
     computing: JobThread,
     hashing: JobThread,
     service: SecondRuntime,
@@ -235,6 +236,7 @@ impl SystemThreads {
             // Steps of calls wait for it.
             reading: JobThread::start("fipple-read", None)?,
             log: JobThread::start("fipple-log", Some(Priority::Store))?,
+            audio: JobThread::start("fipple-files", Some(Priority::Store))?,
             computing: JobThread::start("fipple-compute", Some(Priority::Computing))?,
             hashing: JobThread::start("fipple-hash", Some(Priority::Service))?,
             service: SecondRuntime::new("fipple-service", Some(Priority::Service)),
@@ -254,6 +256,10 @@ impl StoreThread for SystemThreads {
 
     fn log(&self, job: StoreJob) -> Result<(), StoreJob> {
         self.log.run(job)
+    }
+
+    fn audio(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.audio.run(job)
     }
 
     fn compute(&self, job: StoreJob) -> Result<(), StoreJob> {

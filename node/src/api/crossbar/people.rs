@@ -15,7 +15,7 @@ use crate::api::accounts::logged_in;
 use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountAdmin, AccountUser};
 use crate::api::route::Content::{List, Other};
-use crate::api::route::{Route, account_route};
+use crate::api::route::{LIST, Route, account_route};
 
 const GET: Method = Method::GET;
 const PUT: Method = Method::PUT;
@@ -54,6 +54,8 @@ pub(super) fn routes() -> Vec<Route> {
             recordings,
             "List the recordings of a user's calls",
         )
+        .describe("Newest first. Without `page_size` or `start_key`, the response has all of them.")
+        .parameters(LIST)
         .returns(List("Summary")),
         login_route("users/{id}/user_auth"),
         login_route("users/{id}/auth"),
@@ -129,20 +131,23 @@ async fn recordings(request: AccountRequest) -> Result<Response, Failure> {
     own.extend(
         phones.filter_map(|phone| Some(phone.get("sip")?.get("username")?.as_str()?.into())),
     );
-    let kind = kind("recordings")?;
-    let all = request.state.accounts.all_of(request.rights()?, request.account(), kind).await?;
     let is_own = |recording: &Map<String, Value>| {
         ["caller_number", "dialled_number"]
             .iter()
             .any(|name| own.iter().any(|number| number == text(recording, name)))
     };
-    let shown = |(id, mut recording): (String, Map<String, Value>)| {
-        recording.retain(|name, _| kind.summary.contains(&name.as_str()));
-        recording.insert("id".to_owned(), id.into());
-        recording
-    };
-    let own: Vec<_> = all.into_iter().filter(|(_, one)| is_own(one)).map(shown).collect();
-    Ok(Success::ok(&own)?.with("page_size", own.len()).into_response())
+    let (accounts, place) = (&request.state.accounts, (request.account(), kind("recordings")?));
+    let (rights, mut query) = (request.rights()?, request.query()?);
+    let mut page = accounts.list_recordings(rights, place, &query, &is_own).await?;
+    // Clients that ask for no page expect all.
+    let wants_all = request.parameter("page_size").is_none() && query.start_key.is_none();
+    while wants_all && page.next_start_key.is_some() {
+        query.start_key = page.next_start_key;
+        let more = accounts.list_recordings(rights, place, &query, &is_own).await?;
+        page.entries.extend(more.entries);
+        page.next_start_key = more.next_start_key;
+    }
+    request.page(&page)
 }
 
 /// `GET /v2/accounts/{account_id}/users/{id}/vcard`

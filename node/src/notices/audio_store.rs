@@ -1,0 +1,33 @@
+//! Problems with the audio on this node's disk.
+
+use super::{Notice, Notices};
+
+impl Notices {
+    pub(super) fn about_audio_store(&self, node: &str) -> Vec<Notice> {
+        let state = self.sounds.store_state();
+        let migration = state.migration.unwrap_or_default();
+        let room = migration.needs_free_bytes.map(|bytes| {
+            let megabytes = bytes.div_ceil(1_000_000);
+            format!("Node {node} needs {megabytes} MB of free space to move its audio to files")
+        });
+        let failed = |error| format!("Node {node} cannot move its audio to files: {error}");
+        let mut found = Vec::from_iter(room.or(migration.error.map(failed)).map(|title| {
+            Notice::new(
+                "audio_migration",
+                title,
+                "The rest of its audio stays in sounds.redb, at twice the size.",
+                "Check the disk with its data directory. The migration resumes automatically.",
+            )
+        }));
+        if let count @ 1.. = state.damaged_files {
+            found.push(Notice::new(
+                "audio_damaged",
+                format!("Node {node} has damaged audio files with no other copy: {count}"),
+                "These prompts, messages, recordings or faxes are unavailable.",
+                "Start the nodes that are down, or restore a backup. The files are in \
+                 audio/.damaged in its data directory.",
+            ));
+        }
+        found
+    }
+}

@@ -1,0 +1,122 @@
+//! Maintains this node's audio store: migrates it to files after the upgrade, replaces damaged
+//! files, and removes abandoned transfers.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+
+use super::Sounds;
+use super::disk::{SoundDisk, Step};
+use crate::Error;
+use crate::net::Locked;
+
+/// How often the node checks for the upgrade, or for free space.
+const CHECK_INTERVAL: Duration = Duration::from_secs(3);
+
+/// The pause between steps of the migration, which leaves the disk to documents and CDRs.
+const STEP_PAUSE: Duration = Duration::from_millis(10);
+
+/// The pause after a step has failed. The next one may have to verify the whole database.
+const RETRY_PAUSE: Duration = Duration::from_secs(30);
+
+/// How often files are tidied. A sender gives up on a piece much sooner.
+const TIDY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// How many damaged files are looked for on other nodes each time.
+const REPLACED_MAX: usize = 100;
+
+/// The progress of this node's migration to files.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub(crate) struct Migration {
+    /// The audio that is still in `sounds.redb`; none until it is counted.
+    pub(crate) remaining_bytes: Option<u64>,
+    /// The free space that the migration is waiting for.
+    pub(crate) needs_free_bytes: Option<u64>,
+    /// Why the last step failed.
+    pub(crate) error: Option<String>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct StoreState {
+    /// None unless one is in progress.
+    pub(crate) migration: Option<Migration>,
+    /// The damaged files for which no other copy was found.
+    pub(crate) damaged_files: usize,
+}
+
+impl Sounds {
+    pub(crate) fn store_state(&self) -> StoreState {
+        let mut state = self.inner.store_state.locked().clone();
+        // The audio thread may take minutes to open the database.
+        if self.inner.documents.has_audio_files() && SoundDisk::has_legacy(&*self.inner.host.disk) {
+            state.migration.get_or_insert_default();
+        }
+        state
+    }
+
+    /// Runs until the task is aborted.
+    pub(super) async fn maintain(self) {
+        tokio::join!(biased; self.tidy(), self.migrate());
+    }
+
+    async fn migrate(&self) {
+        while !self.on_disk(|disk| Ok(disk.is_upgraded())).await.unwrap_or(false) {
+            sleep(CHECK_INTERVAL).await;
+        }
+        // Transfers into the database get time to end.
+        let (mut pause, mut remaining_bytes) = (CHECK_INTERVAL, None);
+        while SoundDisk::has_legacy(&*self.inner.host.disk) {
+            sleep(pause).await;
+            if remaining_bytes.is_none() {
+                remaining_bytes = self.on_disk(SoundDisk::legacy_bytes).await.ok();
+            }
+            let (mut needs_free_bytes, mut error) = (None, None);
+            match self.on_disk(SoundDisk::migrate).await {
+                Ok(Step::Done) => tracing::info!("all audio has moved from sounds.redb to files"),
+                Ok(Step::Moved { bytes }) => {
+                    remaining_bytes = remaining_bytes.map(|all: u64| all.saturating_sub(bytes));
+                    pause = STEP_PAUSE;
+                }
+                Ok(Step::NeedsRoom { bytes }) => {
+                    (needs_free_bytes, pause) = (Some(bytes), CHECK_INTERVAL);
+                }
+                Err(failure) => {
+                    tracing::warn!(error = %failure, "cannot move audio to files, retrying");
+                    (error, pause) = (Some(failure.to_string()), RETRY_PAUSE);
+                }
+            }
+            let migration = Migration { remaining_bytes, needs_free_bytes, error };
+            self.inner.store_state.locked().migration = Some(migration);
+        }
+        self.inner.store_state.locked().migration = None;
+    }
+
+    async fn tidy(&self) {
+        for round in 0.. {
+            let removed = self.on_disk(SoundDisk::remove_abandoned).await;
+            sleep(TIDY_INTERVAL).await;
+            if let Err(error) = self.replace_damaged(round).await.and(removed) {
+                tracing::warn!(%error, "cannot tidy the audio files, retrying");
+            }
+        }
+    }
+
+    async fn replace_damaged(&self, round: usize) -> Result<(), Error> {
+        let damaged = self.on_disk(SoundDisk::damaged).await?;
+        let mut left = damaged.len();
+        let turn = round % left.div_ceil(REPLACED_MAX).max(1);
+        for (sound, came_at_ms) in damaged.into_iter().skip(turn * REPLACED_MAX).take(REPLACED_MAX)
+        {
+            if self.is_forgotten(&sound, came_at_ms).await? {
+                self.on_disk(move |disk| disk.remove(&sound)).await?;
+                left -= 1;
+            } else if let Some(bytes) = self.read(&sound).await? {
+                self.on_disk(move |disk| disk.put_whole(&sound, &bytes, came_at_ms)).await?;
+                left -= 1;
+            }
+        }
+        self.inner.store_state.locked().damaged_files = left;
+        Ok(())
+    }
+}
