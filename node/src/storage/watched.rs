@@ -1,6 +1,7 @@
 //! A disk that notes how its writes end, so that no store has to report its own failures.
 
 use std::io::{self, ErrorKind};
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use redb::StorageBackend;
@@ -95,6 +96,10 @@ impl Disk for Watched<Arc<dyn Disk>> {
 
     fn remove(&self, name: &str) -> io::Result<()> {
         self.inner.remove(name)
+    }
+
+    fn discard(&self, name: &str, bytes: Range<u64>) -> io::Result<()> {
+        self.inner.discard(name, bytes)
     }
 
     fn info(&self, name: &str) -> io::Result<Option<FileInfo>> {

@@ -257,11 +257,9 @@ impl Legacy {
             let piece = pieces.get(&*piece_key(sound, number))?;
             Ok(piece.map(|piece| (audio_in(piece.value()).to_vec(), length)))
         })?;
-        if number == 0
-            && piece.is_none()
-            && let Err(error) = self.remove(std::slice::from_ref(sound))
-        {
-            tracing::warn!(%error, "cannot remove a damaged recording");
+        if number == 0 && piece.is_none() {
+            let is_removed = self.remove(std::slice::from_ref(sound)).is_ok();
+            tracing::error!(sound = sound.key(), is_removed, "a recording in {FILE} is damaged");
         }
         Ok(piece)
     }
