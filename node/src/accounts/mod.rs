@@ -11,6 +11,7 @@ pub(crate) mod collections;
 pub(crate) mod credentials;
 #[cfg(feature = "console")]
 pub(crate) mod example;
+pub(crate) mod export_format;
 mod family;
 mod field;
 pub(crate) mod filters;

@@ -1,19 +1,23 @@
 //! Reads the file of an account, from `fipple export` or from Kazoo's CouchDB.
 //!
 //! Nothing is imported from an incomplete file, and a file can be larger than the memory. So its
-//! documents wait in a temporary file, which has no name and ends with the command.
+//! documents wait in a temporary file, which has no name and ends with the command. Its audio is
+//! read a second time, unless it comes through a pipe.
 
 use std::fmt;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
+use super::account_audio::Assembler;
 use super::files::open;
 use super::listings::text;
 use crate::Error;
+use crate::accounts::export_format::{AudioChunk, AudioReference, MissingAudio, Trailer};
 
 /// How much of the first line is read to recognise an export, in bytes. CouchDB's answer can be one
 /// line.
@@ -26,6 +30,14 @@ pub(super) struct AccountFile {
     pub(super) id: String,
     /// How many documents there are.
     pub(super) count: u64,
+    pub(super) audio_files: u64,
+    /// Also counts Kazoo's documents with attachments.
+    pub(super) missing_audio: MissingAudio,
+    /// What the export says that it does not carry.
+    pub(super) left_out: Vec<String>,
+    path: PathBuf,
+    /// The lines with audio, if the file cannot be read again.
+    piped_audio: Option<File>,
     /// The document about the account itself.
     own: Option<String>,
     /// The others, a line for each.
@@ -42,7 +54,19 @@ impl AccountFile {
         file.by_ref().take(HEAD_MAX_BYTES).read_until(b'\n', &mut first).map_err(unreadable())?;
         let head: Value = serde_json::from_slice(&first).unwrap_or_default();
         let others = BufWriter::new(tempfile::tempfile().map_err(no_room)?);
-        let mut account = Self { id: String::new(), count: 0, own: None, others };
+        let piped_audio =
+            (!path.is_file()).then(tempfile::tempfile).transpose().map_err(no_room)?;
+        let mut account = Self {
+            id: String::new(),
+            count: 0,
+            audio_files: 0,
+            missing_audio: MissingAudio::default(),
+            left_out: Vec::new(),
+            path: path.to_owned(),
+            piped_audio,
+            own: None,
+            others,
+        };
         let problem = if head["fipple_export"] == 1 {
             account.id = text(&head["account_id"]);
             account.read_export(file.lines().map(|line| line.map_err(unreadable())))?
@@ -56,11 +80,36 @@ impl AccountFile {
     }
 
     /// The documents. The account itself comes first: its country says what its numbers mean.
-    pub(super) fn documents(self) -> Result<impl Iterator<Item = Result<String, Error>>, Error> {
-        let mut others = self.others.into_inner().map_err(|error| no_room(error.into_error()))?;
-        others.rewind().map_err(no_room)?;
-        let others = BufReader::new(others).lines().map(|line| line.map_err(no_room));
-        Ok(self.own.map(Ok).into_iter().chain(others))
+    pub(super) fn documents(
+        &mut self,
+    ) -> Result<impl Iterator<Item = Result<String, Error>> + use<>, Error> {
+        self.others.rewind().map_err(no_room)?;
+        let others = BufReader::new(self.others.get_ref().try_clone().map_err(no_room)?);
+        let others = others.lines().map(|line| line.map_err(no_room));
+        Ok(self.own.take().map(Ok).into_iter().chain(others))
+    }
+
+    /// The audio files and faxes.
+    pub(super) fn audio(
+        &mut self,
+    ) -> Result<impl Iterator<Item = Result<Vec<u8>, Error>> + use<>, Error> {
+        let name = self.path.display().to_string();
+        let text: Box<dyn BufRead> = match self.piped_audio.take() {
+            Some(mut file) => {
+                file.rewind().map_err(no_room)?;
+                Box::new(BufReader::new(file))
+            }
+            None => open(&self.path).map_err(Error::io(format!("read {name}")))?,
+        };
+        let mut assembler = Assembler::default();
+        let files = text.lines().filter_map(move |line| {
+            let file = match line {
+                Ok(line) => assembler.add(&serde_json::from_str(&line).ok()?),
+                Err(error) => Err(error.to_string()),
+            };
+            file.map_err(|detail| Error::Damaged { file: name.clone(), detail }).transpose()
+        });
+        Ok(files.take(self.audio_files as usize))
     }
 
     fn add(&mut self, line: String, is_own: bool) -> io::Result<()> {
@@ -77,15 +126,34 @@ impl AccountFile {
         &mut self,
         lines: impl Iterator<Item = Result<String, Error>>,
     ) -> Result<Option<String>, Error> {
-        for line in lines {
+        let (mut assembler, mut follows_audio) = (Assembler::default(), false);
+        for (line, number) in lines.zip(2_u64..) {
             let line = line?;
             let document: Value = match serde_json::from_str(&line) {
                 Ok(document) => document,
-                Err(error) => return Ok(Some(format!("line {}: {error}", self.count + 2))),
+                Err(error) => return Ok(Some(format!("line {number}: {error}"))),
             };
-            if let Some(count) = document["documents"].as_u64() {
-                let problem = "it is incomplete: some documents are missing";
-                return Ok((count != self.count).then(|| problem.to_owned()));
+            if document["documents"].is_u64() {
+                let trailer = Trailer::deserialize(document).unwrap_or_default();
+                self.left_out = trailer.left_out;
+                let is_whole =
+                    (trailer.documents, trailer.audio_files) == (self.count, self.audio_files);
+                let problem = "it is incomplete: some documents or audio files are missing";
+                return Ok((!is_whole).then(|| problem.to_owned()));
+            }
+            if let Ok(chunk) = AudioChunk::deserialize(&document) {
+                if let Err(problem) = assembler.add(&chunk) {
+                    return Ok(Some(format!("line {number}: {problem}")));
+                }
+                if let Some(file) = &mut self.piped_audio {
+                    writeln!(file, "{line}").map_err(no_room)?;
+                }
+                follows_audio = chunk.is_last;
+                self.audio_files += u64::from(chunk.is_last);
+                continue;
+            }
+            if !std::mem::take(&mut follows_audio) && AudioReference::of(&document).is_some() {
+                self.missing_audio.add(&document["id"]);
             }
             let is_own = document["id"] == self.id || document["_id"] == self.id;
             self.add(line, is_own).map_err(no_room)?;
@@ -148,6 +216,9 @@ impl<'de> Visitor<'de> for Rows<'_> {
             if let Some(id) = own.filter(|_| self.0.own.is_none()) {
                 id.clone_into(&mut self.0.id);
             }
+            if document["_attachments"].as_object().is_some_and(|all| !all.is_empty()) {
+                self.0.missing_audio.add(&document["_id"]);
+            }
             if document.is_object() {
                 let added = self.0.add(document.to_string(), own.is_some());
                 added.map_err(|error| de::Error::custom(no_room(error)))?;
@@ -164,7 +235,7 @@ mod tests {
     fn read(text: &str) -> Result<(String, Vec<String>), Error> {
         let mut file = tempfile::NamedTempFile::new().unwrap();
         file.write_all(text.as_bytes()).unwrap();
-        let account = AccountFile::read(file.path())?;
+        let mut account = AccountFile::read(file.path())?;
         Ok((account.id.clone(), account.documents()?.collect::<Result<_, _>>()?))
     }
 

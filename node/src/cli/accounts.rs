@@ -14,15 +14,18 @@ use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::counted;
 use crate::Error;
+use crate::accounts::export_format::MissingAudio;
 use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
 
 /// After how many documents an import says how far it is: every few seconds.
 const PROGRESS_DOCUMENTS: u64 = 20_000;
 
 pub(super) const EXPORT_HELP: &str = "\
-The file contains one line of JSON for each document of the account. Without --secrets it has
-\"(secret)\" in place of passwords, PINs and keys. If you import such a file into the same cluster,
-the secrets there stay as they are.
+The file contains the account's documents, audio, faxes and balance, as lines of JSON. The command
+names what it leaves out.
+
+Without --secrets the file has \"(secret)\" in place of passwords, PINs and keys. If you import it
+into the same cluster, the secrets there stay as they are.
 
 Examples:
   fipple export 4dbb1c2f... office.jsonl
@@ -47,6 +50,9 @@ pub(super) struct Export {
     /// Include passwords, PINs and keys in plain text
     #[arg(long)]
     secrets: bool,
+    /// Leave out audio and faxes
+    #[arg(long)]
+    no_audio: bool,
 }
 
 #[derive(Args)]
@@ -56,26 +62,40 @@ pub(super) struct Import {
 }
 
 pub(super) async fn export(client: &Client, export: Export, json: bool) -> Result<(), Error> {
-    let Export { account, file, secrets } = export;
+    let Export { account, file, secrets, no_audio } = export;
     let (saving, mut out) = Saving::begin(file.clone())?;
+    let query = format!("secrets={secrets}&audio={}", !no_audio);
     client
-        .download(&format!("/v2/accounts/{}/export?secrets={secrets}", segment(&account)), &mut out)
+        .download(&format!("/v2/accounts/{}/export?{query}", segment(&account)), &mut out)
         .await?;
     out.sync_all().map_err(Error::io(format!("write {}", saving.part().display())))?;
-    let documents = AccountFile::read(saving.part())?.count;
+    let saved = AccountFile::read(saving.part())?;
     let is_output = saving.is_output();
     saving.finish()?;
-    if is_output {
-        return Ok(());
+    if json && !is_output {
+        print_json(&json!({
+            "documents": saved.count,
+            "audio_files": saved.audio_files,
+            "missing_audio": saved.missing_audio,
+            "left_out": saved.left_out,
+            "file": file,
+        }))?;
+    } else if !is_output {
+        let documents = counted(saved.count, "document");
+        let audio = counted(saved.audio_files, "audio file");
+        print(&format!("saved {documents} and {audio} to {}", file.display()))?;
     }
-    if json {
-        return print_json(&json!({ "documents": documents, "file": file }));
+    name_left_out(&saved);
+    match named(&saved.missing_audio) {
+        Some(missing) if !no_audio => Err(Error::io(format!("export {missing}"))(
+            std::io::Error::other("no running node has it. The file has everything else"),
+        )),
+        _ => Ok(()),
     }
-    print(&format!("saved {} to {}", counted(documents, "document"), file.display()))
 }
 
 pub(super) async fn import(client: &Client, import: Import, json: bool) -> Result<(), Error> {
-    let file = AccountFile::read(&import.file)?;
+    let mut file = AccountFile::read(&import.file)?;
     let (id, total) = (file.id.clone(), file.count);
     let path = format!("/v2/accounts/{}/import", segment(&id));
     let mut report = Report { json, counts: BTreeMap::new(), held: None };
@@ -96,7 +116,33 @@ pub(super) async fn import(client: &Client, import: Import, json: bool) -> Resul
             }
         }
     }
-    report.finish(&id)
+    let mut audio_files = 0;
+    for audio in file.audio()? {
+        let answer = client.upload(&format!("{path}/raw"), audio?.into()).await?;
+        audio_files += u64::from(answer["is_stored"] == true);
+    }
+    if audio_files < file.audio_files {
+        let skipped = counted(file.audio_files - audio_files, "audio file");
+        eprintln!("warning: skipped {skipped} of documents that were not imported");
+    }
+    if let Some(missing) = named(&file.missing_audio) {
+        eprintln!("warning: the file lacks {missing}. Any that this cluster has is unchanged");
+    }
+    name_left_out(&file);
+    report.finish(&id, audio_files)
+}
+
+fn named(MissingAudio { count, ids }: &MissingAudio) -> Option<String> {
+    let more = if *count > ids.len() as u64 { ", ..." } else { "" };
+    let (documents, ids) = (counted(*count, "document"), ids.join(", "));
+    (*count > 0).then(|| format!("the audio of {documents} ({ids}{more})"))
+}
+
+fn name_left_out(file: &AccountFile) {
+    match &file.left_out[..] {
+        [] => eprintln!("not in the file: anything but documents, such as audio, faxes and CDRs"),
+        kinds => eprintln!("not in the file: {}", kinds.join("; ")),
+    }
 }
 
 /// Prints what has become of the documents while they are imported.
@@ -123,11 +169,12 @@ impl Report {
         }
     }
 
-    fn finish(self, id: &str) -> Result<(), Error> {
+    fn finish(self, id: &str, audio_files: u64) -> Result<(), Error> {
         let count = |outcome: &str| self.counts.get(outcome).copied().unwrap_or_default();
         if self.json {
             let last = self.held.as_deref().unwrap_or(Self::START);
-            print(&format!("{last}\n  ],\n  \"account_id\": {}\n}}", json!(id)))?;
+            print(&format!("{last}\n  ],\n  \"audio_files\": {audio_files},"))?;
+            print(&format!("  \"account_id\": {}\n}}", json!(id)))?;
         } else {
             let [new, changed, same, skipped] = ["new", "changed", "same", "skipped"].map(count);
             let also_skipped =
@@ -136,6 +183,9 @@ impl Report {
                 "account {id}: documents created: {new}, replaced: {changed}, unchanged: \
                  {same}{also_skipped}"
             ))?;
+            if audio_files > 0 {
+                print(&format!("audio files and faxes stored: {audio_files}"))?;
+            }
         }
         match count("refused") {
             0 => Ok(()),

@@ -1,5 +1,6 @@
 //! The command line: `fipple` and its commands.
 
+mod account_audio;
 mod account_file;
 mod account_switches;
 mod accounts;

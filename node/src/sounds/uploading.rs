@@ -1,11 +1,13 @@
 //! Takes the sound files that people upload.
 
+use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
 use super::{ACCOUNT_MAX_MB, Sounds};
 use crate::Error;
-use crate::documents::database_of;
+use crate::documents::{SOUND_INDEX, database_of};
+use crate::hex::to_hex;
 use crate::shares::Who;
 
 /// The kinds of documents that have recordings.
@@ -68,6 +70,16 @@ impl Sounds {
         }
         let sound = self.keep(&database, file).await?;
         Ok(json!({ "hash": sound.hash, "bytes": file.len() }))
+    }
+
+    /// Stores a file from an export, if a document of the account refers to it. Returns whether
+    /// one does. The quota does not apply: only the operator imports.
+    pub(crate) async fn import(&self, account: &str, file: &[u8]) -> Result<bool, Error> {
+        let (database, hash) = (database_of(account), to_hex(digest(&SHA256, file).as_ref()));
+        if self.inner.documents.find(&database, SOUND_INDEX, &hash, None, 1).await?.is_empty() {
+            return Ok(false);
+        }
+        self.keep(&database, file).await.map(|_| true)
     }
 
     /// How much the recordings of an account take.
