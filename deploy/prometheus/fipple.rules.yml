@@ -149,6 +149,14 @@ groups:
           description: >-
             fipple restores them from the other members. Replace the disk before you lose more.
 
+      - alert: FippleBackupProblem
+        expr: max(fipple_backup_problem) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup is missing, overdue, incomplete or failing"
+          description: "`fipple backup status` shows the reason."
+
       - alert: FippleDocumentConflicts
         expr: max(fipple_document_conflicts) > 0
         for: 10m

@@ -3,6 +3,7 @@ import { useChanges } from "./changes.js";
 import { Demo } from "./demo/bar.js";
 import { isDemo } from "./demo/mode.js";
 import { follow } from "./events.js";
+import { Backups } from "./pages/backups.js";
 import { CallButtons } from "./pages/call-buttons.js";
 import { Calls } from "./pages/calls.js";
 import { Carriers } from "./pages/carriers.js";
@@ -50,6 +51,7 @@ function pages() {
   const system = [
     { path: "/machines", icon: "machines", name: t`Machines`, Content: Machines },
     { path: "/switch", icon: "route", name: t`Switch`, Content: SwitchSettings },
+    { path: "/backups", icon: "copy", name: t`Backups`, Content: Backups },
     { path: "/updates", icon: "update", name: t`Updates`, Content: Updates },
     { path: "/email", icon: "email", name: t`Email`, Content: Email },
     { path: "/https", icon: "lock", name: t`HTTPS`, Content: Https },

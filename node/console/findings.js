@@ -54,6 +54,7 @@ const buttons = () => ({
   fraud: { text: t`Open Fraud`, href: "/fraud" },
   probe: { text: t`Open Up-time`, href: "/probes" },
   smsc: { text: t`Open Carriers`, href: "/carriers" },
+  backup: { text: t`Open Backups`, href: "/backups" },
   https: { text: t`Open HTTPS`, href: "/https" },
   https_port: { text: t`Open HTTPS`, href: "/https" },
 });

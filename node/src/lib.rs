@@ -11,6 +11,8 @@ mod alerts;
 pub mod api;
 mod attached;
 mod backup;
+#[cfg(feature = "server")]
+mod backup_schedule;
 mod callback;
 pub mod calls;
 mod carriers;

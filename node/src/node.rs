@@ -391,7 +391,16 @@ impl Node {
             let (log, sounds, credit) = (log.clone(), sounds.clone(), credit.clone());
             crate::backup::Engine { cluster, documents, catalog, log, sounds, credit, machines }
         };
+        #[cfg(feature = "server")]
+        let backups = crate::backup_schedule::Scheduler::new(host.clone(), backup_engine.clone());
+        #[cfg(feature = "server")]
+        if cluster.is_full(id) {
+            registry.register_collector(Box::new(backups.metrics.clone()));
+            chores.start("backups", backups.clone(), crate::backup_schedule::Scheduler::run);
+        }
         let notices = Notices {
+            #[cfg(feature = "server")]
+            backups,
             copies: copies.clone(),
             host: host.clone(),
             cluster: cluster.clone(),

@@ -19,6 +19,8 @@ mod authentication;
 mod backup;
 #[cfg(feature = "server")]
 mod backup_contents;
+#[cfg(feature = "server")]
+mod backup_schedule;
 pub(crate) mod belonging;
 #[cfg(feature = "websocket")]
 mod blackhole;

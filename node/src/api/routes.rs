@@ -69,6 +69,8 @@ pub(super) fn all() -> Vec<Route> {
         super::faxes::routes(),
         #[cfg(feature = "server")]
         super::erasing::routes(),
+        #[cfg(feature = "server")]
+        super::backup_schedule::routes(),
         super::crossbar::routes(),
     ];
     let mut all: Vec<_> = declared.into_iter().flatten().collect();

@@ -61,6 +61,11 @@ pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
         format!("certificate  ends {}", moment(expires_at_ms, client.now_ms())),
     ];
     lines.extend(copies::status_line(&status["copies"]));
+    #[cfg(feature = "server")]
+    if let Ok(backup) = serde::Deserialize::deserialize(&status["backup"]) {
+        let overview = super::backup::schedule::overview(&backup, client.now_ms());
+        lines.push(format!("backup       {overview}"));
+    }
     if let Some(count @ 1..) = status["notices"].as_u64() {
         lines.push(format!("notices      {count}. To read them, run `fipple notices`"));
     }
@@ -109,6 +114,7 @@ pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
         "documents": documents,
         "recording_copies": recording_copies(&members),
         "copies": client.get(copies::ROUTE).await.unwrap_or_default(),
+        "backup": client.get("/v2/backup/status").await.unwrap_or_default(),
         "machines": client.get(failover::ROUTE).await.unwrap_or_default(),
         "warnings": warnings,
         "notices": list(&notices).count(),

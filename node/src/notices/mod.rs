@@ -7,6 +7,8 @@
 //! and the email.
 
 mod audio_store;
+#[cfg(feature = "server")]
+mod backup;
 mod board;
 mod branches;
 mod callbacks;
@@ -97,6 +99,8 @@ pub(crate) struct Notices {
     pub(crate) alerts: Alerts,
     pub(crate) directory: Directory,
     pub(crate) health: Health,
+    #[cfg(feature = "server")]
+    pub(crate) backups: crate::backup_schedule::Scheduler,
     #[cfg(feature = "stewards")]
     pub(crate) stewards: crate::stewards::Stewards,
     #[cfg(feature = "stewards")]
@@ -219,6 +223,8 @@ impl Notices {
             findings.extend(self.about_certificate());
             #[cfg(feature = "stewards")]
             findings.extend(self.about_fraud(&mut watch.alarmed).await?);
+            #[cfg(feature = "server")]
+            findings.extend(self.about_backups().await);
             findings.extend(self.about_namesakes());
             findings.extend(self.about_copies());
             findings.extend(self.about_sip().await);

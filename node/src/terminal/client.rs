@@ -35,6 +35,7 @@ pub const CLIENT_ANSWER_TIMEOUT: Duration = Duration::from_secs(90);
 pub const CLIENT_ANSWER_MAX_BYTES: usize = 64 * 1024 * 1024;
 
 /// Talks to one running node.
+#[derive(Clone)]
 pub struct Client {
     host: Host,
     directory: String,

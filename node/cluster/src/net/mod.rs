@@ -188,6 +188,12 @@ pub trait StoreThread: Send + Sync {
     fn carry_sound(&self, work: ServiceWork) {
         crate::spawn(work);
     }
+
+    /// Begins a backup's work, which compresses and encrypts for minutes. The system's threads do
+    /// this on one of their own, so that REST does not wait for it.
+    fn back_up(&self, work: ServiceWork) {
+        crate::spawn(work);
+    }
 }
 
 /// Work for [`StoreThread::serve`].

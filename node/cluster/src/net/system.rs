@@ -227,6 +227,7 @@ struct SystemThreads {
     hashing: JobThread,
     service: SecondRuntime,
     sound: SecondRuntime,
+    backup: SecondRuntime,
 }
 
 impl SystemThreads {
@@ -241,6 +242,7 @@ impl SystemThreads {
             hashing: JobThread::start("fipple-hash", Some(Priority::Service))?,
             service: SecondRuntime::new("fipple-service", Some(Priority::Service)),
             sound: SecondRuntime::new("fipple-sound", None),
+            backup: SecondRuntime::new("fipple-backup", Some(Priority::Service)),
         })
     }
 }
@@ -276,6 +278,10 @@ impl StoreThread for SystemThreads {
 
     fn carry_sound(&self, work: ServiceWork) {
         self.sound.spawn(work);
+    }
+
+    fn back_up(&self, work: ServiceWork) {
+        self.backup.spawn(work);
     }
 }
 

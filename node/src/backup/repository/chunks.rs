@@ -67,6 +67,9 @@ impl<'a, 'b> ChunkOutput<'a, 'b> {
 
     /// A truncated object does not count, so it is replaced.
     async fn is_stored(&mut self, id: &str, bytes: u64) -> Result<bool, Error> {
+        if self.repository.is_suspect {
+            return Ok(self.repository.get(&data_name(id)).await.is_ok());
+        }
         let size = self.repository.store.size(&data_name(id)).await?;
         Ok(size == Some(bytes.saturating_add(OVERHEAD_BYTES as u64)))
     }

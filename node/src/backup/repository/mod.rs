@@ -82,6 +82,8 @@ pub(crate) struct Repository {
     store: Arc<dyn ObjectStore>,
     key: RecoveryKey,
     host: Host,
+    /// Makes a backup read each object that it would reuse, and replace those that are damaged.
+    pub(crate) is_suspect: bool,
 }
 
 fn data_name(id: &str) -> String {
@@ -132,7 +134,7 @@ impl Repository {
                 key.id()
             )));
         }
-        Ok(Self { store, key: key.clone(), host: host.clone() })
+        Ok(Self { store, key: key.clone(), host: host.clone(), is_suspect: false })
     }
 
     /// Adds a snapshot of a running cluster. Its summary says whether it is complete.

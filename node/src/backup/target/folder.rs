@@ -97,7 +97,8 @@ fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
 fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let folder = path.parent().ok_or(ErrorKind::InvalidInput)?;
     create_folder(folder)?;
-    let mut file = tempfile::Builder::new().suffix(".part").tempfile_in(folder)?;
+    let name = path.file_name().unwrap_or_default();
+    let mut file = tempfile::Builder::new().prefix(name).suffix(".part").tempfile_in(folder)?;
     file.as_file_mut().write_all(bytes)?;
     file.as_file().sync_all()?;
     #[cfg(unix)]

@@ -6,6 +6,8 @@ mod outcome;
 mod place;
 pub(super) mod restore;
 mod save;
+#[cfg(feature = "server")]
+pub(super) mod schedule;
 mod sending;
 #[cfg(feature = "server")]
 mod settings;
@@ -36,7 +38,11 @@ A file has JSON lines, in which only passwords, PINs and keys are encrypted. To 
 another cluster, you need the file that --keys writes. A folder or bucket holds incremental
 snapshots, all encrypted with the recovery key. Keep either key file apart from the backup.
 
+A bucket is s3://BUCKET/PREFIX?endpoint=URL&region=REGION, with its access key in AWS_ACCESS_KEY_ID
+and AWS_SECRET_ACCESS_KEY.
+
 Examples:
+  fipple backup schedule /var/backups/fipple --recovery-key /safe/recovery.key
   fipple backup /backup/fipple.jsonl --keys /safe/fipple.keys
   fipple backup /backup/fipple/ --recovery-key /safe/recovery.key
   fipple backup verify /backup/fipple/ --recovery-key /safe/recovery.key";
@@ -51,7 +57,7 @@ If it is interrupted, run it again.
 Examples:
   fipple restore /backup/fipple.jsonl                                   in the same cluster
   fipple restore /backup/fipple.jsonl --keys /safe/fipple.keys --yes    anywhere else
-  fipple restore s3://backups/pbx --recovery-key /safe/recovery.key     the latest snapshot";
+  fipple restore /backup/fipple/  --recovery-key /safe/recovery.key     the latest snapshot";
 
 #[derive(Args)]
 #[command(subcommand_negates_reqs = true)]
@@ -72,6 +78,9 @@ pub(super) struct Backup {
 
 #[derive(Subcommand)]
 enum Action {
+    #[cfg(feature = "server")]
+    #[command(flatten)]
+    Scheduled(schedule::Command),
     /// Read a whole backup, and check that it is intact and complete. This needs no node
     Verify(Place),
     /// List the snapshots in a folder or bucket
@@ -93,6 +102,8 @@ pub(super) async fn run(data_dir: &Path, backup: Backup, json: bool) -> Result<(
     }
     let (client, file) = (|| Client::open(data_dir), file.unwrap_or_default());
     match action {
+        #[cfg(feature = "server")]
+        Some(Action::Scheduled(command)) => schedule::run(&client()?, command, json).await,
         Some(Action::Verify(place)) => verify(&place, json).await,
         #[cfg(feature = "server")]
         Some(Action::List { target, recovery_key }) => list(&target, &recovery_key, json).await,

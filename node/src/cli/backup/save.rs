@@ -61,7 +61,7 @@ pub(super) async fn to_file(
     if key_file == Some(&file) {
         return Err(Error::Usage("the keys need a file of their own".into()));
     }
-    let mut source = cluster(client).await?;
+    let mut source = cluster(client.clone()).await?;
     let keys = source.keys().await?;
     let (saving, part) = Saving::begin(file.clone())?;
     let (name, is_output) = (file.display().to_string(), saving.is_output());
@@ -100,6 +100,8 @@ pub(super) async fn to_file(
                     them elsewhere, save their keys too: --keys FILE";
         if json || is_output { eprintln!("note: {hint}") } else { print(hint)? }
     }
+    #[cfg(feature = "server")]
+    super::schedule::report(&client, &summary).await;
     name_gaps(&summary);
     if has_failed { Err(incomplete("rely on this backup")) } else { Ok(()) }
 }
@@ -111,20 +113,16 @@ pub(super) async fn to_repository(
     key_file: &Path,
     json: bool,
 ) -> Result<(), Error> {
-    use crate::backup::{RecoveryKey, Repository};
+    use crate::backup::Repository;
 
     let host = crate::net::Host::without_data().map_err(Error::io("start"))?;
     let store = crate::backup::target::open_target(&target.to_string_lossy(), &host)?;
+    super::schedule::check_owner(&client, &*store).await?;
     if !key_file.exists() && !Repository::exists(&*store).await? {
-        write_secret(key_file, format!("{}\n", RecoveryKey::generate(&host)?.text()).as_bytes())?;
-        eprintln!(
-            "Created the recovery key {}. Keep a copy off this machine: nobody can restore these \
-             backups without it.",
-            key_file.display()
-        );
+        create_key(key_file)?;
     }
     let repository = Repository::create(store, &super::place::read_key(key_file)?, &host).await?;
-    let snapshot = repository.save(&mut cluster(client).await?).await?;
+    let snapshot = repository.save(&mut cluster(client.clone()).await?).await?;
     let (id, summary) = (&snapshot.id, &snapshot.summary);
     if json {
         let more = [("snapshot", json!(id)), ("added_bytes", json!(snapshot.added_bytes))];
@@ -133,6 +131,21 @@ pub(super) async fn to_repository(
         let added = snapshot.added_bytes as f64 / 1e6;
         print(&format!("saved {summary}\nsnapshot {id} adds {added:.1} MB\n{NEVER_SAVED}"))?;
     }
+    super::schedule::report(&client, summary).await;
     name_gaps(summary);
     if summary.is_complete() { Ok(()) } else { Err(incomplete("rely on this backup")) }
+}
+
+#[cfg(feature = "server")]
+pub(super) fn create_key(key_file: &Path) -> Result<(), Error> {
+    use crate::backup::RecoveryKey;
+
+    let host = crate::net::Host::without_data().map_err(Error::io("start"))?;
+    write_secret(key_file, format!("{}\n", RecoveryKey::generate(&host)?.text()).as_bytes())?;
+    eprintln!(
+        "Created the recovery key {}. Keep a copy off this machine: nobody can restore these \
+             backups without it.",
+        key_file.display()
+    );
+    Ok(())
 }

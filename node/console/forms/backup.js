@@ -1,0 +1,109 @@
+// The backup schedule: recovery key, target and times.
+import { ask } from "../api.js";
+import { Copy } from "../parts/copy.js";
+import { Field, Form, Refused, useAction } from "../parts/form.js";
+import { html, useEffect, useState } from "../ui.js";
+import { t } from "../words.js";
+
+/**
+ * @typedef {{ target: string, access_key: string, recovery_key_id: string, every_hours: number,
+ *   at: string, keep_days: number, next_at_ms: number }} Schedule
+ */
+
+/** The form's fields for a target. @param {string} target @returns {Record<string, string>} */
+function fieldsOf(target) {
+  const [, bucket, query] = /^s3:\/\/(.*)\?(.*)/.exec(target) ?? [];
+  if (!bucket) return { folder: target };
+  return { bucket, ...Object.fromEntries(new URLSearchParams(query)) };
+}
+
+/** @param {Record<string, string>} fields */
+const targetOf = ({ folder, bucket, endpoint, region }) =>
+  folder?.trim() ?? `s3://${bucket.trim()}?endpoint=${endpoint}${region ? `&region=${region}` : ""}`;
+
+/**
+ * @param {{ schedule: Schedule | null, save: (setup: object) => Promise<unknown>, beside: View }}
+ *   properties
+ */
+export function ScheduleForm({ schedule, save, beside }) {
+  const before = fieldsOf(schedule?.target ?? "");
+  const [isS3, setS3] = useState("bucket" in before);
+  /** @param {Record<string, any>} values */
+  const submit = (values) => {
+    const target = targetOf(values);
+    return save({
+      target: target === targetOf(before) ? schedule?.target : target,
+      access_key: values.access_key,
+      secret: values.secret || undefined,
+      recovery_key: values.own_key || values.new_key,
+      recovery_key_saved: values.is_saved || Boolean(values.own_key),
+      take_over: values.take_over,
+      every_hours: Number(values.every_hours),
+      at: values.at,
+      keep_days: Number(values.keep_days),
+    });
+  };
+  return html`
+    <${Form} submit=${submit} button=${t`Test and save`} beside=${beside}>
+      ${
+        schedule
+          ? html`<p class="hint">${t`Recovery key ID: ${schedule.recovery_key_id}`}</p>`
+          : html`<${RecoveryKey} />`
+      }
+      <div class="filter">
+        <button type="button" aria-pressed=${!isS3} onClick=${() => setS3(false)}>
+          ${t`Folder`}
+        </button>
+        <button type="button" aria-pressed=${isS3} onClick=${() => setS3(true)}>S3</button>
+      </div>
+      ${
+        isS3
+          ? html`<${Bucket} before=${before} accessKey=${schedule?.access_key} />`
+          : html`<${Field} name="folder" label=${t`Path`} initial=${before.folder} required
+            placeholder="/var/backups/fipple" autocapitalize="none"
+            hint=${t`Use another disk or a network share. Any machine that mounts it at this path
+              can run the backup.`} />`
+      }
+      <${Field} name="every_hours" type="number" min="1" max="168" required
+        label=${t`Interval in hours`} initial=${schedule?.every_hours ?? 24} />
+      <${Field} name="at" type="time" label=${t`Start time (UTC)`} required
+        initial=${schedule?.at.padStart(5, "0") ?? "02:00"} />
+      <${Field} name="keep_days" type="number" min="1" required label=${t`Days to keep snapshots`}
+        initial=${schedule?.keep_days ?? 30} hint=${t`The last complete one is always kept.`} />
+      <details>
+        <summary>${t`The target already has backups`}</summary>
+        <div class="fields">
+          <${Field} name="own_key" label=${t`Their recovery key`} autocomplete="off" />
+          <${Field} name="take_over" type="checkbox"
+            label=${t`Take over from a cluster that is gone for good`} />
+        </div>
+      </details>
+    </${Form}>`;
+}
+
+function RecoveryKey() {
+  const { run, result, refusal } = useAction();
+  useEffect(() => void run(() => ask("POST", "/v2/backup/recovery_key")), []);
+  if (!result) return html`<${Refused} refusal=${refusal} />`;
+  const { id, recovery_key: key } = result;
+  return html`
+    <p>${t`First, save this recovery key away from these machines. No backup can be restored
+      without it, and it is not shown again.`}</p>
+    <p><${Copy} text=${key} /></p>
+    <input type="hidden" name="new_key" value=${key} />
+    <a class="link" download=${`fipple-recovery-${id}.key`}
+      href=${`data:application/octet-stream,${key}%0A`}>${t`Download the recovery key`}</a>
+    <${Field} name="is_saved" type="checkbox" required label=${t`I have saved the recovery key`} />`;
+}
+
+/** @param {{ before: Record<string, string>, accessKey?: string }} properties */
+const Bucket = ({ before, accessKey }) => html`
+  <${Field} name="endpoint" type="url" label=${t`Endpoint`} initial=${before.endpoint} required
+    placeholder="https://s3.example.com" />
+  <${Field} name="bucket" label=${t`Bucket and optional prefix`} initial=${before.bucket} required
+    placeholder="backups/fipple" autocapitalize="none" />
+  <${Field} name="region" label=${t`Region`} initial=${before.region} placeholder="us-east-1" />
+  <${Field} name="access_key" label=${t`Access key ID`} initial=${accessKey} required />
+  <${Field} name="secret" type="password" label=${t`Secret access key`} required=${!accessKey}
+    autocomplete="new-password"
+    hint=${accessKey && t`Leave it empty to keep the stored one.`} />`;
