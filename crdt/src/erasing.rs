@@ -22,6 +22,20 @@ pub enum Erasure {
 }
 
 impl Store {
+    /// Drops the overwritten changes that this store keeps of a document, even of a deleted one.
+    /// Other stores keep theirs, and so may this file until [`Store::copy_to`].
+    ///
+    /// # Errors
+    /// As for [`Store::write_all`].
+    pub fn drop_overwritten(&self, database: &str, document: &str) -> Result<(), Error> {
+        self.commit_with(redb::Durability::None, |transaction| {
+            // A transaction that touches no database is not committed.
+            transaction.database(database)?;
+            let loaded = transaction.load(database, document)?;
+            transaction.remove_history(&loaded)
+        })
+    }
+
     /// Erases all of a document but its present fields. `acknowledged` is as for
     /// [`Store::forget`].
     ///

@@ -37,6 +37,7 @@ mod part;
 mod planted;
 mod read;
 mod records;
+mod rewriting;
 mod schema;
 mod store;
 mod sync;

@@ -135,6 +135,16 @@ impl Store {
         Ok(state.is_some_and(|state| state.digest != 0 && !state.live))
     }
 
+    /// Like [`Store::is_deleted`], but also after every member has forgotten the document.
+    ///
+    /// # Errors
+    /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
+    pub fn was_deleted(&self, database: &str, document: &str) -> Result<bool, Error> {
+        let trace = self.read(|tables| tables.forgotten.get(&key(&[database, document])))?;
+        Ok(self.is_deleted(database, document)?
+            || trace.is_some() && self.get(database, document)?.is_none())
+    }
+
     /// Reads a document: nothing if it does not exist or was deleted.
     ///
     /// # Errors

@@ -206,6 +206,21 @@ impl Store {
         Ok(())
     }
 
+    /// Continues with the file of [`Store::copy_to`], which `rename` puts in the old one's place.
+    ///
+    /// # Errors
+    /// [`Error::Storage`]. The store continues with whichever file is there.
+    pub fn swap(&self, rename: impl FnOnce() -> io::Result<()>) -> Result<(), Error> {
+        let mut disk = self.disk_mut();
+        disk.close();
+        let renamed = rename();
+        match (self.open_file)().map_err(Error::from).and_then(|it| open_database(Backend(it))) {
+            Ok(database) => *disk = Disk::new(Some(database), None),
+            Err(error) => self.refuse(&mut disk, error.to_string()),
+        }
+        Ok(renamed?)
+    }
+
     /// A transaction that sees what the last commit has left, however long it lasts.
     pub(crate) fn begin_read(&self) -> Result<ReadTransaction, Error> {
         let disk = self.disk();
@@ -327,7 +342,7 @@ fn closed() -> Error {
 }
 
 /// redb trusts the structure of its file, and panics where a disk has changed it.
-fn guard<T>(work: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
+pub(crate) fn guard<T>(work: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     let damaged =
         |_| Err(Error::DamagedStore { detail: "its structure makes no sense".to_owned() });
     catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(damaged)

@@ -33,6 +33,7 @@ import { Prices } from "./pages/prices.js";
 import { Probes } from "./pages/probes.js";
 import { Queues, Wallboard } from "./pages/queues.js";
 import { SwitchSettings } from "./pages/switch.js";
+import { Retention } from "./pages/retention.js";
 import { RouteTest } from "./pages/route-test.js";
 import { Texts } from "./pages/texts.js";
 import { Updates } from "./pages/updates.js";
@@ -81,6 +82,7 @@ function pages() {
     { path: "/credit", icon: "coin", name: t`Credit`, Content: Credit },
     { path: "/fraud", icon: "shield", name: t`Fraud`, Content: Fraud },
     { path: "/webhooks", icon: "hook", name: t`Webhooks`, Content: Webhooks },
+    { path: "/retention", icon: "clock", name: t`Retention`, Content: Retention },
     { path: "/office", icon: "office", name: t`Office`, Content: Office },
     ...(isOperator() ? system.map((page) => ({ ...page, isSystem: true })) : []),
     // An admin who looks at another office is nobody there.

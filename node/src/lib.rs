@@ -67,9 +67,11 @@ mod packed;
 #[cfg(feature = "stewards")]
 mod probes;
 mod provisioning;
+mod purge;
 mod questions;
 mod rates;
 mod records;
+mod retention;
 mod routing;
 #[cfg(feature = "s3")]
 mod s3;

@@ -56,8 +56,10 @@ use crate::planted::Inspector;
 #[cfg(feature = "stewards")]
 use crate::probes::Probes;
 use crate::provisioning::Provisioning;
+use crate::purge::Purge;
 use crate::rates::Rates;
 use crate::records::{Records, words};
+use crate::retention::Retention;
 use crate::routing::{Expiry, Router};
 #[cfg(feature = "stewards")]
 use crate::sms::{Inbox, Sms};
@@ -169,7 +171,9 @@ impl Node {
         let sounds = Sounds::new(host.clone(), documents.clone(), catalog.clone());
         calls.add_service(Arc::new(sounds.clone()));
         let events = Events::new(&host, documents.clone());
-        let log = Log::new(host.clone(), id, config.record_days, words::of_call);
+        let log = Log::new(host.clone(), id, words::of_call);
+        let retention = Retention::new(&host, documents.clone(), log.clone(), config.record_days);
+        sounds.retain_by(retention.clone());
         let announcer = Announcer::new(documents.clone(), log.clone());
         let rates = Rates::new(host.clone(), documents.clone());
         let router = Router::new(
@@ -312,6 +316,15 @@ impl Node {
         let parts = (router.chains.clone(), cluster.clone());
         chores.start("outbound policy", parts, |(chains, cluster)| chains.publish(cluster));
         chores.start("changes", changes, Changes::run);
+        let purge = Purge {
+            cluster: cluster.clone(),
+            documents: documents.clone(),
+            log: log.clone(),
+            records: records.clone(),
+            sounds: sounds.clone(),
+            retention,
+        };
+        chores.start("retention", purge.clone(), Purge::run);
         #[cfg(feature = "console")]
         let https = Https::new(host.clone(), documents.clone(), cluster.clone());
         #[cfg(feature = "console")]
@@ -492,6 +505,8 @@ impl Node {
             backup: backup_engine,
             phones,
             router,
+            #[cfg(feature = "server")]
+            purge,
             #[cfg(any(feature = "rates", feature = "stewards"))]
             rates,
             #[cfg(feature = "stewards")]

@@ -14,6 +14,8 @@
 --          Answers +OK <path> if <recordings_dir>/<name> exists.
 --   API: lua fipple_sounds.lua take <name> <copy>
 --          Makes the file <recordings_dir>/fipple/<name> the copy <recordings_dir>/<copy>.
+--   API: lua fipple_sounds.lua remove <name>
+--          Deletes <recordings_dir>/<name>, which starts with fipple, if it exists.
 --   API: lua fipple_sounds.lua clean
 --          Deletes copies that nobody has played or looked for in a week. Nodes have originals.
 --   API: lua fipple_sounds.lua version
@@ -27,7 +29,8 @@ local HEX_PIECE_BYTES = 96 * 1024
 local DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
 local USAGE = "-USAGE: fipple_sounds.lua read <name> <offset> [hex] | "
-  .. "write <name> <offset> <base64> | finish <name> | find <name> | take <name> <copy> | clean\n"
+  .. "write <name> <offset> <base64> | finish <name> | find <name> | take <name> <copy> | "
+  .. "remove <name> | clean\n"
 
 local function folder()
   return freeswitch.API():execute("global_getvar", "recordings_dir")
@@ -131,6 +134,18 @@ local function take(name, copy)
   return taken and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
+local function remove(name)
+  local path = folder() .. "/" .. name
+  os.remove(path .. ".part")
+  local _, problem = os.remove(path)
+  local file = io.open(path, "rb")
+  if file then
+    file:close()
+    return "-ERR " .. tostring(problem) .. "\n"
+  end
+  return "+OK\n"
+end
+
 local function clean()
   local quoted = "'" .. folder():gsub("'", "'\\''") .. "'"
   os.execute("find " .. quoted .. " -maxdepth 1 -name 'fipple-*.wav*' -atime +7 -delete")
@@ -159,6 +174,8 @@ local function answer()
     return write(name, offset, data)
   elseif command == "take" and is_name(argv[3] or "") and not argv[4] then
     return take(name, argv[3])
+  elseif command == "remove" and name:match("^fipple[/-]") and not argv[3] then
+    return remove(name)
   elseif command == "finish" and not argv[3] then
     return finish(name)
   elseif command == "find" and not argv[3] then

@@ -9,7 +9,7 @@ import { below, isAbove } from "../session.js";
 import { refresh, useAnswer } from "../store.js";
 import { span } from "../times.js";
 import { html, useState } from "../ui.js";
-import { t } from "../words.js";
+import { t, told } from "../words.js";
 
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
 
@@ -17,10 +17,12 @@ export function Credit() {
   const { data: credit, refusal } = useAnswer(below("credit"), 3);
   if (!credit) return html`<${Waiting} refusal=${refusal} />`;
   const { prepaid, balance, reserved, pots, currency } = credit;
-  const rowOf = (/** @type {Doc} */ { usage, description, amount }) => {
+  const rowOf = (/** @type {Doc} */ { usage, description, amount, metadata }) => {
     const kinds = { voice: t`Call`, sms: t`Text message` };
     const kind = kinds[usage.type] ?? (amount < 0 ? t`Taken back` : t`Payment`);
     const length = usage.type === "voice" && span(usage.quantity * 1000);
+    if (metadata?.carried_forward)
+      return [t`Carried forward`, told(description), length, money(`${amount}`, currency)];
     return [kind, description, length, money(`${amount}`, currency)];
   };
   const about = prepaid

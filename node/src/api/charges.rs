@@ -1,19 +1,25 @@
 //! `/v2/accounts/{account_id}/charges`: the sums of the calls that an account pays or sells.
 
+use std::sync::Arc;
+
+use axum::extract::State;
 use axum::http::Method;
 use axum::response::Response;
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::account_request::AccountRequest;
+use super::documents::Parameters;
 use super::log_pages::log_page;
-use super::outcome::Failure;
-use super::records::search_of;
+use super::outcome::{Failure, Success};
+use super::records::{search_of, until_ms};
 use super::route::Access::AccountAdmin;
 use super::route::Content::List;
-use super::route::{Route, account_route};
+use super::route::{Route, account_route, route};
+use super::state::ApiState;
 use crate::documents::database_of;
 use crate::log::{PAGE_MAX, Search};
-use crate::records::totals::{Group, Totals};
+use crate::records::totals::{Group, Subtotal, Subtotals, Totals, stored};
 use crate::records::words;
 
 /// How many pages of records one request adds up. The client adds up the rest, and can show how
@@ -30,7 +36,30 @@ pub(super) fn routes() -> Vec<Route> {
             )
             .parameters(&["StartKey", "CreatedFrom"])
             .returns(List("Charge")),
+        route(Method::GET, "/v2/records/totals", of_expired, "List the totals of expired CDRs")
+            .describe(
+                "Each replaces the CDRs of its time, parties and gateway that are still listed.",
+            )
+            .parameters(&["RecordAccount", "RecordSince", "RecordUntil"])
+            .returns(List("StoredTotal")),
     ]
+}
+
+#[derive(Deserialize)]
+struct Wanted {
+    account: Option<String>,
+    since_ms: Option<u64>,
+    until_ms: Option<u64>,
+}
+
+async fn of_expired(
+    State(state): State<Arc<ApiState>>,
+    Parameters(Wanted { account, since_ms, until_ms }): Parameters<Wanted>,
+) -> Result<Success, Failure> {
+    let times = since_ms.unwrap_or(0)..until_ms.unwrap_or(u64::MAX);
+    let mut all = stored(&state.documents, account.as_deref(), times).await?;
+    all.retain(|one| account.as_ref().is_none_or(|account| *account == one.slot.account));
+    Success::ok(&all)
 }
 
 async fn charges(request: AccountRequest) -> Result<Response, Failure> {
@@ -41,19 +70,13 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
         limit: PAGE_MAX,
         ..search_of(&request, false)?
     };
+    let (is_filtered, times) = (!search.terms.is_empty(), search.since_ms..until_ms(&request)?);
     search.terms.insert(0, words::charged(own));
     let timezone = field(&request, own, own, "timezone").await;
-    let (mut totals, mut next, mut unanswered) = (Totals::default(), None, Vec::new());
+    let (mut listed, mut next, mut unanswered) = (Subtotals::default(), None, Vec::new());
     for _ in 0..PAGES_MAX {
         let page = request.state.records.page(search.clone()).await?;
-        for mut record in page.records {
-            if record.seller != own {
-                (record.cost, record.cost_currency, record.carrier) = Default::default();
-            }
-            if record.price.or(record.cost).is_some() {
-                totals.add(Group::of(&record, timezone.as_str().unwrap_or("UTC")), &record);
-            }
-        }
+        page.records.into_iter().for_each(|record| listed.add(record));
         unanswered.extend(page.unanswered);
         next = page.next;
         let Some(before) = next.clone() else { break };
@@ -61,6 +84,21 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
     }
     unanswered.sort_unstable();
     unanswered.dedup();
+    let documents = &request.state.documents;
+    let closed = if is_filtered { Vec::new() } else { stored(documents, Some(own), times).await? };
+    let (open, mut totals) = (listed.except(&closed), Totals::default());
+    // The stored totals come once, with the last page.
+    for Subtotal { mut slot, mut amounts } in
+        closed.into_iter().filter(|_| next.is_none()).chain(open)
+    {
+        if slot.seller != own {
+            let [.., cost] = &mut amounts.0;
+            (*cost, slot.item.cost_currency, slot.item.name) = Default::default();
+        }
+        if slot.seller == own || slot.item.has_price {
+            totals.add(Group::of(&slot, timezone.as_str().unwrap_or("UTC")), amounts);
+        }
+    }
     let mut entries = Vec::new();
     for (group, total) in totals.0 {
         let mut entry = total.with(&group);

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use super::account_request::AccountRequest;
 use super::log_pages::{invalid, log_page};
 use super::outcome::{Failure, Success};
-use super::records::search_of;
+use super::records::{search_of, until_ms};
 use super::refusal::{conflict, sentence, try_again};
 use super::route::Access::{AccountAdmin, Operator};
 use super::route::Content::{Data, List};
@@ -103,7 +103,8 @@ pub(super) fn check_above(request: &AccountRequest) -> Result<(), Failure> {
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let service = request.path.get(3).map(String::as_str);
-    let page = request.state.credit.ledger(search_of(&request, false)?, service).await?;
+    let (search, until_ms) = (search_of(&request, false)?, until_ms(&request)?);
+    let page = request.state.credit.ledger(search, service, until_ms).await?;
     let (mut entries, next, unanswered) = page;
     entries.iter_mut().for_each(|entry| entry["account"] = json!({ "id": request.account() }));
     log_page(&request, &entries, next, &unanswered)

@@ -45,6 +45,10 @@ mod emergency;
 mod envelope;
 #[cfg(feature = "server")]
 mod erasing;
+#[cfg(feature = "server")]
+mod erasure_status;
+#[cfg(feature = "server")]
+mod erasures;
 mod events;
 #[cfg(feature = "fax")]
 mod faxes;
@@ -87,6 +91,8 @@ mod records;
 pub(crate) mod refusal;
 mod registered;
 mod restore;
+#[cfg(feature = "server")]
+mod retention;
 mod route;
 mod router;
 mod routes;
@@ -179,6 +185,8 @@ pub(crate) struct ApiParts {
     pub(crate) faxes: crate::faxes::Faxes,
     /// The records of ended calls.
     pub(crate) records: Records,
+    #[cfg(feature = "server")]
+    pub(crate) purge: crate::purge::Purge,
     /// What machines have written.
     pub(crate) log: Log,
     pub(crate) sounds: Sounds,
@@ -232,6 +240,8 @@ impl Api {
             #[cfg(feature = "fax")]
             faxes,
             records,
+            #[cfg(feature = "server")]
+            purge,
             log,
             events,
             sounds,
@@ -277,6 +287,10 @@ impl Api {
             #[cfg(feature = "fax")]
             faxes,
             records,
+            #[cfg(feature = "server")]
+            retention: purge.retention.clone(),
+            #[cfg(feature = "server")]
+            purge,
             log,
             events,
             sounds,

@@ -395,6 +395,13 @@ pub(super) fn search_of(request: &AccountRequest, calls_only: bool) -> Result<Se
     })
 }
 
+/// Where the requested time ends, on every page.
+#[cfg(any(feature = "rates", feature = "stewards"))]
+pub(super) fn until_ms(request: &AccountRequest) -> Result<u64, Failure> {
+    let last_s = number(request, "created_to")?.unwrap_or(u64::MAX);
+    Ok(last_s.saturating_sub(GREGORIAN_1970_S - 1).saturating_mul(1_000))
+}
+
 /// A record as Crossbar shows it.
 fn cdr(record: &Record, owners: &Owners) -> Value {
     let start_s = record.created_at_ms / 1_000;

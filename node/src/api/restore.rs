@@ -95,6 +95,8 @@ async fn restore(
         documents.into_iter().enumerate().partition(|(_, saved)| goes_first(saved));
     let mut entries = Vec::new();
     for group in [first, others] {
+        #[cfg(feature = "server")]
+        state.retention.refresh().await?;
         let work =
             group.into_iter().map(|(place, saved)| async move { (place, run.entry(saved).await) });
         entries.extend(state.documents.in_bulk(work.collect::<Vec<_>>()).await);
@@ -122,6 +124,10 @@ impl Run<'_> {
         &self,
         saved: &mut SavedDocument,
     ) -> Result<(Restored, Option<&'static str>), Error> {
+        #[cfg(feature = "server")]
+        if self.state.retention.rules().erases_document(&saved.database, &saved.fields) {
+            return Ok((Restored::Skipped, None));
+        }
         let documents = &self.state.documents;
         let (present, is_deleted) = documents.present(saved).await?;
         let fields = present.as_ref().map(|entry| entry.fields());

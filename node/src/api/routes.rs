@@ -71,6 +71,10 @@ pub(super) fn all() -> Vec<Route> {
         super::erasing::routes(),
         #[cfg(feature = "server")]
         super::backup_schedule::routes(),
+        #[cfg(feature = "server")]
+        super::erasures::routes(),
+        #[cfg(feature = "server")]
+        super::retention::routes(),
         super::crossbar::routes(),
     ];
     let mut all: Vec<_> = declared.into_iter().flatten().collect();

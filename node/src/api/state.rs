@@ -54,6 +54,10 @@ pub(super) struct ApiState {
     #[cfg(feature = "fax")]
     pub(super) faxes: crate::faxes::Faxes,
     pub(super) records: Records,
+    #[cfg(feature = "server")]
+    pub(super) retention: crate::retention::Retention,
+    #[cfg(feature = "server")]
+    pub(super) purge: crate::purge::Purge,
     pub(super) log: Log,
     pub(super) sounds: Sounds,
     #[cfg(feature = "server")]

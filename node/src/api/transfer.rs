@@ -200,6 +200,11 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     struct Documents {
         documents: Vec<Value>,
     }
+    #[cfg(feature = "server")]
+    if request.state.retention.rules().erases_account(request.account()) {
+        let message = "This account was erased, so its ID cannot be used again.";
+        return Err(super::refusal::conflict("erased", message.to_owned()));
+    }
     let Documents { documents } = request.data()?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let outcomes = accounts.import(&requester, request.account(), documents).await?;

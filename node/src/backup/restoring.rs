@@ -30,8 +30,10 @@ impl Engine {
         series: Series,
         lines: Vec<String>,
     ) -> Result<Adopted, Error> {
-        let (mut wanted, expired) = (Vec::new(), 0);
+        let (mut wanted, mut expired) = (Vec::new(), 0);
         for line in lines {
+            // The log deletes these itself, once they are in the monthly totals.
+            expired += usize::from(self.log.is_outdated(&line));
             if series == Series::Calls {
                 wanted.push(line);
             } else {

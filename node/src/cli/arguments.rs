@@ -286,6 +286,14 @@ pub(super) enum Command {
     /// List the records of ended calls, or print new ones as calls end
     #[command(after_help = super::records::HELP)]
     Records(Box<super::records::Options>),
+    /// Show or change how long each kind of data is kept
+    #[cfg(feature = "server")]
+    #[command(after_help = super::retention::HELP)]
+    Retention(super::retention::Options),
+    /// Erase a caller or an account on all nodes
+    #[cfg(feature = "server")]
+    #[command(subcommand, after_help = super::erase::HELP)]
+    Erase(super::erase::Command),
     /// Save an account to a file
     #[command(after_help = super::accounts::EXPORT_HELP)]
     Export(super::accounts::Export),

@@ -30,6 +30,8 @@ mod edit;
 #[cfg(feature = "console")]
 mod emergency;
 #[cfg(feature = "server")]
+mod erase;
+#[cfg(feature = "server")]
 mod erasing;
 mod events;
 #[cfg(feature = "console")]
@@ -59,6 +61,8 @@ mod rabbitmq;
 #[cfg(feature = "rates")]
 mod rates;
 mod records;
+#[cfg(feature = "server")]
+mod retention;
 mod route;
 mod service;
 mod setup;
@@ -261,6 +265,10 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
         #[cfg(feature = "fax")]
         Command::DrawFax => crate::faxes::serve(),
+        #[cfg(feature = "server")]
+        Command::Retention(wanted) => retention::run(&client()?, wanted, json).await,
+        #[cfg(feature = "server")]
+        Command::Erase(command) => erase::run(&client()?, command, json).await,
         Command::Records(wanted) => match *wanted {
             #[cfg(feature = "sinks")]
             records::Options { command: Some(command), .. } => {

@@ -218,6 +218,10 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
             Ok(true)
         };
         pages(client, &path, usize::MAX, wanted.partial, add).await?;
+        let filters = [&wanted.user, &wanted.number, &wanted.find, &wanted.call];
+        if !wanted.missed && filters.into_iter().all(Option::is_none) {
+            adder.add_stored(client, &format!("since_ms={since}{until}{query}")).await?;
+        }
         return adder.print(client, json, wanted.csv).await;
     }
     let most = if since_ms.is_some() { usize::MAX } else { limit };

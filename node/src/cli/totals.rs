@@ -10,7 +10,7 @@ use super::output::{print, print_json, print_on};
 use super::table::Table;
 use crate::Error;
 use crate::log::time_text;
-use crate::records::totals::{Group, Totals};
+use crate::records::totals::{Group, Subtotal, Subtotals, Totals};
 use crate::records::{Record, csv};
 
 const COLUMNS: [&str; 10] = [
@@ -41,13 +41,14 @@ pub(super) enum By {
 pub(super) struct Adder<'a> {
     by: &'a [By],
     timezone: &'a str,
-    totals: Totals,
+    listed: Subtotals,
+    stored: Vec<Subtotal>,
     read: u64,
 }
 
 impl<'a> Adder<'a> {
     pub(super) fn new(by: &'a [By], timezone: &'a str) -> Self {
-        Self { by, timezone, totals: Totals::default(), read: 0 }
+        Self { by, timezone, listed: Subtotals::default(), stored: Vec::new(), read: 0 }
     }
 
     pub(super) fn add(&mut self, record: &Value) {
@@ -56,19 +57,40 @@ impl<'a> Adder<'a> {
             let at = time_text(record["ended_at_ms"].as_u64().unwrap_or_default());
             eprintln!("read {} records, back to {at}", self.read);
         }
-        let Some(record) = Record::deserialize(record).ok().filter(Record::is_charged) else {
-            return;
+        if let Some(record) = Record::deserialize(record).ok().filter(Record::is_charged) {
+            self.listed.add(record);
+        }
+    }
+
+    /// Adds the totals of expired CDRs.
+    pub(super) async fn add_stored(&mut self, client: &Client, query: &str) -> Result<(), Error> {
+        self.stored = match client.get(&format!("/v2/records/totals?{query}")).await {
+            // Earlier releases have none.
+            Err(Error::Answer { status: 404, .. }) => Vec::new(),
+            answer => Vec::deserialize(answer?).unwrap_or_default(),
         };
-        let mut group = Group::of(&record, self.timezone);
-        let Group { month, account_id, seller_id, resource_id, .. } = &mut group;
-        let all = [
-            (By::Month, month),
-            (By::Account, account_id),
-            (By::Carrier, seller_id),
-            (By::Carrier, resource_id),
-        ];
-        all.into_iter().filter(|(by, _)| !self.by.contains(by)).for_each(|(_, name)| name.clear());
-        self.totals.add(group, &record);
+        Ok(())
+    }
+
+    fn totals(self) -> Totals {
+        let mut totals = Totals::default();
+        for Subtotal { slot, amounts } in
+            self.listed.except(&self.stored).into_iter().chain(self.stored)
+        {
+            let mut group = Group::of(&slot, self.timezone);
+            let Group { month, account_id, seller_id, resource_id, .. } = &mut group;
+            let all = [
+                (By::Month, month),
+                (By::Account, account_id),
+                (By::Carrier, seller_id),
+                (By::Carrier, resource_id),
+            ];
+            all.into_iter()
+                .filter(|(by, _)| !self.by.contains(by))
+                .for_each(|(_, name)| name.clear());
+            totals.add(group, amounts);
+        }
+        totals
     }
 
     pub(super) async fn print(
@@ -78,7 +100,7 @@ impl<'a> Adder<'a> {
         is_csv: bool,
     ) -> Result<(), Error> {
         let mut rows = Vec::new();
-        for (group, total) in self.totals.0 {
+        for (group, total) in self.totals().0 {
             let mut row = total.with(&group);
             row["account"] = name(client, &group.account_id, &group.account_id).await;
             row["carrier"] = name(client, &group.seller_id, &group.resource_id).await;

@@ -29,6 +29,9 @@ pub(crate) struct Balance {
     withdrawn: Money,
     home_switch: Option<String>,
     pots: Vec<ShownPot>,
+    /// The part of `spent` that nodes have fetched from the switches, in millionths.
+    #[serde(skip)]
+    pub(super) logged: u64,
 }
 
 #[derive(Debug, Serialize)]
@@ -115,6 +118,8 @@ impl Credit {
             // Legs that ran on a switch that is written off have used what they held.
             let lost = pot.held - shown.reserved.0;
             all.spent = all.spent + Money(pot.spent + lost);
+            let new = pot.bookings.iter().filter(|it| it.serial > pot.stored && it.kind != "debit");
+            all.logged += (pot.spent + lost).saturating_sub(new.map(|it| it.amount).sum());
             all.withdrawn = all.withdrawn + Money(pot.withdrawn);
             all.reserved = all.reserved + shown.reserved;
             all.pots.push(shown);
@@ -147,7 +152,8 @@ impl Credit {
     }
 
     /// A page of payments and bookings, the latest first, of one service or of all. Also returns
-    /// where the next page starts, and the nodes that did not answer.
+    /// where the next page starts, and the nodes that did not answer. The totals of expired entries
+    /// up to `until_ms` come last.
     ///
     /// # Errors
     /// If the documents or the log cannot be read.
@@ -155,6 +161,7 @@ impl Credit {
         &self,
         mut search: Search,
         service: Option<&str>,
+        until_ms: u64,
     ) -> Result<(Vec<Value>, Option<Key>, Vec<NodeId>), Error> {
         let account = search.account.clone().unwrap_or_default();
         let kinds = [("call", CALLS_SERVICE), ("lost", CALLS_SERVICE), ("sms", SMS_SERVICE)];
@@ -168,7 +175,9 @@ impl Credit {
             entries.extend(page.entries().map(|entry| (key(&entry), shown(&entry))));
             (next, unanswered) = (page.next, page.unanswered);
         }
-        for payment in self.all::<Payment>(&account, PAYMENT).await? {
+        let payments = self.all::<Payment>(&account, PAYMENT).await?;
+        let opened_ms = payments.iter().map(|payment| payment.at_ms).min();
+        for payment in payments {
             let key = Key { at_ms: payment.at_ms, id: payment.source.document() };
             let is_wanted = service.is_none_or(|service| service == payment.source.service)
                 && key.at_ms >= search.since_ms
@@ -176,8 +185,22 @@ impl Credit {
                 && next.as_ref().is_none_or(|next| key >= *next);
             entries.extend(is_wanted.then(|| (key, payment.shown())));
         }
-        entries.sort_by(|one, other| other.0.cmp(&one.0));
         let limit = search.limit.max(1) as usize;
+        if next.is_none() && entries.len() <= limit {
+            let times = search.since_ms..until_ms;
+            let opened_ms = opened_ms.filter(|at_ms| service.is_none() && times.contains(at_ms));
+            let (carried, silent) = self.carried(&account, opened_ms).await?;
+            unanswered.retain(|node| !silent.contains(node));
+            unanswered.extend(silent);
+            for one in carried {
+                let key = Key { at_ms: 0, id: one.id.clone() };
+                let is_wanted = service.is_none_or(|service| service == one.service)
+                    && times.contains(&one.at_ms)
+                    && key < search.before;
+                entries.extend(is_wanted.then(|| (key, one.shown())));
+            }
+        }
+        entries.sort_by(|one, other| other.0.cmp(&one.0));
         if entries.len() > limit {
             entries.truncate(limit);
             next = entries.last().map(|(key, _)| key.clone());

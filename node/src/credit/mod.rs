@@ -8,6 +8,7 @@
 
 mod backup;
 mod books;
+mod carried;
 mod copies;
 mod ledger;
 mod moves;

@@ -42,6 +42,24 @@ impl Documents {
         is_behind
     }
 
+    /// Whether this node has had the same cluster database as a full member that is up, or is the
+    /// only full member. If not, it compares them.
+    pub(crate) fn is_in_touch(&self, cluster: &Cluster) -> bool {
+        let (own, registry) = (cluster.local(), cluster.registry().borrow().clone());
+        let mut full = others_alive(&cluster.members().borrow(), own);
+        full.retain(|member| cluster.is_full(*member));
+        let has_compared = |member: &NodeId| {
+            let acknowledged = self.inner.acknowledged();
+            acknowledged.get(CLUSTER_DATABASE).is_some_and(|heard| heard.contains_key(member))
+        };
+        let is_in_touch = full.iter().any(has_compared)
+            || registry.members().all(|(member, _)| member == own || !cluster.is_full(member));
+        if let Some(member) = full.first().filter(|_| !is_in_touch) {
+            ask(cluster, *member);
+        }
+        is_in_touch
+    }
+
     /// Waits briefly until another full member has the cluster's keys, if one is alive.
     pub(super) async fn wait_for_second_holder(&self, cluster: &Cluster) -> Result<(), Error> {
         let others = others_alive(&cluster.members().borrow(), cluster.local());

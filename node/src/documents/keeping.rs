@@ -343,7 +343,7 @@ impl Documents {
         self.set_own_field(KEEPS_FIELD, wanted.to_field()).await
     }
 
-    async fn discard(&self, databases: Vec<String>) -> Result<(), Error> {
+    pub(crate) async fn discard(&self, databases: Vec<String>) -> Result<(), Error> {
         self.on_store_thread(move |store| {
             databases.iter().try_for_each(|database| store.discard(database))
         })

@@ -62,7 +62,6 @@ use replication::Incoming;
 #[cfg(test)]
 pub(crate) use replication::examples;
 pub(crate) use schema::BROWSER_DEVICE;
-#[cfg(feature = "console")]
 pub(crate) use schema::OPERATORS_DATABASE;
 #[cfg(test)]
 pub(crate) use schema::SCHEMA;

@@ -191,6 +191,21 @@ impl Documents {
         self.on_store_thread(move |store| store.databases(after.as_deref(), limit)).await
     }
 
+    /// The IDs of all accounts of which this node has a database, even an emptied one.
+    pub(crate) async fn stored_accounts(&self) -> Result<Vec<String>, Error> {
+        let (mut after, mut all) = (None::<String>, Vec::new());
+        loop {
+            let page = self
+                .on_read_thread(move |store| store.not_forgotten(after.as_deref(), MAX_PAGE_ROWS));
+            let mut page = page.await?;
+            let ids =
+                page.iter().filter_map(|(name, _)| name.strip_prefix(super::ACCOUNT_DATABASE));
+            all.extend(ids.map(str::to_owned));
+            let Some((last, _)) = page.pop() else { return Ok(all) };
+            after = Some(last);
+        }
+    }
+
     /// The documents of a database that have changed after the number `since`, each at its latest
     /// change.
     ///

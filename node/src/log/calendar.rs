@@ -3,12 +3,12 @@
 const DAY_MS: u64 = 86_400_000;
 
 /// The day of a time, counted from 1970-01-01.
-pub(super) fn day_of(unix_ms: u64) -> u32 {
+pub(crate) fn day_of(unix_ms: u64) -> u32 {
     u32::try_from(unix_ms / DAY_MS).unwrap_or(u32::MAX)
 }
 
 /// When a day starts, in Unix milliseconds.
-pub(super) fn start_of(day: u32) -> u64 {
+pub(crate) fn start_of(day: u32) -> u64 {
     u64::from(day) * DAY_MS
 }
 

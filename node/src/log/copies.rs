@@ -12,7 +12,7 @@ use super::days::{Appended, COPIED_BYTES};
 use super::entry::{Entry, Kind};
 use super::head::Head;
 use super::nodes::{Answer, Question, ask};
-use super::series::Series;
+use super::series::{QUEUE_KEPT_DAYS, Series};
 use super::{Log, provenance};
 use crate::Error;
 use crate::net::Locked;
@@ -131,7 +131,7 @@ impl Log {
     ) -> Result<Stored, Error> {
         let mut by_day: BTreeMap<u32, Vec<Fields>> = BTreeMap::new();
         let time = if series == Series::Calls { "ended_at_ms" } else { "at_ms" };
-        for fields in entries {
+        for fields in self.sift_fields(entries) {
             let at_ms = fields.get(time).and_then(Value::as_u64).unwrap_or_default();
             by_day.entry(day_of(at_ms)).or_default().push(fields);
         }
@@ -203,14 +203,11 @@ impl Log {
         Ok(())
     }
 
-    async fn delete_old(&self, series: Series) -> Result<(), Error> {
-        // A clock that runs years ahead would delete everything.
-        if self.others().is_some_and(|others| others.is_clock_wrong()) {
-            return Ok(());
-        }
-        let today = day_of(self.inner.host.clock.unix_ms());
-        let first = today.saturating_sub(series.kept_days(self.inner.record_days).into());
-        self.on_disk(series, move |days| days.expire(first)).await
+    /// The other series have retention periods, which the log does not know.
+    async fn expire_queue(&self) -> Result<(), Error> {
+        let now_ms = self.others().and_then(|others| others.confirmed_ms());
+        let first = now_ms.map_or(0, day_of).saturating_sub(QUEUE_KEPT_DAYS.into());
+        self.on_disk(Series::Queue, move |days| days.expire(first)).await
     }
 
     /// Looks after the log until the task is aborted.
@@ -233,7 +230,9 @@ impl Log {
     }
 
     pub(super) async fn keep_up_once(&self, series: Series) -> Result<(), Error> {
-        self.delete_old(series).await?;
+        if series == Series::Queue {
+            self.expire_queue().await?;
+        }
         self.complete_indexes(series).await
     }
 

@@ -43,7 +43,7 @@ const COPIED_AGAIN_BYTES: u64 = 256 * 1024;
 pub(super) struct Days {
     pub(super) series: Series,
     pub(super) audits: Audits,
-    disk: Arc<dyn Disk>,
+    pub(super) disk: Arc<dyn Disk>,
     clock: Arc<dyn Clock>,
     call_terms: CallTerms,
     /// Whether this node keeps indexes. Edges have small files, and read through them.
@@ -477,22 +477,32 @@ impl Days {
     /// Deletes the entries of all days before `first`.
     pub(super) fn expire(&mut self, first: u32) -> io::Result<()> {
         let old: Vec<_> = self.listing()?.days.range(..first).copied().collect();
-        for day in old {
-            let file = self.open(day)?;
-            file.set_len(0)?;
-            file.sync_data()?;
-            if self.has_indexes {
-                self.discard_index(day)?;
-            }
-            self.known.remove(&day);
-            self.newest.remove(&day);
-            self.change_listing(|listing| {
-                listing.days.remove(&day);
-                listing.uncopied.remove(&day);
+        old.into_iter().try_for_each(|day| self.remove(day))
+    }
+
+    /// Deletes a day's entries. This needs no free space.
+    pub(super) fn remove(&mut self, day: u32) -> io::Result<()> {
+        let file = self.open(day)?;
+        file.set_len(0)?;
+        file.sync_data()?;
+        self.rewritten(day)?;
+        self.newest.remove(&day);
+        self.change_listing(|listing| {
+            listing.uncopied.remove(&day);
+            if listing.days.remove(&day) {
                 listing.expired.push(day);
-            })?;
-        }
-        Ok(())
+            }
+        })
+    }
+
+    pub(super) fn is_copied(&mut self, day: u32) -> io::Result<bool> {
+        Ok(!self.listing()?.uncopied.contains_key(&day))
+    }
+
+    /// Whether a reader's places in a day's file are stale. Updates what it has `seen`.
+    pub(super) fn has_moved(&mut self, day: u32, seen: &mut u64) -> io::Result<bool> {
+        let generation = self.audits.of(day)?.generation;
+        Ok(std::mem::replace(seen, generation) != generation)
     }
 
     /// Notes that a day's entries from `start` on may have no copy on another node.

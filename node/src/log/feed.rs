@@ -123,7 +123,7 @@ impl Log {
                 Answer::Heard(heard) if heard.until_ms < u64::MAX => {
                     position.nodes.insert(node, heard.until_ms);
                     has_more |= heard.is_full();
-                    lines.extend(heard.lines);
+                    lines.extend(self.sift_all(heard.lines));
                 }
                 _ => unanswered.push(node),
             }

@@ -57,13 +57,22 @@ pub(super) struct Listening {
     days: Option<Vec<u32>>,
     /// Where that day goes on; none before it is begun.
     place: Option<u64>,
+    generation: u64,
     found: BTreeMap<u64, String>,
 }
 
 impl Listening {
     pub(super) fn new(news: News) -> Self {
         let mark = mark_of(news.account.as_ref());
-        Self { news, mark, until_ms: 0, days: None, place: None, found: BTreeMap::new() }
+        Self {
+            news,
+            mark,
+            until_ms: 0,
+            days: None,
+            place: None,
+            generation: 0,
+            found: BTreeMap::new(),
+        }
     }
 
     /// Reads the next part. Returns what was found once that is all.
@@ -77,6 +86,9 @@ impl Listening {
             }
         };
         let Some(day) = left.last() else { return Ok(Some(self.end())) };
+        if days.has_moved(*day, &mut self.generation)? {
+            *place = None;
+        }
         let file = days.open(*day)?;
         let start = place.map_or_else(|| place_before(&file, news.after_ms), Ok)?;
         let mut is_done = false;

@@ -27,6 +27,7 @@ mod placement;
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod positions;
 mod provenance;
+mod purging;
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod queue;
 mod repair;
@@ -34,6 +35,7 @@ mod repair;
 mod repair_tests;
 mod search;
 mod series;
+mod sieve;
 mod terms;
 #[cfg(test)]
 pub(crate) mod testing;
@@ -62,7 +64,7 @@ use positions::Positions;
 use search::{Found, Scan, merge};
 use terms::CallTerms;
 
-pub(crate) use calendar::{read_time, time_text};
+pub(crate) use calendar::{day_of, read_time, start_of, time_text};
 pub(crate) use census::{CopyReport, Counts};
 pub(crate) use entry::{Entry, Kind};
 #[cfg(feature = "sinks")]
@@ -75,10 +77,12 @@ pub(crate) use nodes::{Custody, Holder, Leg};
 #[cfg(feature = "webhooks")]
 pub(crate) use positions::Progress;
 pub(crate) use positions::{MAIL, receiver_of};
+pub(crate) use purging::OwnDay;
 #[cfg(feature = "webhooks")]
 pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
 pub(crate) use series::Series;
+pub(crate) use sieve::Sieve;
 pub(crate) use terms::Term;
 
 /// Questions of other nodes that are answered at a time. Each can hold a megabyte.
@@ -97,7 +101,8 @@ pub(crate) struct Log {
 struct Inner {
     host: Host,
     node: NodeId,
-    record_days: u16,
+    sieve: Mutex<Option<Arc<dyn Sieve>>>,
+    adopted_at: Mutex<Option<tokio::time::Instant>>,
     call_terms: CallTerms,
     calls: Mutex<Days>,
     entries: Mutex<Days>,
@@ -141,13 +146,13 @@ impl Page {
 }
 
 impl Log {
-    /// The log in the host's data directory. Call records are kept for so many days, and found by
-    /// these words.
-    pub(crate) fn new(host: Host, node: NodeId, record_days: u16, call_terms: CallTerms) -> Self {
+    /// The log in the host's data directory. Call records are found by these words.
+    pub(crate) fn new(host: Host, node: NodeId, call_terms: CallTerms) -> Self {
         let days = |series| Mutex::new(Days::new(&host, series, call_terms));
         let inner = Inner {
             node,
-            record_days,
+            sieve: Mutex::default(),
+            adopted_at: Mutex::default(),
             call_terms,
             calls: days(Series::Calls),
             entries: days(Series::Log),
@@ -256,6 +261,9 @@ impl Log {
             Answer::Found(found) => Some(found),
             _ => None,
         }));
+        for part in &mut parts {
+            part.lines = self.sift_all(std::mem::take(&mut part.lines));
+        }
         let (lines, next) = merge(&search, parts, self.inner.call_terms);
         Ok(Page { lines, next, unanswered: self.with_missing(&search, unanswered) })
     }
@@ -306,7 +314,7 @@ impl Log {
             !provenance.was_listed_by(seen_ms) && !provenance.was_read(position)
         };
         let lines = parts.into_iter().flat_map(|part| part.lines).filter(is_new);
-        Ok((lines.collect(), after_ms, has_more))
+        Ok((self.sift_all(lines), after_ms, has_more))
     }
 
     /// Which of these legs have records at any node that answers.

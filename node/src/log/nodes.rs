@@ -103,8 +103,8 @@ pub(super) trait Others: Send + Sync {
     }
     /// Sends a message without waiting. Returns whether it is on its way.
     fn send(&self, to: NodeId, message: &[u8]) -> bool;
-    /// Whether this machine's clock is wrong, compared with other nodes.
-    fn is_clock_wrong(&self) -> bool;
+    /// See [`Cluster::confirmed_ms`].
+    fn confirmed_ms(&self) -> Option<u64>;
     /// How far the clocks of most nodes are ahead of this one, in milliseconds.
     fn ahead_ms(&self) -> i64;
 }
@@ -183,8 +183,8 @@ impl Others for Cluster {
         self.send_document(to, message).is_ok()
     }
 
-    fn is_clock_wrong(&self) -> bool {
-        self.clock_skew_ms().is_some_and(crate::cluster::is_off)
+    fn confirmed_ms(&self) -> Option<u64> {
+        Cluster::confirmed_ms(self)
     }
 
     fn ahead_ms(&self) -> i64 {

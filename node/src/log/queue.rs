@@ -245,7 +245,8 @@ impl Log {
                 self.ask(node, Question::Queued(wanted.clone())).await
             };
             let Some(Answer::Queued(lines, next)) = answer else { return Err(Error::StoreBusy) };
-            for entry in lines.into_iter().filter_map(|line| Entry::read(&line)).take(wanted.limit)
+            for entry in
+                self.sift_all(lines).iter().filter_map(|line| Entry::read(line)).take(wanted.limit)
             {
                 found.push(entry);
                 wanted.limit -= 1;

@@ -168,6 +168,7 @@ pub(super) struct Scan {
     marks: [String; 2],
     /// The day that is being searched.
     day: Option<u32>,
+    generation: u64,
     /// Where its index goes on; none if the day is read without one.
     cursor: Option<Spot>,
     reader: Backwards,
@@ -186,6 +187,7 @@ impl Scan {
             search,
             marks,
             day: None,
+            generation: 0,
             cursor: None,
             reader: Backwards::new(0),
             read_bytes: 0,
@@ -213,6 +215,7 @@ impl Scan {
                 return Ok(Some(self.end(None)));
             };
             self.day = Some(next);
+            days.has_moved(next, &mut self.generation)?;
             // Entries of the same millisecond are sorted by their IDs, not by their places.
             let end = (self.search.before.at_ms.saturating_add(1), 0);
             self.cursor = days.with_complete_index(next, |_| Ok(end))?;
@@ -221,6 +224,9 @@ impl Scan {
             }
         }
         let Some(day) = self.day else { return Ok(None) };
+        if days.has_moved(day, &mut self.generation)? {
+            (self.cursor, self.reader) = (None, days.reader(day)?);
+        }
         if let Some(cursor) = self.cursor {
             self.cursor = self.search_index(days, day, cursor)?;
         } else if !self.reader.is_done() {
@@ -299,7 +305,11 @@ impl Scan {
     /// Adds a line to what was found, if it belongs there. Only the last entries are kept.
     fn take(&mut self, line: String) {
         if let Some(key) = self.search.fits(&line, self.call_terms) {
-            self.found.insert(key, line);
+            // Without an index, as after a rewrite, earlier revisions are read too.
+            let mark = |line: &str| Head::read(line).map(|head| head.mark);
+            if self.found.get(&key).is_none_or(|known| mark(known) <= mark(&line)) {
+                self.found.insert(key, line);
+            }
             if self.found.len() > self.search.limit as usize {
                 self.found.pop_first();
             }

@@ -52,12 +52,4 @@ impl Series {
     pub(super) fn index(self, day: u32) -> String {
         format!("{}-{}.index", self.name(), date_text(day))
     }
-
-    /// For how many days its files are kept, if the operator keeps call records for so many.
-    pub(super) fn kept_days(self, record_days: u16) -> u16 {
-        match self {
-            Self::Calls | Self::Log => record_days,
-            Self::Queue => QUEUE_KEPT_DAYS,
-        }
-    }
 }

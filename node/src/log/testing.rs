@@ -11,9 +11,6 @@ use crate::net::{Host, Locked};
 use crate::testing::TestDirectory;
 use crate::topic::Topic;
 
-/// How long the logs keep call records, in days.
-const RECORD_DAYS: u16 = 90;
-
 /// The nodes.
 #[derive(Default)]
 pub(crate) struct Wires {
@@ -92,8 +89,8 @@ impl Others for Endpoint {
         true
     }
 
-    fn is_clock_wrong(&self) -> bool {
-        false
+    fn confirmed_ms(&self) -> Option<u64> {
+        None
     }
 
     fn ahead_ms(&self) -> i64 {
@@ -105,7 +102,7 @@ impl Wires {
     /// Starts a node with this disk.
     pub(crate) fn join(self: &Arc<Self>, host: Host, number: u8, call_terms: CallTerms) -> Log {
         let node = id(number);
-        let log = Log::new(host, node, RECORD_DAYS, call_terms);
+        let log = Log::new(host, node, call_terms);
         log.keep_indexes();
         *log.inner.others.locked() = Some(Arc::new(Endpoint { wires: self.clone(), node }));
         self.zones.locked().entry(node).or_default();
@@ -143,7 +140,7 @@ impl Wires {
 impl Log {
     /// A log that knows no other node.
     pub(crate) fn alone(host: Host, call_terms: CallTerms) -> Self {
-        Self::new(host, id(1), RECORD_DAYS, call_terms)
+        Self::new(host, id(1), call_terms)
     }
 
     /// How many entries this node itself has.

@@ -14,6 +14,7 @@ use super::nodes::{Answer, Holder, Question};
 use super::series::{QUEUE_KEPT_DAYS, Series};
 use super::{Log, day_file, provenance};
 use crate::Error;
+use crate::net::Locked;
 
 /// How much of a file travels at once: some 200 CDRs, which take 50 ms to index.
 pub(super) const PART_BYTES: usize = 256 * 1024;
@@ -154,7 +155,7 @@ impl Log {
             let believed = self.believed(node, &part.lines).into_iter();
             part.lines = believed.map(|fields| Value::Object(fields).to_string()).collect();
         }
-        Some(DayPart { lines: self.retained(series, part.lines), ..part })
+        Some(DayPart { lines: self.sift_all(part.lines), ..part })
     }
 
     pub(super) async fn own_part(
@@ -171,7 +172,7 @@ impl Log {
         let first_queued = day_of(self.now_ms()).saturating_sub(QUEUE_KEPT_DAYS.into());
         let is_kept =
             |head: Head| series != Series::Queue || day_of(head.key.at_ms) >= first_queued;
-        lines.retain(|line| Head::read(line).is_some_and(is_kept));
+        lines.retain(|line| Head::read(line).is_some_and(is_kept) && !self.is_outdated(line));
         lines
     }
 
@@ -181,6 +182,7 @@ impl Log {
     /// # Errors
     /// If the disk cannot take them.
     pub(crate) async fn adopt(&self, series: Series, lines: Vec<String>) -> Result<usize, Error> {
+        *self.inner.adopted_at.locked() = Some(tokio::time::Instant::now());
         let lines: Vec<_> = lines.into_iter().map(|line| provenance::restored(&line)).collect();
         let stored = self.store(series, read_fields(&lines).collect()).await?;
         self.repair_soon();

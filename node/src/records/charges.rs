@@ -4,6 +4,7 @@ use fipple_callflow::{COST, PRICE, RATED_NUMBER};
 use fipple_rates::Tariff;
 
 use super::Record;
+use super::closed::{Amounts, Item};
 
 /// Fills them in for a leg that was answered for so many seconds.
 pub(super) fn read(record: &mut Record, seconds: u64, variable: impl Fn(&str) -> String) {
@@ -27,6 +28,18 @@ pub(super) fn read(record: &mut Record, seconds: u64, variable: impl Fn(&str) ->
 }
 
 impl Record {
+    /// What it adds to which total.
+    pub(crate) fn charge(&self) -> (Item, Amounts) {
+        let [name, currency, cost_currency] =
+            [&self.carrier, &self.currency, &self.cost_currency].map(String::clone);
+        let [price, tax, cost] =
+            [self.price, self.tax(), self.cost].map(|it| it.unwrap_or_default().0);
+        (
+            Item { name, currency, cost_currency, has_price: self.price.is_some() },
+            Amounts([1, self.billing_seconds, price, tax, cost]),
+        )
+    }
+
     /// Whether somebody has answered a leg that has a price or a cost.
     pub(crate) fn is_charged(&self) -> bool {
         !self.seller.is_empty() && self.answered_at_ms.is_some()

@@ -8,6 +8,7 @@
 
 mod cdr;
 mod charges;
+pub(crate) mod closed;
 mod collecting;
 pub(crate) mod csv;
 mod damaged;

@@ -29,7 +29,6 @@ impl Record {
     }
 
     /// The sum of its taxes, if they are known.
-    #[cfg(feature = "rates")]
     pub(crate) fn tax(&self) -> Option<Money> {
         Some(self.taxes.as_ref()?.iter().map(|tax| tax.amount).sum())
     }

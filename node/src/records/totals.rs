@@ -1,13 +1,18 @@
 //! Adds up prices, taxes and costs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
 use fipple_rates::Money;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::Record;
+use super::closed::{self, Amounts, Item};
+use crate::Error;
+use crate::documents::Documents;
+use crate::log::day_of;
 
 /// What the calls of a sum have in common. Amounts in different currencies are never added.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -23,21 +28,22 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    pub(crate) fn of(record: &Record, timezone: &str) -> Self {
-        let time = local_time(record.ended_at_ms / 1_000 + GREGORIAN_1970_S, timezone);
+    pub(crate) fn of(slot: &Slot, timezone: &str) -> Self {
+        let time = local_time(slot.at_ms / 1_000 + GREGORIAN_1970_S, timezone);
         // A gateway is named by its account, its carrier and its number, unless the operator has
         // chosen the name.
-        let own = record
-            .carrier
-            .strip_prefix(&record.seller)
+        let own = slot
+            .item
+            .name
+            .strip_prefix(&slot.seller)
             .and_then(|rest| Some(rest.strip_prefix('-')?.rsplit_once('-')?.0));
         Self {
             month: time.chars().take("2026-12".len()).collect(),
-            account_id: record.account.clone(),
-            seller_id: record.seller.clone(),
-            resource_id: own.unwrap_or(&record.carrier).to_owned(),
-            currency: record.currency.clone(),
-            cost_currency: record.cost_currency.clone(),
+            account_id: slot.account.clone(),
+            seller_id: slot.seller.clone(),
+            resource_id: own.unwrap_or(&slot.item.name).to_owned(),
+            currency: slot.item.currency.clone(),
+            cost_currency: slot.item.cost_currency.clone(),
         }
     }
 }
@@ -72,12 +78,79 @@ impl Total {
 pub(crate) struct Totals(pub(crate) BTreeMap<Group, Total>);
 
 impl Totals {
-    pub(crate) fn add(&mut self, group: Group, record: &Record) {
-        let total = self.0.entry(group).or_default();
-        total.calls += 1;
-        total.seconds += record.billing_seconds;
-        total.price = total.price + record.price.unwrap_or_default();
-        total.tax = total.tax + record.tax().unwrap_or_default();
-        total.cost = total.cost + record.cost.unwrap_or_default();
+    pub(crate) fn add(&mut self, group: Group, amounts: Amounts) {
+        let (total, [calls, seconds, price, tax, cost]) =
+            (self.0.entry(group).or_default(), amounts.0);
+        total.calls += calls;
+        total.seconds += seconds;
+        total.price = total.price + Money(price);
+        total.tax = total.tax + Money(tax);
+        total.cost = total.cost + Money(cost);
     }
+}
+
+/// The calls of one [`closed::slot`] with the same parties and carrier.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Slot {
+    at_ms: u64,
+    pub(crate) account: String,
+    pub(crate) seller: String,
+    #[serde(flatten)]
+    pub(crate) item: Item,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Subtotal {
+    #[serde(flatten)]
+    pub(crate) slot: Slot,
+    pub(crate) amounts: Amounts,
+}
+
+/// The sums of the CDRs that still exist.
+#[derive(Debug, Default)]
+pub(crate) struct Subtotals(BTreeMap<Slot, Amounts>);
+
+impl Subtotals {
+    pub(crate) fn add(&mut self, record: Record) {
+        let ((item, amounts), at_ms) = (record.charge(), closed::slot(record.ended_at_ms).start);
+        let slot = Slot { at_ms, account: record.account, seller: record.seller, item };
+        self.0.entry(slot).or_default().include(amounts);
+    }
+
+    /// Those that are not stored. Read the stored ones last: CDRs may expire while they are added.
+    pub(crate) fn except(self, stored: &[Subtotal]) -> Vec<Subtotal> {
+        let closed: BTreeSet<_> = stored.iter().map(|one| &one.slot).collect();
+        let open = self.0.into_iter().filter(|(slot, _)| !closed.contains(slot));
+        open.map(|(slot, amounts)| Subtotal { slot, amounts }).collect()
+    }
+}
+
+/// The stored totals within a time, of the calls that `party` pays or sells, or of all.
+pub(crate) async fn stored(
+    documents: &Documents,
+    party: Option<&str>,
+    times: Range<u64>,
+) -> Result<Vec<Subtotal>, Error> {
+    /// Later years would not sort as text.
+    const LAST_DAY: u32 = 2_900_000;
+    let [first, last] =
+        [times.start, times.end].map(|ms| closed::month_of(day_of(ms).min(LAST_DAY)));
+    let (party, ledger) = (party.map(closed::tag), closed::tag(closed::LEDGER));
+    let is_wanted = |[account, seller, month]: [&str; 3]| {
+        seller != ledger
+            && (first.as_str()..=last.as_str()).contains(&month)
+            && party.as_ref().is_none_or(|party| party == account || party == seller)
+    };
+    let mut all = Vec::new();
+    for (((account, seller), _), day) in closed::read(documents, "", &is_wanted).await? {
+        for (item, slots) in day.0 {
+            let slot = Slot { at_ms: 0, account: account.clone(), seller: seller.clone(), item };
+            for (&at_ms, &amounts) in slots.range(times.start..) {
+                if closed::slot(at_ms).end <= times.end {
+                    all.push(Subtotal { slot: Slot { at_ms, ..slot.clone() }, amounts });
+                }
+            }
+        }
+    }
+    Ok(all)
 }

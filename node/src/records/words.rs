@@ -73,7 +73,6 @@ pub(crate) fn of_call(line: &str) -> Vec<String> {
 }
 
 /// Finds the calls that an account pays or sells.
-#[cfg(feature = "rates")]
 pub(crate) fn charged(account: &str) -> Vec<Term> {
     vec![Term::whole(format!("m{account}"))]
 }

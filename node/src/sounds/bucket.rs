@@ -95,9 +95,10 @@ impl Store {
     /// A page of recordings, with the time when they came, and where the next page begins.
     pub(super) async fn page(
         &self,
+        folder: &str,
         after: Option<String>,
     ) -> Result<(Vec<(SoundId, u64)>, Option<String>), Error> {
-        let (found, next) = self.client.list("", after).await.map_err(failed)?;
+        let (found, next) = self.client.list(folder, after).await.map_err(failed)?;
         let sounds = found.iter().filter_map(|it| Some((sound(&it.name)?, it.modified_ms)));
         Ok((sounds.collect(), next))
     }
@@ -157,7 +158,7 @@ impl Sounds {
         }
         let mut after = None;
         loop {
-            let (page, next) = store.page(after).await?;
+            let (page, next) = store.page("", after).await?;
             for (sound, came_at_ms) in page {
                 match self.need(&sound, came_at_ms).await? {
                     Need::Over => store.remove(&sound).await?,
@@ -255,7 +256,7 @@ mod tests {
         let name = format!("/calls/{}", object(&one));
         assert_eq!(*asked.lock().unwrap(), [format!("HEAD{name}"), format!("PUT{name}")]);
         assert_eq!(store.piece(&one, 0).await.unwrap(), None);
-        let error = store.page(None).await.unwrap_err().to_string();
+        let error = store.page("", None).await.unwrap_err().to_string();
         assert!(error.contains("the permission s3:ListBucket"), "{error}");
     }
 
@@ -302,7 +303,7 @@ mod tests {
             let found = store.piece(&one, number as u32).await.unwrap();
             assert_eq!(found, Some((piece.to_vec(), length)), "{number}");
         }
-        let (page, next) = store.page(None).await.unwrap();
+        let (page, next) = store.page("", None).await.unwrap();
         assert_eq!((page.len(), next), (1, None));
         assert_eq!(page[0].0, one);
         let age_ms = directory.host().clock.unix_ms().abs_diff(page[0].1);

@@ -1,14 +1,15 @@
 //! Finds the recordings that nobody needs any more.
 
-use fipple_callflow::GREGORIAN_1970_S;
 use fipple_crdt::{Edit, Write};
 use serde_json::{Map, Value};
 
 use super::{SoundId, Sounds};
 use crate::Error;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, is_dated};
+use crate::documents::SOUND_INDEX;
 use crate::documents::voicemail::Folder;
-use crate::documents::{ACCOUNT_DATABASE, SOUND_INDEX};
+use crate::retention::periods::RECORDING_DAYS;
+use crate::retention::{Category, Media, Retention, Rules};
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
@@ -18,8 +19,8 @@ const UNNAMED_MS: u64 = DAY_MS;
 /// How many days after it was left a deleted message is gone for good.
 const DELETED_DAYS: u64 = 30;
 
-/// The setting of an account for how many days recordings of calls are kept.
-const RECORDING_DAYS: &str = "recording_days";
+/// How many recordings are checked in one round, so that upkeep does not grow with the audio.
+const ROUND_SOUNDS: usize = 100;
 
 /// What documents say about a recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +33,27 @@ pub(super) enum Need {
 }
 
 impl Sounds {
+    /// Call it before [`Sounds::run`].
+    pub(crate) fn retain_by(&self, retention: Retention) {
+        let _ = self.inner.retention.set(retention);
+    }
+
+    pub(super) fn rules(&self) -> Rules {
+        self.inner.retention.get().map(Retention::rules).unwrap_or_default()
+    }
+
+    /// Deletes what is not needed among the next recordings. Returns where to continue.
+    pub(crate) async fn expire_some(&self, after: String) -> Result<String, Error> {
+        let page = self.on_disk(move |disk| disk.page(&after, ROUND_SOUNDS)).await?;
+        let next = page.get(ROUND_SOUNDS - 1).map(|(last, _)| last.key()).unwrap_or_default();
+        for (sound, came_at_ms) in page {
+            if self.is_forgotten(&sound, came_at_ms).await? {
+                self.on_disk(move |disk| disk.remove(&sound)).await?;
+            }
+        }
+        Ok(next)
+    }
+
     /// Whether no document needs a recording any more. Documents whose time is over are deleted.
     pub(super) async fn is_forgotten(
         &self,
@@ -43,30 +65,37 @@ impl Sounds {
 
     /// Finds out whether a recording is needed, as far as this node can know.
     pub(super) async fn need(&self, sound: &SoundId, came_at_ms: u64) -> Result<Need, Error> {
-        let now_ms = self.inner.host.clock.unix_ms();
-        if now_ms < came_at_ms + UNNAMED_MS {
-            return Ok(Need::Needed);
+        let (documents, database, rules) = (&self.inner.documents, &sound.database, self.rules());
+        let (account, is_kept) = (sound.account(), documents.keeps_whole(database));
+        if rules.erases_account(account)
+            || is_kept
+                && rules.erases_audio(database, &sound.hash)
+                && !self.is_spared(database, &sound.hash).await?
+        {
+            return Ok(Need::Over);
         }
-        let (documents, database) = (&self.inner.documents, &sound.database);
-        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
-        let own = self.inner.cluster.get().map(Cluster::local);
-        let keepers = documents.keepers(database).unwrap_or_default();
+        let now_ms = self.inner.cluster.get().and_then(Cluster::confirmed_ms);
         // A node that keeps no documents of the account, or only some, or that is still fetching
         // them, does not know which recordings they name.
-        if own.is_none_or(|own| !keepers.contains(&own))
-            || documents.get(database, account).await?.is_none()
-        {
+        let Some(now_ms) = now_ms.filter(|now_ms| is_kept && *now_ms >= came_at_ms + UNNAMED_MS)
+        else {
             return Ok(Need::Needed);
-        }
+        };
+        let settings = match documents.get(database, account).await? {
+            Some(entry) => entry.fields(),
+            None if documents.was_deleted(database, account).await? => Map::new(),
+            None => return Ok(Need::Needed),
+        };
         let found = documents.find_all(database, SOUND_INDEX, &sound.hash).await?;
         let mut need = if found.is_empty() { Need::Unnamed } else { Need::Over };
         for entry in found {
             let fields = entry.fields();
-            let days = self.days(database, &fields).await?;
-            let ended_s = fields.get("timestamp").and_then(Value::as_u64).unwrap_or(u64::MAX);
-            let ended_ms = ended_s.saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000);
-            let is_over = |days: u64| ended_ms.saturating_add(days * DAY_MS) < now_ms;
-            if days.is_some_and(is_over) {
+            let since_ms = Media::read(&fields).at_ms();
+            let since_ms =
+                since_ms.and_then(|ms| [ms, came_at_ms].into_iter().find(|it| is_dated(*it)));
+            let end_ms = since_ms.zip(days(&rules, (account, &settings), &fields));
+            let end_ms = end_ms.map(|(ms, days)| ms.saturating_add(days.saturating_mul(DAY_MS)));
+            if rules.now_ms.is_some() && end_ms.is_some_and(|end_ms| end_ms < now_ms) {
                 let document = entry.document.clone();
                 documents.write(Write::new(database.clone(), document, Edit::Delete)).await?;
             } else {
@@ -75,20 +104,21 @@ impl Sounds {
         }
         Ok(need)
     }
+}
 
-    /// How many days a document is kept; none if that is not limited.
-    async fn days(
-        &self,
-        database: &str,
-        fields: &Map<String, Value>,
-    ) -> Result<Option<u64>, Error> {
-        let text = |name: &str| fields.get(name).and_then(Value::as_str).unwrap_or_default();
-        if text("pvt_type") != "recording" {
-            return Ok(Some(DELETED_DAYS).filter(|_| Folder::of(fields) == Folder::Deleted));
+/// How many days an account keeps a document; none if that is not limited.
+fn days(
+    rules: &Rules,
+    (account, settings): (&str, &Map<String, Value>),
+    fields: &Map<String, Value>,
+) -> Option<u64> {
+    let category = Media::read(fields).category()?;
+    let period = rules.periods.days(account, category, None).map(u64::from);
+    match (category, settings.get(RECORDING_DAYS)) {
+        (Category::Recordings, Some(days)) => days.as_u64().filter(|days| *days > 0),
+        (Category::Voicemail, _) if Folder::of(fields) == Folder::Deleted => {
+            Some(period.map_or(DELETED_DAYS, |days| days.min(DELETED_DAYS)))
         }
-        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
-        let account = self.inner.documents.get(database, account).await?;
-        let days = account.and_then(|entry| entry.fields().get(RECORDING_DAYS)?.as_u64());
-        Ok(days.filter(|days| *days > 0))
+        _ => period,
     }
 }

@@ -16,6 +16,7 @@ mod collecting;
 #[cfg(feature = "media")]
 mod converting;
 mod disk;
+mod erasing;
 mod expiring;
 mod keeping;
 mod maintenance;
@@ -91,6 +92,7 @@ struct Inner {
     maintenance: Mutex<Option<AbortHandle>>,
     /// None until the node has joined its cluster.
     cluster: OnceLock<Cluster>,
+    retention: OnceLock<crate::retention::Retention>,
     /// The switches that this node is attached to.
     attached: Mutex<BTreeMap<String, SwitchApi>>,
     transfers: Mutex<placing::Transfers>,
@@ -147,6 +149,7 @@ impl Sounds {
             store_state: Mutex::default(),
             maintenance: Mutex::default(),
             cluster: OnceLock::new(),
+            retention: OnceLock::new(),
             attached: Mutex::default(),
             transfers: Mutex::default(),
             missing_media: Mutex::default(),

@@ -41,6 +41,11 @@ pub(super) fn take(name: &str, copy: &str) -> String {
     format!("lua fipple_sounds.lua take {name} {copy}")
 }
 
+/// The command that deletes a copy, or a file below `fipple/`.
+pub(super) fn remove(name: &str) -> String {
+    format!("lua fipple_sounds.lua remove {name}")
+}
+
 /// The command that deletes copies that are hardly played.
 pub(super) const CLEAN: &str = "lua fipple_sounds.lua clean";
 

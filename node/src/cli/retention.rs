@@ -1,0 +1,103 @@
+//! `fipple retention`
+
+use std::collections::BTreeMap;
+
+use clap::{Args, Subcommand};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::client::{Client, segment};
+use super::output::{agrees, print, print_json};
+use super::phones::{find_account, text};
+use super::table::{Table, counted};
+use crate::Error;
+use crate::retention::Category;
+use crate::retention::periods::FOREVER;
+
+pub(super) const HELP: &str = "\
+The kinds are cdrs, ledger, texts, changes, probes, recordings, voicemail and faxes. An account
+inherits from its parent, then from the cluster.
+
+Examples:
+  fipple retention
+  fipple retention set ledger=3650 texts=30
+  fipple retention set --account Office recordings=forever voicemail=inherit";
+
+#[derive(Args)]
+pub(super) struct Options {
+    /// An account's name or ID, instead of the whole cluster
+    #[arg(long, global = true)]
+    account: Option<String>,
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Change periods
+    Set {
+        /// A number of days, `forever` or `inherit`
+        #[arg(value_name = "KIND=DAYS", required = true, value_parser = period)]
+        periods: Vec<(Category, Option<u16>)>,
+        /// Do not ask before shortening a period
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+#[derive(Deserialize)]
+struct Period {
+    kind: Category,
+    days: u16,
+    source: String,
+}
+
+fn period(text: &str) -> Result<(Category, Option<u16>), String> {
+    let (name, days) = text.split_once('=').ok_or("write it like texts=30")?;
+    let kind = Category::ALL.into_iter().find(|kind| kind.name() == name);
+    let kind =
+        kind.ok_or(format!("the kinds are {}", Category::ALL.map(Category::name).join(", ")))?;
+    match (days, days.trim_end_matches('d').parse()) {
+        ("inherit", _) => Ok((kind, None)),
+        ("forever", _) => Ok((kind, Some(FOREVER))),
+        (_, Ok(days @ 1..)) => Ok((kind, Some(days))),
+        _ => Err("give 1 to 36500 days, `forever` or `inherit`".to_owned()),
+    }
+}
+
+fn read(answer: &Value) -> Vec<Period> {
+    Vec::deserialize(answer).unwrap_or_default()
+}
+
+pub(super) async fn run(client: &Client, options: Options, json: bool) -> Result<(), Error> {
+    let path = match options.account {
+        Some(account) => {
+            let account = find_account(client, &account).await?;
+            format!("/v2/accounts/{}/retention", segment(text(&account, "id")))
+        }
+        None => "/v2/retention".to_owned(),
+    };
+    let mut answer = client.get(&path).await?;
+    if let Some(Command::Set { periods, yes }) = options.command {
+        let periods = BTreeMap::from_iter(periods);
+        let may_shorten = read(&answer).iter().any(|now| match periods.get(&now.kind) {
+            None | Some(Some(FOREVER)) => false,
+            Some(days) => now.days == FOREVER || *days < Some(now.days),
+        });
+        let question = "Data older than the new period is deleted for good. Continue?";
+        if may_shorten && !yes && !agrees(question, "shorten the period")? {
+            return print("Nothing was changed.");
+        }
+        answer = client.patch(&path, json!(periods)).await?;
+    }
+    if json {
+        return print_json(&answer);
+    }
+    let mut table = Table::new(["KIND", "KEPT", "SET BY"]);
+    for Period { kind, days, source } in read(&answer) {
+        let is_forever = days == FOREVER && source != "record_days";
+        let kept = if is_forever { "forever".to_owned() } else { counted(days.into(), "day") };
+        table.row([kind.name().to_owned(), kept, source]);
+    }
+    print(&table.render())
+}
