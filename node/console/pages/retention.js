@@ -157,5 +157,7 @@ function Erasures({ isCluster }) {
   ];
   const rows = data?.filter(isShown).map(rowOf) ?? [];
   const headings = [t`Ordered`, t`Erasure`, t`Progress`];
-  return rows.length > 0 && html`<${Table} label=${t`Erasures`} headings=${headings} rows=${rows} />`;
+  return (
+    rows.length > 0 && html`<${Table} label=${t`Erasures`} headings=${headings} rows=${rows} />`
+  );
 }
