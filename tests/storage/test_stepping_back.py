@@ -4,20 +4,20 @@ import base64
 import json
 import signal
 import subprocess
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
 from cluster import form, free_address, wait_for
+from subscriber import Subscriber
 
 
 @pytest.fixture
 def switch(cluster):
     """The flags of a node that reaches it."""
     address = free_address()
-    cluster.switch(address)
+    # With `--node` it writes CDRs. It has no phones to ask about.
+    cluster.switch(address, "--node", address)
     return ["--switch", f"fs1={address}"]
 
 
@@ -104,13 +104,16 @@ def test_the_only_node_that_reaches_a_switch_keeps_it_and_relays_lookups(cluster
 
 def test_a_read_only_disk_counts(cluster):
     node, healthy = form([cluster.node("a").small_disk(), cluster.node("b")])
+    crm = Subscriber(node)
+    crm.change(node).expect_each_once()
     node.stop()
     subprocess.check_call(["mount", "-o", "remount,ro", node.dir])
     node.start()
     wait_for("it steps back", lambda: member(healthy, node).get("disk") == "read-only")
     subprocess.check_call(["mount", "-o", "remount,rw", node.dir])
     wait_for("it returns", lambda: "disk" not in member(healthy, node))
-    node.run("docs", "put", "notes", "back", "{}")
+    healthy.stop()
+    crm.change(node).expect_each_once()
 
 
 def test_the_previous_release_takes_over_the_switch(cluster, switch, previous):
@@ -121,42 +124,17 @@ def test_the_previous_release_takes_over_the_switch(cluster, switch, previous):
     wait_for("the switch moves", lambda: is_attached(old), 30)
 
 
-class Webhook(BaseHTTPRequestHandler):
-    def do_POST(self):
-        body, status = self.rfile.read(int(self.headers["Content-Length"])), self.server.status
-        self.server.requests.append((status, body))
-        self.send_response(status)
-        self.end_headers()
-
-
 def test_waiting_and_new_webhook_events_arrive_once(cluster):
-    server = cluster.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Webhook))
-    server.status, server.requests = 503, []
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    cluster.callback(server.shutdown)
     nodes = form([cluster.node(name).small_disk() for name in "ab"])
-    nodes[0].run("docs", "put", "cluster", "webhooks", '{"allow": ["127.0.0.1"]}')
-    account = "/v2/accounts/" + nodes[0].ask("PUT", "/v2/accounts", {"name": "Office"})["id"]
-    hook = {"name": "CRM", "hook": "object", "uri": f"http://127.0.0.1:{server.server_port}"}
-    nodes[0].ask("PUT", f"{account}/webhooks", hook)
-
-    def change(node):
-        return node.ask("PUT", f"{account}/menus", {"name": "IVR"})["id"].encode()
-
-    def arrivals(event):
-        return sum(status == 204 and event in body for status, body in server.requests)
-
-    events = [change(nodes[0])]
-    wait_for("an attempt fails", lambda: server.requests)
+    crm = Subscriber(nodes[0], status=503)
+    crm.change(nodes[0])
+    wait_for("an attempt fails", lambda: crm.requests)
     queued = json.loads(next(nodes[0].dir.glob("queue-*.jsonl")).read_text().splitlines()[0])
     other, sender = sorted(nodes, key=lambda node: member(node, node)["id"] == queued["node"])
     sender.fill_disk()
     wait_for("it steps back", lambda: not is_ready(sender))
-    server.status = 204
-    events.append(change(other))
-    wait_for("both arrive", lambda: all(map(arrivals, events)))
+    crm.status = 204
+    crm.change(other).expect_each_once()
     sender.free_disk()
     wait_for("it returns", lambda: is_ready(sender))
-    events.append(change(sender))
-    wait_for("the third arrives", lambda: arrivals(events[-1]))
-    assert list(map(arrivals, events)) == [1, 1, 1]
+    crm.change(sender).expect_each_once()

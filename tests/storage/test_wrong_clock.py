@@ -7,6 +7,7 @@ import pytest
 
 from bakery import Bakery
 from cluster import form, free_address, meet, start_all, wait_for
+from subscriber import Subscriber
 
 # The archive's data has 90 days left, whenever the test runs.
 KEPT_DAYS = (datetime.date.today() - datetime.date(2026, 12, 29)).days + 90
@@ -90,6 +91,16 @@ def test_a_weekend_off_and_a_corrected_jump_need_no_confirmation(cluster):
     assert not has_notice(node)
 
 
+def test_webhooks_continue_after_a_clock_is_set_back(cluster):
+    node = cluster.node("office").set_clock(0).found()
+    crm = Subscriber(node)
+    wait_for_state(node.set_clock(365), "jumped")
+    crm.change(node).expect_each_once()
+    node.stop()
+    node.set_clock(0).start()
+    crm.change(node).expect_each_once()
+
+
 def test_what_a_peer_said_before_a_jump_does_not_confirm_it(cluster):
     node, _ = form([cluster.node(name).set_clock(0) for name in "ab"])
     wait_for_state(node, "confirmed")
@@ -103,7 +114,7 @@ def test_what_a_peer_said_before_a_jump_does_not_confirm_it(cluster):
 def test_cdrs_of_a_switch_that_is_far_behind_are_kept_for_their_whole_period(cluster, days_behind):
     address = free_address()
     node = cluster.node("office", "--switch", f"fs1={address}").set_clock(0).found()
-    cluster.switch(address, env=cluster.node("router").set_clock(-days_behind).env)
+    cluster.switch(address, "--node", node.api, env=cluster.node("router").set_clock(-days_behind).env)
     wait_for("the node attaches", lambda: node.run("switches")[0]["state"] == "attached")
     node.run("call", node.run("originate", "null/x")["uuid"], "hangup")
 

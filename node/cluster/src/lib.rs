@@ -88,7 +88,7 @@ use time::Time;
 use trust::Trust;
 
 pub use clocks::is_off;
-pub use confirmed::{Doubt, is_dated};
+pub use confirmed::{Doubt, is_dated, is_late};
 pub use error::Error;
 pub use founding::{found, issue_token, let_in, read_registry, tokens, withdraw_token};
 pub use identity::Identity;

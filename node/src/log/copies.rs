@@ -68,7 +68,8 @@ impl Log {
             return Ok(());
         }
         let own = |fields| stored_by(self.inner.node, fields);
-        let entries: Vec<_> = entries.into_iter().map(own).collect();
+        let mut entries: Vec<_> = entries.into_iter().map(own).collect();
+        self.note_arrival(series, &mut entries);
         let stored = self.store(series, entries).await?;
         // Entries that were there already are copied again: the node may have been killed before it
         // could do that.
@@ -97,7 +98,11 @@ impl Log {
         series: Series,
         lines: Vec<String>,
     ) -> Result<(), Error> {
-        let entries = self.believed(from, &lines).into_iter();
+        let mut entries = self.believed(from, &lines);
+        if self.others().is_some_and(|others| !others.is_full(from)) {
+            self.note_arrival(series, &mut entries);
+        }
+        let entries = entries.into_iter();
         self.store(series, entries.map(|fields| stored_by(from, fields)).collect()).await.map(drop)
     }
 
@@ -205,7 +210,7 @@ impl Log {
 
     /// The other series have retention periods, which the log does not know.
     async fn expire_queue(&self) -> Result<(), Error> {
-        let now_ms = self.others().and_then(|others| others.confirmed_ms());
+        let now_ms = self.confirmed_ms();
         let first = now_ms.map_or(0, day_of).saturating_sub(QUEUE_KEPT_DAYS.into());
         self.on_disk(Series::Queue, move |days| days.expire(first)).await
     }

@@ -169,6 +169,11 @@ impl Days {
         self.last_number
     }
 
+    /// Gives all later entries higher numbers than this one.
+    pub(super) fn number_above(&mut self, number: u64) {
+        self.last_number = self.last_number.max(number);
+    }
+
     /// A reader for a day's entries.
     pub(super) fn reader(&self, day: u32) -> io::Result<Backwards> {
         Ok(Backwards::new(self.open(day)?.len()?))
@@ -306,7 +311,7 @@ impl Days {
         tracing::warn!(file, problem, "rebuilding an unusable log index");
         if let Err(error) = self.discard_index(day) {
             // Lists take longer without indexes, but nothing is missing.
-            tracing::error!(file, %error, "the log has no indexes until the node restarts");
+            tracing::error!(file, %error, "the log has no indexes until the disk recovers");
             self.has_indexes = false;
             self.indexes.clear();
         }

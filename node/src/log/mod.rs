@@ -7,6 +7,7 @@
 //! `queue` holds what is to be sent, and `positions` how far its receivers are. `repair`
 //! replaces lost copies, `census` counts them, and `transfer` moves whole days.
 
+mod arrival;
 mod audit;
 mod calendar;
 mod census;

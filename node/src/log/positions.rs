@@ -10,6 +10,7 @@ use minicbor::{Decode, Encode};
 use redb::{Builder, Database, ReadableDatabase, ReadableTable, TableDefinition};
 
 use super::Log;
+use super::days::Days;
 use super::index::failed;
 use super::nodes::{Answer, Question, ask};
 use super::queue::Position;
@@ -247,10 +248,15 @@ impl Log {
     }
 
     pub(super) async fn join(&self, report: Report) -> Result<(), Error> {
-        let (disk, inner, now_ms) =
-            (self.inner.host.disk.clone(), self.inner.clone(), self.now_ms());
-        let joined =
-            move |_: &mut _| inner.positions.locked().join(&disk, report, now_ms).map(drop);
+        let (inner, now_ms) = (self.inner.clone(), self.confirmed_ms().unwrap_or_default());
+        let joined = move |days: &mut Days| {
+            let (mut positions, own) = (inner.positions.locked(), inner.node.to_string());
+            let saved = positions.join(&inner.host.disk, report, now_ms).map(drop);
+            // Numbers follow the clock. After it was ahead, new entries would count as sent.
+            let sent = positions.all.values().filter_map(|it| it.position.get(&own)).max();
+            days.number_above(sent.copied().unwrap_or_default());
+            saved
+        };
         self.on_disk(Series::Queue, joined).await
     }
 
@@ -272,6 +278,17 @@ impl Log {
     /// If the disk does not take it.
     pub(crate) async fn catch_up(&self) -> Result<(), Error> {
         let Some(others) = self.others() else { return Ok(()) };
+        if others.is_sender() && others.can_store(self.inner.node) {
+            // A failed disk turns the indexes off, and the queue cannot be read without them.
+            for series in Series::ALL {
+                self.on_disk(series, |days| {
+                    days.keep_indexes();
+                    Ok(())
+                })
+                .await?;
+            }
+            self.join(Report::new()).await?;
+        }
         for other in others.alive().into_iter().filter(|other| other.is_sender) {
             let mut after = String::new();
             loop {

@@ -180,6 +180,7 @@ impl Log {
     pub(super) async fn take_over(&self, from: NodeId, lines: Vec<String>) -> Result<(), Error> {
         let mut entries = self.believed(from, &lines);
         entries.retain(|fields| fields.contains_key("kind"));
+        self.note_arrival(Series::Queue, &mut entries);
         self.queue(entries).await
     }
 

@@ -169,7 +169,8 @@ impl Log {
 
     /// Drops the lines that are damaged, erased or expired.
     pub(super) fn retained(&self, series: Series, mut lines: Vec<String>) -> Vec<String> {
-        let first_queued = day_of(self.now_ms()).saturating_sub(QUEUE_KEPT_DAYS.into());
+        let first_queued =
+            self.confirmed_ms().map_or(0, day_of).saturating_sub(QUEUE_KEPT_DAYS.into());
         let is_kept =
             |head: Head| series != Series::Queue || day_of(head.key.at_ms) >= first_queued;
         lines.retain(|line| Head::read(line).is_some_and(is_kept) && !self.is_outdated(line));

@@ -49,6 +49,10 @@ impl Purge {
         }
         let mut outcome = Ok(());
         for own in &days {
+            // An edge may have dated these lines before its clock was set.
+            if !is_ordered && !own.is_copied && !self.is_full_member() {
+                continue;
+            }
             let known = files.get(&own.name).copied();
             let mut file = known.unwrap_or_default();
             let is_old = own.series != Series::Queue && rules.is_due(rules.earliest_due(own.day));

@@ -42,6 +42,8 @@ pub(super) struct Line {
     kind: Sort,
     at_ms: u64,
     ended_at_ms: u64,
+    /// Set if it has arrived long after its timestamp.
+    pub(super) received_at_ms: Option<u64>,
     answered_at_ms: Option<u64>,
     seller: String,
 }

@@ -46,6 +46,8 @@ pub(crate) struct Fate<'a> {
 pub(crate) struct Media {
     pvt_type: String,
     timestamp: Option<u64>,
+    /// Set if its audio has arrived long after the timestamp.
+    pub(crate) pvt_received_at_ms: Option<u64>,
     pub(crate) call: String,
     caller_number: String,
     dialled_number: String,
@@ -156,6 +158,7 @@ impl Rules {
             (Some(category), _) => self.periods.days(&line.account, category, usual),
             (None, _) => usual.filter(|_| !line.is_queued()),
         };
+        let day = line.received_at_ms.map(day_of).or(day);
         let day = day.or_else(|| is_dated(line.at_ms()).then(|| day_of(line.at_ms())));
         let due = day.zip(days).map(|(day, days)| due(day, days));
         let is_expired = due.is_some_and(|due| self.is_due(due));

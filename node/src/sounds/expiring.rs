@@ -74,7 +74,11 @@ impl Sounds {
         {
             return Ok(Need::Over);
         }
-        let now_ms = self.inner.cluster.get().and_then(Cluster::confirmed_ms);
+        // A node that cannot store misses the documents that others write.
+        let is_current = |it: &&Cluster| {
+            it.can_store(it.local()) || it.registry().borrow().members().count() == 1
+        };
+        let now_ms = self.inner.cluster.get().filter(is_current).and_then(Cluster::confirmed_ms);
         // A node that keeps no documents of the account, or only some, or that is still fetching
         // them, does not know which recordings they name.
         let Some(now_ms) = now_ms.filter(|now_ms| is_kept && *now_ms >= came_at_ms + UNNAMED_MS)
@@ -90,7 +94,8 @@ impl Sounds {
         let mut need = if found.is_empty() { Need::Unnamed } else { Need::Over };
         for entry in found {
             let fields = entry.fields();
-            let since_ms = Media::read(&fields).at_ms();
+            let media = Media::read(&fields);
+            let since_ms = media.pvt_received_at_ms.or(media.at_ms());
             let since_ms =
                 since_ms.and_then(|ms| [ms, came_at_ms].into_iter().find(|it| is_dated(*it)));
             let end_ms = since_ms.zip(days(&rules, (account, &settings), &fields));

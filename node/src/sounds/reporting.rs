@@ -12,8 +12,10 @@ use tokio::time::sleep;
 use super::Sounds;
 use super::others::{Answer, Question};
 use crate::Error;
+use crate::cluster::is_late;
 use crate::documents::{ACCOUNT_DATABASE, SOUND_INDEX, UNCOLLECTED_INDEX};
 use crate::net::Locked;
+use crate::retention::Media;
 
 /// Documents in other nodes' databases whose recordings this node is still to fetch, at most. They
 /// take 500 bytes each.
@@ -140,9 +142,18 @@ impl Sounds {
         &self,
         database: &str,
         document: &str,
-        fields: Map<String, Value>,
+        mut fields: Map<String, Value>,
         is_new: bool,
     ) -> Result<(), Error> {
+        if fields.contains_key(SOUND_INDEX)
+            && let Some(entry) = self.inner.documents.get(database, document).await?
+        {
+            // Audio is collected only while a full member is up, so even an edge knows the time.
+            let now_ms = self.inner.documents.now_ms().unwrap_or_default();
+            if Media::read(&entry.fields()).at_ms().is_some_and(|at_ms| is_late(at_ms, now_ms)) {
+                fields.insert("pvt_received_at_ms".to_owned(), now_ms.into());
+            }
+        }
         let edit = if is_new { Edit::Create(fields) } else { Edit::Patch(fields) };
         match self.inner.documents.write(Write::new(database, document, edit)).await {
             Ok(_) | Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => Ok(()),

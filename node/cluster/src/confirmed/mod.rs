@@ -29,6 +29,12 @@ pub fn is_dated(stamp_ms: u64) -> bool {
     stamp_ms >= DATED_FROM_MS
 }
 
+/// Whether new data is dated over a week ago. Its source's clock may be behind, so its age should
+/// count from now.
+pub fn is_late(stamp_ms: u64, now_ms: u64) -> bool {
+    now_ms.saturating_sub(stamp_ms) > 7 * 24 * judge::HOUR_MS
+}
+
 pub(super) struct Confirmation {
     judge: Judge,
     started: Instant,
