@@ -39,6 +39,11 @@ impl Documents {
         self.inner.metrics.writes_refused.set(u64::from(self.inner.store.refusal().is_some()));
     }
 
+    /// Whether the store took no writes in the last round.
+    pub(crate) fn refuses_writes(&self) -> bool {
+        self.inner.metrics.writes_refused.get() > 0
+    }
+
     /// The longest histories, each with the member that delays its compaction.
     pub fn delayed_histories(&self, cluster: &Cluster) -> Vec<(LongHistory, NodeId)> {
         let scope = self.scope(cluster);

@@ -125,14 +125,14 @@ impl Sounds {
         Store::new(self.inner.host.clone(), &settings, &secret).map(Some)
     }
 
-    /// Whether all full members are alive. A node that is cut off does not know the documents that
-    /// others have written, and would delete their recordings for everybody.
+    /// Whether all full members are alive. A node that is cut off or cannot store lacks the
+    /// documents that others have written, and would delete their recordings for everybody.
     pub(super) fn hears_all(&self) -> bool {
         self.inner.cluster.get().is_some_and(|cluster| {
             let members = cluster.members().borrow().clone();
             let registry = cluster.registry().borrow().clone();
             let mut full = registry.members().filter(|(_, member)| member.role == Role::Full);
-            full.all(|(node, _)| members.is_alive(node))
+            full.all(|(node, _)| members.is_alive(node)) && cluster.can_store(cluster.local())
         })
     }
 

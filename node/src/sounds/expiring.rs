@@ -74,11 +74,7 @@ impl Sounds {
         {
             return Ok(Need::Over);
         }
-        // A node that cannot store misses the documents that others write.
-        let is_current = |it: &&Cluster| {
-            it.can_store(it.local()) || it.registry().borrow().members().count() == 1
-        };
-        let now_ms = self.inner.cluster.get().filter(is_current).and_then(Cluster::confirmed_ms);
+        let now_ms = self.inner.cluster.get().and_then(Cluster::confirmed_ms);
         // A node that keeps no documents of the account, or only some, or that is still fetching
         // them, does not know which recordings they name.
         let Some(now_ms) = now_ms.filter(|now_ms| is_kept && *now_ms >= came_at_ms + UNNAMED_MS)
@@ -91,6 +87,10 @@ impl Sounds {
             None => return Ok(Need::Needed),
         };
         let found = documents.find_all(database, SOUND_INDEX, &sound.hash).await?;
+        // The document may be among those that this disk has refused.
+        if found.is_empty() && documents.refuses_writes() {
+            return Ok(Need::Needed);
+        }
         let mut need = if found.is_empty() { Need::Unnamed } else { Need::Over };
         for entry in found {
             let fields = entry.fields();

@@ -44,7 +44,7 @@ impl StorageWatch {
         for round in (0..PROBE_ROUNDS).cycle() {
             let (before, mut writes) = (verdict.storage(), self.writes.take());
             // After an error the document store attempts no writes until it has recovered.
-            if documents.metrics().writes_refused.get() > 0 {
+            if documents.refuses_writes() {
                 let known = cluster.storage_fault(cluster.local());
                 writes.fault.get_or_insert(known.unwrap_or(Storage::Failing));
             }
