@@ -127,7 +127,7 @@ def test_nothing_is_sent_again(cluster, file):
     old, new = cluster.node("old").found(), cluster.node("new").found()
     account, address = office(old), f"127.0.0.1:{server.server_port}"
     old.run("account", "allow", "Office", address)
-    old.run("person", "add", "Office", "Desk")
+    old.run("person", "add", "Office", "Front Desk")
     hook = {"name": "CRM", "hook": "object", "uri": f"http://{address}/"}
     old.ask("PUT", f"{account}/webhooks", hook)
     old.ask("PUT", f"{account}/sms", {"from": "101", "to": "101", "body": "waiting"})
