@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from bakery import Bakery, add_greeting, audio_hash, wav
-from cluster import start_all, wait_for
+from cluster import free_address, start_all, wait_for
 from s3 import S3
 from seeding import store_recordings
 
@@ -50,13 +50,14 @@ def test_an_empty_machine_gets_all_that_three_nodes_had(cluster, file, folder):
     nodes = start_all(cluster.unpack())
     bakery = Bakery(nodes[0], greetings=9)
     before = bakery.contents(nodes[0])
+    position = json.loads(nodes[0].raw("GET", "/v2/records/feed?after=0")[1])["next"]
     for name, place in [("one", file), ("two", folder)]:
         assert nodes[0].run("backup", *place)["records"] == 20
         new = cluster.node(name)
         new.run("restore", *place, "--yes")
         assert "record_days = 36500" in (new.dir / "fipple.toml").read_text()
         assert bakery.contents(new.start()) == before
-        assert new.ask("GET", "/v2/records/feed?after=0") == []
+        assert new.ask("GET", f"/v2/records/feed?after={position}") == []
     assert nodes[0].run("backup", *folder)["added_bytes"] < 3000
     assert not any(b"Bakery" in it.read_bytes() for it in folder[0].rglob("*") if it.is_file())
 
@@ -127,10 +128,10 @@ def test_nothing_is_sent_again(cluster, file):
     old, new = cluster.node("old").found(), cluster.node("new").found()
     account, address = office(old), f"127.0.0.1:{server.server_port}"
     old.run("account", "allow", "Office", address)
-    old.run("person", "add", "Office", "Front Desk")
+    old.run("person", "add", "Office", "Front Desk", "--number", "+13125550110")
     hook = {"name": "CRM", "hook": "object", "uri": f"http://{address}/"}
     old.ask("PUT", f"{account}/webhooks", hook)
-    old.ask("PUT", f"{account}/sms", {"from": "101", "to": "101", "body": "waiting"})
+    old.ask("PUT", f"{account}/sms", {"from": "+13125550110", "to": "101", "body": "waiting"})
     old.run("backup", *file)
     old.stop()
     events.clear()
@@ -139,6 +140,28 @@ def test_nothing_is_sent_again(cluster, file):
     wait_for("a new change is sent", lambda: any(later in event for event in events))
     assert len(events) == 1
     assert [text["state"] for text in new.ask("GET", f"{account}/sms")] == ["unknown"]
+
+
+def test_credit_on_two_lost_switches_moves_to_a_new_one(cluster, file):
+    def switch(name):
+        cluster.switch(address := free_address())
+        return f"--switch={name}={address}"
+
+    def free(node):
+        return {pot["switch"]: pot["free"] for pot in node.run("credit", "show", "Office")["pots"]}
+
+    old, new = cluster.node("old", switch("a"), switch("b")), cluster.node("new", switch("c"))
+    office(old.found())
+    wait_for("it is paid", lambda: old.run("credit", "pay", "Office", 20, "--id", "in"))
+    wait_for("both have half", lambda: free(old) == {"a": "10.00", "b": "10.00"})
+    old.run("credit", "withdraw", "Office", 12, "--id", "out")
+    old.run("backup", *file)
+    old.kill()
+    new.run("restore", *file, "--yes")
+    new.start()
+    for lost in "ab":
+        wait_for("it is written off", lambda it=lost: new.run("credit", "write-off", it, "--yes"))
+    wait_for("the new switch has the rest", lambda: free(new)["c"] == "8.00")
 
 
 def test_a_customer_and_its_reseller_both_keep_their_entry_for_a_call(cluster, file):

@@ -1,17 +1,17 @@
 //! Reads the JSON body of a request, `{"data": ...}`, with limits on its size and time.
 
-use std::error::Error as _;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use axum::body::{Body, Bytes, to_bytes};
+use axum::BoxError;
+use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
 use futures_util::TryStreamExt;
-use http_body_util::LengthLimitError;
+use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::error::Category;
@@ -122,10 +122,10 @@ async fn read_within(
     max_bytes: usize,
     request: Request,
 ) -> Result<Bytes, Failure> {
-    let reading = to_bytes(request.into_body(), max_bytes);
+    let reading = collect(request.into_body(), max_bytes);
     match tokio::time::timeout(timeout, reading).await {
         Ok(Ok(body)) => Ok(body),
-        Ok(Err(error)) if error.source().is_some_and(|source| source.is::<LengthLimitError>()) => {
+        Ok(Err(error)) if error.is::<LengthLimitError>() => {
             let message = format!("The body is longer than {max_bytes} bytes.");
             Err(Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "body_too_large", message))
         }
@@ -139,6 +139,15 @@ async fn read_within(
             Err(Failure::new(StatusCode::REQUEST_TIMEOUT, "body_too_slow", message))
         }
     }
+}
+
+/// Unlike axum's `to_bytes`, it never holds a large file twice.
+async fn collect(body: Body, max_bytes: usize) -> Result<Bytes, BoxError> {
+    let (mut body, mut bytes) = (Limited::new(body, max_bytes), Vec::new());
+    while let Some(frame) = body.frame().await {
+        bytes.extend_from_slice(&frame?.into_data().unwrap_or_default());
+    }
+    Ok(bytes.into())
 }
 
 /// The text of a body. Programs on Windows send a byte order mark.

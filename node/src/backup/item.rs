@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use crate::Error;
 use crate::documents::{SOUND_INDEX, SavedDocument};
 use crate::hex::to_hex;
-use crate::sounds::SoundId;
+use crate::sounds::{SOUND_MAX_BYTES, SoundId};
 
 /// The format of what follows the documents. Earlier releases stop reading there, so they can
 /// still restore the documents of a new backup.
@@ -75,6 +75,11 @@ pub(crate) struct Audio {
 }
 
 impl Audio {
+    /// Room for its content. A buffer that grows takes up to twice the memory.
+    pub(crate) fn buffer(&self) -> Vec<u8> {
+        Vec::with_capacity(self.bytes.min(SOUND_MAX_BYTES as u64) as usize)
+    }
+
     pub(super) fn of(saved: &SavedDocument) -> Option<Self> {
         #[derive(Deserialize)]
         struct Field {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::mpsc;
 
-use super::{Engine, Item, Machine};
+use super::{Engine, Item, Machine, retrying};
 use crate::Error;
 use crate::cluster::Cluster;
 use crate::net::{DataDirectory, Disk, Locked};
@@ -177,7 +177,7 @@ impl Engine {
         let mut items = Vec::new();
         if let Some(report) = self.machines.report_of(&self.cluster, node).await {
             machine.record_days = Some(report.record_days);
-            let sealed = self.documents.seal_for_backup(json!(report.files)).await;
+            let sealed = retrying(|| self.documents.seal_for_backup(json!(report.files))).await;
             let failed = |error| format!("the files of {name} cannot be encrypted: {error}");
             items.extend(sealed.map(|it| machine.files = it).err().map(failed).map(Item::Omission));
             items.extend(report.unreadable.iter().map(|path| {

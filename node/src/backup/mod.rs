@@ -56,14 +56,16 @@ pub(crate) struct Engine {
     pub(crate) machines: machines::Machines,
 }
 
-/// Repeats a step that fails only because the node is busy.
+/// Repeats a step that fails only because the node is busy, or a key is still on its way.
 pub(crate) async fn retrying<T, Step>(step: impl Fn() -> Step) -> Result<T, Error>
 where
     Step: Future<Output = Result<T, Error>>,
 {
     for _ in 1..ATTEMPTS {
         match step().await {
-            Err(Error::StoreBusy | Error::Answer { status: 429 | 503, .. }) => {}
+            Err(
+                Error::StoreBusy | Error::SecretsLocked | Error::Answer { status: 429 | 503, .. },
+            ) => {}
             done => return done,
         }
         tokio::time::sleep(RETRY_PAUSE).await;

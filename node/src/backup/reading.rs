@@ -136,8 +136,8 @@ impl Reader {
     }
 
     /// Joins the pieces that follow. A damaged one is left out, which the hash reveals.
-    async fn pieces(&mut self) -> Result<Vec<u8>, Error> {
-        let mut content = Vec::new();
+    async fn pieces(&mut self, audio: &Audio) -> Result<Vec<u8>, Error> {
+        let mut content = audio.buffer();
         while content.len() <= SOUND_MAX_BYTES
             && let Some(line) = self.line().await?
         {
@@ -196,7 +196,7 @@ impl Source for Reader {
 
     async fn audio(&mut self, audio: &Audio) -> Result<Option<Vec<u8>>, Error> {
         let content = match self.input.is_file() {
-            true => Some(self.pieces().await?),
+            true => Some(self.pieces(audio).await?),
             false => self.input.audio(audio).await?,
         };
         if content.as_ref().is_some_and(|content| hash_of(content) != audio.hash) {

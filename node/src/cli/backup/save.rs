@@ -32,7 +32,7 @@ impl Input for NodeInput {
         let path = format!("/v2/backup/audio/{}/{}", segment(&audio.database), audio.hash);
         let client = &self.client;
         let fetch = || async {
-            let mut content = Vec::new();
+            let mut content = audio.buffer();
             client.download(&path, &mut content).await.map(|()| Some(content))
         };
         match retrying(fetch).await {
