@@ -13,7 +13,7 @@ import pytest
 from bakery import Bakery, add_greeting, audio_hash, wav
 from cluster import free_address, start_all, wait_for
 from s3 import S3
-from seeding import store_recordings
+from seeding import store_recordings, store_records
 
 
 @pytest.fixture
@@ -105,6 +105,8 @@ def test_revocations_and_erasures_stay(cluster, file):
     assert "it was revoked" in said(node, 0, "restore", *file, "--yes")
     assert node.raw("GET", key)[0] == 404
     assert [node.ask("GET", path)[it] for it in ("name", "enabled")] == [phone["name"], False]
+    node.ask("DELETE", path)
+    assert f'old login back (device "{phone["name"]}")' in said(node, 2, "restore", *file)
 
     node.run("erase", "account", "Bakery", "--yes")
     wait_for("it is erased", lambda: node.raw("GET", account)[0] == 404)
@@ -152,6 +154,7 @@ def test_credit_on_two_lost_switches_moves_to_a_new_one(cluster, file):
 
     old, new = cluster.node("old", switch("a"), switch("b")), cluster.node("new", switch("c"))
     office(old.found())
+    old.run("credit", "enable", "Office")
     wait_for("it is paid", lambda: old.run("credit", "pay", "Office", 20, "--id", "in"))
     wait_for("both have half", lambda: free(old) == {"a": "10.00", "b": "10.00"})
     old.run("credit", "withdraw", "Office", 12, "--id", "out")
@@ -162,6 +165,13 @@ def test_credit_on_two_lost_switches_moves_to_a_new_one(cluster, file):
     for lost in "ab":
         wait_for("it is written off", lambda it=lost: new.run("credit", "write-off", it, "--yes"))
     wait_for("the new switch has the rest", lambda: free(new)["c"] == "8.00")
+
+
+def test_the_preview_counts_cdrs_that_would_expire(cluster, file):
+    old, new = cluster.node("old").found(), cluster.node("new", "--record-days", 10).found()
+    store_records(old, office(old), 30, days=30)
+    old.run("backup", *file)
+    assert "will delete 20 older CDRs" in said(new, 2, "restore", *file)
 
 
 def test_a_customer_and_its_reseller_both_keep_their_entry_for_a_call(cluster, file):

@@ -91,6 +91,7 @@ async fn destination(
     Success::ok(&json!({
         "takes_everything": state.cluster.is_full(state.cluster.local()),
         "is_same_cluster": origin.is_same_cluster(&state),
+        "record_days": state.retention.rules().record_days,
         "is_alone": state.cluster.registry().borrow().members().count() == 1,
     }))
 }

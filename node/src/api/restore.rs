@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
+use fipple_callflow::engine::text;
 use serde::{Deserialize, Serialize};
 
 use super::body::{Data, RequestData};
@@ -16,7 +17,7 @@ use super::state::ApiState;
 use crate::Error;
 use crate::backup::policy::{Verdict, goes_first, review};
 use crate::cluster::Standing;
-use crate::documents::{PAYMENT_DOCUMENT, Restored, SavedDocument};
+use crate::documents::{PAYMENT_DOCUMENT, Restored, SavedDocument, TYPE_INDEX};
 
 pub(super) fn routes() -> Vec<Route> {
     let summary = "Restore documents from a backup, or report what that would change";
@@ -75,9 +76,9 @@ struct RestoredEntry {
     outcome: Option<Restored>,
     /// Why it could not be restored.
     error: Option<String>,
-    /// Why it differs from the backup on purpose.
+    /// What the operator should know about it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    kept: Option<&'static str>,
+    note: Option<String>,
 }
 
 /// `POST /v2/restore`
@@ -113,11 +114,16 @@ struct Run<'a> {
 
 impl Run<'_> {
     async fn entry(&self, mut saved: SavedDocument) -> RestoredEntry {
-        let (outcome, kept, error) = match self.restore(&mut saved).await {
-            Ok((outcome, kept)) => (Some(outcome), kept, None),
+        let (outcome, note, error) = match self.restore(&mut saved).await {
+            Ok((outcome, note)) => (Some(outcome), note, None),
             Err(error) => (None, None, Some(error.to_string())),
         };
-        RestoredEntry { database: saved.database, document: saved.document, outcome, error, kept }
+        let names = ["name", "first_name", "last_name"].map(|field| text(&saved.fields, field));
+        let note = note.map(|why| match names.join(" ").trim() {
+            "" => why.to_owned(),
+            name => format!("{why} ({} {name:?})", text(&saved.fields, TYPE_INDEX)),
+        });
+        RestoredEntry { database: saved.database, document: saved.document, outcome, error, note }
     }
 
     async fn restore(
@@ -132,7 +138,7 @@ impl Run<'_> {
         let (present, is_deleted) = documents.present(saved).await?;
         let fields = present.as_ref().map(|entry| entry.fields());
         // Deletions are forgotten after a week, but this cluster once had all that its backup has.
-        let kept = match review(saved, fields.as_ref(), is_deleted || self.is_same_cluster) {
+        let note = match review(saved, fields.as_ref(), is_deleted || self.is_same_cluster) {
             Verdict::Skip => return Ok((Restored::Skipped, None)),
             Verdict::Withhold(why) => return Ok((Restored::Skipped, Some(why))),
             Verdict::Amend(why) => Some(why),
@@ -141,9 +147,9 @@ impl Run<'_> {
         Ok(match documents.restore_one(saved, present.as_deref(), self.trial).await? {
             // A checkpoint has caught up with its switch, which sets nothing back.
             Restored::Changed if saved.document.starts_with(PAYMENT_DOCUMENT) => {
-                (Restored::Same, kept)
+                (Restored::Same, note)
             }
-            outcome => (outcome, kept),
+            outcome => (outcome, note),
         })
     }
 }

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::mpsc;
+use tokio::time::timeout;
 
 use super::{Engine, Item, Machine, retrying};
 use crate::Error;
@@ -19,6 +21,9 @@ use crate::topic::Topic;
 
 /// How much of its files a member sends. Escaped, it still fits into a message of a megabyte.
 const FILES_MAX_BYTES: usize = 400 * 1024;
+
+/// How long a member may be missing. It, or this node, may have just restarted.
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Questions that may wait for their answer: one for each running backup. More are dropped.
 const QUEUE: usize = 8;
@@ -163,7 +168,9 @@ impl Engine {
     }
 
     async fn items_of(&self, node: NodeId) -> Result<Vec<Item>, Error> {
-        let (members, name) = (self.cluster.members().borrow().clone(), self.name_of(node));
+        let mut members = self.cluster.members();
+        drop(timeout(RECONNECT_TIMEOUT, members.wait_for(|all| all.is_alive(node))).await);
+        let (members, name) = (members.borrow().clone(), self.name_of(node));
         let zone = members.all.get(&node).map(|member| member.zone.clone()).unwrap_or_default();
         let mut machine = Machine { name: name.clone(), zone, ..Machine::default() };
         #[cfg(managed)]

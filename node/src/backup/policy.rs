@@ -41,7 +41,7 @@ pub(crate) enum Verdict {
     Skip,
     /// As [`Verdict::Skip`], but the operator is told why.
     Withhold(&'static str),
-    /// It is restored with a difference.
+    /// It is restored, and the operator is told about a difference or a consequence.
     Amend(&'static str),
 }
 
@@ -76,6 +76,9 @@ pub(crate) fn review(
         _ if is_for_one_use => Verdict::Skip,
         None if was_deleted && is_login => Verdict::Withhold("it was revoked"),
         None if was_deleted && is_irreversible(saved) => Verdict::Withhold("it was removed"),
+        None if was_deleted && ["user", "device"].contains(&kind) && is_enabled(&saved.fields) => {
+            Verdict::Amend("it was deleted, and gets its old login back")
+        }
         None if is_unfinished => finish(&mut saved.fields),
         None => Verdict::Restore,
         #[cfg(feature = "stewards")]

@@ -9,7 +9,7 @@ use super::settings;
 use crate::cli::client::Client;
 use crate::cli::setup;
 use crate::cluster::Identity;
-use crate::config::Config;
+use crate::config::{Config, Settings};
 use crate::error::start_command;
 use crate::net::Host;
 use crate::{Error, Node, Surroundings};
@@ -52,6 +52,9 @@ pub(super) async fn restore(data_dir: &Path, mut plan: Plan) -> Result<(), Error
         return plan.report(done);
     }
     host.disk.remove(MARKER).map_err(Error::io(format!("remove {MARKER} in {directory}")))?;
+    if let Ok(config) = Config::load(Settings::default(), None, data_dir) {
+        plan.warn_of_expiry(config.record_days, host.clock.unix_ms());
+    }
     let reported = plan.report(done);
     let start = match held_back.is_empty() {
         true => start_command(&directory),

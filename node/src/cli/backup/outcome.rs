@@ -15,7 +15,7 @@ pub(super) struct Answer {
     document: String,
     outcome: Option<Restored>,
     error: Option<String>,
-    kept: Option<String>,
+    note: Option<String>,
 }
 
 #[derive(Default, Serialize)]
@@ -27,7 +27,7 @@ pub(super) struct Outcome {
     /// Some of the changed ones.
     #[serde(skip)]
     examples: Vec<String>,
-    kept: Vec<String>,
+    notes: Vec<String>,
     refused: Vec<String>,
     #[serde(skip)]
     pub(super) refusals: u64,
@@ -42,10 +42,10 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    pub(super) fn count(&mut self, Answer { database, document, outcome, error, kept }: Answer) {
+    pub(super) fn count(&mut self, Answer { database, document, outcome, error, note }: Answer) {
         let name = format!("{database} {document}");
         let explained = |why| format!("{name}: {why}");
-        self.kept.extend(kept.filter(|_| self.kept.len() < PROBLEMS_MAX).map(explained));
+        self.notes.extend(note.filter(|_| self.notes.len() < PROBLEMS_MAX).map(explained));
         self.refused.extend(error.filter(|_| self.refused.len() < PROBLEMS_MAX).map(explained));
         match outcome {
             Some(Restored::New) => self.new += 1,
@@ -68,7 +68,7 @@ impl Outcome {
             text += &format!(", {skipped} are skipped (nodes, logins, balances, erased data)");
         }
         let lists =
-            [("set back", &self.examples), ("not undone", &self.kept), ("rejected", &self.refused)];
+            [("set back", &self.examples), ("note", &self.notes), ("rejected", &self.refused)];
         for (label, names) in lists {
             names.iter().for_each(|name| text += &format!("\n  {label}: {name}"));
         }

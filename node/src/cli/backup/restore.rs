@@ -1,6 +1,6 @@
 //! `fipple restore`
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -20,7 +20,7 @@ use crate::cli::files;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::counted;
 use crate::documents::BackupKeys;
-use crate::log::time_text;
+use crate::log::{day_of, time_text};
 
 #[derive(Args)]
 pub(in crate::cli) struct Restore {
@@ -53,6 +53,12 @@ struct Destination {
     takes_everything: bool,
     is_same_cluster: bool,
     is_alone: bool,
+    record_days: Option<u16>,
+}
+
+#[derive(Default, Deserialize)]
+struct Record {
+    ended_at_ms: u64,
 }
 
 /// A backup that has been read once, before anything changes.
@@ -62,6 +68,7 @@ pub(super) struct Plan {
     backup: Found,
     head: Head,
     summary: Summary,
+    records_by_day: BTreeMap<u32, u64>,
     /// The one that this machine replaces comes first.
     #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only a server replaces one"))]
     pub(super) machines: Vec<Machine>,
@@ -96,6 +103,9 @@ pub(in crate::cli) async fn run(data_dir: &Path, wanted: Restore, json: bool) ->
     let only_documents = !destination.takes_everything;
     let foreseen = plan.send(&client, &held_back, only_documents, true).await?;
     plan.say(&foreseen.documents("would be"))?;
+    if let Some(days) = destination.record_days {
+        plan.warn_of_expiry(days, client.now_ms());
+    }
     if only_documents {
         eprintln!(
             "warning: this node restores only documents, and one of an earlier release also sets \
@@ -140,9 +150,14 @@ impl Plan {
         keys.retain(|key| !own_keys.contains(key));
         let all_keys = BackupKeys::new(keys.iter().chain(&own_keys))?;
         let (mut machines, mut lacks_key, mut has_database) = (Vec::new(), false, false);
+        let mut records_by_day = BTreeMap::new();
         // A snapshot's audio is checked on its way, to download it only once.
         let summary = check(&mut reader, matches!(backup, Found::File(_)), |item| match item {
             Item::Machine(machine) => machines.push(*machine),
+            Item::Record(line) => {
+                let record: Record = serde_json::from_str(line.get()).unwrap_or_default();
+                *records_by_day.entry(day_of(record.ended_at_ms)).or_default() += 1;
+            }
             Item::Document(saved) => {
                 lacks_key |= all_keys.lacks(&saved);
                 has_database |= wanted.database.as_ref() == Some(&saved.database);
@@ -165,7 +180,8 @@ impl Plan {
             }
         }
         let head = reader.head().clone();
-        let plan = Self { wanted, json, backup, head, summary, machines, keys, all_keys };
+        let plan =
+            Self { wanted, json, backup, head, summary, records_by_day, machines, keys, all_keys };
         let time = time_text(plan.head.taken_at_ms);
         plan.say(&format!("the backup of {time} has {}", plan.summary))?;
         name_gaps(&plan.summary);
@@ -180,6 +196,18 @@ impl Plan {
             );
         }
         Ok(plan)
+    }
+
+    pub(super) fn warn_of_expiry(&self, record_days: u16, now_ms: u64) {
+        let old = self.records_by_day.range(..day_of(now_ms).saturating_sub(record_days.into()));
+        if let count @ 1.. = old.map(|(_, count)| count).sum::<u64>() {
+            eprintln!(
+                "warning: this node's record_days is {record_days}, so it will delete {} of the \
+                 backup, and log entries of that age, unless a retention period is longer. To \
+                 keep them, raise record_days first",
+                counted(count, "older CDR")
+            );
+        }
     }
 
     fn path(&self) -> String {
