@@ -47,7 +47,7 @@ def files(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-def mount(cluster, folder, options="size=32m"):
+def mount(cluster, folder, options):
     folder.mkdir(exist_ok=True)
     if subprocess.call(["mount", "-t", "tmpfs", "-o", options, "tmpfs", folder]):
         pytest.skip("mounting a tmpfs needs root")
@@ -60,7 +60,7 @@ def test_nothing_is_scheduled_without_a_saved_key_and_a_working_target(cluster):
     assert "saved the recovery key" in refusal(a, "schedule", target, *key(a))
     unsaved = {"target": str(target), "recovery_key": key(a)[1].read_text()}
     code, body = a.raw("PUT", "/v2/backup/schedule", json.dumps({"data": unsaved}))
-    assert code == 409 and b"save the recovery key first" in body
+    assert code == 409 and b"Save the recovery key first" in body
     for flags, problem in [
         ([target, "--at", "25:00"], "23:59"),
         ([target, "--every-hours", "0"], "interval"),
@@ -103,6 +103,16 @@ def test_a_full_target_fails_the_backup_and_keeps_the_last_one(cluster):
     a.run("backup", "verify", target, *key(a))
 
 
+def test_a_node_with_a_full_disk_still_backs_up(cluster):
+    a = cluster.node("a").small_disk().set_clock(0).found()
+    add_greeting(a, office(a))
+    schedule(a, cluster.folder / "target")
+    a.stop()
+    a.fill_disk()
+    a.set_clock(1).start()
+    assert [it["is_complete"] for it in settled(a)["snapshots"]] == [True, True]
+
+
 def test_verification_finds_damage_and_the_next_backup_repairs_it(cluster):
     (a,), target = cluster.start("a"), cluster.folder / "target"
     add_greeting(a, office(a), seconds=5)
@@ -131,20 +141,21 @@ def test_one_node_backs_up_to_s3_and_another_takes_over(cluster):
         assert not any(secret.encode() in content for content in files(b.dir).values())
 
     a.kill()
-    result = b.run("backup", "run", "--verify")
+    assert "node a is down" in refusal(b, "run", "--verify")
+    assert (result := status(b))["verified_at_ms"]
     second, first = result["snapshots"]
     assert result["last"]["node"] in "bc"
     assert second["added_bytes"] < first["added_bytes"] / 10
 
     spare = cluster.node("spare")
     spare.env |= s3.credentials
-    spare.run("restore", s3.target(), *key(a), "--yes")
+    spare.run("restore", s3.target(), *key(a), "--snapshot", first["id"], "--yes")
     assert audio_hash(spare.start(), greeting) == audio_hash(c, greeting) is not None
     s3.stop()
     assert "Connection refused" in refusal(b, "run")
 
 
-def test_a_backup_while_two_of_three_nodes_are_down_is_incomplete(cluster):
+def test_an_incomplete_backup_is_repeated_when_the_nodes_return(cluster):
     a, b, c = cluster.start("abc")
     account = office(a)
     for _ in range(30):
@@ -154,6 +165,9 @@ def test_a_backup_while_two_of_three_nodes_are_down_is_incomplete(cluster):
     c.kill()
     assert "incomplete" in refusal(a, "run")
     assert [it["is_complete"] for it in status(a)["snapshots"]] == [False, True]
+    b.start()
+    c.start()
+    wait_for("a complete one", lambda: status(a)["health"] == "ok")
 
 
 def test_a_rehearsal_leaves_the_originals_backups_alone(cluster):
@@ -164,7 +178,7 @@ def test_a_rehearsal_leaves_the_originals_backups_alone(cluster):
     copy.run("restore", target, *key(a), "--yes")
     copy.start()
     for words in (["run"], ["schedule", target], [target, *key(a)]):
-        assert "another cluster" in refusal(copy, *words)
+        assert "--take-over" in refusal(copy, *words)
     assert files(target) == before
 
     copy.run("backup", "schedule", "--take-over")

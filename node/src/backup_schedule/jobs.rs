@@ -37,6 +37,7 @@ impl Scheduler {
             target: plan.schedule.target.clone(),
             request: plan.requests.of(job),
             started_at_ms: plan.now_ms,
+            live_nodes: plan.nodes.len(),
         };
         self.publish(Report { running: Some(attempt.clone()), ..report.clone() }).await;
         let work = async {

@@ -80,8 +80,10 @@ impl Plan {
     }
 
     pub(super) fn due(&self) -> Option<Job> {
-        let is_current = |Saved { attempt, .. }: &Saved| {
-            attempt.request >= self.requests.backup
+        let is_current = |Saved { attempt, summary, .. }: &Saved| {
+            let can_improve = !summary.is_complete() && self.nodes.len() > attempt.live_nodes;
+            !can_improve
+                && attempt.request >= self.requests.backup
                 && attempt.started_at_ms >= self.schedule.timing.latest_ms(self.now_ms)
         };
         if !self.saved().is_some_and(is_current) {

@@ -122,8 +122,10 @@ impl Scheduler {
             recovery_key_id: key.id(),
             node: self.cluster.local().to_string(),
         };
+        // The very first backup is due without a request.
+        let is_first = self.reports().await?.is_empty();
         self.write_schedule(&schedule).await?;
-        self.request(Job::Backup).await
+        if is_first { Ok(()) } else { self.request(Job::Backup).await }
     }
 
     async fn choose_key(

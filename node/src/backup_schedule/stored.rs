@@ -77,6 +77,8 @@ pub(super) struct Attempt {
     /// The job's counter in [`Requests`] at the start.
     pub(super) request: u64,
     pub(super) started_at_ms: u64,
+    /// How many full members were alive then.
+    pub(super) live_nodes: usize,
 }
 
 /// What a node is doing, and its latest results.

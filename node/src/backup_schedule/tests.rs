@@ -8,7 +8,7 @@ use crate::backup::Summary;
 const NOON_MS: u64 = 21_000 * DAY_MS + 12 * HOUR_MS;
 
 fn attempt(started_at_ms: u64) -> Attempt {
-    Attempt { job: Job::Backup, target: String::new(), request: 0, started_at_ms }
+    Attempt { job: Job::Backup, target: String::new(), request: 0, started_at_ms, live_nodes: 2 }
 }
 
 /// Two nodes at noon, of which `a` has made the last backup.
