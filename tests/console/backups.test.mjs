@@ -1,8 +1,8 @@
 // An operator schedules backups, and learns that their disk is gone.
 import assert from "node:assert/strict";
-import { renameSync } from "node:fs";
+import { readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { audit, browserTest, fill, press, sees, tick, visit } from "./browser.mjs";
+import { audit, browserTest, fill, press, sees, visit } from "./browser.mjs";
 
 browserTest("an operator who schedules backups", async ({ lab, open, step }) => {
   await lab.start(["alpha"]);
@@ -26,7 +26,7 @@ browserTest("an operator who schedules backups", async ({ lab, open, step }) => 
     await fill(page, { Path: target });
     await press(page, "Test and save");
     assert.equal((await alpha.ask("GET", "/v2/backup/status")).schedule, null);
-    await tick(page, "I have saved the recovery key");
+    await fill(page, { "Saved recovery key": readFileSync(key, "utf8").trim() });
     await fill(page, { Path: "backups" });
     await press(page, "Test and save");
     await sees(page, "must be an absolute path");
@@ -47,6 +47,11 @@ browserTest("an operator who schedules backups", async ({ lab, open, step }) => 
     await press(page, "Back up now");
     await sees(page, "Mount it");
     await audit(page);
+    await fill(page, { "Days to keep snapshots": "7" });
+    await press(page, "Save");
+    await sees(page, "Saved");
+    const { schedule, health } = await alpha.ask("GET", "/v2/backup/status");
+    assert.deepEqual([schedule.keep_days, health], [7, "failing"]);
     await press(page, "Turn off");
     await page.getByRole("dialog").getByRole("button", { name: "Turn off" }).click();
     await sees(page, "Download the recovery key");

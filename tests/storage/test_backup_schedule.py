@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import time
 
 import pytest
 
@@ -28,8 +29,9 @@ def settled(node):
     return wait_for("the job ends", lambda: (found := status(node))["job"] is None and found)
 
 
-def schedule(node, target, *flags):
-    node.run("backup", "schedule", target, *key(node), "--yes", *flags)
+def schedule(node, target):
+    in_twelve_hours = time.strftime("%H:%M", time.gmtime(time.time() + 12 * 3600))
+    node.run("backup", "schedule", target, *key(node), "--yes", "--at", in_twelve_hours)
     assert settled(node)["health"] == "ok", status(node)
 
 
@@ -85,6 +87,7 @@ def test_an_unmounted_folder_raises_a_notice_and_stays_empty(cluster):
     disk = target.rename(cluster.folder / "unplugged")
     target.mkdir()
     assert "Mount it" in refusal(a, "run")
+    assert "Mount it" in refusal(a, "schedule", target)
     assert "FAILING" in a.cli("status").stdout
     wait_for("the notice", lambda: notices(a) == ["backup/failing"], 150)
     assert b"fipple_backup_problem 1" in a.raw("GET", "/metrics")[1]

@@ -19,7 +19,8 @@ function fieldsOf(target) {
 
 /** @param {Record<string, string>} fields */
 const targetOf = ({ folder, bucket, endpoint, region }) =>
-  folder?.trim() ?? `s3://${bucket.trim()}?endpoint=${endpoint}${region ? `&region=${region}` : ""}`;
+  folder?.trim() ??
+  `s3://${bucket.trim()}?endpoint=${endpoint}${region ? `&region=${region}` : ""}`;
 
 /**
  * @param {{ schedule: Schedule | null, save: (setup: object) => Promise<unknown>, beside: View }}
@@ -30,21 +31,27 @@ export function ScheduleForm({ schedule, save, beside }) {
   const [isS3, setS3] = useState("bucket" in before);
   /** @param {Record<string, any>} values */
   const submit = (values) => {
-    const target = targetOf(values);
+    const { access_key, secret, recovery_key, take_over } = values;
+    const isSame = targetOf(values) === targetOf(before);
+    const access = {
+      target: isSame ? schedule?.target : targetOf(values),
+      access_key,
+      secret: secret || undefined,
+      recovery_key,
+      recovery_key_saved: Boolean(recovery_key),
+      take_over,
+    };
+    // A node that does not reach the target can still change the times.
+    const isKept = isSame && !secret && !take_over && (access_key ?? "") === schedule?.access_key;
     return save({
-      target: target === targetOf(before) ? schedule?.target : target,
-      access_key: values.access_key,
-      secret: values.secret || undefined,
-      recovery_key: values.own_key || values.new_key,
-      recovery_key_saved: values.is_saved || Boolean(values.own_key),
-      take_over: values.take_over,
+      ...(isKept ? {} : access),
       every_hours: Number(values.every_hours),
       at: values.at,
       keep_days: Number(values.keep_days),
     });
   };
   return html`
-    <${Form} submit=${submit} button=${t`Test and save`} beside=${beside}>
+    <${Form} submit=${submit} button=${schedule ? t`Save` : t`Test and save`} beside=${beside}>
       ${
         schedule
           ? html`<p class="hint">${t`Recovery key ID: ${schedule.recovery_key_id}`}</p>`
@@ -72,15 +79,13 @@ export function ScheduleForm({ schedule, save, beside }) {
         initial=${schedule?.keep_days ?? 30} hint=${t`The last complete one is always kept.`} />
       <details>
         <summary>${t`The target already has backups`}</summary>
-        <div class="fields">
-          <${Field} name="own_key" label=${t`Their recovery key`} autocomplete="off" />
-          <${Field} name="take_over" type="checkbox"
-            label=${t`Take over from a cluster that is gone for good`} />
-        </div>
+        <${Field} name="take_over" type="checkbox"
+          label=${t`Take over from a cluster that is gone for good`} />
       </details>
     </${Form}>`;
 }
 
+/** Each visit generates another key, so only the one that the operator pastes back counts. */
 function RecoveryKey() {
   const { run, result, refusal } = useAction();
   useEffect(() => void run(() => ask("POST", "/v2/backup/recovery_key")), []);
@@ -90,10 +95,10 @@ function RecoveryKey() {
     <p>${t`First, save this recovery key away from these machines. No backup can be restored
       without it, and it is not shown again.`}</p>
     <p><${Copy} text=${key} /></p>
-    <input type="hidden" name="new_key" value=${key} />
     <a class="link" download=${`fipple-recovery-${id}.key`}
       href=${`data:application/octet-stream,${key}%0A`}>${t`Download the recovery key`}</a>
-    <${Field} name="is_saved" type="checkbox" required label=${t`I have saved the recovery key`} />`;
+    <${Field} name="recovery_key" required autocomplete="off" label=${t`Saved recovery key`}
+      hint=${t`Paste it from your saved copy. If the target already has backups, use their key.`} />`;
 }
 
 /** @param {{ before: Record<string, string>, accessKey?: string }} properties */

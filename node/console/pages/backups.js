@@ -11,8 +11,8 @@ import { html, useState } from "../ui.js";
 import { locale, t, told } from "../words.js";
 
 /**
- * @typedef {{ id: string, taken_at_ms: number, added_bytes: number, is_complete: boolean }} Snapshot
- * @typedef {{ documents: number, audio_files: number, audio_bytes: number, records: number }} Summary
+ * @typedef {{ taken_at_ms: number, added_bytes: number, is_complete: boolean }} Snapshot
+ * @typedef {Record<"documents" | "audio_files" | "audio_bytes" | "records", number>} Summary
  * @typedef {object} Status
  * @property {string | null} problem
  * @property {import("../forms/backup.js").Schedule | null} schedule
@@ -113,9 +113,8 @@ const contents = ({ documents, records, audio_files, audio_bytes }) =>
 
 /** @param {{ snapshots: Snapshot[] }} properties */
 function Snapshots({ snapshots }) {
-  const rows = snapshots.map(({ id, taken_at_ms, added_bytes, is_complete }) => [
+  const rows = snapshots.map(({ taken_at_ms, added_bytes, is_complete }) => [
     moment(taken_at_ms),
-    html`<code>${id}</code>`,
     is_complete ? t`Complete` : t`Incomplete`,
     size(added_bytes),
   ]);
@@ -123,8 +122,8 @@ function Snapshots({ snapshots }) {
   return html`
     <section class="card fields">
       <h2>${t`Latest snapshots`}</h2>
-      <${Table} label=${t`Latest snapshots`} rows=${rows} figuresFrom=${3}
-        headings=${[t`Taken`, t`Snapshot`, t`Contents`, t`New data`]} />
+      <${Table} label=${t`Latest snapshots`} rows=${rows} figuresFrom=${2}
+        headings=${[t`Taken`, t`Contents`, t`New data`]} />
       <p class="hint"><${WithCommands} text=${restore} /></p>
     </section>`;
 }

@@ -49,6 +49,9 @@ pub(crate) struct AudioReference {
     sound: Option<Sound>,
     /// The switch from which no node has collected it yet.
     uncollected: Option<String>,
+    /// A recording that has stayed on its switch has both of these.
+    path: Option<String>,
+    timestamp: Option<Value>,
 }
 
 #[derive(Deserialize)]
@@ -60,7 +63,11 @@ impl AudioReference {
     /// None if the document has no audio.
     pub(crate) fn of(document: &Value) -> Option<Self> {
         let reference = Self::deserialize(&document["fields"]).ok();
-        reference.filter(|it| it.sound.is_some() || it.uncollected.is_some())
+        reference.filter(|it| {
+            it.sound.is_some()
+                || it.uncollected.is_some()
+                || it.path.is_some() && it.timestamp.is_some()
+        })
     }
 
     pub(crate) fn hash(&self) -> Option<&str> {

@@ -7,7 +7,7 @@ use tokio::time::timeout;
 
 use super::Scheduler;
 use super::plan::{JOB_MAX_MS, Plan};
-use super::setup::with_sandbox_advice;
+use super::setup::{unmounted, with_sandbox_advice};
 use super::stored::{Attempt, Job, Listed, Report, Saved, Schedule, Verified};
 use crate::Error;
 use crate::backup::target::{self, Credentials};
@@ -67,11 +67,7 @@ impl Scheduler {
         let credentials = Credentials { access_key: schedule.access_key.clone(), secret };
         let store = target::open(&schedule.target, &credentials, &self.host)?;
         if !target::is_claimed(&*store, &self.origin().0).await? {
-            return Err(Error::Usage(format!(
-                "{} has no backups of this cluster. Mount it or, if it has been emptied, set up \
-                 the schedule again",
-                schedule.target
-            )));
+            return Err(unmounted(&schedule.target));
         }
         Repository::open(store, &self.recovery_key(schedule).await?, &self.host).await
     }

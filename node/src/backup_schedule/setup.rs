@@ -56,6 +56,13 @@ pub(super) fn with_sandbox_advice(error: &Error, target: &str) -> String {
     )
 }
 
+pub(super) fn unmounted(target: &str) -> Error {
+    Error::Usage(format!(
+        "{target} has no backups of this cluster. Mount it or, if it has been emptied, turn the \
+         schedule off and set it up again"
+    ))
+}
+
 fn check_folder(folder: &Path) -> Result<(), Error> {
     require(folder.is_absolute(), "the target must be an absolute path or an s3:// URL")?;
     let is_hidden = ["/tmp", "/var/tmp", "/home", "/root"].iter().any(|it| folder.starts_with(it));
@@ -155,6 +162,10 @@ impl Scheduler {
         let (store, (cluster, _)) = (target::open(target, credentials, &self.host)?, self.origin());
         if !take_over {
             target::is_claimed(&*store, &cluster).await?;
+        }
+        let is_in_use = self.schedule().await?.is_some_and(|it| it.target == target);
+        if is_in_use && is_folder(target) && !Repository::exists(&*store).await? {
+            return Err(unmounted(target));
         }
         Repository::create(store.clone(), key, &self.host).await?.snapshots().await?;
         store.put(PROBE, PROBE.into()).await?;
