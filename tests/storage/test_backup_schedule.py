@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import threading
 import time
 
 import pytest
@@ -145,7 +146,8 @@ def test_one_node_backs_up_to_s3_and_another_takes_over(cluster):
 
     a.kill()
     assert "node a is down" in refusal(b, "run", "--verify")
-    assert (result := status(b))["verified_at_ms"]
+    result = status(b)
+    assert result["verified_at_ms"]
     second, first = result["snapshots"]
     assert result["last"]["node"] in "bc"
     assert second["added_bytes"] < first["added_bytes"] / 10
@@ -202,6 +204,24 @@ def test_snapshots_expire_only_by_a_confirmed_clock(cluster):
     a.run("clock", "confirm")
     assert first not in a.run("backup", "run", "--verify")["snapshots"]
     assert sum(map(len, files(target).values())) < 100_000
+
+
+def test_pruning_and_another_backup_keep_out_of_each_others_way(cluster):
+    (a,), target = cluster.start("a"), cluster.folder / "target"
+    schedule(a, target)
+    lock, upload = target / f"locks/save-0-{int(time.time())}000", target / "data/00" / ("0" * 64)
+    upload.parent.mkdir(exist_ok=True)
+    upload.touch()
+    lock.touch()
+    a.run("backup", "run")
+    assert upload.exists()
+
+    lock = lock.rename(lock.with_name(lock.name.replace("save", "sweep")))
+    threading.Timer(5, lock.unlink).start()
+    a.run("backup", target, *key(a))
+    assert not lock.exists()
+    a.run("backup", "run")
+    assert not upload.exists()
 
 
 def test_a_missing_backup_is_noticed_after_a_day_and_a_manual_one_counts(cluster):

@@ -21,6 +21,9 @@ const RENEWAL: Duration = Duration::from_secs(60);
 /// When a lock counts as abandoned: longer than the largest object takes on a slow line.
 const ABANDONED_MS: u64 = 30 * 60_000;
 
+/// How long a backup waits for a sweep, which follows each scheduled one.
+const WAIT_SECONDS: u32 = 60;
+
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Work {
     Save,
@@ -51,6 +54,16 @@ impl<'a> Lock<'a> {
         }
         lock.release().await;
         Ok(None)
+    }
+
+    pub(super) async fn for_saving(repository: &'a Repository) -> Result<Self, Error> {
+        for _ in 0..WAIT_SECONDS {
+            if let Some(lock) = Self::take(repository, Work::Save).await? {
+                return Ok(lock);
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        Err(busy("old backups are being deleted from it: try again later"))
     }
 
     async fn store(repository: &'a Repository, work: Work) -> Result<Self, Error> {
@@ -103,6 +116,6 @@ impl Work {
     }
 }
 
-pub(super) fn busy(why: &str) -> Error {
+fn busy(why: &str) -> Error {
     Error::io("use the backup repository")(io::Error::other(why))
 }

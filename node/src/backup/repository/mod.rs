@@ -21,7 +21,7 @@ use crate::hex::to_hex;
 use crate::log::time_text;
 use crate::net::Host;
 use chunks::{ChunkInput, ChunkOutput};
-use lock::{Lock, Work};
+use lock::Lock;
 
 pub(crate) use key::RecoveryKey;
 
@@ -139,8 +139,7 @@ impl Repository {
 
     /// Adds a snapshot of a running cluster. Its summary says whether it is complete.
     pub(crate) async fn save(&self, source: &mut dyn Source) -> Result<Snapshot, Error> {
-        let pruning = || lock::busy("old backups are being deleted from it: try again later");
-        let mut lock = Lock::take(self, Work::Save).await?.ok_or_else(pruning)?;
+        let mut lock = Lock::for_saving(self).await?;
         let saved = self.save_locked(source, &mut lock).await;
         lock.release().await;
         saved
