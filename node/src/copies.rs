@@ -45,6 +45,8 @@ pub(crate) struct Redundancy {
     pub(crate) is_alone: bool,
     /// The members whose release neither counts nor repairs copies.
     pub(crate) not_counted: Vec<String>,
+    /// The former members whose records may be lost, until the operator accepts that.
+    pub(crate) lost: Vec<String>,
     /// Set while this node is leaving.
     pub(crate) handover: Option<Handover>,
 }
@@ -101,8 +103,8 @@ impl Copies {
             self.log.report_audio(CopyReport {
                 single: counts(found.single),
                 partners: found.partners.iter().map(|(node, all)| (*node, counts(*all))).collect(),
-                is_counting: false,
                 is_counting_audio: found.is_counting,
+                ..CopyReport::default()
             });
         };
         self.sounds.keep_repairing(&report).await;
@@ -126,7 +128,8 @@ impl Copies {
     pub(crate) fn name_of(&self, node: NodeId) -> String {
         let heard = self.cluster.members().borrow().all.get(&node).map(|it| it.name.clone());
         let enrolled = || self.cluster.registry().borrow().member(node).map(|it| it.name.clone());
-        heard.or_else(enrolled).unwrap_or_else(|| node.to_string())
+        let former = || self.log.losses().remove(&node).map(|loss| loss.name);
+        heard.or_else(enrolled).or_else(former).unwrap_or_else(|| node.to_string())
     }
 
     pub(crate) fn redundancy(&self) -> Redundancy {
@@ -135,6 +138,7 @@ impl Copies {
         let mut all = Redundancy {
             is_alone: is_full && holders.iter().filter(|holder| holder.is_full).count() == 1,
             handover: *self.handover.locked(),
+            lost: self.log.losses().into_values().map(|loss| loss.name).collect(),
             ..Redundancy::default()
         };
         for holder in holders.iter().filter(|holder| is_full || holder.node == local) {

@@ -183,6 +183,16 @@ def test_sums_fail_only_if_they_may_be_incomplete(cluster):
 
     assert "20 CDRs" in asked.cli("members", "remove", first.name).stderr
     assert asked.cli(*commands[0]).returncode, "the other dead member has the only copies"
+    asked.run("members", "remove", second.name)
+    asked.kill()
+    new = newcomer(cluster, "new", asked.start())
+    wait_for("a notice", lambda: f"accept-loss {first.name}" in new.cli("notices").stdout)
+    assert first.name in new.cli(*commands[0]).stderr
+    assert new.cli(*commands[0], "--until", "2026-12-01").returncode == 0
+    for lost in first, second:
+        assert asked.cli(*commands[0]).returncode
+        new.run("members", "accept-loss", lost.name)
+    assert asked.cli(*commands[0]).returncode == 0
 
 
 def test_survivors_repair_without_a_removal_and_delete_surplus_audio(cluster):
@@ -234,6 +244,7 @@ def test_leave_is_refused_if_nobody_can_take_the_data_unless_forced(cluster):
     assert "new cannot write to its disk" in refused.stderr and old.sees(old)
     forced = leave(old, "--force")
     assert forced.returncode == 0 and "may be lost" in forced.stderr
+    wait_for("the loss is remembered", lambda: copies(new)["lost"] == ["old"])
 
 
 def test_an_interrupted_leave_changes_nothing_and_can_be_repeated(cluster):

@@ -245,10 +245,14 @@ async fn exclude(
                        members` shows which nodes are.";
         return Err(conflict("not_a_full_member", message));
     }
+    let loss = state.log.loss_without(node, state.notices.copies.name_of(node));
     // Connections are made on that thread, and none may slip through.
     let cluster = state.cluster.clone();
     let exclude = async move { cluster.exclude(node, reason, &admin_key) };
     state.calls.on_control_thread(exclude).await?;
+    if let Some(loss) = loss {
+        state.log.record_loss(node, loss).await;
+    }
     Ok(reason.word())
 }
 

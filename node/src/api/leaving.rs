@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::State;
-use axum::http::Method;
+use axum::http::{Method, StatusCode};
 use tokio::time::sleep;
 
+use super::idempotency::NoKey;
 use super::outcome::{Failure, Success};
+use super::path::Names;
 use super::refusal::conflict;
 use super::route::{Content, Route, route};
 use super::state::ApiState;
@@ -24,11 +26,32 @@ pub(super) fn routes() -> Vec<Route> {
         route(Method::GET, "/v2/cluster/copies", copies, "Count the data that has only one copy")
             .describe("An edge counts only its own data.")
             .returns(Content::Data("Copies")),
+        route(Method::DELETE, "/v2/cluster/losses/{id}", accept_loss, "Accept a loss of records")
+            .describe("`id` is the former member's ID or name. Sums count as complete again.")
+            .returns(Content::Data("Copies"))
+            .errors(&[404]),
     ]
 }
 
 async fn copies(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     Success::ok(&state.notices.copies.redundancy())
+}
+
+async fn accept_loss(
+    State(state): State<Arc<ApiState>>,
+    Names(id_or_name): Names<String>,
+    _: NoKey,
+) -> Result<Success, Failure> {
+    let mut losses = state.log.losses();
+    losses.retain(|node, loss| loss.name == id_or_name || node.to_string() == id_or_name);
+    if losses.is_empty() {
+        let message = format!("No records are known to have been lost with {id_or_name}.");
+        return Err(Failure::new(StatusCode::NOT_FOUND, "unknown_member", message));
+    }
+    for (node, loss) in losses {
+        state.log.accept_loss(node, loss).await;
+    }
+    copies(State(state)).await
 }
 
 /// Takes calls again if the request fails, or its client goes away.
@@ -60,6 +83,11 @@ pub(super) async fn leave(state: &ApiState, force: bool) -> Result<Option<Counts
         sleep(DELIVERY_PAUSE).await;
     }
     let left = hand_over(state, &leaving, force).await?;
+    if left.is_none_or(|left| left.cdrs + left.log_entries > 0) {
+        let node = state.cluster.local();
+        let loss = state.log.loss_of(node, state.notices.copies.name_of(node));
+        state.log.record_loss(node, loss).await;
+    }
     let cluster = state.cluster.clone();
     let farewell = async move {
         cluster.leave().await.map(|()| {

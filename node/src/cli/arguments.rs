@@ -461,6 +461,11 @@ pub(super) enum Token {
 pub(super) enum Members {
     /// List the nodes, like `fipple members` alone
     List,
+    /// Accept that records were lost with a former member, so that sums count as complete again
+    AcceptLoss {
+        /// The node's ID or name
+        node: String,
+    },
     /// Remove a dead node from the cluster for good
     Remove {
         /// The node's ID or name

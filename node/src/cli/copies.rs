@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::Duration;
 
+use hyper::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::sleep;
@@ -81,9 +82,16 @@ pub(super) fn warn_of_loss(node: &str, acted: &Value) {
     }
 }
 
+/// `fipple members accept-loss`
+pub(super) async fn accept_loss(client: &Client, node: &str, json: bool) -> Result<(), Error> {
+    let path = format!("/v2/cluster/losses/{}", segment(node));
+    let copies = client.send_for_data(Method::DELETE, &path).await?;
+    if json { print_json(&copies) } else { print(&format!("sums no longer wait for {node}")) }
+}
+
 /// The line of `fipple status`. An older node has nothing to say.
 pub(super) fn status_line(answer: &Value) -> Option<String> {
-    let Redundancy { single, total, is_counting, is_alone, not_counted, handover } =
+    let Redundancy { single, total, is_counting, is_alone, not_counted, lost, handover } =
         Redundancy::deserialize(answer).ok()?;
     let mut parts = vec![match total {
         0 if is_alone => "one, as this is the only full member".to_owned(),
@@ -92,6 +100,9 @@ pub(super) fn status_line(answer: &Value) -> Option<String> {
         0 => "two of all records and audio".to_owned(),
         _ => format!("ONLY ONE of {single}"),
     }];
+    if !lost.is_empty() {
+        parts.push(format!("RECORDS MAY BE LOST with {}", lost.join(", ")));
+    }
     if !not_counted.is_empty() {
         parts.push(format!("Not checked until upgraded: {}", not_counted.join(", ")));
     }
@@ -120,7 +131,7 @@ impl Completeness {
             return Ok(());
         }
         let message = format!(
-            "the result may be incomplete: no answer from {}. Try again when they are back, or add \
+            "the result may be incomplete: it lacks the records of {}. See `fipple status`, or add \
              --partial to accept what the other nodes have",
             names.join(", ")
         );

@@ -190,6 +190,9 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Members { command: Some(Members::Remove { node }) } => {
             belonging::act(&client()?, &node, "remove", json).await
         }
+        Command::Members { command: Some(Members::AcceptLoss { node }) } => {
+            copies::accept_loss(&client()?, &node, json).await
+        }
         Command::Revoke { node } => belonging::act(&client()?, &node, "revoke", json).await,
         Command::Drain { undo } => {
             belonging::act_here(&client()?, if undo { "resume" } else { "drain" }, json).await

@@ -8,6 +8,7 @@ use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use super::losses::Losses;
 use super::nodes::{Answer, Holder};
 use super::series::Series;
 use super::transfer::DayFile;
@@ -88,6 +89,12 @@ pub(crate) struct CopyReport {
     pub(crate) is_counting: bool,
     #[n(3)]
     pub(crate) is_counting_audio: bool,
+    /// The oldest day of its log.
+    #[n(4)]
+    pub(crate) first_day: Option<u32>,
+    /// All that it has heard of.
+    #[n(5)]
+    pub(crate) losses: Losses,
 }
 
 /// Opens each round of repair. Without news, it and its answer have about 100 bytes.
@@ -117,7 +124,8 @@ pub(super) struct Census {
     /// The other members' reports, and when each arrived.
     heard: BTreeMap<NodeId, (CopyReport, u64)>,
     digests: BTreeMap<NodeId, u64>,
-    is_unsaved: bool,
+    pub(super) losses: Losses,
+    pub(super) is_unsaved: bool,
 }
 
 impl Log {
@@ -128,6 +136,7 @@ impl Log {
             return census.heard.get(&node).map(|(report, _)| report.clone());
         }
         let mut report = census.own.clone()?;
+        report.losses.clone_from(&census.losses);
         report.is_counting_audio = census.audio.as_ref().is_none_or(|it| it.is_counting_audio);
         if let Some(audio) = &census.audio {
             report.single.audio = audio.single.audio;
@@ -146,6 +155,10 @@ impl Log {
 
     pub(super) fn note_report(&self, node: NodeId, report: Option<CopyReport>) {
         let Some(mut report) = report else { return };
+        let losses = std::mem::take(&mut report.losses);
+        if self.others().is_some_and(|others| others.is_full(node)) {
+            self.merge_losses(losses);
+        }
         // There are no more partners than members, unless an edge invents them.
         let most = self.holders().len() * 2;
         while report.partners.len() > most {
@@ -171,7 +184,9 @@ impl Log {
 
     pub(super) async fn load_census(&self) {
         let bytes = self.load(FILE).await.ok().flatten().unwrap_or_default();
-        let mut heard: BTreeMap<_, _> = minicbor::decode(&bytes).unwrap_or_default();
+        let (mut heard, losses): (BTreeMap<_, _>, Losses) =
+            minicbor::decode(&bytes).unwrap_or_default();
+        self.merge_losses(losses);
         let mut census = self.inner.census.locked();
         heard.append(&mut census.heard);
         census.heard = heard;
@@ -186,7 +201,7 @@ impl Log {
             }
             census.heard.retain(|node, _| enrolled.contains(node));
             census.digests.retain(|node, _| enrolled.contains(node));
-            minicbor::to_vec(&census.heard).unwrap_or_default()
+            minicbor::to_vec((&census.heard, &census.losses)).unwrap_or_default()
         };
         if self.save(FILE, bytes).await.is_err() {
             self.inner.census.locked().is_unsaved = true;
@@ -194,7 +209,7 @@ impl Log {
     }
 
     /// Of the members that cannot be read, those that may have the only copy of an entry.
-    pub(crate) fn may_lack(&self, unread: &[NodeId]) -> Vec<NodeId> {
+    pub(super) fn may_lack(&self, unread: &[NodeId]) -> Vec<NodeId> {
         let full = self.holders().into_iter().filter(|it| it.is_full).map(|it| it.node);
         let (missing, read): (Vec<_>, Vec<_>) = full.partition(|node| unread.contains(node));
         let has_entries = |counts: &Counts| counts.cdrs > 0 || counts.log_entries > 0;

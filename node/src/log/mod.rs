@@ -5,7 +5,7 @@
 //! `day_file`). Full members also keep an index of each (`index`), which follows from the lines.
 //! `copies` looks after copies and deletes what is old, `search`, `follow` and `feed` read,
 //! `queue` holds what is to be sent, and `positions` how far its receivers are. `repair`
-//! replaces lost copies, `census` counts them, and `transfer` moves whole days.
+//! replaces lost copies, `census` counts them, and `losses` remembers what was lost for good.
 
 mod arrival;
 mod audit;
@@ -21,6 +21,7 @@ mod follow;
 mod head;
 mod index;
 mod listing;
+mod losses;
 mod nodes;
 #[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod orphans;
@@ -266,7 +267,8 @@ impl Log {
             part.lines = self.sift_all(std::mem::take(&mut part.lines));
         }
         let (lines, next) = merge(&search, parts, self.inner.call_terms);
-        Ok(Page { lines, next, unanswered: self.with_missing(&search, unanswered) })
+        let unanswered = [self.with_missing(&search, unanswered), self.lost_to(&search)].concat();
+        Ok(Page { lines, next, unanswered })
     }
 
     /// The latest revision of an entry, from whatever node has it.
@@ -434,11 +436,8 @@ impl Log {
             Question::Adopt(series, day, lines) => {
                 self.adopt_from(from, (series, day), lines).await
             }
+            Question::Lost(node, loss) => Ok(self.hear_loss(from, node, loss).await),
             _ if !is_full => Ok(Answer::Failed),
-            Question::List => self.own_inventory().await.map(Answer::Files),
-            Question::Read(series, day, start) => {
-                self.own_part(series, day, start).await.map(Answer::Part)
-            }
             Question::Orphans(among, first) => self.list_orphans(&among, &first).await,
             Question::Queued(wanted) => self.own_queued(wanted).await,
         };

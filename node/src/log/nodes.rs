@@ -9,12 +9,13 @@ use minicbor::{Decode, Encode};
 use super::census::{CopyReport, Survey};
 use super::entry::Kind;
 use super::follow::{Heard, News};
+use super::losses::Loss;
 use super::orphans::{Ends, Wanted};
 use super::positions::Report;
 use super::queue::Position;
 use super::search::{Found, Search};
 use super::series::Series;
-use super::transfer::{DayFile, DayPart, Fingerprint, Held};
+use super::transfer::{DayFile, Fingerprint, Held};
 use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, REPAIR_FORMAT, Role};
 use crate::questions;
 use crate::topic::Topic;
@@ -41,7 +42,7 @@ pub(crate) struct Holder {
     pub(crate) node: NodeId,
     pub(crate) is_full: bool,
     pub(crate) is_up: bool,
-    /// Whether its release lists, reads and repairs day files.
+    /// Whether its release repairs copies.
     pub(crate) can_transfer: bool,
     pub(crate) can_store: bool,
     pub(crate) is_draining: bool,
@@ -231,23 +232,20 @@ pub(super) enum Question {
     /// This is my report; what is yours? From here on, questions need [`REPAIR_FORMAT`].
     #[n(8)]
     Survey(#[n(0)] Survey),
-    /// Which day files do you have?
+    /// This former member may have had the only copies of some entries.
     #[n(9)]
-    List,
-    /// Send me the lines of this day from this place on.
-    #[n(10)]
-    Read(#[n(0)] Series, #[n(1)] u32, #[n(2)] u64),
+    Lost(#[n(0)] NodeId, #[n(1)] Loss),
     /// Which of these entries of this day do you have?
-    #[n(11)]
+    #[n(10)]
     Have(#[n(0)] Series, #[n(1)] u32, #[n(2)] Vec<Fingerprint>),
     /// Keep copies of these entries of this day, whichever node wrote them.
-    #[n(12)]
+    #[n(11)]
     Adopt(#[n(0)] Series, #[n(1)] u32, #[n(2)] Vec<String>),
     /// What do you have in your queue of other nodes than these, from this account on?
-    #[n(13)]
+    #[n(12)]
     Orphans(#[n(0)] BTreeSet<String>, #[n(1)] String),
     /// Send me these entries of your queue.
-    #[n(14)]
+    #[n(13)]
     Queued(#[n(0)] Wanted),
 }
 
@@ -297,16 +295,12 @@ pub(super) enum Answer {
     #[n(6)]
     Surveyed(#[n(0)] Option<CopyReport>, #[n(1)] Option<Vec<DayFile>>),
     #[n(7)]
-    Files(#[n(0)] Vec<DayFile>),
-    #[n(8)]
-    Part(#[n(0)] DayPart),
-    #[n(9)]
     Held(#[n(0)] Held),
     /// With the account that the next page starts with.
-    #[n(10)]
+    #[n(8)]
     Orphans(#[n(0)] Ends, #[n(1)] Option<String>),
     /// With the position to continue from, if there may be more.
-    #[n(11)]
+    #[n(9)]
     Queued(#[n(0)] Vec<String>, #[n(1)] Option<Position>),
 }
 
@@ -349,8 +343,6 @@ pub(crate) fn examples() -> Vec<Vec<u8>> {
         Question::Settle(vec![("webhook".to_owned(), Default::default())]),
         Question::Report(String::new()),
         Question::Survey(Survey { report: Some(CopyReport::default()), ..Survey::default() }),
-        Question::List,
-        Question::Read(Series::Calls, 1, 2),
         Question::Have(Series::Calls, 1, vec![Fingerprint::of(&super::head::Head::default())]),
         Question::Adopt(Series::Log, 1, vec!["{}".to_owned()]),
         Question::Orphans(BTreeSet::new(), String::new()),

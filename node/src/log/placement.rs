@@ -98,8 +98,7 @@ impl Log {
         file: DayFile,
         coverage: &mut Coverage,
     ) -> Result<bool, Error> {
-        let DayFile { series, day, .. } = file;
-        let start = coverage.bytes;
+        let (DayFile { series, day, .. }, start) = (file, coverage.bytes);
         let (part, end) = self.on_disk(series, move |days| days.part(day, start)).await?;
         if part.generation != file.generation || end <= start && end < file.bytes {
             return Ok(false);

@@ -213,10 +213,7 @@ impl Log {
     }
 
     /// How far all receivers are.
-    ///
-    /// # Errors
-    /// If the disk cannot be read.
-    pub(crate) async fn positions(&self) -> Result<Report, Error> {
+    async fn positions(&self) -> Result<Report, Error> {
         let mut all = Report::new();
         loop {
             let after = all.last().map(|(last, _)| format!("{last}\0")).unwrap_or_default();

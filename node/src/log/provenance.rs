@@ -82,6 +82,7 @@ pub(super) fn repaired(line: &str, holder: NodeId, target: NodeId) -> String {
 }
 
 /// A line from a backup.
+#[cfg(feature = "server")]
 pub(super) fn restored(line: &str) -> String {
     changed(line, |provenance, head| {
         provenance.listed_ms.get_or_insert(head.number);

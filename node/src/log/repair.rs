@@ -312,7 +312,8 @@ impl Log {
 
     /// Updates this node's report, and returns what has no second copy.
     fn publish(&self, work: &[(DayFile, Coverage)], untaken: u64) -> Counts {
-        let mut report = CopyReport::default();
+        let first_day = work.iter().map(|(file, _)| file.day).min();
+        let mut report = CopyReport { first_day, ..CopyReport::default() };
         report.single.queued = untaken;
         for (file, coverage) in work {
             report.is_counting |= !coverage.is_complete;

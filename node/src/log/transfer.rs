@@ -1,19 +1,19 @@
-//! Reads whole day files from any member, and adopts lines. Repair and backups are built on this.
+//! Says which entries this node has, and adopts those that a repair or a restore brings.
 
 use std::io;
 
 use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
-use serde_json::Value;
 
 use super::calendar::day_of;
-use super::copies::{read_fields, stored_by};
+use super::copies::stored_by;
 use super::days::Days;
 use super::head::{Head, Identity};
-use super::nodes::{Answer, Holder, Question};
+use super::nodes::{Answer, Holder};
 use super::series::{QUEUE_KEPT_DAYS, Series};
-use super::{Log, day_file, provenance};
+use super::{Log, day_file};
 use crate::Error;
+#[cfg(feature = "server")]
 use crate::net::Locked;
 
 /// How much of a file travels at once: some 200 CDRs, which take 50 ms to index.
@@ -39,16 +39,12 @@ pub(crate) struct DayFile {
 }
 
 /// Consecutive lines of a day file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
-pub(crate) struct DayPart {
-    #[n(0)]
-    pub(crate) lines: Vec<String>,
+#[derive(Default)]
+pub(super) struct DayPart {
+    pub(super) lines: Vec<String>,
     /// Where the next part starts; none at the end.
-    #[n(1)]
-    pub(crate) next: Option<u64>,
-    /// If this differs from the previous part's, the file has to be read again from its start.
-    #[n(2)]
-    pub(crate) generation: u64,
+    pub(super) next: Option<u64>,
+    pub(super) generation: u64,
 }
 
 /// Names an entry, and the lowest mark that counts as a copy of it.
@@ -77,6 +73,7 @@ pub(super) struct Held {
 }
 
 impl Days {
+    /// The lines from `start` on, and where they end.
     pub(super) fn part(&mut self, day: u32, start: u64) -> io::Result<(DayPart, u64)> {
         if self.latest(day)? != Some(day) {
             return Ok((DayPart::default(), start));
@@ -119,52 +116,12 @@ impl Log {
         self.others().map(|others| others.holders()).unwrap_or_default()
     }
 
-    /// A member's day files; none if it does not answer.
-    pub(crate) async fn inventory(&self, node: NodeId) -> Option<Vec<DayFile>> {
-        if node == self.inner.node {
-            return self.own_inventory().await.ok();
-        }
-        let Answer::Files(files) = self.ask(node, Question::List).await? else { return None };
-        Some(files)
-    }
-
     pub(super) async fn own_inventory(&self) -> Result<Vec<DayFile>, Error> {
         let mut files = Vec::new();
         for series in Series::ALL {
             files.extend(self.on_disk(series, Days::inventory).await?);
         }
         Ok(files)
-    }
-
-    /// The lines of a member's day file from `start` on; none if it does not answer.
-    pub(crate) async fn read_day(
-        &self,
-        node: NodeId,
-        series: Series,
-        day: u32,
-        start: u64,
-    ) -> Option<DayPart> {
-        let mut part = if node == self.inner.node {
-            self.own_part(series, day, start).await.ok()?
-        } else {
-            let answer = self.ask(node, Question::Read(series, day, start)).await?;
-            let Answer::Part(part) = answer else { return None };
-            part
-        };
-        if node != self.inner.node && !self.others()?.is_full(node) {
-            let believed = self.believed(node, &part.lines).into_iter();
-            part.lines = believed.map(|fields| Value::Object(fields).to_string()).collect();
-        }
-        Some(DayPart { lines: self.sift_all(part.lines), ..part })
-    }
-
-    pub(super) async fn own_part(
-        &self,
-        series: Series,
-        day: u32,
-        start: u64,
-    ) -> Result<DayPart, Error> {
-        Ok(self.on_disk(series, move |days| days.part(day, start)).await?.0)
     }
 
     /// Drops the lines that are damaged, erased or expired.
@@ -182,10 +139,12 @@ impl Log {
     ///
     /// # Errors
     /// If the disk cannot take them.
+    #[cfg(feature = "server")]
     pub(crate) async fn adopt(&self, series: Series, lines: Vec<String>) -> Result<usize, Error> {
         *self.inner.adopted_at.locked() = Some(tokio::time::Instant::now());
-        let lines: Vec<_> = lines.into_iter().map(|line| provenance::restored(&line)).collect();
-        let stored = self.store(series, read_fields(&lines).collect()).await?;
+        let lines: Vec<_> =
+            lines.into_iter().map(|line| super::provenance::restored(&line)).collect();
+        let stored = self.store(series, super::copies::read_fields(&lines).collect()).await?;
         self.repair_soon();
         Ok(stored.values().map(|day| day.added).sum())
     }

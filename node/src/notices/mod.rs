@@ -227,6 +227,7 @@ impl Notices {
             findings.extend(self.about_backups().await);
             findings.extend(self.about_namesakes());
             findings.extend(self.about_copies());
+            findings.extend(self.about_losses());
             findings.extend(self.about_sip().await);
             findings.extend(watch.thorough.iter().cloned());
         }

@@ -182,7 +182,7 @@ impl Sounds {
         }
         // This node has moved them there, or will.
         #[cfg(feature = "s3")]
-        if self.store().await?.is_some() {
+        if self.has_working_store().await? {
             return Ok(Answer::Lacks(Vec::new()));
         }
         let sounds: Vec<_> =
@@ -199,12 +199,15 @@ impl Sounds {
         let mut keepers = self.keepers(sound);
         // This node's own disk is the nearest.
         keepers.sort_by_key(|node| !self.is_local(*node));
+        let mut result = Ok(None);
         for node in keepers {
-            if let Some(bytes) = self.read_from(node, sound).await? {
-                return Ok(Some(bytes));
+            match self.read_from(node, sound).await {
+                Ok(Some(bytes)) => return Ok(Some(bytes)),
+                Ok(None) => {}
+                Err(error) => result = Err(error),
             }
         }
-        Ok(None)
+        result
     }
 
     pub(super) async fn read_from(

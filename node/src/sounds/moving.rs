@@ -6,6 +6,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Sounds;
 use crate::Error;
+use crate::net::Locked;
 
 const MOVE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
@@ -19,7 +20,9 @@ impl Sounds {
         let mut since_cleaning = Instant::now();
         loop {
             sleep(MOVE_INTERVAL).await;
-            if let Err(error) = self.move_to_store().await {
+            let moved = self.move_to_store().await;
+            self.inner.repair.locked().is_store_failing = moved.is_err();
+            if let Err(error) = moved {
                 tracing::warn!(%error, "cannot move recordings to the store, retrying");
             }
             if !self.hears_all() {
@@ -31,6 +34,12 @@ impl Sounds {
                 }
             }
         }
+    }
+
+    /// While the store fails, files stay on the members' disks, and need their copies there.
+    pub(super) async fn has_working_store(&self) -> Result<bool, Error> {
+        let is_failing = self.inner.repair.locked().is_store_failing;
+        Ok(!is_failing && self.store().await?.is_some())
     }
 
     pub(super) async fn move_to_store(&self) -> Result<(), Error> {

@@ -43,6 +43,8 @@ pub(super) struct Repair {
     /// Files that have arrived since the last check, and when.
     pub(super) fresh: BTreeMap<SoundId, u64>,
     pub(super) is_closed: bool,
+    /// Whether the last move to the S3 store has failed.
+    pub(super) is_store_failing: bool,
 }
 
 impl Repair {
@@ -110,10 +112,15 @@ impl Sounds {
         let (mut down, mut among, mut cursors) = (BTreeMap::new(), Vec::new(), Cursors::default());
         let (mut pass_due, mut sample_due) = (Instant::now(), Instant::now());
         let (mut known, mut retry_pause) = (AudioCopies::default(), RETRY_PAUSE);
+        let mut was_store_failing = false;
         loop {
             sleep(TICK).await;
             let mut pass = self.next_pass(&mut down);
-            if pass.keepers != among || Instant::now() >= pass_due {
+            let is_store_failing = self.inner.repair.locked().is_store_failing;
+            if std::mem::replace(&mut was_store_failing, is_store_failing) != is_store_failing
+                || pass.keepers != among
+                || Instant::now() >= pass_due
+            {
                 among.clone_from(&pass.keepers);
                 self.inner.repair.locked().fresh.clear();
                 report(&AudioCopies { is_counting: true, ..known.clone() });

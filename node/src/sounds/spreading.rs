@@ -53,7 +53,7 @@ impl Sounds {
     ) -> Result<(), Error> {
         // These files are on their way to the store, and other members claim to have them all.
         #[cfg(feature = "s3")]
-        if self.store().await?.is_some() {
+        if self.has_working_store().await? {
             return Ok(());
         }
         let keys: Vec<_> = page.iter().map(|(sound, _)| sound.key()).collect();
