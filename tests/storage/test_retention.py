@@ -25,7 +25,9 @@ def ledger(node):
     """Reads the ledger in small pages, and checks that it adds up."""
     entries, start = [], ""
     while start is not None:
-        page = json.loads(node.raw("GET", f"{Bakery.path}/ledgers?page_size=2&start_key={start}")[1])
+        page = json.loads(
+            node.raw("GET", f"{Bakery.path}/ledgers?page_size=2&start_key={start}")[1]
+        )
         entries += page["data"]
         start = page.get("next_start_key")
     balance = node.ask("GET", f"{Bakery.path}/credit")["balance"]
@@ -34,7 +36,9 @@ def ledger(node):
 
 
 def stored(nodes, text):
-    return sum(file.read_text().count(text) for node in nodes for file in node.dir.glob("[lr]*.jsonl"))
+    return sum(
+        file.read_text().count(text) for node in nodes for file in node.dir.glob("[lr]*.jsonl")
+    )
 
 
 def start_later(nodes, days):
