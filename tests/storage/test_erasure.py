@@ -162,3 +162,20 @@ def test_audio_is_erased_in_the_s3_store(cluster):
     a.ask("DELETE", Bakery.path)
     a.run("erase", "account", Bakery.id, "--yes", "--wait", 120)
     assert objects() == set()
+
+
+def test_a_prepaid_parent_loses_the_number_only_for_this_account(cluster):
+    nodes = cluster.unpack()
+    for file in cluster.folder.glob("*/log-*.jsonl"):
+        lines = file.read_text().splitlines(keepends=True)
+        own = [it.replace(Bakery.id, RESELLER) for it in lines if CALLER in it and "bcall" in it]
+        file.write_text("".join(lines + own + [it.replace('"id":"', '"id":"x') for it in own]))
+    a, *_ = start_all(nodes)
+    payment = {"pvt_type": "payment", "amount": "1.00"}
+    a.ask("PUT", f"/v2/databases/account.{RESELLER}/documents/payment-first", payment)
+    a.run("erase", "caller", CALLER, "--account", "Bakery", "--yes", "--wait", 120)
+    calls = a.ask("GET", f"/v2/accounts/{RESELLER}/ledgers/per-minute-voip")
+    assert [(it["description"], it["amount"]) for it in calls] == [
+        (CALLER, -0.04),
+        ("erased", -0.04),
+    ]

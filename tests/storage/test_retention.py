@@ -115,3 +115,20 @@ def test_a_deleted_account_takes_its_audio_along(cluster):
     wait_for("audio is in files", lambda: list(cluster.folder.glob("*/audio/account.*/*/*")))
     a.ask("DELETE", Bakery.path)
     wait_for("it is gone", lambda: not list(cluster.folder.glob("*/audio/account.*/*/*")), 150)
+
+
+def test_lowering_record_days_frees_a_full_disk(cluster):
+    lines = [file.read_text() for node in cluster.unpack() for file in node.dir.glob("rec*.jsonl")]
+    cdr = next(json.loads(it) for it in "".join(lines).splitlines() if '"price":"0.09"' in it)
+    node = cluster.node("lone", "--record-days", 36500).small_disk().set_clock(40)
+    node.run("init", "--name", node.name)
+    copies = [json.dumps(cdr | {"uuid": f"leg-{n}"}, separators=(",", ":")) for n in range(2000)]
+    (node.dir / "records-2026-12-29.jsonl").write_text("\n".join(copies) + "\n")
+    total = ["records", "--since", "2026-12-01", "--by", "month"]
+    assert node.start().run(*total)[0]["price"] == "180.00"
+    node.stop()
+    node.fill_disk()
+    node.flags = ["--record-days", 10]
+    node.start()
+    wait_for("the CDRs are gone", lambda: not stored([node], "leg-"), 240)
+    assert node.run(*total)[0]["price"] == "180.00"

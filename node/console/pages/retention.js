@@ -120,7 +120,7 @@ function Erase({ path, mayEraseAll }) {
       ${
         preview &&
         html`
-        <${Confirm} title=${t`Erase ${preview.wanted.number ?? account.name} for good?`}
+        <${Confirm} title=${t`Erase ${preview.wanted.number ?? account?.name} for good?`}
           button=${t`Erase`} action=${erase} close=${() => setPreview(undefined)}>
           <${Preview} preview=${preview} />
         </${Confirm}>`
@@ -147,7 +147,7 @@ function Preview({ preview: { counts, documents, is_partial, settings, out_of_re
 /** @param {{ isCluster: boolean }} properties */
 function Erasures({ isCluster }) {
   const { data } = useAnswer(isOperator() ? "/v2/erasures" : below("erasures"), 3);
-  const isShown = (/** @type {Doc} */ { account_id }) => isCluster || account_id === account.id;
+  const isShown = (/** @type {Doc} */ { account_id }) => isCluster || account_id === account?.id;
   const waiting = (/** @type {Doc} */ { name, reason }) =>
     reason && html`<div>${name}: ${told(reason)}</div>`;
   const rowOf = (/** @type {Doc} */ { at_ms, subject, is_done, machines }) => [

@@ -8,11 +8,14 @@ use crate::cluster::{MemberState, REPAIR_FORMAT};
 use crate::purge::progress::{Obstacle, Progress};
 use crate::retention::{Order, Subject};
 
-pub(super) const OUT_OF_REACH: [&str; 4] = [
+pub(super) const OUT_OF_REACH: [&str; 6] = [
     "Backups, exports, disk snapshots, damaged files that a node has set aside, and removed nodes.",
     "What webhooks, CDR sinks, emails, carriers and phones have already received.",
     "The log files of fipple and FreeSWITCH, and the last 50 prepaid charges on each switch.",
-    "Calls that reached no account, and a prepaid parent's ledger: these need `--all-accounts`.",
+    "Calls that reached no account: these need `--all-accounts`.",
+    "In a prepaid parent's ledger: an erased account's calls, and any without a CDR or \
+     over 3,000.",
+    "The IDs of deleted documents, which contain an erased account's DIDs.",
 ];
 
 #[derive(Serialize)]

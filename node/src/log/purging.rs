@@ -100,6 +100,14 @@ impl Log {
         Ok((part.lines, end))
     }
 
+    /// Frees the space of a day's index, until it is rebuilt.
+    pub(crate) async fn drop_index(
+        &self,
+        &OwnDay { series, day, .. }: &OwnDay,
+    ) -> Result<(), Error> {
+        self.on_disk(series, move |days| days.rewritten(day)).await
+    }
+
     pub(crate) async fn rewrite(&self, own: &OwnDay, keep: Keep) -> Result<(), Error> {
         let mut next = Some(Rewrite { day: own.day, keep, read_bytes: 0, has_lines: false });
         while let Some(mut rewrite) = next {

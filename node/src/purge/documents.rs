@@ -58,8 +58,7 @@ impl Purge {
             }
         }
         let given = |mark: Mark| -> BTreeSet<_> {
-            let pending = mark.pending(rules.orders()).into_iter();
-            pending.filter(|order| !order.is_audio()).map(|order| order.account.clone()).collect()
+            mark.pending(rules.orders()).into_iter().flat_map(Order::accounts).cloned().collect()
         };
         let (mut accounts, mut is_done) = (given(state.documents), true);
         if accounts.remove("") {

@@ -120,14 +120,21 @@ impl Purge {
     async fn close_all(&self, books: &BTreeSet<Book>, own: &OwnDay) -> BTreeSet<Book> {
         let mut closed = BTreeSet::new();
         for book in books {
-            let is_closed = match (self.may_finish(own), self.is_full_member()) {
-                (true, true) => self.close(book, own.day).await.unwrap_or_else(|error| {
+            if !self.may_finish(own) {
+                break;
+            }
+            match if self.is_full_member() { self.close(book, own.day).await } else { Ok(true) } {
+                Ok(true) => _ = closed.insert(book.clone()),
+                Ok(false) => break,
+                Err(error) => {
                     tracing::warn!(%error, "cannot store the totals of expired charges, retrying");
-                    false
-                }),
-                (may_finish, _) => may_finish,
-            };
-            closed.extend(is_closed.then(|| book.clone()));
+                    if !self.cluster.can_store(self.cluster.local()) {
+                        // On a full disk, this is the only room that the totals can get.
+                        let _retried = self.log.drop_index(own).await;
+                        break;
+                    }
+                }
+            }
         }
         closed
     }

@@ -7,13 +7,17 @@ use serde::Serialize;
 
 use super::Purge;
 use crate::Error;
+use crate::chains::Chains;
 use crate::documents::{PAYMENT_DOCUMENT, TYPE_INDEX, database_of};
-use crate::log::{Kind, Search, Sieve};
+use crate::log::{Entry, Kind, Search, Sieve};
 use crate::records::{Record, words};
 use crate::retention::{Category, Media, Order, Rules, Subject};
 
 /// How many pages of each kind are counted, which takes a few seconds.
 const PAGES_MAX: usize = 20;
+
+/// How many charges an order names for prepaid ancestors: half of what fits into a document.
+const CHARGES_MAX: usize = 3_000;
 
 /// The last digits that all spellings of a number share.
 const SHARED_DIGITS: usize = 6;
@@ -38,7 +42,7 @@ struct Setting {
 }
 
 impl Purge {
-    /// Also adds to the order the calls in which `number` was withheld.
+    /// Also adds to the order the calls in which `number` was withheld, or a parent has paid.
     pub(crate) async fn preview(&self, order: &mut Order, number: &str) -> Result<Preview, Error> {
         let rules = Rules::of([(String::new(), order.clone())].into());
         let account = Some(order.account.clone()).filter(|account| !account.is_empty());
@@ -47,6 +51,7 @@ impl Purge {
         let all = || Search::all(account.clone());
         let of_kind = |kind: Kind| Search { kind: Some(kind.name().to_owned()), ..all() };
         let (mut preview, mut calls) = (Preview::default(), BTreeSet::new());
+        let mut charges = BTreeSet::new();
         for (category, mut search) in [
             (Category::Cdrs, Search { terms, ..all() }),
             (Category::Ledger, of_kind(Kind::Booking)),
@@ -57,7 +62,12 @@ impl Purge {
                 for line in page.lines {
                     if rules.sift(line.clone()).as_ref() != Some(&line) {
                         *preview.counts.entry(category).or_default() += 1;
-                        calls.extend(Record::read(&line).map(|record| record.call));
+                        if let Some(record) = Record::read(&line) {
+                            charges.extend((!record.seller.is_empty()).then_some(record.uuid));
+                            calls.insert(record.call);
+                        } else if let Ok(entry) = serde_json::from_str::<Entry>(&line) {
+                            charges.insert(entry.id);
+                        }
                     }
                 }
                 preview.is_partial |= !page.unanswered.is_empty() || pages == PAGES_MAX;
@@ -66,6 +76,16 @@ impl Purge {
             }
         }
         calls.remove("");
+        if let (Some(account), Subject::Caller(caller)) = (&account, &mut order.subject) {
+            for ancestor in Chains::new(self.documents.clone()).ancestors(account).await? {
+                let database = database_of(&ancestor);
+                let paid = self.documents.find(&database, TYPE_INDEX, "payment", None, 1).await?;
+                if !paid.is_empty() || !self.documents.keeps_whole(&database) {
+                    caller.payers.insert(ancestor);
+                    caller.charges = charges.iter().take(CHARGES_MAX).cloned().collect();
+                }
+            }
+        }
         preview.is_partial |= account.is_none() && !self.documents.keeps_everything();
         let accounts = match account {
             Some(account) => vec![account],

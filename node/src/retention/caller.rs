@@ -28,6 +28,12 @@ pub(crate) struct Caller {
     /// Calls whose voicemail or recording does not show the number, because it was withheld.
     #[serde(default)]
     pub(crate) calls: BTreeSet<String>,
+    /// The prepaid ancestors, and the legs and messages that they have paid for too. Their ledgers
+    /// do not say which sub-account has called.
+    #[serde(default)]
+    pub(crate) payers: BTreeSet<String>,
+    #[serde(default)]
+    pub(crate) charges: BTreeSet<String>,
 }
 
 impl Caller {
@@ -46,6 +52,8 @@ impl Caller {
             fingerprint: super::fingerprint(&[account, national]),
             is_domestic: home.is_empty() || home == code,
             calls: BTreeSet::new(),
+            payers: BTreeSet::new(),
+            charges: BTreeSet::new(),
         })
     }
 

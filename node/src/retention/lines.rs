@@ -49,6 +49,15 @@ pub(super) struct Line {
 }
 
 impl Line {
+    /// None unless it is a JSON object. One with unexpected types is of an unknown kind.
+    pub(super) fn read(text: &str) -> Option<Self> {
+        serde_json::from_str(text).ok().or_else(|| {
+            let fields: fipple_model::Fields = serde_json::from_str(text).ok()?;
+            let account = fipple_model::fields::text(&fields, "account").to_owned();
+            Some(Self { account, kind: Sort::Unknown(serde::de::IgnoredAny), ..Self::default() })
+        })
+    }
+
     pub(super) fn at_ms(&self) -> u64 {
         self.at_ms.max(self.ended_at_ms)
     }
@@ -105,7 +114,10 @@ impl Line {
         };
         match self.kind {
             Sort::Cdr if has(line, &CDR_NUMBERS) || has(line, &CDR_DETAILS) => self.anonymize(line),
-            Sort::Entry(Kind::Booking) if has(&line["content"], &["number"]) => {
+            Sort::Entry(Kind::Booking)
+                if has(&line["content"], &["number"])
+                    || line["id"].as_str().is_some_and(|id| callers.has_charge(id)) =>
+            {
                 self.anonymize(line)
             }
             // An amount can have the same digits as a number.
@@ -166,7 +178,9 @@ pub(super) fn mask(value: &mut Value, callers: &Erased<'_>) -> bool {
 /// The copy of a prepaid balance lists each running leg as `hold UUID NUMBER ...`.
 pub(super) fn mask_pot(pot: &str, callers: &Erased<'_>) -> String {
     let masked = |line: &str| match line.splitn(4, ' ').collect::<Vec<_>>()[..] {
-        ["hold", leg, number, rest] if callers.find(number).is_some() => {
+        ["hold", leg, number, rest]
+            if callers.find(number).is_some() || callers.has_charge(leg) =>
+        {
             format!("hold {leg} {ERASED} {rest}")
         }
         _ => line.to_owned(),

@@ -23,6 +23,15 @@ impl Order {
         matches!(self.subject, Subject::Audio(_))
     }
 
+    /// The accounts whose documents it changes. An empty ID stands for all.
+    pub(crate) fn accounts(&self) -> Vec<&String> {
+        match &self.subject {
+            Subject::Account => vec![&self.account],
+            Subject::Caller(caller) => caller.payers.iter().chain([&self.account]).collect(),
+            Subject::Audio(_) => Vec::new(),
+        }
+    }
+
     pub(crate) fn covers(&self, account: &str) -> bool {
         self.account.is_empty() || self.account == account
     }
@@ -58,6 +67,7 @@ struct Callers {
     lengths: BTreeSet<usize>,
     by_fingerprint: BTreeMap<String, Vec<(Caller, u64)>>,
     calls: BTreeSet<String>,
+    charges: BTreeSet<String>,
 }
 
 /// All orders, indexed so that their number does not slow the log down.
@@ -79,6 +89,11 @@ impl Orders {
                     orders.accounts.extend((!account.is_empty()).then_some(account))
                 }
                 Subject::Caller(caller) => {
+                    for payer in &caller.payers {
+                        let callers = orders.callers.entry(payer.clone()).or_default();
+                        callers.latest_ms = callers.latest_ms.max(at_ms);
+                        callers.charges.extend(caller.charges.iter().cloned());
+                    }
                     let callers = orders.callers.entry(account).or_default();
                     callers.latest_ms = callers.latest_ms.max(at_ms);
                     callers.lengths.insert(caller.length);
@@ -118,6 +133,10 @@ impl Erased<'_> {
 
     pub(super) fn has_call(&self, call: &str) -> bool {
         self.scopes.iter().any(|(_, callers)| callers.calls.contains(call))
+    }
+
+    pub(super) fn has_charge(&self, id: &str) -> bool {
+        self.scopes.iter().any(|(_, callers)| callers.charges.contains(id))
     }
 
     fn has(&self, digits: &str) -> bool {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use fipple_callflow::GREGORIAN_1970_S;
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::lines::{Book, Line, mask, mask_pot};
 use super::orders::{Order, Orders, fingerprint};
@@ -87,7 +87,7 @@ impl Rules {
 
     /// Changes with the periods.
     pub(crate) fn version(&self) -> String {
-        fingerprint(&[&format!("{} {:?}", self.record_days, self.periods.set)])
+        fingerprint(&[&json!([self.record_days, self.periods.set]).to_string()])
     }
 
     /// The first day on which anything of this day can expire.
@@ -133,6 +133,9 @@ impl Rules {
 
     /// Whether a value of this time has an erased caller's number anywhere.
     pub(crate) fn mentions(&self, account: &str, at_ms: u64, mut value: Value) -> bool {
+        if let Some(pot) = value["pot"].as_str() {
+            return self.masked_pot(account, at_ms, pot).is_some();
+        }
         self.orders.callers(account, at_ms).is_some_and(|callers| mask(&mut value, &callers))
     }
 
@@ -148,7 +151,7 @@ impl Rules {
 
     fn judge<'a>(&self, text: &'a str, day: Option<u32>, usual: Option<u16>) -> Fate<'a> {
         // What a power failure has left of a line could be about anybody.
-        let Ok(line) = serde_json::from_str::<Line>(text) else { return Fate::default() };
+        let Some(line) = Line::read(text) else { return Fate::default() };
         let (book, is_erased) = (line.book(), self.erases_account(&line.account));
         let days = match (line.category(), &book) {
             (_, None | Some(Book::Ledger(_))) if is_erased => return Fate::default(),

@@ -63,6 +63,12 @@ fn other_tenants_later_calls_and_amounts_stay() {
 }
 
 #[test]
+fn a_line_with_unexpected_types_stays() {
+    let line = json!({ "account": null, "kind": 7, "seller": {} });
+    assert_eq!(sifted(&erasing("+493023125042", "DE"), &line), line);
+}
+
+#[test]
 fn an_account_inherits_the_nearest_period_or_else_the_longest() {
     let set = [("", 10), ("top", 400), ("reseller", 30)].map(|(id, days)| (id.to_owned(), days));
     let tree = vec!["top".to_owned(), "reseller".to_owned()];
