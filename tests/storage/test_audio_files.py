@@ -135,7 +135,7 @@ def test_a_migration_serves_audio_and_survives_kills(cluster, previous, is_tight
         node.fill_disk(leave_bytes=10 << 20)
     node.run("docs", "upgrade")
     kills, deadline = 0, time.monotonic() + 300
-    while has_database(node):
+    while has_database(node) and kills < 8:
         before = len(files(node))
         while has_database(node) and len(files(node)) == before:
             assert time.monotonic() < deadline, migration(node)
@@ -147,8 +147,8 @@ def test_a_migration_serves_audio_and_survives_kills(cluster, previous, is_tight
         node.start()
         assert plays(node, dict(random.sample(list(hashes.items()), 5)))
         hashes |= upload(node, account, [1])
-    print(f"killed {kills} times")
     assert kills > 1
+    wait_until_migrated(node)
     assert plays(node, hashes)
     assert {file.stem for file in files(node)} == set(hashes.values())
 

@@ -188,7 +188,7 @@ impl Gaps {
                 .notes
                 .insert(format!("the latest voicemail or recordings are still on switch {switch}")),
             (None, Some(_)) => {
-                self.notes.insert("recordings over 32 MB stay on their switch, unsaved".into())
+                self.notes.insert("some recordings over 32 MB are only on their switch".into())
             }
             (None, None) => false,
         };

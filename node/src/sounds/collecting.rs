@@ -4,6 +4,7 @@
 //! `path`, until two nodes have the recording.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -27,7 +28,7 @@ type DocumentId = (String, String);
 
 /// Why a recording was not fetched.
 #[derive(Debug)]
-enum CollectError {
+pub(super) enum CollectError {
     /// The switch still writes it, or something is out of order at the moment.
     Later(String),
     /// No node takes a file of that length.
@@ -157,28 +158,37 @@ impl Sounds {
             Some(sound) => self.keep_another(&sound).await.map_err(|error| error.to_string())?,
             None => None,
         };
+        let mut is_split = false;
         let change = match is_safe {
             Some(true) => json!({ UNCOLLECTED_INDEX: null, "path": null }),
             Some(false) => return Ok(false),
-            None => match self.fetch(api, database, path).await {
-                Ok((sound, true)) => {
-                    json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": sound })
+            None => {
+                let mut fetched = self.fetch(api, database, path).await;
+                is_split = matches!(fetched, Err(CollectError::TooLong));
+                if is_split {
+                    let parts = self.fetch_in_parts(api, place, path, fields.clone());
+                    fetched = Box::pin(parts).await.map(|sound| (sound, true));
                 }
-                Ok((sound, false)) => json!({ "sound": sound }),
-                Err(CollectError::Later(problem)) => return Err(problem),
-                Err(CollectError::TooLong) => {
-                    tracing::warn!(
-                        switch,
-                        path,
-                        "a recording is too long for nodes, and stays there"
-                    );
-                    json!({ UNCOLLECTED_INDEX: null })
+                match fetched {
+                    Ok((sound, true)) => {
+                        json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": sound })
+                    }
+                    Ok((sound, false)) => json!({ "sound": sound }),
+                    Err(CollectError::Later(problem)) => return Err(problem),
+                    Err(CollectError::TooLong) => {
+                        tracing::warn!(
+                            switch,
+                            path,
+                            "a recording is too long for nodes, and stays there"
+                        );
+                        json!({ UNCOLLECTED_INDEX: null })
+                    }
+                    Err(CollectError::Never(reason)) => {
+                        tracing::warn!(switch, path, reason, "a recording is lost");
+                        json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": null })
+                    }
                 }
-                Err(CollectError::Never(reason)) => {
-                    tracing::warn!(switch, path, reason, "a recording is lost");
-                    json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": null })
-                }
-            },
+            }
         };
         let is_over = change.get(UNCOLLECTED_INDEX).is_some();
         let leaves = change.get("path").is_some();
@@ -189,8 +199,12 @@ impl Sounds {
         let write = Write::new(database.clone(), document.clone(), Edit::Patch(change));
         self.report(write).await.map_err(|error| error.to_string())?;
         // Only then, because a node that takes over would not find the file any more.
-        if let Some((file, copy)) = script::name_of(path).zip(copy)
-            && let Err(refusal) = api.run(&script::take(&file, &copy)).await
+        let command = script::name_of(path).zip(copy).map(|(file, copy)| match is_split {
+            true => script::remove(&format!("fipple/{file}")),
+            false => script::take(&file, &copy),
+        });
+        if let Some(command) = command
+            && let Err(refusal) = api.run(&command).await
         {
             tracing::warn!(switch, path, %refusal, "a recording stays on the switch");
         }
@@ -206,27 +220,7 @@ impl Sounds {
         path: &str,
     ) -> Result<(Value, bool), CollectError> {
         let name = script::name_of(path).ok_or(CollectError::Never("its path is invalid"))?;
-        let (mut file, mut is_slow) = (Vec::new(), false);
-        loop {
-            let answer = api.run(&script::read(&name, file.len(), is_slow)).await;
-            let answer = answer.map_err(|refusal| CollectError::Later(refusal.to_string()))?;
-            if !is_slow && script::is_usage(&answer) {
-                is_slow = true;
-                continue;
-            }
-            match script::piece(&answer)? {
-                Read::Gone => return Err(CollectError::Never("the file is gone")),
-                Read::Piece(_, length) if length > SOUND_MAX_BYTES => {
-                    return Err(CollectError::TooLong);
-                }
-                Read::Piece(piece, length) => {
-                    file.extend(piece);
-                    if file.len() >= length {
-                        break;
-                    }
-                }
-            }
-        }
+        let (file, _) = read_file(api, &name, 0..usize::MAX).await?;
         // A fax is only reported when its call is over.
         if !path.ends_with(".tif") && !wav::is_finished(&file) {
             return Err(CollectError::Later("the switch still writes it".to_owned()));
@@ -234,5 +228,34 @@ impl Sounds {
         let (sound, copies) = self.keep_copies(database, &file).await?;
         let is_safe = copies >= self.copies_wanted();
         Ok((json!({ "hash": sound.hash, "bytes": file.len() }), is_safe))
+    }
+}
+
+/// Reads what a file on the switch has of a range. Also returns the file's length.
+pub(super) async fn read_file(
+    api: &SwitchApi,
+    name: &str,
+    range: Range<usize>,
+) -> Result<(Vec<u8>, usize), CollectError> {
+    let (mut bytes, mut is_slow) = (Vec::new(), false);
+    loop {
+        let answer = api.run(&script::read(name, range.start + bytes.len(), is_slow)).await;
+        let answer = answer.map_err(|refusal| CollectError::Later(refusal.to_string()))?;
+        if !is_slow && script::is_usage(&answer) {
+            is_slow = true;
+            continue;
+        }
+        let Read::Piece(piece, length) = script::piece(&answer)? else {
+            return Err(CollectError::Never("the file is gone"));
+        };
+        let wanted = length.min(range.end).saturating_sub(range.start);
+        if wanted > SOUND_MAX_BYTES {
+            return Err(CollectError::TooLong);
+        }
+        bytes.extend(piece);
+        if bytes.len() >= wanted {
+            bytes.truncate(wanted);
+            return Ok((bytes, length));
+        }
     }
 }

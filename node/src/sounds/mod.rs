@@ -29,6 +29,7 @@ mod prefetch;
 mod repairing;
 mod reporting;
 mod script;
+mod splitting;
 mod spreading;
 #[cfg(test)]
 mod tests;

@@ -65,7 +65,8 @@ impl Sounds {
             if self.ask(node, question).await == Some(Answer::Reported) {
                 let mut reported = self.inner.reported.locked();
                 let place = (database, document);
-                if is_new && reported.len() < REPORTED_MAX {
+                if is_new && fields.contains_key(UNCOLLECTED_INDEX) && reported.len() < REPORTED_MAX
+                {
                     reported.insert(place, fields);
                     drop(reported);
                     self.inner.reported_more.notify_waiters();

@@ -1,5 +1,7 @@
 //! Recordings in the WAV format, as far as nodes must read and write them.
 
+use std::ops::Range;
+
 /// The part of a WAV file that describes the sound.
 const FORMAT: &[u8] = b"fmt ";
 const DATA: &[u8] = b"data";
@@ -15,6 +17,49 @@ const MULAW: u16 = 7;
 pub(super) fn is_finished(file: &[u8]) -> bool {
     let length = file.get(4..8).and_then(|length| length.try_into().ok()).map(u32::from_le_bytes);
     file.starts_with(b"RIFF") && length.is_some_and(|length| length as usize + 8 == file.len())
+}
+
+/// Where a file has its samples, according to its header.
+pub(super) struct Layout<'a> {
+    pub(super) file_bytes: usize,
+    /// From the end of the file's length to the start of the samples' length.
+    header: &'a [u8],
+    samples: Range<usize>,
+    /// One sample of each channel.
+    frame_bytes: usize,
+}
+
+impl<'a> Layout<'a> {
+    pub(super) fn read(head: &'a [u8]) -> Option<Self> {
+        let number = |at: usize| Some(u32::from_le_bytes(*head.get(at..)?.first_chunk()?) as usize);
+        let file_bytes = number(4).filter(|_| head.starts_with(b"RIFF"))?.checked_add(8)?;
+        let (mut at, mut frame_bytes) = (12, 0);
+        loop {
+            let (name, length) = (head.get(at..)?.get(..4)?, number(at + 4)?);
+            let end = (at + 8).checked_add(length)?;
+            if name == FORMAT {
+                frame_bytes = number(at + 20)? & 0xffff;
+            } else if name == DATA && frame_bytes > 0 {
+                let (header, samples) = (head.get(8..at + 4)?, at + 8..end.min(file_bytes));
+                return Some(Self { file_bytes, header, samples, frame_bytes });
+            }
+            at = end.checked_add(length % 2)?;
+        }
+    }
+
+    /// Divides the samples between frames. `max_bytes` must hold at least one.
+    pub(super) fn parts(&self, max_bytes: usize) -> impl Iterator<Item = Range<usize>> + use<> {
+        let (step, end) = (max_bytes - max_bytes % self.frame_bytes, self.samples.end);
+        self.samples.clone().step_by(step).map(move |at| at..end.min(at.saturating_add(step)))
+    }
+
+    /// A file of the same format with these samples.
+    pub(super) fn with_header(&self, mut samples: Vec<u8>) -> Vec<u8> {
+        let lengths = [self.header.len() + 4 + samples.len(), samples.len()];
+        let [whole, data] = lengths.map(|length| (length as u32).to_le_bytes());
+        samples.splice(..0, [&b"RIFF"[..], &whole[..], self.header, &data[..]].concat());
+        samples
+    }
 }
 
 /// The same recording with half as many bytes, for the way to a switch: as on the telephone. Files
@@ -121,6 +166,16 @@ fn mulaw(sample: i16) -> u8 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_is_split_between_frames() {
+        let file = pcm(8_000, 0..5);
+        let layout = Layout::read(&file).unwrap();
+        assert_eq!(layout.file_bytes, file.len());
+        let parts = layout.parts(5).map(|range| layout.with_header(file[range].to_vec()));
+        assert_eq!(parts.collect::<Vec<_>>(), [0..2, 2..4, 4..5].map(|some| pcm(8_000, some)));
+        assert!(Layout::read(&file[..40]).is_none());
+    }
 
     fn wav(samples: &[i16]) -> Vec<u8> {
         pcm(8_000, samples.iter().copied())
