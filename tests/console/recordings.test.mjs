@@ -23,6 +23,7 @@ browserTest("an office with many recordings", async ({ lab, open, step }) => {
   const shows = (expected) =>
     eventually("the recordings are listed", async () => {
       assert.deepEqual((await page.locator(".page").innerText()).match(/Caller \d+/g), expected);
+      return true;
     });
 
   await step("the newest come first, a page at a time", async () => {
