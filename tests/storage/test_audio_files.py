@@ -9,6 +9,7 @@ import wave
 from pathlib import Path
 
 import pytest
+
 from bakery import Bakery, add_greeting, audio_hash
 from cluster import start_all, wait_for
 
