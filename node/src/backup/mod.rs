@@ -19,7 +19,8 @@ mod restoring;
 mod summary;
 #[cfg(feature = "server")]
 pub(crate) mod target;
-#[cfg(all(test, feature = "server"))]
+#[cfg(test)]
+#[cfg(feature = "server")]
 mod tests;
 mod writing;
 

@@ -9,7 +9,8 @@ mod lines;
 mod orders;
 pub(crate) mod periods;
 mod rules;
-#[cfg(all(test, feature = "server"))]
+#[cfg(test)]
+#[cfg(feature = "server")]
 mod tests;
 
 use std::collections::BTreeMap;
