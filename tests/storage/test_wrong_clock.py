@@ -114,7 +114,9 @@ def test_what_a_peer_said_before_a_jump_does_not_confirm_it(cluster):
 def test_cdrs_of_a_switch_that_is_far_behind_are_kept_for_their_whole_period(cluster, days_behind):
     address = free_address()
     node = cluster.node("office", "--switch", f"fs1={address}").set_clock(0).found()
-    cluster.switch(address, "--node", node.api, env=cluster.node("router").set_clock(-days_behind).env)
+    cluster.switch(
+        address, "--node", node.api, env=cluster.node("router").set_clock(-days_behind).env
+    )
     wait_for("the node attaches", lambda: node.run("switches")[0]["state"] == "attached")
     node.run("call", node.run("originate", "null/x")["uuid"], "hangup")
 

@@ -7,13 +7,11 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::admin_key::KeyDigest;
 use crate::calls::Calls;
-use crate::directory::Directory;
 use crate::lookups::Lookups;
 use crate::provisioning::Provisioning;
 
 /// The phones, and the switches that may ask about them.
 pub(crate) struct Phones {
-    pub(super) directory: Directory,
     pub(super) lookups: Lookups,
     pub(super) provisioning: Provisioning,
     calls: Calls,
@@ -21,7 +19,7 @@ pub(crate) struct Phones {
 
 impl Phones {
     pub(crate) fn new(lookups: Lookups, provisioning: Provisioning, calls: Calls) -> Self {
-        Self { directory: lookups.directory.clone(), lookups, provisioning, calls }
+        Self { lookups, provisioning, calls }
     }
 
     /// The switch that sent these headers, if its credentials are right. The password is that of

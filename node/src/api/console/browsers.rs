@@ -49,7 +49,7 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     let zone = user.get("zone").and_then(Value::as_str);
     let websockets = websockets(&request, zone, PHONE_PORT).await?;
     let device = state.accounts.browser_device(place.account, place.id).await?;
-    let login = state.phones.directory.browser_login(place.account, &device).await?;
+    let login = state.phones.lookups.directory.browser_login(place.account, &device).await?;
     let message = "This phone is switched off. An admin can enable the device again.";
     respond(&login.ok_or(Failure::new(StatusCode::CONFLICT, "disabled", message))?, &websockets)
 }
@@ -59,7 +59,8 @@ async fn begin_visit(request: AccountRequest) -> Result<Response, Failure> {
     let unknown = || Rejection::Unknown("such call button with the number of a callflow".into());
     state.accounts.stored(&Rights::All, place).await.map_err(|_| unknown())?;
     let random = state.accounts.new_id()?;
-    let login = state.phones.directory.visit_login(place.account, place.id, &random[..16]).await?;
+    let login =
+        state.phones.lookups.directory.visit_login(place.account, place.id, &random[..16]).await?;
     respond(&login.ok_or_else(unknown)?, &websockets(&request, None, VISITOR_PORT).await?)
 }
 
