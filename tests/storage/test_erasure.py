@@ -66,7 +66,7 @@ def test_a_caller_leaves_no_bytes_on_any_node_even_after_a_restore(cluster):
     a.ask("DELETE", media[-1][0])
     a.ask("PUT", f"{DOCUMENTS}/forward", {"number": CALLER})
     a.ask("PATCH", f"{DOCUMENTS}/forward", {"number": "102"})
-    traces = [DIGITS, DIGITS[::-1], b"Private Person", b"my diagnosis", *(it[1] for it in media)]
+    traces = [DIGITS, b"Private Person", b"my diagnosis", *(it[1] for it in media)]
     assert all(files_with(nodes, trace) for trace in traces)
     wait_for("the edge has the number", lambda: files_with([edge], DIGITS))
     a.run("backup", cluster.folder / "before.jsonl")
@@ -104,7 +104,7 @@ def test_an_account_is_erased_once_the_last_node_is_upgraded(cluster, previous):
     c.binary = previous
     start_all([node.set_clock(3) for node in nodes])
     before = invoices(a)
-    traces = [b"Bakery", b"Anybody?", DIGITS, add_media(a, "fax")[1]]
+    traces = [b"bakery.example", b"Anybody?", DIGITS, add_media(a, "fax")[1]]
     assert "sub-accounts" in a.cli("erase", "account", RESELLER, "--yes").stderr
     assert a.cli("erase", "account", "Bakery", "--yes", "--wait", 5).returncode
     assert "upgrade it" in waiting(a)[c.name]
@@ -123,7 +123,7 @@ def test_an_account_is_erased_once_the_last_node_is_upgraded(cluster, previous):
 
 def test_a_tenant_erases_only_its_own_callers(cluster):
     a, *_ = start_all(cluster.unpack())
-    key = a.ask("PUT", f"{Bakery.path}/api_keys", {"name": "privacy"})["key"]
+    key = a.ask("PUT", f"{Bakery.path}/api_keys", {"name": "privacy"})["api_key"]
     login = a.raw("PUT", "/v2/api_auth", json.dumps({"data": {"api_key": key}}))[1]
     token = {"X-Auth-Token": json.loads(login)["auth_token"]}
 

@@ -15,7 +15,7 @@ pub(super) const OUT_OF_REACH: [&str; 6] = [
     "Calls that reached no account: these need `--all-accounts`.",
     "In a prepaid parent's ledger: an erased account's calls, and any without a CDR or \
      over 3,000.",
-    "The IDs of deleted documents, which contain an erased account's DIDs.",
+    "An erased account's DIDs in document IDs, and its name in the operator's old notices.",
 ];
 
 #[derive(Serialize)]

@@ -194,7 +194,9 @@ impl Purge {
         }
         let edit = match remedy {
             Remedy::Forget => {
-                return documents.drop_overwritten(database, name).await.map(|()| true);
+                documents.drop_overwritten(database, name).await?;
+                // Its content stays for concurrent edits, until every member knows that it is gone.
+                return Ok(!documents.is_deleted(database, name).await?);
             }
             // An edge can neither order the audio's erasure nor write every document.
             _ if !self.is_full_member() => return Ok(false),

@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::Error;
 use crate::cluster::Cluster;
+use crate::documents::replication::REPLICATION_INTERVAL;
 use crate::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, Documents};
 use crate::log::Log;
 use crate::records::Records;
@@ -103,6 +104,9 @@ impl Purge {
             {
                 saved = state.clone();
             }
+            if state.awaits_members && self.can_close() {
+                next = next.min(Instant::now() + REPLICATION_INTERVAL.max(10 * began.elapsed()));
+            }
             sleep(began.elapsed().max(PAUSE)).await;
             let _changed_or_due = timeout_at(next, changed.changed()).await;
         }
@@ -121,7 +125,9 @@ impl Purge {
             };
             is_new |= account == name;
             // A restore, or a site that was cut off, can bring erased documents.
-            is_back = is_back || self.has_traces(&rules, account, &name).await?;
+            if !is_back && self.has_traces(&rules, account, &name).await? {
+                (is_back, state.needs_rewrite) = (true, true);
+            }
         }
         if is_back {
             state.documents = Mark::default();
