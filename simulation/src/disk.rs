@@ -72,6 +72,16 @@ impl MemoryDisk {
         self.full.store(full, Ordering::Relaxed);
     }
 
+    pub(crate) fn is_full(&self) -> bool {
+        self.full.load(Ordering::Relaxed)
+    }
+
+    /// Visits the name and the bytes of each file.
+    pub(crate) fn for_each_file(&self, mut visit: impl FnMut(&str, &[u8])) {
+        lock(&self.files).iter().for_each(|(name, bytes)| visit(name, bytes));
+        lock(&self.storages).iter().for_each(|(name, content)| visit(name, &lock(content).current));
+    }
+
     /// From now on each write takes so long. With 0 it takes no time.
     pub(crate) fn set_delay_ms(&self, delay_ms: usize) {
         self.delay_ms.store(delay_ms, Ordering::Relaxed);

@@ -6,10 +6,15 @@ use std::collections::BTreeMap;
 use crate::engine::{Place, World};
 use crate::error::Error;
 use crate::network::LinkQuality;
+use crate::replacements::Replacements;
 use crate::scenario::{Fault, Scenario};
 
 /// What is broken.
+#[derive(Default)]
 pub(crate) struct Faults {
+    /// The faults that have begun and not ended.
+    pub(crate) ongoing: Vec<Fault>,
+    pub(crate) replacements: Replacements,
     /// How many faults keep a machine's process from running.
     down: BTreeMap<Place, u32>,
     /// How many faults keep it from doing anything.
@@ -24,12 +29,15 @@ impl Faults {
     pub(crate) fn new(scenario: &Scenario) -> Self {
         let offsets_ms =
             scenario.clocks.iter().map(|clock| (clock.node - 1, clock.offset_ms)).collect();
-        Self { down: BTreeMap::new(), still: BTreeMap::new(), bad: BTreeMap::new(), offsets_ms }
+        Self { offsets_ms, ..Self::default() }
     }
 
     /// Breaks something.
     pub(crate) fn begin(&mut self, world: &mut World, fault: &Fault) {
+        self.ongoing.push(fault.clone());
         match fault {
+            Fault::Leave { place } => on_node(*place, |node| self.replacements.begin(node, true)),
+            Fault::Die { place } => on_node(*place, |node| self.replacements.begin(node, false)),
             Fault::Kill { place } => {
                 add(&mut self.down, *place);
                 match place {
@@ -102,6 +110,9 @@ impl Faults {
     /// # Errors
     /// [`Error::Runtime`].
     pub(crate) fn end(&mut self, world: &mut World, fault: &Fault) -> Result<(), Error> {
+        if let Some(index) = self.ongoing.iter().position(|ongoing| ongoing == fault) {
+            self.ongoing.remove(index);
+        }
         match fault {
             Fault::Kill { place } | Fault::PowerOff { place } | Fault::Stop { place } => {
                 if remove(&mut self.down, *place) {
@@ -134,6 +145,8 @@ impl Faults {
             Fault::RestartRouter { .. }
             | Fault::FlippedBits { .. }
             | Fault::Recover { .. }
+            | Fault::Leave { .. }
+            | Fault::Die { .. }
             | Fault::Destroy { .. } => {}
             Fault::KillKeeper { place } => {
                 on_switch(*place, |it| world.set_keeper_killed(it, false))

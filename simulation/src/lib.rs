@@ -4,8 +4,10 @@
 //! [`World`] is the engine, with machines that can be killed, cut off and set to the wrong time.
 
 mod agenda;
+mod archive;
 mod checkers;
 mod clock;
+mod copies;
 mod disk;
 mod engine;
 mod error;
@@ -25,6 +27,7 @@ mod outsiders;
 mod panics;
 mod planted;
 mod prepaid;
+mod replacements;
 mod rules;
 mod run;
 mod scenario;
@@ -36,6 +39,7 @@ mod workload;
 
 use std::thread::Builder;
 
+pub use archive::Tally;
 pub use checkers::Violation;
 pub use clock::EPOCH;
 pub use engine::{NODES_MAX, SWITCHES_MAX};
@@ -52,7 +56,8 @@ pub use network::{LinkQuality, UdpTraffic};
 pub use rules::Rule;
 pub use run::{Report, explain, run};
 pub use scenario::{
-    ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, Streams, TimedFault, Workload,
+    Archive, ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, Streams, TimedFault,
+    Workload,
 };
 pub use situations::situations;
 pub use speed::{Speed, measure_speed};

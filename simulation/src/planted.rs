@@ -61,6 +61,11 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         PlantedBug::LostInTransit => world.plant(Planted::LosesMoneyInTransit),
         PlantedBug::UncopiedDebit => world.plant(Planted::ForgetsDebits),
         PlantedBug::EdgePayment => world.plant(Planted::TrustsEdges),
+        PlantedBug::NoRepair => world.plant(Planted::NeverRepairs),
+        PlantedBug::NoHandover => world.plant(Planted::LeavesEarly),
+        PlantedBug::PartialSums => world.plant(Planted::HidesMissing),
+        PlantedBug::UnconfirmedClock => world.plant(Planted::TrustsOwnClock),
+        PlantedBug::KeptDuties => world.plant(Planted::KeepsDutiesWhenFull),
         // It is the workload that believes them.
         PlantedBug::ForgottenWrites => {}
         // They are in the scripts.

@@ -13,6 +13,7 @@ use fipple_emulator::{Binding, Config, Disorder, Time};
 use serde::{Deserialize, Serialize};
 
 use crate::agenda::Agenda;
+use crate::archive::{Archivist, Tally};
 use crate::checkers::{Checks, Listed, Listing, Recorded, Rest, Sample, Violation};
 use crate::clock;
 use crate::engine::{API_PORT, EVENT_SOCKET_PORT, NodeState, Place, Purpose, RestRequest, World};
@@ -31,6 +32,7 @@ use crate::outsiders::Outsiders;
 use crate::panics;
 use crate::planted;
 use crate::prepaid::{self, Customer};
+use crate::replacements;
 use crate::rules::{Broken, Rules};
 use crate::scenario::{Fault, Scenario};
 use crate::streams::{self, Callers, STREAM_PORT};
@@ -68,6 +70,9 @@ pub struct Report {
     pub listings: Outcomes,
     /// Writes to documents.
     pub writes: Outcomes,
+    /// What the rules about stored data have judged, if the scenario has an `archive`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive: Option<Tally>,
 }
 
 /// How long a prompt takes: shorter than real ones, so that more happens in a run.
@@ -118,19 +123,19 @@ fn play(
     let scenario = &planted::provoked(scenario);
     panics::watch();
     let mut world = build(seed, scenario, trace)?;
-    let node_ids: Vec<String> =
-        (0..world.node_count()).map(|node| world.node_id(node).to_owned()).collect();
-    history::start(&node_ids);
-    let (mut checks, mut beliefs) = (Checks::new(&node_ids), Beliefs::default());
+    history::start(world.node_ids());
+    let (mut checks, mut beliefs) = (Checks::new(), Beliefs::default());
     let mut workload = Workload::new(&scenario.workload, scenario.planted, seed);
     let mut outsiders = Outsiders::new(&scenario.workload, seed, &world);
     let mut played = Played::plan(scenario);
     let end = Time(0) + Duration::from_secs(scenario.disturbed_s + scenario.quiet_s);
     let last_write = Time(end.0.saturating_sub(CONVERGENCE.as_micros() as u64));
     workload.stop_writing_at(last_write);
-    let full_members: Vec<usize> =
-        (0..scenario.nodes).filter(|node| !scenario.edges.contains(&(node + 1))).collect();
-    let mut filing = Filing::new(seed, full_members.clone(), last_write, scenario.planted);
+    let full_members = world.full_members();
+    // Only the archive's rule can tell whether a destroyed disk had the last copy of a document.
+    let loses_disks = scenario.faults.iter().any(|timed| matches!(timed.fault, Fault::Die { .. }));
+    let last_filing = if loses_disks { Time(0) } else { last_write };
+    let mut filing = Filing::new(seed, full_members.clone(), last_filing, scenario.planted);
     let mut people = People::new(seed, full_members.clone(), last_write, scenario);
     let last_fault = Time(scenario.disturbed_s * 1_000_000);
     let mut neighbours =
@@ -139,9 +144,15 @@ fn play(
     let mut customer = Customer::of(scenario, seed, &full_members);
     let mut callers = Callers::of(scenario, seed, &mut world);
     let mut texts = Texts::new(scenario, seed, full_members.clone());
+    let mut archivist = Archivist::of(scenario, seed);
     let mut next_sample = Time(0);
-    while world.now() < end && checks.violation().is_none() {
+    while (world.now() < end || archivist.as_ref().is_some_and(Archivist::is_reading))
+        && checks.violation().is_none()
+    {
         played.play(&mut world, &mut checks)?;
+        for node in played.faults.ongoing.iter().filter_map(Fault::replaced) {
+            workload.forget_writes(node);
+        }
         workload.act(&mut world, &mut people);
         if let Some(refused) = people.take_refused() {
             checks.violated("emergency calls get through", world.now(), refused);
@@ -159,7 +170,13 @@ fn play(
         if let Some(Err((rule, what))) = callers.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(rule, world.now(), what);
         }
+        if let Some(archivist) = &mut archivist
+            && let Err((rule, what)) = archivist.act(&mut world, &played.faults)
+        {
+            checks.violated(rule, world.now(), what);
+        }
         while let Some(answer) = world.next_answer() {
+            archivist.iter_mut().for_each(|archivist| archivist.answered(&answer));
             workload.answered(&answer);
             people.answered(&answer);
             texts.answered(&answer);
@@ -179,6 +196,14 @@ fn play(
     }
     if checks.violation().is_none() {
         note_broken(rules.at_end(world.now())?, &world, &mut checks);
+    }
+    if let Some(what) = played.faults.replacements.unfinished() {
+        checks.violated(replacements::RULE, world.now(), what);
+    }
+    if let Some(archivist) = archivist.as_ref().filter(|_| checks.violation().is_none())
+        && let Err((rule, what)) = archivist.at_rest(&world, &played.faults)
+    {
+        checks.violated(rule, world.now(), what);
     }
     if let Err(what) = texts.at_rest(world.now()) {
         checks.violated(texts::RULE, world.now(), what);
@@ -223,11 +248,14 @@ fn play(
     }
     let mut report = report(seed, &world, &checks, &workload, played.begun)?;
     report.calls += customer.map_or(0, |it| it.calls) + callers.map_or(0, |it| it.calls);
+    report.calls += archivist.as_ref().map_or(0, Archivist::calls);
+    report.archive = archivist.map(|archivist| archivist.tally(&played.faults));
     beliefs.sample(&mut world);
     let (events, violation) = (history::finish(), report.violation.clone());
+    let (node_ids, nodes) = (world.node_ids().clone(), world.node_count());
     let (switches, end_us) = (world.switch_count(), world.now().0);
     Ok((report, move || {
-        Explanation::new(events, (&node_ids, switches), violation.as_ref(), end_us)
+        Explanation::new(events, (&node_ids, nodes, switches), violation.as_ref(), end_us)
     }))
 }
 
@@ -370,6 +398,11 @@ impl Played {
 
     fn play(&mut self, world: &mut World, checks: &mut Checks) -> Result<(), Error> {
         while let Some((fault, begins)) = self.agenda.next_due(world.now()) {
+            // A replacement lasts until the new machine runs.
+            if !begins && fault.replaced().is_some_and(|it| !self.faults.replacements.finish(it)) {
+                self.agenda.add(world.now() + SAMPLE_INTERVAL, (fault, false));
+                continue;
+            }
             let word = if begins { "begins" } else { "ends" };
             world.record(format_args!("fault {word}: {fault:?}"));
             history::note(event_of(&fault, begins));
@@ -383,7 +416,7 @@ impl Played {
             checks.faulted(world.now(), &fault, begins);
             checks.reached.faulted(world);
         }
-        Ok(())
+        self.faults.replacements.act(world, &self.faults.ongoing)
     }
 }
 
@@ -406,6 +439,9 @@ fn note_panics(world: &World, checks: &mut Checks) {
 }
 
 fn sample(world: &mut World, checks: &mut Checks) {
+    let starting =
+        (0..world.node_count()).filter(|it| world.node_state(*it) == NodeState::Starting);
+    let starting: Vec<_> = starting.map(|node| Place::Node(node).to_string()).collect();
     for node in 0..world.node_count() {
         let requests_in_flight =
             world.ask(node, async |node| node.cluster().metrics().requests_in_flight.get());
@@ -420,6 +456,8 @@ fn sample(world: &mut World, checks: &mut Checks) {
             peers,
             requests_in_flight,
             members: members.unwrap_or_default(),
+            node_ids: world.node_ids().clone(),
+            starting: starting.clone(),
             heard: heard.unwrap_or_default(),
         });
     }
@@ -521,6 +559,7 @@ fn report(
         commands: workload.commands(),
         listings: workload.listings(),
         writes: workload.writes(),
+        archive: None,
     })
 }
 

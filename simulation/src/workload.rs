@@ -115,6 +115,11 @@ impl Workload {
         &self.acknowledged
     }
 
+    /// A node's own document goes with its machine.
+    pub(crate) fn forget_writes(&mut self, node: usize) {
+        self.acknowledged.remove(&node);
+    }
+
     /// Plans the next of something that happens so often, at random.
     fn plan(&mut self, now: Time, per_100_s: u64, deed: Deed) {
         if let Some(mean_us) = 100_000_000_u64.checked_div(per_100_s) {

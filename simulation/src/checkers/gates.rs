@@ -2,14 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use fipple_emulator::Time;
+use fipple_emulator::{Switch, Time};
 use fipple_protocol::gate::Tenure;
 
 use crate::engine::Seen;
 
+/// The ID of the node that holds a switch's gate.
+pub(crate) fn gate_holder(switch: &Switch) -> Option<String> {
+    let tenure = switch.hash_value("fipple", &format!("gate.{}", switch.core_uuid()))?;
+    Some(tenure.parse::<Tenure>().ok()?.node.to_string())
+}
+
 /// The gates of all switches.
+#[derive(Default)]
 pub(super) struct Gates {
-    node_ids: Vec<String>,
     by_switch: BTreeMap<usize, Gate>,
 }
 
@@ -22,19 +28,10 @@ struct Gate {
 }
 
 impl Gates {
-    /// Gates of nodes with these ids.
-    pub(super) fn new(node_ids: &[String]) -> Self {
-        Self { node_ids: node_ids.to_vec(), by_switch: BTreeMap::new() }
-    }
-
     /// Takes note of who holds the gate now. Whether it is another than before.
     pub(super) fn look(&mut self, seen: &Seen<'_>) -> bool {
         let core_uuid = seen.state.core_uuid();
-        let key = format!("gate.{core_uuid}");
-        let name = seen.state.hash_value("fipple", &key);
-        let holder =
-            name.and_then(|name| name.parse::<Tenure>().ok()).map(|tenure| tenure.node.to_string());
-        let holder = holder.and_then(|holder| self.node_ids.iter().position(|id| *id == holder));
+        let holder = gate_holder(seen.state).and_then(|id| seen.node_ids.get(&id).copied());
         let gate = self.by_switch.entry(seen.switch).or_default();
         let is_new = gate.core_uuid != core_uuid;
         if is_new {

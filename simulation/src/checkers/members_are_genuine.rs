@@ -3,14 +3,7 @@
 use super::{Checker, Finding, Sample, Verdict};
 use crate::engine::Place;
 
-/// The IDs of the nodes, in the order of their numbers.
-pub(super) struct MembersAreGenuine(Vec<String>);
-
-impl MembersAreGenuine {
-    pub(super) fn new(node_ids: &[String]) -> Self {
-        Self(node_ids.to_vec())
-    }
-}
+pub(super) struct MembersAreGenuine;
 
 impl Checker for MembersAreGenuine {
     fn invariant(&self) -> &'static str {
@@ -19,7 +12,11 @@ impl Checker for MembersAreGenuine {
 
     fn sampled(&mut self, sample: &Sample) -> Verdict {
         for (id, name) in &sample.members {
-            let number = self.0.iter().position(|node| node == id);
+            let number = sample.node_ids.get(id).copied();
+            // Members know a new machine's ID before it has saved its key.
+            if number.is_none() && sample.starting.contains(name) {
+                continue;
+            }
             let genuine = number.map(|number| Place::Node(number).to_string());
             if genuine.as_ref() != Some(name) {
                 let node = Place::Node(sample.node);

@@ -40,10 +40,12 @@ use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::{NodeState, Observer, Place, RestAnswer, Seen, World};
+use crate::engine::{NodeIds, NodeState, Observer, Place, RestAnswer, Seen, World};
 use crate::history::{self, Event, Kind, Switches};
 use crate::scenario::Fault;
 use crate::situations::Reached;
+
+pub(crate) use gates::gate_holder;
 
 /// Verifies one rule.
 pub(crate) trait Checker {
@@ -80,16 +82,16 @@ pub(crate) trait Checker {
 }
 
 /// All checkers.
-fn all(node_ids: &[String]) -> Vec<Box<dyn Checker>> {
+fn all() -> Vec<Box<dyn Checker>> {
     vec![
-        Box::new(one_controller::OneController::new(node_ids)),
+        Box::new(one_controller::OneController::default()),
         Box::new(no_step_twice::NoStepTwice::default()),
         Box::new(epochs_rise::EpochsRise::default()),
         Box::new(takeover_in_order::TakeoverInOrder::default()),
         Box::new(rest_answers::RestAnswers::default()),
         Box::new(bounded_queues::BoundedQueues),
         Box::new(nodes_stay_up::NodesStayUp::default()),
-        Box::new(members_are_genuine::MembersAreGenuine::new(node_ids)),
+        Box::new(members_are_genuine::MembersAreGenuine),
         Box::new(no_call_is_trapped::NoCallIsTrapped::default()),
         Box::new(no_ghost_calls::NoGhostCalls),
         Box::new(calls_are_served::CallsAreServed::default()),
@@ -106,7 +108,7 @@ fn all(node_ids: &[String]) -> Vec<Box<dyn Checker>> {
         Box::new(records_have_copies::RecordsHaveCopies),
         Box::new(indexes_are_complete::IndexesAreComplete),
         Box::new(switches_get_answers::SwitchesGetAnswers::default()),
-        Box::new(switches_return_home::SwitchesReturnHome::new(node_ids)),
+        Box::new(switches_return_home::SwitchesReturnHome::default()),
     ]
 }
 
@@ -137,6 +139,10 @@ pub(crate) struct Sample {
     pub(crate) requests_in_flight: Option<u64>,
     /// The IDs and names of the members that the node knows.
     pub(crate) members: Vec<(String, String)>,
+    /// The true IDs of all nodes.
+    pub(crate) node_ids: NodeIds,
+    /// The names of the nodes that are starting.
+    pub(crate) starting: Vec<String>,
     /// The names and legs of the events that a program at this node has heard in the last second.
     pub(crate) heard: Vec<(String, String)>,
 }
@@ -217,9 +223,9 @@ pub(crate) struct Checks {
 }
 
 impl Checks {
-    pub(crate) fn new(node_ids: &[String]) -> Self {
+    pub(crate) fn new() -> Self {
         let (switches, reached) = Default::default();
-        Self { checkers: all(node_ids), violation: None, switches, reached }
+        Self { checkers: all(), violation: None, switches, reached }
     }
 
     /// The first rule that was broken.

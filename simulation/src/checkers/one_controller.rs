@@ -23,6 +23,7 @@ use super::words::{Deed, deeds};
 use super::{Checker, Finding, Verdict};
 use crate::engine::{Place, Seen};
 
+#[derive(Default)]
 pub(super) struct OneController {
     gates: Gates,
     /// When what is to raise the epoch of this call was first written by the node at the other end
@@ -45,11 +46,6 @@ struct Looked {
 }
 
 impl OneController {
-    pub(super) fn new(node_ids: &[String]) -> Self {
-        let (written, born, looked) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-        Self { gates: Gates::new(node_ids), written, born, looked, gave_back: BTreeSet::new() }
-    }
-
     /// Something that no epoch held back has taken effect on a call.
     fn judge(
         &self,

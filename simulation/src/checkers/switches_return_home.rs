@@ -11,13 +11,8 @@ use crate::engine::{Place, Seen};
 /// That node reconnects and meets the others within 15 s, and then a standby waits 10 s.
 const RETURNED_AFTER: Duration = Duration::from_secs(30);
 
+#[derive(Default)]
 pub(super) struct SwitchesReturnHome(Gates);
-
-impl SwitchesReturnHome {
-    pub(super) fn new(node_ids: &[String]) -> Self {
-        Self(Gates::new(node_ids))
-    }
-}
 
 impl Checker for SwitchesReturnHome {
     fn invariant(&self) -> &'static str {

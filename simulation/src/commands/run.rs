@@ -81,12 +81,13 @@ fn describe(report: &Report) -> String {
     let Report {
         seed, trace_sha256, trace_lines, simulated_s, faults, calls, applications, ..
     } = report;
+    let archive = report.archive.as_ref().map(ToString::to_string).unwrap_or_default();
     let result = if report.violation.is_some() { "FAILED" } else { "passed" };
     format!(
         "seed {seed} {result}: {simulated_s:.1} simulated seconds, {faults} faults, {calls} calls, \
          {applications} applications\n\
          REST requests that succeeded: {} of {} commands, {} of {} listings, {} of {} writes\n\
-         trace {trace_sha256} ({trace_lines} lines)\n",
+         {archive}trace {trace_sha256} ({trace_lines} lines)\n",
         report.commands.done,
         report.commands.asked,
         report.listings.done,

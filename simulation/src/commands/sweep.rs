@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::Args;
-use fipple_simulation::{Error, Report, situations};
+use fipple_simulation::{Error, Report, Tally, situations};
 
 use super::child::{JOBS_MAX, Seeds, default_jobs, for_each, play};
 use super::play::{PlayArguments, up_to};
@@ -56,6 +56,8 @@ struct Summary {
     faults: usize,
     /// How many seeds have reached each situation.
     situations: BTreeMap<String, u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    archive: Option<Tally>,
     failures: Vec<Report>,
 }
 
@@ -117,6 +119,9 @@ impl Summary {
         self.simulated_s += report.simulated_s;
         self.calls += report.calls;
         self.faults += report.faults;
+        if let Some(tally) = &report.archive {
+            *self.archive.get_or_insert_default() += tally;
+        }
         for name in &report.situations {
             *self.situations.entry(name.clone()).or_default() += 1;
         }
@@ -142,6 +147,7 @@ fn describe(summary: &Summary, json: bool) -> String {
     } else {
         String::new()
     };
+    let archive = summary.archive.as_ref().map(ToString::to_string).unwrap_or_default();
     let played = passed + failed;
     let unreached = situations().filter(|name| played > 0 && summary.situations[*name] == 0);
     let mut never: String =
@@ -151,7 +157,7 @@ fn describe(summary: &Summary, json: bool) -> String {
     }
     format!(
         "{never}{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n\
-         {unplayed}{passed} passed, {} failed\n",
+         {archive}{unplayed}{passed} passed, {} failed\n",
         failed + unplayable
     )
 }

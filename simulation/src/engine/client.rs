@@ -10,6 +10,7 @@ use fipple_determinism::Stream;
 use fipple_emulator::Time;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::Request;
+use hyper::http::request::Builder;
 use hyper_util::rt::TokioIo;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
@@ -124,10 +125,16 @@ impl ClientHost {
         self.running.enter(|runtime| {
             runtime.spawn(async move {
                 let asked = clock::now();
-                let purpose = request.purpose.clone();
-                let exchange = timeout(REST_TIMEOUT, exchange(&network, address, &key, request));
+                let RestRequest { method, path, body, purpose } = request;
+                let head = match &purpose {
+                    Purpose::Fetch => Credentials::Switch.request(method, &path),
+                    Purpose::Originate(id) => Credentials::Admin(&key)
+                        .request(method, &path)
+                        .header("idempotency-key", id),
+                    _ => Credentials::Admin(&key).request(method, &path),
+                };
                 let outcome =
-                    exchange.await.unwrap_or_else(|_| Err("no answer in time".to_owned()));
+                    exchange(&network, address, head, body.unwrap_or_default().into()).await;
                 lock(&answers).push_back(RestAnswer {
                     at: clock::now(),
                     asked,
@@ -168,32 +175,47 @@ impl ClientHost {
     }
 }
 
-async fn exchange(
+/// Who sends a request.
+pub(super) enum Credentials<'a> {
+    Admin(&'a str),
+    /// The first switch.
+    Switch,
+}
+
+impl Credentials<'_> {
+    pub(super) fn request(&self, method: &str, path: &str) -> Builder {
+        let head = Request::builder().method(method).uri(path);
+        match self {
+            Self::Admin(key) => head.header(fipple::api::TOKEN_HEADER, *key),
+            // fs1:ClueCon
+            Self::Switch => head.header("authorization", "Basic ZnMxOkNsdWVDb24="),
+        }
+    }
+}
+
+/// Returns the status and the body of the response, or why there is none.
+pub(super) async fn exchange(
     network: &HostNetwork,
     address: SocketAddr,
-    key: &str,
-    request: RestRequest,
+    head: Builder,
+    body: Bytes,
+) -> Result<(u16, Bytes), String> {
+    let head = head.header("host", address.to_string()).header("content-type", "application/json");
+    let http = head.body(Full::new(body)).map_err(|error| error.to_string())?;
+    let outcome = timeout(REST_TIMEOUT, round_trip(network, address, http)).await;
+    outcome.unwrap_or_else(|_| Err("no answer in time".to_owned()))
+}
+
+async fn round_trip(
+    network: &HostNetwork,
+    address: SocketAddr,
+    http: Request<Full<Bytes>>,
 ) -> Result<(u16, Bytes), String> {
     let stream = network.connect_tcp(address).await.map_err(|error| error.to_string())?;
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
         .await
         .map_err(|error| error.to_string())?;
     let driver = tokio::spawn(connection);
-    let mut http = Request::builder()
-        .method(request.method)
-        .uri(&request.path)
-        .header("host", address.to_string())
-        .header("content-type", "application/json");
-    http = match request.purpose {
-        // fs1:ClueCon
-        Purpose::Fetch => http.header("authorization", "Basic ZnMxOkNsdWVDb24="),
-        _ => http.header(fipple::api::TOKEN_HEADER, key),
-    };
-    if let Purpose::Originate(key) = request.purpose {
-        http = http.header("idempotency-key", key);
-    }
-    let http = http.body(Full::new(Bytes::from(request.body.unwrap_or_default())));
-    let http = http.map_err(|error| error.to_string())?;
     let answer = sender.send_request(http).await.map_err(|error| error.to_string())?;
     let status = answer.status().as_u16();
     let body = Limited::new(answer.into_body(), REST_ANSWER_MAX_BYTES).collect().await;

@@ -4,6 +4,7 @@
 //! since nothing that another sends in that step can reach it before the next. The order in which
 //! they run is drawn from the seed for each step.
 
+mod api;
 mod client;
 mod keeper_host;
 mod node_host;
@@ -20,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fipple::Node;
-use fipple::cluster::Role;
+use fipple::cluster::{JoinToken, Role};
 use fipple::config::Config as NodeConfig;
 use fipple::net::Network;
 use fipple::planted::Planted;
@@ -34,11 +35,13 @@ use self::keeper_host::KeeperHost;
 use self::node_host::NodeHost;
 use self::switch_host::SwitchHost;
 use crate::clock;
+use crate::disk::MemoryDisk;
 use crate::error::Error;
 use crate::history;
 use crate::network::{Fabric, HostId, HostNetwork, LinkQuality, Rewrite, UdpTraffic};
 use crate::trace::Trace;
 
+pub(crate) use api::{Api, Pending};
 pub use client::{Purpose, RestAnswer, RestRequest};
 pub use node_host::NodeState;
 pub(crate) use node_host::{API_PORT, QUIC_PORT, write_own_document};
@@ -78,6 +81,9 @@ impl Place {
     }
 }
 
+/// The number of each node by its ID, including the nodes of machines that were replaced.
+pub(crate) type NodeIds = BTreeMap<String, usize>;
+
 /// Machines, and the network between them.
 pub struct World {
     seed: u64,
@@ -85,6 +91,7 @@ pub struct World {
     now: Time,
     nodes: Vec<NodeHost>,
     node_addresses: Vec<IpAddr>,
+    node_ids: NodeIds,
     switches: Vec<SwitchSite>,
     /// By the number of their switch.
     keepers: BTreeMap<usize, KeeperHost>,
@@ -134,6 +141,7 @@ impl World {
             now: Time(0),
             nodes: Vec::new(),
             node_addresses: Vec::new(),
+            node_ids: NodeIds::new(),
             switches: Vec::new(),
             keepers: BTreeMap::new(),
             client,
@@ -203,6 +211,7 @@ impl World {
         let config = NodeConfig { seeds: vec![format!("node1:{QUIC_PORT}")], ..config };
         let first = self.nodes.first().map(|first| (first, role));
         let host = NodeHost::prepare(&self.fabric, id, address, self.seed, &name, first, config)?;
+        self.node_ids.insert(host.node_id.clone(), number);
         self.nodes.push(host);
         self.node_addresses.push(address);
         Ok(number)
@@ -231,6 +240,19 @@ impl World {
     /// The id by which a node is known in the cluster and at the switches.
     pub fn node_id(&self, node: usize) -> &str {
         self.nodes.get(node).map_or("", |host| &host.node_id)
+    }
+
+    pub(crate) fn node_ids(&self) -> &NodeIds {
+        &self.node_ids
+    }
+
+    /// The numbers of the nodes that are no edges.
+    pub(crate) fn full_members(&self) -> Vec<usize> {
+        (0..self.nodes.len()).filter(|node| !self.nodes[*node].is_edge).collect()
+    }
+
+    pub(crate) fn disk(&self, node: usize) -> &MemoryDisk {
+        self.nodes[node].disk()
     }
 
     /// A switch; `None` while it is down.
@@ -288,6 +310,19 @@ impl World {
                 history::note(history::Event::new(history::Kind::Disk, place, "", text));
             }
         });
+    }
+
+    /// Destroys a node's machine with its disk. Peers are not notified.
+    pub(crate) fn scrap_node(&mut self, node: usize) {
+        self.with_node(node, |host, _, _| host.scrap());
+    }
+
+    /// Starts a new machine in place of a scrapped one. It joins through the other full members.
+    pub(crate) fn join_node(&mut self, node: usize, token: JoinToken) -> Result<(), Error> {
+        let others = self.full_members().into_iter().filter(|other| *other != node);
+        let seeds = others.map(|other| format!("{}:{QUIC_PORT}", Place::Node(other))).collect();
+        self.with_node(node, |host, _, _| host.invite(token, seeds));
+        self.start_node(node)
     }
 
     /// Sets how long each write to a node's disk takes.
@@ -562,7 +597,7 @@ impl World {
         for place in order {
             clock::set_world(self.now);
             match place {
-                Place::Node(node) => self.nodes[node].run(until),
+                Place::Node(node) => self.run_node(node, until),
                 Place::Switch(switch) => {
                     self.run_keeper(switch, until);
                     self.run_switch(switch, until, observer);
@@ -574,8 +609,16 @@ impl World {
         clock::set_world(until);
     }
 
+    fn run_node(&mut self, node: usize, until: Time) {
+        self.nodes[node].run(until);
+        if let Some(id) = self.nodes[node].take_new_id() {
+            self.node_ids.insert(id, node);
+            history::name_nodes(&self.node_ids);
+        }
+    }
+
     fn run_switch(&mut self, switch: usize, until: Time, observer: &mut dyn Observer) {
-        let (fabric, addresses) = (&self.fabric, &self.node_addresses);
+        let (fabric, addresses, node_ids) = (&self.fabric, &self.node_addresses, &self.node_ids);
         let mut observe = |at: Time, host: &mut SwitchHost| {
             while let Some(entry) = host.take_journal() {
                 fabric.record(format_args!("fs{} {entry:?}", switch + 1));
@@ -584,7 +627,8 @@ impl World {
                     _ => None,
                 };
                 let state = host.switch();
-                observer.happened(&Seen { at, switch, written_at, state, host, addresses }, &entry);
+                let seen = Seen { at, switch, written_at, state, host, addresses, node_ids };
+                observer.happened(&seen, &entry);
             }
         };
         let site = &mut self.switches[switch];

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use fipple::Node;
-use fipple::cluster::{Role, found, let_in};
+use fipple::cluster::{Identity, JoinToken, Newcomer, Role, found, let_in};
 use fipple::config::Config;
 use fipple::documents::{CLUSTER_DATABASE, document_of};
 use fipple::net::{Disk, Host};
@@ -17,6 +17,7 @@ use futures_util::FutureExt;
 use serde_json::{Map, Value};
 
 use super::runtime::{ClockError, RuntimeHost};
+use crate::disk::MemoryDisk;
 use crate::error::Error;
 use crate::machine::Machine;
 use crate::network::{Fabric, HostId};
@@ -83,6 +84,10 @@ pub(super) struct NodeHost {
     planted_in_documents: Option<fipple_crdt::Planted>,
     /// How often it has been switched on.
     lives: u64,
+    /// Whether this is a new machine that has not joined yet.
+    is_blank: bool,
+    /// The token with which it joins.
+    token: Option<JoinToken>,
 }
 
 impl NodeHost {
@@ -137,6 +142,8 @@ impl NodeHost {
             planted: None,
             planted_in_documents: None,
             lives: 0,
+            is_blank: false,
+            token: None,
         })
     }
 
@@ -165,7 +172,7 @@ impl NodeHost {
 
     /// Switches the machine on; its node starts on the disk as it is.
     pub(super) fn start(&mut self, now: Time) -> Result<(), Error> {
-        if self.running.is_some() {
+        if self.running.is_some() || self.is_blank && self.token.is_none() {
             return Ok(());
         }
         self.lives += 1;
@@ -179,8 +186,21 @@ impl NodeHost {
         self.process = Arc::new(Mutex::new(Process::Starting));
         let process = self.process.clone();
         let planted = self.planted_in_documents;
+        let newcomer = self.token.clone().map(|token| Newcomer {
+            token,
+            seeds: config.seeds.clone(),
+            name: self.name.clone(),
+            role: None,
+            zone: None,
+        });
         running.enter(|runtime| {
             runtime.spawn(async move {
+                if let Some(newcomer) = newcomer
+                    && let Err(error) = newcomer.join(&host).await
+                {
+                    *lock(&process) = Process::Ended(Some(error.to_string()));
+                    return;
+                }
                 let started = Node::start_beside_keeper(host, config, managed_switch).await;
                 if let (Ok(node), Some(planted)) = (&started, planted) {
                     node.documents().plant(planted);
@@ -246,6 +266,30 @@ impl NodeHost {
         self.machine.disk.lose_power(chance);
         self.kill();
         unsynced
+    }
+
+    /// Destroys the machine, and puts one with an empty disk in its place.
+    pub(super) fn scrap(&mut self) {
+        self.fabric.switch_off(self.id);
+        self.kill();
+        (self.machine.disk, self.is_blank) = (MemoryDisk::default(), true);
+    }
+
+    /// Lets a new machine join at its next start.
+    pub(super) fn invite(&mut self, token: JoinToken, seeds: Vec<String>) {
+        (self.token, self.config.seeds) = (Some(token), seeds);
+    }
+
+    /// The ID of a new machine that has just joined.
+    pub(super) fn take_new_id(&mut self) -> Option<String> {
+        self.token.as_ref()?;
+        let identity = Identity::load(&self.machine.host(&self.fabric, self.id)).ok()??;
+        (self.node_id, self.is_blank, self.token) = (identity.id().to_string(), false, None);
+        Some(self.node_id.clone())
+    }
+
+    pub(super) fn disk(&self) -> &MemoryDisk {
+        &self.machine.disk
     }
 
     /// Plants this bug in the node, from its next start.

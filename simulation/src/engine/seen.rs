@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use fipple_emulator::journal::Entry;
 use fipple_emulator::{ConnectionId, Switch, Time};
 
+use super::NodeIds;
 use super::switch_host::SwitchHost;
 
 /// Is notified of everything that happens at the switches, right after it happens.
@@ -30,6 +31,7 @@ pub struct Seen<'a> {
     pub state: &'a Switch,
     pub(super) host: &'a SwitchHost,
     pub(super) addresses: &'a [IpAddr],
+    pub(crate) node_ids: &'a NodeIds,
 }
 
 impl Seen<'_> {

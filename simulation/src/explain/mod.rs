@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use crate::checkers::Violation;
-use crate::engine::Place;
+use crate::engine::{NodeIds, Place};
 use crate::history::{Event, Kind, uuids};
 use crate::run::Report;
 
@@ -27,7 +27,7 @@ pub struct Explanation {
 impl Explanation {
     pub(crate) fn new(
         mut events: Vec<Event>,
-        (node_ids, switches): (&[String], usize),
+        (node_ids, nodes, switches): (&NodeIds, usize, usize),
         violation: Option<&Violation>,
         end_us: u64,
     ) -> Self {
@@ -43,7 +43,7 @@ impl Explanation {
             |word: &&str| !word.is_empty() && events.iter().any(|it| it.subject == *word);
         let subject = what.split(|letter: char| !letter.is_alphanumeric()).find(is_subject);
         let subject = subject.unwrap_or_default().to_owned();
-        let nodes = (0..node_ids.len()).map(Place::Node);
+        let nodes = (0..nodes).map(Place::Node);
         let machines = nodes.chain((0..switches).map(Place::Switch));
         let machines = [Place::Client].into_iter().chain(machines).collect();
         Self { machines, events, violation, subject, end_us }
@@ -89,12 +89,12 @@ fn tie_responses_to_requests(events: &mut [Event]) {
 }
 
 /// A text with the names of nodes for their IDs, and with the first digits of each UUID.
-fn shortened(text: &str, node_ids: &[String]) -> String {
+fn shortened(text: &str, node_ids: &NodeIds) -> String {
     let mut short = text.to_owned();
     for uuid in uuids(text) {
         short = short.replace(uuid, &uuid[..SHORT_UUID_BYTES]);
     }
-    for (node, id) in node_ids.iter().enumerate().filter(|(_, id)| text.contains(*id)) {
+    for (id, &node) in node_ids.iter().filter(|(id, _)| text.contains(*id)) {
         short = short.replace(id, &Place::Node(node).to_string());
     }
     short

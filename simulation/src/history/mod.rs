@@ -16,7 +16,7 @@ use fipple_emulator::Time;
 use serde::Serialize;
 
 use crate::clock;
-use crate::engine::Place;
+use crate::engine::{NodeIds, Place};
 
 pub(crate) use beliefs::Beliefs;
 pub(crate) use logs::NodeLogs;
@@ -119,7 +119,7 @@ struct Recording {
     dropped: usize,
     /// The numbers of the events whose messages have not arrived, oldest first.
     in_flight: BTreeMap<MessageKey, Vec<usize>>,
-    node_ids: Vec<String>,
+    node_ids: NodeIds,
 }
 
 thread_local! {
@@ -131,9 +131,14 @@ fn with<T>(act: impl FnOnce(&mut Recording) -> T) -> Option<T> {
 }
 
 /// Starts to record the run on this thread.
-pub(crate) fn start(node_ids: &[String]) {
-    RECORDING.set(Some(Recording { node_ids: node_ids.to_vec(), ..Recording::default() }));
+pub(crate) fn start(node_ids: &NodeIds) {
+    RECORDING.set(Some(Recording { node_ids: node_ids.clone(), ..Recording::default() }));
     peers::tap();
+}
+
+/// Updates the IDs after a new machine has joined.
+pub(crate) fn name_nodes(node_ids: &NodeIds) {
+    with(|recording| recording.node_ids.clone_from(node_ids));
 }
 
 /// Ends the recording. Returns the events in the order of their times.

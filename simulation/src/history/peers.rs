@@ -32,7 +32,7 @@ fn on_received(from: NodeId, message: Message<'_>) {
 
 fn place_of(node: NodeId) -> Option<Place> {
     let id = node.to_string();
-    with(|recording| recording.node_ids.iter().position(|one| *one == id))?.map(Place::Node)
+    with(|recording| recording.node_ids.get(&id).copied())?.map(Place::Node)
 }
 
 fn hash(message: Message<'_>, text: &str) -> u64 {

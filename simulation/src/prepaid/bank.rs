@@ -54,7 +54,7 @@ const LEDGER: &str = "/v2/accounts/shop/ledgers/per-minute-voip?page_size=1000";
 const RECORDS: &str = "/v2/records?account=shop&limit=1000";
 
 /// An amount in an answer, in millionths and without its sign.
-pub(super) fn millionths(amount: &Value) -> u64 {
+pub(crate) fn millionths(amount: &Value) -> u64 {
     let number = amount.as_f64().or_else(|| amount.as_str()?.parse().ok());
     (number.unwrap_or(0.0).abs() * 1e6).round() as u64
 }

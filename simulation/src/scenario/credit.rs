@@ -39,7 +39,9 @@ impl Scenario {
     /// The scenario with what it leaves to the seed.
     #[must_use]
     pub fn drawn(mut self, seed: u64) -> Self {
-        if std::mem::take(&mut self.streams.draws_faults) {
+        if std::mem::take(&mut self.archive.draws_faults) {
+            return self.with_replacements(seed).drawn(seed);
+        } else if std::mem::take(&mut self.streams.draws_faults) {
             return self.with_faults_of_streams(seed).drawn(seed);
         } else if !std::mem::take(&mut self.prepaid.draws_faults) {
             return self;

@@ -84,6 +84,17 @@ pub enum Fault {
         /// A node.
         place: Place,
     },
+    /// The node leaves the cluster, and its disk is wiped. Repaired by joining a new machine.
+    Leave {
+        /// A full member.
+        place: Place,
+    },
+    /// The machine is destroyed with its disk, and the operator removes the member. Repaired by
+    /// joining a new machine.
+    Die {
+        /// A full member.
+        place: Place,
+    },
     /// The process is frozen for a while.
     Pause {
         /// A node.
@@ -182,6 +193,8 @@ impl Fault {
                 "wrong_clock needs a node or a switch, not the client",
             ),
             Self::Stop { place }
+            | Self::Leave { place }
+            | Self::Die { place }
             | Self::Pause { place }
             | Self::SlowDisk { place, .. }
             | Self::FullDisk { place }
@@ -236,12 +249,24 @@ impl Fault {
         )
     }
 
+    /// The node whose machine this replaces.
+    pub(crate) fn replaced(&self) -> Option<usize> {
+        match self {
+            Self::Leave { place: Place::Node(node) } | Self::Die { place: Place::Node(node) } => {
+                Some(*node)
+            }
+            _ => None,
+        }
+    }
+
     /// The machines that this affects.
     pub fn places(&self) -> Vec<Place> {
         match self {
             Self::Kill { place }
             | Self::PowerOff { place }
             | Self::Stop { place }
+            | Self::Leave { place }
+            | Self::Die { place }
             | Self::Pause { place }
             | Self::Crash { place, .. }
             | Self::PowerCut { place, .. }
@@ -280,6 +305,8 @@ impl fmt::Display for Fault {
             Self::Destroy { place } => write!(f, "{place} is destroyed"),
             Self::Recover { place } => write!(f, "{place} runs `sofia recover`"),
             Self::Stop { place } => write!(f, "{place} is stopped"),
+            Self::Leave { place } => write!(f, "{place} leaves and is replaced"),
+            Self::Die { place } => write!(f, "{place} dies and is replaced"),
             Self::Pause { place } => write!(f, "{place} freezes"),
             Self::KillKeeper { place } => write!(f, "the keeper of {place} is killed"),
             Self::PauseKeeper { place } => write!(f, "the keeper of {place} freezes"),

@@ -1,5 +1,6 @@
 //! Scenarios: the machines, the workload and the faults of a run, from a TOML file or a seed.
 
+mod archive;
 mod credit;
 mod fault;
 mod keepers;
@@ -19,6 +20,7 @@ use crate::network::LinkQuality;
 use crate::network::links::LATENCY_MAX_MS;
 use crate::rules::{Rule, Rules};
 
+pub use archive::Archive;
 pub use credit::Prepaid;
 pub use fault::{Fault, TimedFault};
 pub use streams::Streams;
@@ -93,6 +95,9 @@ pub struct Scenario {
     pub prepaid: Prepaid,
     /// Calls that a program answers.
     pub streams: Streams,
+    /// What a tenant stores and reads back.
+    #[serde(skip_serializing_if = "Archive::is_off")]
+    pub archive: Archive,
     /// Nodes whose clocks are off from the start.
     pub clocks: Vec<ClockSetting>,
     /// What breaks, and when.
@@ -290,6 +295,16 @@ pub enum PlantedBug {
     UnsentTexts,
     /// A standby keeps a managed switch although the switch's own node is back
     KeptSwitch,
+    /// The survivors do not restore the second copy after a member has died
+    NoRepair,
+    /// A node leaves without handing over its log and its audio
+    NoHandover,
+    /// Sums claim to be whole while the members with the only copies are down
+    PartialSums,
+    /// A node deletes old data by its own clock, which no other member has confirmed
+    UnconfirmedClock,
+    /// A node with a full disk keeps its duties
+    KeptDuties,
 }
 
 impl Default for Scenario {
@@ -315,6 +330,7 @@ impl Default for Scenario {
             neighbours: Neighbours::default(),
             prepaid: Prepaid::default(),
             streams: Streams::default(),
+            archive: Archive::default(),
             clocks: Vec::new(),
             faults: Vec::new(),
             rules: Vec::new(),
@@ -384,6 +400,7 @@ impl Scenario {
     pub fn check(&self) -> Result<(), Error> {
         self.check_numbers()
             .and_then(|()| self.check_faults())
+            .and_then(|()| self.check_archive())
             .map_err(|problem| Error::Scenario { problem })
     }
 

@@ -1,0 +1,67 @@
+//! A node that cannot store steps back while a healthy one can do its work, and returns when it has
+//! room again.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use fipple_emulator::Time;
+
+use super::tenant::{PHONE, REALM};
+use super::timeline::{Second, Timeline};
+use crate::checkers::gate_holder;
+use crate::clock;
+use crate::engine::{Api, Place, World};
+
+pub(super) const RULE: &str = "a full node steps back";
+
+/// A node notices a full disk within 5 s, and then hands over its switches.
+const STEPS_BACK: Duration = Duration::from_secs(20);
+
+/// A node returns after 30 s of successful writes, and waits twice as long after a relapse.
+const RETURNS: Duration = Duration::from_secs(75);
+
+/// What a node told a load balancer and a switch.
+pub(super) struct Probe {
+    node: usize,
+    began: Time,
+    is_ready: bool,
+    answers_lookups: bool,
+}
+
+pub(super) async fn probe(api: Api, node: usize) -> Probe {
+    let began = clock::now();
+    let is_ready = api.raw("GET", "/ready", Bytes::new()).await.is_ok();
+    let form = format!("section=directory&action=sip_auth&user={PHONE}&domain={REALM}");
+    let answer = api.raw("POST", "/fetch", form.into()).await;
+    let answers_lookups = answer.is_ok_and(|xml| String::from_utf8_lossy(&xml).contains("<user"));
+    Probe { node, began, is_ready, answers_lookups }
+}
+
+/// Returns whether the node had to step back.
+pub(super) fn judge(probe: &Probe, world: &World, timeline: &Timeline) -> Result<bool, String> {
+    let (node, period) = (probe.node, (probe.began, world.now()));
+    let place = Place::Node(node);
+    let is_healthy = |node: usize| {
+        timeline.held(RETURNS, period, |second| !second.full.contains(&node))
+            && timeline.held(STEPS_BACK, period, |second| second.is_whole)
+    };
+    if is_healthy(node) && !(probe.is_ready && probe.answers_lookups) {
+        return Err(format!("{place} has room, but is not ready or refuses directory lookups"));
+    }
+    let is_full = |second: &Second| second.full.contains(&node);
+    if !timeline.held(STEPS_BACK, period, is_full)
+        || !world.full_members().into_iter().any(is_healthy)
+    {
+        return Ok(false);
+    }
+    let controls = |number: &usize| {
+        world.switch(*number).and_then(gate_holder).as_deref() == Some(world.node_id(node))
+    };
+    let duty = match (0..world.switch_count()).find(controls) {
+        Some(switch) => format!("controls {}", Place::Switch(switch)),
+        None if probe.is_ready => "says that it is ready".to_owned(),
+        None if probe.answers_lookups => "answers directory lookups".to_owned(),
+        None => return Ok(true),
+    };
+    Err(format!("the disk of {place} has been full for {STEPS_BACK:?}, and it still {duty}"))
+}
