@@ -8,9 +8,18 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use fipple::net::{Disk, FileInfo};
+use fipple::net::{Disk, FileInfo, Room};
 use fipple_determinism::Stream;
+use fipple_emulator::Time;
 use redb::StorageBackend;
+
+use crate::clock;
+
+/// The size that a disk reports. Only a fault fills it.
+const DISK_BYTES: u64 = 100 << 30;
+
+/// A node's first start writes its keys, so small files fit until then even if the disk is full.
+const INSTALLED: Time = Time(1_000_000);
 
 /// A data directory in memory. Clones are the same disk, so a node that is started again finds its
 /// files.
@@ -20,7 +29,7 @@ pub(crate) struct MemoryDisk {
     storages: Arc<Mutex<BTreeMap<String, Arc<Mutex<Content>>>>>,
     folders: Arc<Mutex<BTreeSet<String>>>,
     ignores_syncs: Arc<AtomicBool>,
-    /// Whether there is no room for what databases write.
+    /// Whether there is no room for any write.
     full: Arc<AtomicBool>,
     /// How long it takes for what was written to be on it, in milliseconds.
     delay_ms: Arc<AtomicUsize>,
@@ -66,8 +75,7 @@ impl MemoryDisk {
         self.ignores_syncs.store(true, Ordering::Relaxed);
     }
 
-    /// From now on there is no room for what databases write, or there is again. Small files are
-    /// elsewhere.
+    /// Fills the disk, or frees it. On a full disk, files can still shrink and be removed.
     pub(crate) fn set_full(&self, full: bool) {
         self.full.store(full, Ordering::Relaxed);
     }
@@ -135,6 +143,13 @@ impl MemoryDisk {
 }
 
 impl Disk for MemoryDisk {
+    fn room(&self) -> Option<Room> {
+        Some(Room {
+            free_bytes: if self.is_full() { 0 } else { DISK_BYTES },
+            total_bytes: DISK_BYTES,
+        })
+    }
+
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
         let large = || lock(&self.storages).get(name).map(|content| lock(content).current.clone());
         Ok(lock(&self.files).get(name).cloned().or_else(large))
@@ -192,6 +207,9 @@ impl Disk for MemoryDisk {
     }
 
     fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        if self.is_full() && clock::now() >= INSTALLED {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         take_operation(&self.operations_left)?;
         self.awaited_ms.fetch_add(self.delay_ms.load(Ordering::Relaxed), Ordering::Relaxed);
         lock(&self.files).insert(name.to_owned(), bytes.to_vec());
@@ -337,7 +355,9 @@ impl StorageBackend for MemoryFile {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.change_if_there_is_room()?.change(Change::Length(range(len, 0)?.start))
+        let content =
+            if len > self.len()? { self.change_if_there_is_room() } else { self.change() };
+        content?.change(Change::Length(range(len, 0)?.start))
     }
 
     fn sync_data(&self) -> io::Result<()> {

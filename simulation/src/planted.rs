@@ -65,7 +65,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         PlantedBug::NoHandover => world.plant(Planted::LeavesEarly),
         PlantedBug::PartialSums => world.plant(Planted::HidesMissing),
         PlantedBug::UnconfirmedClock => world.plant(Planted::TrustsOwnClock),
-        PlantedBug::KeptDuties => world.plant(Planted::KeepsDutiesWhenFull),
+        PlantedBug::KeptDuties => world.plant(Planted::HidesFullDisk),
         // It is the workload that believes them.
         PlantedBug::ForgottenWrites => {}
         // They are in the scripts.

@@ -34,8 +34,8 @@ pub use tally::Tally;
 type Broken = (&'static str, String);
 
 /// How long a node may take to restore a second copy while another member can take it: the operator
-/// removes a dead member after 10 s, and a repair that has failed is retried after a minute.
-pub(crate) const REPAIR: Duration = Duration::from_secs(80);
+/// removes a dead member after 10 s, and a copy that was refused is made within 90 s.
+pub(crate) const REPAIR: Duration = Duration::from_secs(100);
 
 /// How long members may take to find each other and compare their documents after an outage.
 const SETTLED: Duration = Duration::from_secs(30);

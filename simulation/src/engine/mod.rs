@@ -330,7 +330,7 @@ impl World {
         self.with_node(node, |host, _, _| host.set_disk_delay_ms(delay_ms));
     }
 
-    /// Sets whether a node's disk is too full to store documents.
+    /// Sets whether a node's disk is full.
     pub(crate) fn set_disk_full(&mut self, node: usize, full: bool) {
         self.with_node(node, |host, _, _| host.set_disk_full(full));
     }

@@ -312,7 +312,7 @@ impl NodeHost {
         self.machine.disk.set_delay_ms(delay_ms as usize);
     }
 
-    /// Sets whether its disk is too full to store documents.
+    /// Sets whether its disk is full.
     pub(super) fn set_disk_full(&self, full: bool) {
         self.machine.disk.set_full(full);
     }

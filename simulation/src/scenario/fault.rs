@@ -143,7 +143,7 @@ pub enum Fault {
         /// A node that is an edge.
         place: Place,
     },
-    /// A node's disk has no room for documents.
+    /// A node's disk is full.
     FullDisk {
         /// A node.
         place: Place,
