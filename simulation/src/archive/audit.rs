@@ -7,6 +7,7 @@ use fipple_emulator::Time;
 use super::excuse::excuse;
 use super::items::{Item, Items, Kind, Name};
 use super::reading::{Listing, Reading, Row};
+use super::tenant::START;
 use super::timeline::Timeline;
 use super::{Broken, REPAIR, SETTLED};
 use crate::copies::{Contents, Loss};
@@ -45,16 +46,20 @@ impl Audit<'_> {
             }
             item.is_judged = true;
             let Err(problem) = found else { continue };
-            if let Err(why) = self.excuse(name, item) {
-                let holders = holders(&Contents::of_all(self.world), name, item);
-                let is_lost = is_due || holders.is_empty() && item.excused.is_none();
-                let (kind, id, since_s) = (name.0.name(), &name.1, item.since.0 / 1_000_000);
-                let what = format!(
-                    "{node} does not return the {kind} {id} from {since_s} s ({problem}): {why}. \
-                     Disks that have it: {holders:?}"
-                );
-                return Err((if is_lost { NOTHING_LOST } else { WHOLE_SUMS }, what));
-            }
+            let why = match self.excuse(name, item) {
+                Err(why) => why,
+                // Not even an excused loss may make an invoice wrong in silence.
+                Ok(()) if is_claimed && item.amount > 0 => "its copies were destroyed".to_owned(),
+                Ok(()) => continue,
+            };
+            let holders = holders(&Contents::of_all(self.world), name, item);
+            let is_lost = !item.is_excused && (is_due || holders.is_empty());
+            let (kind, id, since_s) = (name.0.name(), &name.1, item.since.0 / 1_000_000);
+            let what = format!(
+                "{node} does not return the {kind} {id} from {since_s} s ({problem}): {why}. \
+                 Disks that have it: {holders:?}"
+            );
+            return Err((if is_lost { NOTHING_LOST } else { WHOLE_SUMS }, what));
         }
         self.judge_sums(reading, items, is_settled)
             .map_err(|it| (WHOLE_SUMS, format!("{node} {it}")))
@@ -66,28 +71,29 @@ impl Audit<'_> {
     }
 
     fn excuse(&self, name: &Name, item: &mut Item) -> Result<(), String> {
-        let destroyed = match item.excused {
-            Some(at) => at,
-            None => {
-                let marks = item.marks(name).into_iter();
-                let verdicts = marks.map(|it| excuse(&it, item.since, self.losses, self.timeline));
-                // One destroyed part is enough.
-                verdicts.rev().fold(Err(String::new()), Result::or)?
-            }
-        };
-        item.excused = Some(destroyed);
-        if self.world.now() < destroyed + REMOVED_AFTER {
-            return Err("the member that died with it has not been removed".to_owned());
+        if !item.is_excused {
+            let marks = item.marks(name).into_iter();
+            let verdicts = marks.map(|it| excuse(&it, item.since, self.losses, self.timeline));
+            // One destroyed part is enough.
+            verdicts.rev().fold(Err(String::new()), Result::or)?;
+            item.is_excused = true;
         }
         Ok(())
     }
 
-    fn judge_sums(
-        &self,
-        reading: &Reading,
-        items: &mut Items,
-        is_settled: bool,
-    ) -> Result<(), String> {
+    /// Whether a member died while another one was out of order, or soon after. The survivors
+    /// cannot rule out a loss then, and this operator never accepts one.
+    fn may_have_lost(&self) -> bool {
+        let others = self.world.full_members().len() - 1;
+        self.losses.iter().filter(|loss| !loss.has_left).any(|loss| {
+            let period = (loss.at, loss.at + REMOVED_AFTER);
+            !self
+                .timeline
+                .held(2 * SETTLED, period, |it| it.at < START || it.targets(loss.node) == others)
+        })
+    }
+
+    fn judge_sums(&self, reading: &Reading, items: &Items, is_settled: bool) -> Result<(), String> {
         for (kind, listing) in &reading.listings {
             let mut seen = BTreeSet::new();
             let mut rows = listing.iter().flat_map(|listing| &listing.rows);
@@ -97,7 +103,7 @@ impl Audit<'_> {
         }
         let Some(sum) = whole_sum(&reading.charges) else {
             let problem = reading.charges.as_ref().err().map_or("incomplete", String::as_str);
-            return match is_settled {
+            return match is_settled && !self.may_have_lost() {
                 true => Err(format!("has no whole sum, although all members are up: {problem}")),
                 false => Ok(()),
             };
@@ -105,14 +111,8 @@ impl Audit<'_> {
         let is_counted = |name: &Name, item: &Item| {
             name.0 == Kind::Cdr && item.acknowledged.is_some_and(|at| at <= reading.began)
         };
-        let mut cdrs: Vec<_> =
-            items.0.iter_mut().filter(|(name, it)| is_counted(name, it)).collect();
-        if sum < cdrs.iter().map(|(_, item)| item.amount).sum() {
-            cdrs.retain_mut(|(name, item)| {
-                find(reading, name, item) == Some(Ok(())) || self.excuse(name, item).is_err()
-            });
-        }
-        let least: u64 = cdrs.iter().map(|(_, item)| item.amount).sum();
+        let cdrs = items.0.iter().filter(|(name, item)| is_counted(name, item));
+        let least: u64 = cdrs.map(|(_, item)| item.amount).sum();
         let most = whole_sum(&reading.listings[&Kind::Cdr]).filter(|_| is_settled);
         if sum < least || most.is_some_and(|most| sum > most) {
             let cost = if sum < least { least } else { most.unwrap_or(least) };
@@ -129,7 +129,7 @@ impl Audit<'_> {
         }
         let (disks, wanted) =
             (Contents::of_all(self.world), self.world.full_members().len().min(2));
-        for (name, item) in items.0.iter().filter(|(_, it)| it.is_judged && it.excused.is_none()) {
+        for (name, item) in items.0.iter().filter(|(_, it)| it.is_judged && !it.is_excused) {
             let holders = holders(&disks, name, item);
             if holders.len() < wanted {
                 let (kind, id) = (name.0.name(), &name.1);

@@ -14,14 +14,13 @@ use crate::engine::Place;
 /// How long a healthy cluster may take to collect and copy a new item. It polls a switch every 5 s.
 const FIRST_COPY: Duration = Duration::from_secs(10);
 
-/// Returns when the last copy of something that has existed `since` was destroyed, or why that is
-/// no excuse.
+/// Excuses the loss of something that has existed `since`, or says why not.
 pub(super) fn excuse(
     mark: &Mark,
     since: Time,
     losses: &[Loss],
     timeline: &Timeline,
-) -> Result<Time, String> {
+) -> Result<(), String> {
     let mut copies = losses.iter().rev().filter(|loss| loss.disks[loss.node].has(mark));
     let last = copies.find(|loss| loss.disks.iter().filter(|disk| disk.has(mark)).count() == 1);
     let last = last.ok_or("its last copy was not destroyed")?;
@@ -47,7 +46,7 @@ pub(super) fn excuse(
             "{holder} died with the last copy at {at_s} s, after it had {longest_s} s to make another"
         ));
     }
-    Ok(last.at)
+    Ok(())
 }
 
 #[cfg(test)]

@@ -53,8 +53,7 @@ pub(super) struct Item {
     pub(super) amount: u64,
     pub(super) audio: Option<Bytes>,
     pub(super) is_judged: bool,
-    /// When its last copy was destroyed, if that is excused.
-    pub(super) excused: Option<Time>,
+    pub(super) is_excused: bool,
 }
 
 impl Item {

@@ -193,7 +193,7 @@ impl Archivist {
     pub(crate) fn tally(mut self, faults: &Faults) -> Tally {
         for ((kind, _), item) in self.items.0.iter().filter(|(_, item)| item.is_judged) {
             *self.tally.judged.entry(kind.name().to_owned()).or_default() += 1;
-            self.tally.excused += u64::from(item.excused.is_some());
+            self.tally.excused += u64::from(item.is_excused);
         }
         let losses = &faults.replacements.losses;
         let leaves = losses.iter().filter(|loss| loss.has_left).count() as u64;
