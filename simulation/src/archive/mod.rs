@@ -119,7 +119,11 @@ impl Archivist {
     fn begin_readings(&mut self, world: &mut World, is_last: bool) {
         let mut nodes = world.full_members();
         nodes.retain(|node| world.node_state(*node) == NodeState::Up);
-        self.probes.extend(nodes.iter().map(|node| world.spawn(probe(world.api(*node), *node))));
+        let healthy = nodes.iter().copied().find(|node| !world.disk(*node).is_full());
+        for &node in &nodes {
+            let healthy = healthy.filter(|_| world.disk(node).is_full()).map(|it| world.api(it));
+            self.probes.push(world.spawn(probe(world.api(node), node, healthy)));
+        }
         let audio = self.items.0.iter().filter(|(name, _)| name.0 == Kind::Audio);
         let (mut known, new): (Vec<_>, Vec<_>) = audio.partition(|(_, it)| it.audio.is_some());
         if !is_last {

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use fipple_emulator::Time;
+use tokio::time::sleep;
 
-use super::tenant::{PHONE, REALM};
+use super::tenant::{REALM, add_phone};
 use super::timeline::{Second, Timeline};
 use crate::checkers::gate_holder;
 use crate::clock;
@@ -25,16 +26,24 @@ pub(super) struct Probe {
     node: usize,
     began: Time,
     is_ready: bool,
-    answers_lookups: bool,
+    /// Whether it denied a phone that a healthy member had just created.
+    is_stale: bool,
 }
 
-pub(super) async fn probe(api: Api, node: usize) -> Probe {
+/// `healthy` is another member, if this node's disk is full.
+pub(super) async fn probe(api: Api, node: usize, healthy: Option<Api>) -> Probe {
     let began = clock::now();
     let is_ready = api.raw("GET", "/ready", Bytes::new()).await.is_ok();
-    let form = format!("section=directory&action=sip_auth&user={PHONE}&domain={REALM}");
-    let answer = api.raw("POST", "/fetch", form.into()).await;
-    let answers_lookups = answer.is_ok_and(|xml| String::from_utf8_lossy(&xml).contains("<user"));
-    Probe { node, began, is_ready, answers_lookups }
+    let (user, mut is_stale) = (format!("new{node}x{}", began.0), false);
+    if let Some(healthy) = healthy
+        && add_phone(&healthy, &user).await
+    {
+        sleep(super::TICK).await;
+        let form = format!("section=directory&tag_name=domain&key_value={REALM}&user={user}");
+        let answer = api.raw("POST", "/fetch", form.into()).await;
+        is_stale = answer.is_ok_and(|xml| !String::from_utf8_lossy(&xml).contains(&user));
+    }
+    Probe { node, began, is_ready, is_stale }
 }
 
 /// Returns whether the node had to step back.
@@ -45,8 +54,8 @@ pub(super) fn judge(probe: &Probe, world: &World, timeline: &Timeline) -> Result
         timeline.held(RETURNS, period, |second| !second.full.contains(&node))
             && timeline.held(STEPS_BACK, period, |second| second.is_whole)
     };
-    if is_healthy(node) && !(probe.is_ready && probe.answers_lookups) {
-        return Err(format!("{place} has room, but is not ready or refuses directory lookups"));
+    if is_healthy(node) && !probe.is_ready {
+        return Err(format!("{place} has room, but is not ready"));
     }
     let is_full = |second: &Second| second.full.contains(&node);
     if !timeline.held(STEPS_BACK, period, is_full)
@@ -60,7 +69,7 @@ pub(super) fn judge(probe: &Probe, world: &World, timeline: &Timeline) -> Result
     let duty = match (0..world.switch_count()).find(controls) {
         Some(switch) => format!("controls {}", Place::Switch(switch)),
         None if probe.is_ready => "says that it is ready".to_owned(),
-        None if probe.answers_lookups => "answers directory lookups".to_owned(),
+        None if probe.is_stale => "answers lookups from its stale directory".to_owned(),
         None => return Ok(true),
     };
     Err(format!("the disk of {place} has been full for {STEPS_BACK:?}, and it still {duty}"))

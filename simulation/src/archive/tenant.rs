@@ -17,7 +17,7 @@ use crate::scenario::Scenario;
 
 pub(super) const ACCOUNT: &str = "/v2/accounts/archive";
 pub(super) const REALM: &str = "archive.example";
-pub(super) const PHONE: &str = "801";
+const PHONE: &str = "801";
 const PASSWORD: &str = "simulated";
 
 /// Somebody answers there: see `prepaid::habits`.
@@ -171,6 +171,13 @@ async fn set_up(api: Api) -> Vec<Written> {
             None => sleep(super::TICK).await,
         }
     }
+}
+
+/// Returns whether the node has created it.
+pub(super) async fn add_phone(api: &Api, user: &str) -> bool {
+    let data =
+        json!({ "name": user, "sip": { "username": user, "password": "Simulated-7-phone" } });
+    api.send::<Row>("PUT", &format!("{ACCOUNT}/devices"), &data).await.is_ok()
 }
 
 async fn top_up(api: &Api, number: u64) -> Option<Written> {
