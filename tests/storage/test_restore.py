@@ -188,10 +188,12 @@ def test_recordings_in_s3_outlive_their_bucket(cluster, folder):
     settings |= {"access_key": "fipple", "secret": store.secret}
     node.run("docs", "put", "cluster", "recordings", json.dumps(settings))
     [(path, expected)] = store_recordings(node, account, [wav(40)]).items()
-    node.stop()
-    node.start()
-    wait_for("it moves to S3", lambda: not list(node.dir.glob("audio/*/*/*.wav")), 700)
-    node.run("backup", *folder)
+    # Leaving moves it to S3 at once.
+    other = cluster.node("b").join(node)
+    wait_for("the first node leaves", lambda: node.run("leave"))
+    wait_for("the other one is alone", lambda: len(other.run("members")) == 1)
+    assert not list(other.dir.glob("audio/*/*/*.wav"))
+    other.run("backup", *folder)
     store.stop()
     empty.run("restore", *folder, "--yes")
     assert audio_hash(empty.start(), path) == expected
