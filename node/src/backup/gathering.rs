@@ -56,10 +56,7 @@ struct Gaps {
 impl Engine {
     /// Begins a backup. An edge can give only its documents.
     pub(crate) async fn gather(&self) -> Result<Gathering, Error> {
-        if self.documents.is_catching_up(&self.cluster) {
-            let why = "this node is still receiving the cluster's documents: try again shortly";
-            return Err(Error::Usage(why.into()));
-        }
+        self.catch_up().await?;
         let is_full = self.cluster.is_full(self.cluster.local());
         let machines = if is_full { self.machine_items().await? } else { Vec::new() };
         let head = Head {
@@ -79,6 +76,22 @@ impl Engine {
             searches: VecDeque::new(),
             unanswered: BTreeSet::new(),
         })
+    }
+
+    /// Waits for a new member's first documents, if any member is there to send them.
+    async fn catch_up(&self) -> Result<(), Error> {
+        let cluster = &self.cluster;
+        for _ in 0..ATTEMPTS {
+            let members = cluster.members().borrow().clone();
+            let can_send = |node: &NodeId| {
+                *node != cluster.local() && cluster.is_full(*node) && members.is_alive(*node)
+            };
+            if !members.all.keys().any(can_send) || !self.documents.is_catching_up(cluster) {
+                return Ok(());
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
+        Err(Error::Usage("this node is still receiving documents: try again shortly".into()))
     }
 
     /// An audio file from any node, or from the S3 store.

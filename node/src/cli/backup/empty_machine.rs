@@ -73,6 +73,12 @@ async fn start(host: &Host, plan: &Plan) -> Result<Node, Error> {
         Some(identity) => setup::furnish(host, &identity, name.as_deref()).await?,
         None => drop(setup::create(host, "fipple", name.as_deref()).await?),
     }
+    // The thread of the last job may still have the database open.
+    let (busy, mut idle) = tokio::sync::mpsc::channel::<()>(1);
+    let reading = busy.clone();
+    drop(host.store_thread.run(Box::new(move || drop(busy))));
+    drop(host.store_thread.read(Box::new(move || drop(reading))));
+    idle.recv().await;
     let unused = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
     let (listen, api, https, record_days) = (unused, unused, unused, u16::MAX);
     let config = Config { name, listen, api, https, record_days, ..Config::default() };
