@@ -124,7 +124,9 @@ def test_cdrs_of_a_switch_that_is_far_behind_are_kept_for_their_whole_period(clu
         return node.ask("GET", "/v2/records?since_ms=0")
 
     (record,) = wait_for("the CDR arrives", records)
-    assert record["ended_at_ms"] / 1000 < time.time() - 199 * 86400
+    # Only an impossible date is corrected.
+    age_days = round((time.time() - record["ended_at_ms"] / 1000) / 86400)
+    assert age_days == (200 if days_behind == 200 else 0)
     time.sleep(ROUND_SECONDS)
     assert records() == [record]
     wait_for_state(node.set_clock(100), "jumped")

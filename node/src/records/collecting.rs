@@ -161,7 +161,7 @@ where
     /// Collects some files. Returns how many of them the switch has handed over.
     async fn collect_files(&mut self, names: &[String]) -> Result<usize, CollectionProblem> {
         let answer = self.command(script::read(names)).await?;
-        let now_ms = self.records.inner.host.clock.unix_ms();
+        let now_ms = self.records.inner.log.now_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
         let (mut documents, mut stories) = (Vec::new(), Vec::new());
         for (name, content) in script::lines(&answer)?.filter_map(script::file) {
