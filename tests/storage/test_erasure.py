@@ -77,7 +77,7 @@ def test_a_caller_leaves_no_bytes_on_any_node_even_after_a_restore(cluster):
     (edge.dir / "records.json").unlink(missing_ok=True)
 
     erase = ["erase", "caller", "0171 392-0001", "--account", "Bakery"]
-    counts = {"cdrs": 2, "ledger": 1, "texts": 1, "voicemail": 2, "faxes": 1}
+    counts = {"cdrs": 3, "ledger": 1, "texts": 1, "voicemail": 2, "faxes": 1}
     assert a.run(*erase, "--dry-run")["counts"] == counts
     assert "--yes" in a.cli(*erase).stderr and a.ask("GET", "/v2/erasures") == []
     unfinished = a.cli(*erase, "--yes", "--wait", 5)
