@@ -126,6 +126,8 @@ def test_lowering_record_days_frees_a_full_disk(cluster):
     (node.dir / "records-2026-12-29.jsonl").write_text("\n".join(copies) + "\n")
     total = ["records", "--since", "2026-12-01", "--by", "month"]
     assert node.start().run(*total)[0]["price"] == "180.00"
+    node.run("clock", "confirm")
+    time.sleep(20)  # It indexes the file.
     node.stop()
     node.fill_disk()
     node.flags = ["--record-days", 10]

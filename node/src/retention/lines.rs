@@ -67,6 +67,10 @@ impl Line {
         matches!(self.kind, Sort::Entry(Kind::Event | Kind::Mail))
     }
 
+    pub(super) fn is_pot(&self) -> bool {
+        matches!(self.kind, Sort::Entry(Kind::Pot))
+    }
+
     /// None for what nodes need themselves.
     pub(super) fn category(&self) -> Option<Category> {
         let Sort::Entry(kind) = self.kind else {
@@ -102,6 +106,11 @@ impl Line {
                 replace(line, &CDR_DETAILS, "");
             }
             Sort::Entry(Kind::Booking) => replace(&mut line["content"], &["number"], ERASED),
+            Sort::Entry(Kind::Pot) => {
+                if let Some(Value::String(pot)) = line.pointer_mut("/content/pot") {
+                    *pot = mask_holds(pot, &|_, _| true);
+                }
+            }
             _ => {}
         }
     }
@@ -177,10 +186,12 @@ pub(super) fn mask(value: &mut Value, callers: &Erased<'_>) -> bool {
 
 /// The copy of a prepaid balance lists each running leg as `hold UUID NUMBER ...`.
 pub(super) fn mask_pot(pot: &str, callers: &Erased<'_>) -> String {
+    mask_holds(pot, &|leg, number| callers.find(number).is_some() || callers.has_charge(leg))
+}
+
+fn mask_holds(pot: &str, is_erased: &dyn Fn(&str, &str) -> bool) -> String {
     let masked = |line: &str| match line.splitn(4, ' ').collect::<Vec<_>>()[..] {
-        ["hold", leg, number, rest]
-            if callers.find(number).is_some() || callers.has_charge(leg) =>
-        {
+        ["hold", leg, number, rest] if is_erased(leg, number) => {
             format!("hold {leg} {ERASED} {rest}")
         }
         _ => line.to_owned(),

@@ -163,21 +163,27 @@ impl Rules {
         };
         let day = line.received_at_ms.map(day_of).or(day);
         let day = day.or_else(|| is_dated(line.at_ms()).then(|| day_of(line.at_ms())));
+        // The copy of a balance is still needed after the ledger's period, but its numbers are not.
+        let numbers = day.filter(|_| line.is_pot()).and_then(|day| {
+            Some(due(day, self.periods.days(&line.account, Category::Ledger, usual)?))
+        });
         let due = day.zip(days).map(|(day, days)| due(day, days));
         let is_expired = due.is_some_and(|due| self.is_due(due));
-        let rest = if is_expired || is_erased {
-            book.as_ref().and_then(|_| {
-                edited(text, |value| {
-                    line.anonymize(value);
-                    Some(())
-                })
+        let rest = if is_expired && book.is_none() {
+            None
+        } else if is_expired || is_erased || numbers.is_some_and(|due| self.is_due(due)) {
+            edited(text, |value| {
+                line.anonymize(value);
+                Some(())
             })
         } else if let Some(callers) = self.orders.callers(&line.account, line.at_ms()) {
             edited(text, |value| line.erase(value, &callers))
         } else {
             Some(text.into())
         };
-        Fate { rest, due: due.filter(|_| !is_expired), awaits: book.filter(|_| is_expired) }
+        let due =
+            due.into_iter().chain(numbers).filter(|due| !is_expired && !self.is_due(*due)).min();
+        Fate { rest, due, awaits: book.filter(|_| is_expired) }
     }
 }
 
