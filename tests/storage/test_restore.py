@@ -172,6 +172,34 @@ def test_the_preview_counts_cdrs_that_would_expire(cluster, file):
     store_records(old, office(old), 30, days=30)
     old.run("backup", *file)
     assert "will delete 20 older CDRs" in said(new, 2, "restore", *file)
+    late = cluster.node("late").set_clock(120)
+    assert "will delete 30 older CDRs" in said(late, 0, "restore", *file, "--yes")
+
+
+def test_a_deleted_account_returns_with_its_later_payments(cluster, file):
+    node = start_all(cluster.unpack())[0]
+    node.run("backup", *file)
+    node.run("credit", "pay", "Bakery", 5, "--id", "later")
+    before = Bakery(node).contents(node)
+    node.ask("DELETE", Bakery.path)
+    assert "no database" in said(node, 2, "restore", *file, "--database", "account.Bakery", "--yes")
+    node.run("restore", *file, "--database", f"account.{Bakery.id}", "--yes")
+    assert Bakery(node).contents(node) == before
+
+
+def test_no_key_file_is_overwritten(cluster, file, folder):
+    node, other = cluster.node("a").found(), cluster.node("b").found()
+    for place in (folder, file, file):
+        node.run("backup", *place)
+    for place in (file, [*file[:2], folder[2]], [file[2]], [folder[2]]):
+        assert "keys for other backups" in said(other, 2, "backup", *place)
+
+
+def test_a_snapshot_from_a_wrong_clock_is_not_the_latest(cluster, folder):
+    cluster.node("ahead").set_clock(60).found().run("backup", *folder)
+    node = cluster.node("a").found()
+    node.run("backup", *folder)
+    assert node.run("backup", "verify", *folder)["taken_at_ms"] < time.time() * 1000
 
 
 def test_a_customer_and_its_reseller_both_keep_their_entry_for_a_call(cluster, file):

@@ -98,6 +98,9 @@ async fn restore(
     for group in [first, others] {
         #[cfg(feature = "server")]
         state.retention.refresh().await?;
+        for (_, saved) in &group {
+            run.revive_payments(saved).await?;
+        }
         let work =
             group.into_iter().map(|(place, saved)| async move { (place, run.entry(saved).await) });
         entries.extend(state.documents.in_bulk(work.collect::<Vec<_>>()).await);
@@ -113,6 +116,23 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
+    /// A deleted account also gets back the payments that it had after the backup.
+    async fn revive_payments(&self, account: &SavedDocument) -> Result<(), Error> {
+        let documents = &self.state.documents;
+        if self.trial
+            || text(&account.fields, TYPE_INDEX) != "account"
+            || !documents.is_deleted(&account.database, &account.document).await?
+        {
+            return Ok(());
+        }
+        let mut deleted = documents.lately_deleted(&account.database, PAYMENT_DOCUMENT).await?;
+        deleted.sort_by_key(|saved| !goes_first(saved));
+        for saved in &mut deleted {
+            self.restore(saved).await?;
+        }
+        Ok(())
+    }
+
     async fn entry(&self, mut saved: SavedDocument) -> RestoredEntry {
         let (outcome, note, error) = match self.restore(&mut saved).await {
             Ok((outcome, note)) => (Some(outcome), note, None),

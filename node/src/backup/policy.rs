@@ -79,6 +79,9 @@ pub(crate) fn review(
         None if was_deleted && ["user", "device"].contains(&kind) && is_enabled(&saved.fields) => {
             Verdict::Amend("it was deleted, and gets its old login back")
         }
+        None if was_deleted && kind == "credit_home" => Verdict::Amend(
+            "if the account was deleted over a week ago, repeat the payments since the backup",
+        ),
         None if is_unfinished => finish(&mut saved.fields),
         None => Verdict::Restore,
         #[cfg(feature = "stewards")]

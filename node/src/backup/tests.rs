@@ -176,6 +176,16 @@ async fn damage_to_any_object_is_found() {
     }
 }
 
+#[tokio::test]
+async fn the_latest_snapshot_is_the_last_one_taken_whatever_the_clock_said() {
+    let (repository, _) = new_repository().await;
+    let mut ahead = office(&[], 0);
+    ahead.head.taken_at_ms = 4_000_000_000_000;
+    let first = repository.save(&mut ahead).await.unwrap();
+    let second = repository.save(&mut office(&[], 0)).await.unwrap();
+    assert_eq!(repository.ids().await.unwrap(), [first.id, second.id]);
+}
+
 #[test]
 fn a_recovery_key_survives_retyping_but_no_typo() {
     let key = RecoveryKey::generate(&Host::without_data().unwrap()).unwrap();

@@ -136,6 +136,32 @@ impl Documents {
         .await
     }
 
+    /// The last content of the deleted documents with this prefix, as far as it is still known.
+    pub(crate) async fn lately_deleted(
+        &self,
+        database: &str,
+        prefix: &str,
+    ) -> Result<Vec<SavedDocument>, Error> {
+        let (mut found, mut since) = (Vec::new(), 0);
+        loop {
+            let page = self.changes(database, since, usize::MAX).await?;
+            let Some(last) = page.last() else { return Ok(found) };
+            since = last.sequence;
+            for entry in page {
+                let document = entry.document;
+                if !entry.deleted || !document.starts_with(prefix) {
+                    continue;
+                }
+                for change in self.history(database, &document).await?.into_iter().rev() {
+                    if let Some(fields) = self.fields_after(database, &document, change.id).await? {
+                        found.push(SavedDocument { database: database.into(), document, fields });
+                        break;
+                    }
+                }
+            }
+        }
+    }
+
     pub(crate) async fn restore_one(
         &self,
         saved: &SavedDocument,

@@ -57,7 +57,7 @@ struct Label {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Snapshot {
-    /// It begins with the time, so IDs sort by age.
+    /// Its time, its number and a random part.
     pub(crate) id: String,
     pub(crate) taken_at_ms: u64,
     /// The node that took it.
@@ -88,6 +88,11 @@ pub(crate) struct Repository {
 
 fn data_name(id: &str) -> String {
     format!("data/{id:.2}/{id}")
+}
+
+/// Snapshots are ordered by this number, because a clock may have been wrong.
+fn number_of(id: &str) -> u64 {
+    id.split_once("Z-").and_then(|(_, rest)| rest.split_once('-')?.0.parse().ok()).unwrap_or(0)
 }
 
 fn unusable(detail: impl Into<String>) -> Error {
@@ -153,7 +158,8 @@ impl Repository {
         let (taken_at_ms, node) = (source.head().taken_at_ms, source.head().node.clone());
         let (time, unique) =
             (time_text(taken_at_ms).replace(':', ""), key::random::<2>(&self.host)?);
-        let id = format!("{time}-{:03}{}", taken_at_ms % 1_000, to_hex(&unique));
+        let number = self.ids().await?.last().map_or(0, |id| number_of(id)).saturating_add(1);
+        let id = format!("{time}-{number}-{}", to_hex(&unique));
         let name = format!("{SNAPSHOTS}/{id}");
         let snapshot = Snapshot { id, taken_at_ms, node, ..Snapshot::default() };
         let mut manifest = Manifest { snapshot, keys: source.keys().await?, ..Manifest::default() };
@@ -174,7 +180,7 @@ impl Repository {
         let ids = names.iter().filter_map(|name| name.rsplit('/').next());
         let is_id = |id: &&str| id.starts_with(|it: char| it.is_ascii_digit()) && !id.contains('.');
         let mut ids: Vec<_> = ids.filter(is_id).map(String::from).collect();
-        ids.sort();
+        ids.sort_by_cached_key(|id| (number_of(id), id.clone()));
         Ok(ids)
     }
 

@@ -186,7 +186,7 @@ impl Plan {
         plan.say(&format!("the backup of {time} has {}", plan.summary))?;
         name_gaps(&plan.summary);
         if let Some(database) = plan.wanted.database.as_ref().filter(|_| !has_database) {
-            eprintln!("warning: the backup has no database {database}");
+            return Err(Error::Usage(format!("the backup has no database {database}")));
         }
         if lacks_key {
             eprintln!(

@@ -11,7 +11,7 @@ use crate::Error;
 use crate::backup::{Audio, FileOutput, Input, Reader, Source, Summary, retrying, write};
 use crate::cli::belonging::write_secret;
 use crate::cli::client::{Client, Download, segment};
-use crate::cli::files::Saving;
+use crate::cli::files::{self, Saving};
 use crate::cli::output::{print, print_json};
 
 const NEVER_SAVED: &str =
@@ -52,6 +52,22 @@ async fn cluster(client: Client) -> Result<Reader, Error> {
     Reader::open("the node's answer".into(), Box::new(NodeInput { client, lines })).await
 }
 
+/// Refuses to overwrite a file with keys other than these, which other backups may need.
+fn protect_keys(path: &Path, keys: &[String]) -> Result<(), Error> {
+    const KEY_FILE_MAX_BYTES: u64 = 64 * 1024;
+    let is_small = path.metadata().is_ok_and(|it| it.is_file() && it.len() < KEY_FILE_MAX_BYTES);
+    let text = if is_small { files::read(path).unwrap_or_default() } else { String::new() };
+    let old: Vec<String> = serde_json::from_str(&text).unwrap_or_default();
+    let has_others = old.iter().any(|key| !keys.contains(key));
+    #[cfg(feature = "server")]
+    let has_others = has_others || crate::backup::RecoveryKey::parse(&text).is_some();
+    if has_others {
+        let name = path.display();
+        return Err(Error::Usage(format!("{name} has keys for other backups: name another file")));
+    }
+    Ok(())
+}
+
 pub(super) async fn to_file(
     client: Client,
     file: PathBuf,
@@ -63,6 +79,8 @@ pub(super) async fn to_file(
     }
     let mut source = cluster(client.clone()).await?;
     let keys = source.keys().await?;
+    protect_keys(&file, &[])?;
+    key_file.map_or(Ok(()), |key_file| protect_keys(key_file, &keys))?;
     let (saving, part) = Saving::begin(file.clone())?;
     let (name, is_output) = (file.display().to_string(), saving.is_output());
     let written = async {
