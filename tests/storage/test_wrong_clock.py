@@ -101,6 +101,19 @@ def test_webhooks_continue_after_a_clock_is_set_back(cluster):
     crm.change(node).expect_each_once()
 
 
+@pytest.mark.parametrize("was_confirmed", [False, True])
+def test_a_node_that_once_started_in_the_future_takes_changes_again(cluster, was_confirmed):
+    node = cluster.node("office").set_clock(0).found()
+    for days in (365, 0):
+        node.stop()
+        node.set_clock(days).start()
+        if was_confirmed:
+            node.run("clock", "confirm")
+    node.run("account", "create", "Office", "--realm", "a.example")
+    other = cluster.node("other").join(node)
+    wait_for("a new member takes changes too", lambda: other.run("phone", "add", "Office", "101"))
+
+
 def test_what_a_peer_said_before_a_jump_does_not_confirm_it(cluster):
     node, _ = form([cluster.node(name).set_clock(0) for name in "ab"])
     wait_for_state(node, "confirmed")

@@ -348,11 +348,15 @@ impl Documents {
     }
 
     /// The wall-clock time; none if this machine does not know it, such as a router that has just
-    /// booted, or one whose clock is earlier than its last start.
+    /// booted, or one whose unconfirmed clock is earlier than its last start.
     pub(crate) fn now_ms(&self) -> Option<u64> {
         let (clock_ms, cluster) = (self.inner.host.clock.unix_ms(), self.cluster());
         if let Some(ahead_ms) = cluster.as_ref().and_then(Cluster::agreed_ahead_ms) {
             return Some(clock_ms.saturating_add_signed(ahead_ms));
+        }
+        // The last start may be what was wrong.
+        if let Some(now_ms) = cluster.as_ref().and_then(Cluster::confirmed_ms) {
+            return Some(now_ms);
         }
         let started_at_ms = cluster.and_then(|cluster| {
             Some(cluster.members().borrow().all.get(&cluster.local())?.started_at_ms)
