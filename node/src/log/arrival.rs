@@ -14,7 +14,10 @@ impl Log {
 
     /// Notes when late entries have arrived from a switch or an edge. Retention counts from then.
     pub(super) fn note_arrival(&self, series: Series, entries: &mut [Fields]) {
-        let Some(now_ms) = self.confirmed_ms() else { return };
+        // This node's own clock may be the one that is behind.
+        let corrected_ms =
+            || is_late(self.inner.host.clock.unix_ms(), self.now_ms()).then(|| self.now_ms());
+        let Some(now_ms) = self.confirmed_ms().or_else(corrected_ms) else { return };
         let (stamp, arrival) = match series {
             Series::Calls => ("ended_at_ms", "received_at_ms"),
             Series::Log => ("at_ms", "received_at_ms"),

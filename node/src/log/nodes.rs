@@ -189,7 +189,7 @@ impl Others for Cluster {
     }
 
     fn ahead_ms(&self) -> i64 {
-        self.agreed_ahead_ms().unwrap_or_default()
+        self.clock_correction_ms()
     }
 }
 

@@ -106,9 +106,14 @@ impl Judge {
         Saved { at_ms: self.expected_ms(uptime_ms).unwrap_or_default(), ..self.base }
     }
 
+    /// The time that most members last confirmed, plus this node's uptime since.
+    pub(super) fn witnessed_ms(&self, uptime_ms: u64) -> Option<u64> {
+        self.expected_ms(uptime_ms).filter(|_| self.base.is_witnessed)
+    }
+
     pub(super) fn earliest_ms(&self, uptime_ms: u64) -> u64 {
-        let witnessed_ms = self.expected_ms(uptime_ms).filter(|_| self.base.is_witnessed);
-        witnessed_ms.unwrap_or_default().saturating_sub(HOUR_MS).max(EARLIEST_UNIX_MS)
+        let witnessed_ms = self.witnessed_ms(uptime_ms).unwrap_or_default();
+        witnessed_ms.saturating_sub(HOUR_MS).max(EARLIEST_UNIX_MS)
     }
 
     pub(super) fn review(&mut self, uptime_ms: u64, readings: &Readings) -> Result<u64, Doubt> {

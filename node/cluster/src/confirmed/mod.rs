@@ -148,7 +148,19 @@ impl Cluster {
     /// The best guess of the time, for timestamps.
     pub fn agreed_ms(&self) -> u64 {
         let clock_ms = self.inner.peers.endpoint().time().clock_ms();
-        clock_ms.saturating_add_signed(self.agreed_ahead_ms().unwrap_or_default())
+        clock_ms.saturating_add_signed(self.clock_correction_ms())
+    }
+
+    /// What to add to this machine's clock for a timestamp. A node that is alone with a clock far
+    /// behind continues from the last confirmed time, or its new data would expire at once.
+    pub fn clock_correction_ms(&self) -> i64 {
+        self.agreed_ahead_ms().unwrap_or_else(|| {
+            let clock_ms = self.inner.peers.endpoint().time().clock_ms();
+            let state = self.inner.peers.confirmation.locked();
+            let known_ms = state.judge.witnessed_ms(state.uptime_ms());
+            let known_ms = known_ms.filter(|_| clock_ms < state.earliest_ms());
+            known_ms.map_or(0, |known_ms| known_ms.saturating_sub(clock_ms) as i64)
+        })
     }
 
     /// Takes the operator's word that this machine's clock is right. Returns false if the clock is
