@@ -1,6 +1,7 @@
 //! Turns the errors of other modules into HTTP: a status, a word for programs and a message.
 
 use std::fmt::Display;
+use std::io::ErrorKind;
 
 use axum::http::StatusCode;
 use fipple_protocol::peer::Refusal;
@@ -198,6 +199,9 @@ impl From<Error> for Failure {
             Error::Rejected(rejection) => rejection.into(),
             Error::Documents(error) => error.into(),
             Error::StoreBusy => too_many("overloaded", message),
+            Error::Io { source, .. } if source.kind() == ErrorKind::StorageFull => {
+                try_again("disk_failed", format!("{message} Ask another node, or try again."))
+            }
             Error::SecretsLocked => try_again("secrets_locked", message),
             Error::NotKept { .. } | Error::NotAllKept { .. } => {
                 not_found("database_elsewhere", message)
