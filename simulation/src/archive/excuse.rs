@@ -43,7 +43,7 @@ pub(super) fn excuse(
         && timeline.held(SETTLED, (since, since + FIRST_COPY), is_healthy);
     if was_due_at_once || longest_s > REPAIR.as_secs() {
         return Err(format!(
-            "{holder} died with the last copy at {at_s} s, after it had {longest_s} s to make another"
+            "{holder} died with the last copy at {at_s} s, and had {longest_s} s to make another"
         ));
     }
     Ok(())
