@@ -17,9 +17,10 @@ type Fields = Map<String, Value>;
 const IRREVERSIBLE: [&str; 5] = ["erasure.", "retention", "revocation.", "totals.", "backup"];
 
 /// The fields that grant access, by the type of their document.
-const CREDENTIALS: [(&str, &[&[&str]]); 4] = [
+const CREDENTIALS: [(&str, &[&[&str]]); 5] = [
     ("account", &[&["pvt_enabled_at"]]),
     ("device", &[&["sip", "password"], &["provision", "secret"], &["provision", "since_ms"]]),
+    ("session", &[&["ended"], &["subjects"], &["all_of"], &["all_until_s"]]),
     (
         "user",
         &[
@@ -87,7 +88,6 @@ pub(crate) fn review(
         #[cfg(feature = "stewards")]
         Some(present) if crate::credit::is_later_checkpoint(saved, present) => Verdict::Restore,
         Some(_) if is_unfinished || saved.document.starts_with(PAYMENT_DOCUMENT) => Verdict::Skip,
-        Some(_) if kind == "session" => Verdict::Skip,
         Some(_) if is_login || kind == "fraud_alarm" || is_irreversible(saved) => {
             Verdict::Withhold("it is never set back")
         }
@@ -160,6 +160,13 @@ mod tests {
         };
         let (saved, present) = (phone("Desk", "old", true), phone("Stolen", "new", false));
         assert_eq!(reviewed("account.a d", &saved, &present, false).1, phone("Desk", "new", false));
+    }
+
+    #[test]
+    fn logouts_stay() {
+        let saved = json!({ "pvt_type": "session", "ended": {} });
+        let present = json!({ "pvt_type": "session", "ended": { "s": 9 }, "all_until_s": 7 });
+        assert_eq!(reviewed("account.a sessions", &saved, &present, false).1, present);
     }
 
     #[test]
