@@ -6,6 +6,7 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicIsize, Ordering};
 use std::thread::sleep;
 use std::time::Duration;
@@ -62,8 +63,8 @@ unsafe impl GlobalAlloc for Counting {
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
 
-/// A node that lives as long as the test; where it listens.
-fn start_node() -> SocketAddr {
+/// A node that lives as long as the test; where it listens, and its data directory.
+fn start_node() -> (SocketAddr, PathBuf) {
     let (sender, receiver) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         IS_NODE.set(true);
@@ -80,9 +81,7 @@ fn start_node() -> SocketAddr {
             std::future::pending::<()>().await;
         });
     });
-    let (address, directory) = receiver.recv().unwrap();
-    std::fs::remove_dir_all(directory).unwrap();
-    address
+    receiver.recv().unwrap()
 }
 
 /// One-byte pieces with a hole before each, so many to a packet.
@@ -106,7 +105,7 @@ fn padded(piece: fn(u64, &[u8]) -> Vec<u8>, padding: usize) -> Vec<Vec<u8>> {
 
 #[test]
 fn a_stranger_costs_a_node_at_most_64_kilobytes() {
-    let node = start_node();
+    let (node, directory) = start_node();
     let [member, door, long] = [("fipple/1", 0), ("fipple-door/1", 0), ("fipple/1", 60_000)]
         .map(|(name, chain)| Disguise::new(name, chain));
     type Attack = Box<dyn Fn(&mut Stranger)>;
@@ -196,6 +195,7 @@ fn a_stranger_costs_a_node_at_most_64_kilobytes() {
         costs.push((*name, peak));
         strangers.into_iter().for_each(Stranger::leave);
     }
+    let _still_in_use = std::fs::remove_dir_all(directory);
     costs.remove(0);
     let too_much: Vec<_> = costs.iter().filter(|(_, bytes)| *bytes > MAX_BYTES).collect();
     assert!(too_much.is_empty(), "{too_much:?}");
