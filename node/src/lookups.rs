@@ -143,7 +143,6 @@ impl Lookups {
 
     fn send(&self, to: NodeId, message: &Message) -> bool {
         let mut bytes = vec![Topic::Lookups as u8];
-        minicbor::encode(message, &mut bytes).is_ok()
-            && self.cluster.send_document(to, &bytes).is_ok()
+        minicbor::encode(message, &mut bytes).is_ok() && self.cluster.send_urgent(to, bytes).is_ok()
     }
 }

@@ -218,6 +218,12 @@ impl Connection {
         self.outgoing.try_send(StreamKind::Documents, 0, frame(&message)?)
     }
 
+    /// Queues such a message ahead of the documents' stream.
+    pub(super) fn send_urgent(&self, message: Vec<u8>) -> Result<(), Refusal> {
+        let message = frame(&ControlMessage::Urgent(message.into()))?;
+        self.outgoing.try_send(by_size(&message), 0, message)
+    }
+
     /// Sends a probe, which may be lost.
     pub(super) fn send_probe(&self, message: &ProbeMessage) {
         let mut datagram = vec![ProbeMessage::TAG];
@@ -398,6 +404,7 @@ impl Connection {
                 self.malformed("it listed more members than a cluster can have");
             }
             ControlMessage::Known(ages) => inbox.signal(Signal::Known { peer: self.peer, ages }),
+            ControlMessage::Urgent(message) => inbox.handler.document(self.peer, &message),
             ControlMessage::Response { id, response } => self.requests.complete(id, response),
             ControlMessage::Request { id, request, request_id } => {
                 match self.in_flight.clone().try_acquire_owned() {

@@ -392,6 +392,15 @@ impl Cluster {
         self.inner.peers.connected(to)?.send_document(message)
     }
 
+    /// Like [`Cluster::send_document`] to a peer, but overtakes what is queued. Releases that do
+    /// not publish their [`Storage`] ignore it.
+    ///
+    /// # Errors
+    /// If it could not be queued.
+    pub fn send_urgent(&self, to: NodeId, message: Vec<u8>) -> Result<(), Refusal> {
+        self.inner.peers.connected(to)?.send_urgent(message)
+    }
+
     /// Replaces what this node tells others about its switches.
     pub fn publish_switches(&self, switches: Vec<SwitchFact>) {
         self.inner.publication.send_if_modified(|publication| {

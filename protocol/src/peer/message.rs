@@ -98,6 +98,9 @@ pub enum ControlMessage {
     /// The versions of the facts that the sender has. The receiver sends any that are newer.
     #[n(6)]
     Known(#[n(0)] Vec<FactsAge>),
+    /// A message of the documents' stream that must not wait behind audio or repairs.
+    #[n(7)]
+    Urgent(#[n(0)] minicbor::bytes::ByteVec),
 }
 
 /// How new the facts of a member are.

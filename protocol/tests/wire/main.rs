@@ -240,6 +240,7 @@ fn version_1_is_written_and_read_as_it_was_recorded() {
             },
             ControlMessage::Facts(vec![1].into()),
             ControlMessage::Compare(u64::MAX),
+            ControlMessage::Urgent(vec![1].into()),
             ControlMessage::Known(vec![FactsAge {
                 node: NODE,
                 started_at_ms: 1_800_000_000_000,
