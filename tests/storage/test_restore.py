@@ -108,6 +108,7 @@ def test_revocations_and_erasures_stay(cluster, file):
     node.ask("DELETE", path)
     assert f'old login back (device "{phone["name"]}")' in said(node, 2, "restore", *file)
 
+    node.run("docs", "upgrade")
     node.run("erase", "account", "Bakery", "--yes")
     wait_for("it is erased", lambda: node.raw("GET", account)[0] == 404)
     assert node.run("restore", *file, "--yes")["audio_files"] == 0
