@@ -196,6 +196,15 @@ def test_no_key_file_is_overwritten(cluster, file, folder):
         assert "keys for other backups" in said(other, 2, "backup", *place)
 
 
+def test_wrong_or_missing_keys_are_named(cluster, file, tmp_path):
+    cluster.unpack()
+    node, old = cluster.node("a").found(), tmp_path / "backup.jsonl"
+    node.run("backup", *file)
+    assert "lacks a key" in said(node, 2, "restore", old, *file[1:], "--yes")
+    node.run("restore", old, "--yes")
+    assert "cannot be decrypted" in said(node, 0, "backup", *file)
+
+
 def test_a_snapshot_from_a_wrong_clock_is_not_the_latest(cluster, folder):
     cluster.node("ahead").set_clock(60).found().run("backup", *folder)
     node = cluster.node("a").found()

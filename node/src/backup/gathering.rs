@@ -12,7 +12,7 @@ use super::item::EXTENSION_FORMAT;
 use super::{ATTEMPTS, Audio, Engine, Head, Item, RETRY_PAUSE, Source, retrying};
 use crate::Error;
 use crate::credit::Freshness;
-use crate::documents::{BACKUP_FORMAT, Backup, SavedDocument};
+use crate::documents::{BACKUP_FORMAT, Backup, SavedDocument, needed_keys};
 use crate::log::{Kind, Page, Search};
 use crate::sounds::SoundId;
 
@@ -118,7 +118,13 @@ impl Gathering {
         } else if self.head.extended > 0 {
             self.begin_log();
         }
+        let keys = retrying(|| self.engine.documents.export_keys()).await?;
         for (database, entry) in page {
+            if needed_keys(&entry.json).any(|id| !keys.contains_key(id)) {
+                let text = "some passwords cannot be decrypted: set them again, or repeat the last \
+                            restore with --keys";
+                self.gaps.notes.insert(text.into());
+            }
             let (document, fields) = (entry.document.clone(), entry.fields());
             let mut saved = SavedDocument { database, document, fields };
             self.gaps.check_balance(self.engine.credit.refresh_checkpoint(&mut saved).await?);
@@ -143,7 +149,7 @@ impl Gathering {
         let Page { lines, next, unanswered } = self.page(&search).await?;
         for node in unanswered.into_iter().filter(|node| self.unanswered.insert(*node)) {
             self.ready.push_back(Item::Omission(format!(
-                "node {} did not answer, and may have the only copies of CDRs and log entries",
+                "node {} is silent or gone, and may have the only copies of CDRs or log entries",
                 self.engine.name_of(node)
             )));
         }

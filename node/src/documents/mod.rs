@@ -72,6 +72,8 @@ pub(crate) use schema::{MAILBOX_INDEX, PAYMENT_DOCUMENT, SOUND_INDEX, UNCOLLECTE
 pub(crate) use scope::subject_of;
 pub use scope::{Kept, document_of};
 use scope::{Said, Scope};
+#[cfg(feature = "server")]
+pub(crate) use secrets::needed_keys;
 pub(crate) use secrets::newly_sealed;
 pub use secrets::{HIDDEN, SECRET_FIELDS, redact, redacted};
 use trust::MemberVerifier;

@@ -299,6 +299,14 @@ pub(super) fn open_value(
     serde_json::from_slice(&open(keys.get(id)?, &from_hex(sealed)?, database.as_bytes())?).ok()
 }
 
+/// The IDs of the keys that a document's secrets need.
+#[cfg(feature = "server")]
+pub(crate) fn needed_keys(json: &str) -> impl Iterator<Item = &str> {
+    json.split(SEALED)
+        .skip(1)
+        .filter_map(|rest| Some(rest.strip_prefix("\":\"")?.split_once(':')?.0))
+}
+
 /// The JSON with [`HIDDEN`] in place of every secret.
 pub fn redact(json: &str) -> String {
     if !json.contains(SEALED) {

@@ -188,6 +188,11 @@ impl Plan {
         if let Some(database) = plan.wanted.database.as_ref().filter(|_| !has_database) {
             return Err(Error::Usage(format!("the backup has no database {database}")));
         }
+        if lacks_key && plan.wanted.keys.is_some() && !plan.wanted.salvage {
+            let why = "the file after --keys lacks a key of this backup. Name the one that was \
+                       written with it, or add --salvage to do without those passwords";
+            return Err(Error::Usage(why.into()));
+        }
         if lacks_key {
             eprintln!(
                 "warning: its passwords, PINs and configuration files cannot be decrypted, so \
