@@ -98,7 +98,7 @@ function RecoveryKey() {
     <a class="link" download=${`fipple-recovery-${id}.key`}
       href=${`data:application/octet-stream,${key}%0A`}>${t`Download the recovery key`}</a>
     <${Field} name="recovery_key" required autocomplete="off" label=${t`Saved recovery key`}
-      hint=${t`Paste it from your saved copy. If the target already has backups, use their key.`} />`;
+      hint=${t`Paste it from your saved copy. If the target has backups, use their key.`} />`;
 }
 
 /** @param {{ before: Record<string, string>, accessKey?: string }} properties */

@@ -222,7 +222,7 @@ impl Log {
                         || has_entries(&report.single)
                         // Full members copy an edge's entries among themselves.
                         || missing.contains(node)
-                            && partners.any(|(it, counts)| has_entries(counts) && !read.contains(it))
+                            && partners.any(|(it, held)| has_entries(held) && !read.contains(it))
                 })
         };
         unread.iter().copied().filter(is_needed).collect()
