@@ -58,7 +58,10 @@ def test_an_empty_machine_gets_all_that_three_nodes_had(cluster, file, folder):
         assert "record_days = 36500" in (new.dir / "fipple.toml").read_text()
         assert bakery.contents(new.start()) == before
         assert new.ask("GET", f"/v2/records/feed?after={position}") == []
-    assert nodes[0].run("backup", *folder)["added_bytes"] < 3000
+    objects = set(folder[0].glob("data/*/*"))
+    nodes[0].run("backup", *folder)
+    # The first and last lines, the sealed settings, and the document that reports the last backup.
+    assert len(set(folder[0].glob("data/*/*")) - objects) == 4
     assert not any(b"Bakery" in it.read_bytes() for it in folder[0].rglob("*") if it.is_file())
 
     nodes[1].kill()
@@ -202,7 +205,8 @@ def test_wrong_or_missing_keys_are_named(cluster, file, tmp_path):
     node.run("backup", *file)
     assert "lacks a key" in said(node, 2, "restore", old, *file[1:], "--yes")
     node.run("restore", old, "--yes")
-    assert "cannot be decrypted" in said(node, 0, "backup", *file)
+    # It fails because the old file had no audio.
+    assert "cannot be decrypted" in said(node, 1, "backup", *file)
 
 
 def test_a_snapshot_from_a_wrong_clock_is_not_the_latest(cluster, folder):
