@@ -195,6 +195,12 @@ impl Engine {
                 "node {name} did not send its configuration files: router builds and earlier \
                  releases cannot"
             )));
+            if self.cluster.is_full(node) && !self.cluster.announces_switches(node) {
+                items.push(Item::Note(format!(
+                    "node {name} runs an earlier release, which sends only one ledger or tax entry \
+                     for each call: resellers should back up again after its upgrade"
+                )));
+            }
         } else {
             // Branches are often switched off, and full members have copies of their data.
             let gap = if self.cluster.is_full(node) { Item::Omission } else { Item::Note };
