@@ -16,7 +16,7 @@ use super::queue::Position;
 use super::search::{Found, Search};
 use super::series::Series;
 use super::transfer::{DayFile, Fingerprint, Held};
-use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, REPAIR_FORMAT, Role};
+use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, REPAIR_FORMAT, Role, Standing};
 use crate::questions;
 use crate::topic::Topic;
 
@@ -126,8 +126,12 @@ impl Others for Cluster {
     fn alive(&self) -> Vec<Other> {
         let members = self.members().borrow().clone();
         let zone = members.all.get(&Cluster::local(self)).map(|member| member.zone.clone());
+        // The registry knows a moment earlier who has left.
+        let registry = self.registry().borrow().clone();
         let others = members.all.values().filter(|member| {
-            member.id != Cluster::local(self) && member.state != MemberState::Down
+            member.id != Cluster::local(self)
+                && member.state != MemberState::Down
+                && !matches!(registry.standing(member.id), Standing::Excluded(_))
         });
         let other = |member: &Member| Other {
             node: member.id,
