@@ -10,8 +10,16 @@
 pub(super) fn keep_releasing() {
     /// Allocations wait while the allocator looks for free pages, so it does that rarely.
     const INTERVAL: std::time::Duration = std::time::Duration::from_secs(20);
+    /// Larger blocks go back at once. By default, each thread would keep the largest audio file
+    /// that it has handled.
+    const KEPT_BLOCK_BYTES: libc::c_int = 2 << 20;
     static STARTED: std::sync::Once = std::sync::Once::new();
     STARTED.call_once(|| {
+        // SAFETY: it only takes numbers, and leaves allocated memory alone.
+        unsafe {
+            libc::mallopt(libc::M_MMAP_THRESHOLD, KEPT_BLOCK_BYTES);
+            libc::mallopt(libc::M_TRIM_THRESHOLD, 2 * KEPT_BLOCK_BYTES);
+        }
         // It keeps the priority of calls, because it holds locks that they need.
         let started = std::thread::Builder::new().name("fipple-memory".into()).spawn(|| {
             loop {
