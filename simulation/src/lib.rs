@@ -5,6 +5,7 @@
 
 mod agenda;
 mod archive;
+mod cases;
 mod checkers;
 mod clock;
 mod copies;
@@ -40,6 +41,7 @@ mod workload;
 use std::thread::Builder;
 
 pub use archive::Tally;
+pub use cases::{Cases, RuleCases};
 pub use checkers::Violation;
 pub use clock::EPOCH;
 pub use engine::{NODES_MAX, SWITCHES_MAX};

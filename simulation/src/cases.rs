@@ -1,0 +1,86 @@
+//! How many cases each rule has judged and excused. A rule that judged nothing proves nothing.
+//!
+//! Like the history, the counts belong to the thread of the run.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::AddAssign;
+
+use serde::{Deserialize, Serialize};
+
+thread_local! {
+    static CASES: RefCell<Cases> = RefCell::default();
+}
+
+/// The cases of each rule, by the rule's name, in one run or in a sweep.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Cases(pub BTreeMap<String, RuleCases>);
+
+/// The cases of one rule. Each is either judged or excused.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct RuleCases {
+    /// Cases that were held to the rule.
+    pub judged: u64,
+    /// Cases that the rule let pass, by reason.
+    pub excused: BTreeMap<String, u64>,
+}
+
+fn count(rule: &str, change: impl FnOnce(&mut RuleCases)) {
+    CASES.with_borrow_mut(|cases| match cases.0.get_mut(rule) {
+        Some(counts) => change(counts),
+        None => change(cases.0.entry(rule.to_owned()).or_default()),
+    });
+}
+
+/// Lists a rule in the report, even if it never gets a case.
+pub(crate) fn declare(rule: &str) {
+    judged_many(rule, 0);
+}
+
+/// Counts a case that was held to the rule, whether it kept or broke it.
+pub(crate) fn judged(rule: &str) {
+    judged_many(rule, 1);
+}
+
+/// Counts several such cases.
+pub(crate) fn judged_many(rule: &str, cases: usize) {
+    count(rule, |counts| counts.judged += cases as u64);
+}
+
+/// Counts a case that the rule lets pass. The reason is a few words, such as "switch crashed".
+pub(crate) fn excused(rule: &str, reason: &'static str) {
+    count(rule, |counts| *counts.excused.entry(reason.to_owned()).or_default() += 1);
+}
+
+/// Returns the counts of this run, and resets them.
+pub(crate) fn take() -> Cases {
+    CASES.take()
+}
+
+impl AddAssign<&Self> for Cases {
+    fn add_assign(&mut self, other: &Self) {
+        for (rule, counts) in &other.0 {
+            let sum = self.0.entry(rule.clone()).or_default();
+            sum.judged += counts.judged;
+            for (reason, count) in &counts.excused {
+                *sum.excused.entry(reason.clone()).or_default() += count;
+            }
+        }
+    }
+}
+
+impl fmt::Display for Cases {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some(width) = self.0.keys().map(String::len).max() else { return Ok(()) };
+        writeln!(f, "{:width$}    judged  excused", "rule")?;
+        for (rule, RuleCases { judged, excused }) in &self.0 {
+            write!(f, "{rule:width$} {judged:9} {:8}", excused.values().sum::<u64>())?;
+            for (index, (reason, count)) in excused.iter().enumerate() {
+                write!(f, "{} {reason}: {count}", if index == 0 { " " } else { "," })?;
+            }
+            writeln!(f)?;
+        }
+        Ok(())
+    }
+}
