@@ -1,0 +1,37 @@
+//! What surrounds the `data` of a successful response.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::{Unreadable, read};
+
+/// Reads the `data` of a whole response.
+///
+/// # Errors
+/// If a field has another type than expected.
+pub fn read_data<'a, T: Deserialize<'a>>(response: &'a Value) -> Result<T, Unreadable> {
+    read(&response["data"])
+}
+
+/// The fields next to `data` that many routes have.
+#[derive(Deserialize)]
+pub struct Envelope {
+    /// The revision of the document in `data`.
+    pub revision: Option<String>,
+    /// Where the next page of a list starts, if there may be one.
+    pub next: Option<String>,
+    /// Nodes whose entries are missing from a list.
+    pub unanswered: Vec<UnansweredNode>,
+    /// Whether a list has more entries than one response can hold.
+    pub truncated: bool,
+}
+
+/// A node that did not answer in time.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+pub struct UnansweredNode {
+    /// The node's ID.
+    pub id: String,
+    /// Its name, if known.
+    pub name: Option<String>,
+}

@@ -1,0 +1,19 @@
+//! The REST responses that the command line reads. A handler builds the struct and a command
+//! [`read()`]s it, so both fail to compile if a field is renamed.
+//!
+//! The command line may be older or newer than the node. It ignores unknown fields, and takes a
+//! missing one as empty. States and other keywords are strings, so that it can show new ones.
+//!
+//! Doc comments become the descriptions in `/openapi.json`. To keep schemars out of the binary, a
+//! test generates `schemas.json`, and CI checks it. After a change, run
+//! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest --features schemas`.
+
+pub mod account;
+mod envelope;
+pub mod operator;
+mod reader;
+#[cfg(all(test, feature = "schemas"))]
+mod schemas;
+
+pub use envelope::{Envelope, UnansweredNode, read_data};
+pub use reader::{Unreadable, read};

@@ -1,0 +1,5 @@
+//! Responses about the cluster, which only its operator sees.
+
+/// Adds the schemas that routes refer to. Those of their fields follow.
+#[cfg(all(test, feature = "schemas"))]
+pub(crate) fn describe(_schemas: &mut schemars::SchemaGenerator) {}
