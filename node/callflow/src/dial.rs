@@ -4,11 +4,11 @@
 //! Whatever comes from a document, a caller or a carrier passes [`crate::text`] first. What does
 //! not fit the dial string is left out, together with its leg.
 
-use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
+use crate::BRIDGE_TIMEOUT_MAX_SECONDS;
+use crate::STEP_MAX_BYTES;
 use crate::caller::Caller;
 use crate::carriers::Codes;
 use crate::engine::{Application, Turn};
-use crate::flow::STEP_MAX_BYTES;
 use crate::music::{HOLD_MUSIC, music};
 use crate::number::ringing_tone;
 use crate::policy::Outside;

@@ -3,15 +3,12 @@
 //! Everything here is pure. A flow decides which application of the switch comes next; the crate
 //! `fipple` runs each step exactly once.
 
-mod action;
 mod attempts;
 mod caller;
 mod carriers;
-mod cause;
 mod dial;
 mod dialplan;
 pub mod engine;
-mod flow;
 mod forwarding;
 mod holidays;
 mod modules;
@@ -31,16 +28,17 @@ mod time;
 mod trail;
 mod users;
 
-pub use action::{
-    Action, BRIDGE_TIMEOUT_MAX_SECONDS, CollectDigits, DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS,
-    DIGITS_TRIES_MAX, InvalidField, RECORD_MAX_SECONDS,
-};
 pub use carriers::{
     COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER,
     carrier_problems, gateway_name,
 };
-pub use cause::is_cause;
-pub use flow::{FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, Flow, InvalidFlow, STEP_MAX_BYTES, Step};
+pub use fipple_protocol::call::{
+    Action, CollectDigits, Flow, InvalidField, InvalidFlow, Step, is_cause,
+};
+pub use fipple_protocol::limits::{
+    BRIDGE_TIMEOUT_MAX_SECONDS, DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS, DIGITS_TRIES_MAX,
+    FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, RECORD_MAX_SECONDS, STEP_MAX_BYTES,
+};
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
     FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change, has_conference_number,

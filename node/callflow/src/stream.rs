@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::action::InvalidField;
+use crate::InvalidField;
 use crate::engine::{Fields, text};
 use crate::text::is_plain;
 

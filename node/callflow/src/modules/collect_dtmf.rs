@@ -4,8 +4,8 @@ use super::answer::answer;
 use super::play::is_key;
 use super::set_variables::{PREFIX, is_name};
 use super::{Module, Nature};
-use crate::action::{DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS};
 use crate::engine::{Application, Fields, Move, Node, Program, Turn, number, text, texts};
+use crate::{DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS};
 
 /// How long to wait for the next digit, in milliseconds, as in Kazoo.
 const NEXT_DIGIT_MS: u64 = 2_000;

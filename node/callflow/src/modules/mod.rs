@@ -43,8 +43,8 @@ mod tts;
 mod user;
 mod voicemail;
 
-use crate::cause::is_cause;
 use crate::engine::{Move, Node, Turn};
+use crate::is_cause;
 
 pub use caller_list::LIST_ENTRIES;
 pub use conference::{has_conference_number, room_name};

@@ -1,8 +1,8 @@
 //! `response`: rejects the call with a SIP status, after an optional announcement.
 
 use super::{Module, Nature, Refers};
-use crate::cause::is_cause;
 use crate::engine::{Application, Fields, Move, Node, Turn, number, text};
+use crate::is_cause;
 use crate::sound::{is_stored, sound};
 
 pub(super) struct Response;

@@ -2,7 +2,7 @@
 
 use fipple_rates::Tariff;
 
-use crate::action::BRIDGE_TIMEOUT_MAX_SECONDS;
+use crate::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::caller::Caller;
 use crate::carriers::Codes;
 use crate::dial::{Leg, Target};
