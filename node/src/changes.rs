@@ -13,7 +13,7 @@ use crate::accounts::types::ACCOUNT;
 use crate::documents::{ACCOUNT_DATABASE, Action, Change, Documents};
 use crate::events::Events;
 use crate::log::{Entry, Kind, Log};
-use crate::webhooks::{Announcer, document_changed};
+use crate::webhook_events::{Announcer, document_changed};
 
 /// How many changes are announced at once.
 const BATCH: usize = 200;

@@ -119,7 +119,7 @@ pub enum Error {
     Refused(#[from] Refusal),
     /// A request about an account was refused, and why.
     #[error(transparent)]
-    Rejected(#[from] crate::accounts::Rejection),
+    Rejected(#[from] crate::rejection::Rejection),
     /// The document store failed, or refused a write, which then changed nothing.
     #[error("documents: {0}")]
     Documents(#[from] fipple_crdt::Error),

@@ -66,11 +66,13 @@ mod outside;
 mod packed;
 #[cfg(feature = "stewards")]
 mod probes;
+mod problems;
 mod provisioning;
 mod purge;
 mod questions;
 mod rates;
 mod records;
+mod rejection;
 mod retention;
 mod routing;
 #[cfg(feature = "s3")]
@@ -86,6 +88,7 @@ mod standby;
 mod stewards;
 mod storage;
 mod stories;
+mod stream_ticket;
 pub mod streams;
 mod stun;
 mod support;
@@ -96,6 +99,8 @@ mod text;
 mod ties;
 mod topic;
 mod udp;
+mod webhook_events;
+#[cfg(feature = "webhooks")]
 mod webhooks;
 
 pub use error::Error;

@@ -73,9 +73,9 @@ use crate::streams::SoundNodes;
 use crate::streams::{Endpoint, Port, Transcriber};
 use crate::support::{RecentLog, Support};
 use crate::ties::Ties;
+use crate::webhook_events::{Announcer, LiveCalls};
 #[cfg(feature = "webhooks")]
 use crate::webhooks::WebClient;
-use crate::webhooks::{Announcer, LiveCalls};
 
 /// A running node. Several may run in one process, each on a [`Host`] of its own.
 pub struct Node {
@@ -366,7 +366,7 @@ impl Node {
             log: log.clone(),
         };
         #[cfg(feature = "webhooks")]
-        router.ask_through(WebClient::new(outbox.clone()));
+        router.ask_through(Box::new(WebClient::new(outbox.clone())));
         #[cfg(feature = "streams")]
         if let Some(port) = port {
             let endpoint = Endpoint::new(port, outbox.clone(), &mut registry);
@@ -622,5 +622,7 @@ impl Custody for Documents {
     }
 }
 
+#[cfg(test)]
+mod api_tests;
 #[cfg(test)]
 mod tests;

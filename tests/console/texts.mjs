@@ -18,7 +18,7 @@ const SOURCES = [
   "accounts/passwords.rs",
   "accounts/people/saving.rs",
   "accounts/ratedecks.rs",
-  "accounts/rejection.rs",
+  "rejection.rs",
   "accounts/validation.rs",
   "accounts/zones.rs",
   "api/crossbar/tasks/columns.rs",

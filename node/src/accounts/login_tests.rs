@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::tests::{by, fields, kind, lab, login, rejection};
 use super::*;
-use crate::limits::LOGIN_FAILURES_BURST;
+use crate::accounts::rates::LOGIN_FAILURES_BURST;
 
 #[tokio::test]
 async fn a_session_ends_with_its_password_or_its_user() {

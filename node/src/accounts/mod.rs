@@ -32,7 +32,6 @@ mod ratedecks;
 pub(crate) mod rates;
 mod recordings;
 mod recovery;
-mod rejection;
 pub(crate) mod reviews;
 mod rights;
 pub(crate) mod sessions;
@@ -70,18 +69,18 @@ use crate::net::Host;
 use crate::shares::Shares;
 use crate::{Error, Shared};
 
+pub use crate::problems::Problems;
+pub use crate::rejection::Rejection;
 pub use changes::{Changes, Feed};
 pub use collections::{Edit, Page, Place, Shown};
 pub use filters::Query;
 pub(crate) use parts::{Attachment, checked};
 pub(crate) use recovery::RecoveryRequest;
-pub use rejection::Rejection;
 pub use rights::{Caller, Rights, Rights as Reach};
 pub use sessions::{Login, Session, UserLogin};
 pub(crate) use token::operator_in;
 pub use transfer::Imported;
 pub use tree::Below;
-pub use validation::Problems;
 
 /// The prefix of fields that clients can neither see nor write.
 const PRIVATE: &str = "pvt_";

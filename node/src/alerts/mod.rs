@@ -25,7 +25,7 @@ use crate::emergency::country;
 use crate::events::Events;
 use crate::log::{Entry, Kind, Log, Search};
 use crate::net::Locked;
-use crate::webhooks::{Announcement, Announcer, EMERGENCY_CALL};
+use crate::webhook_events::{Announcement, Announcer, EMERGENCY_CALL};
 
 pub(crate) use alert::Alert;
 pub(crate) use office::{Office, Phone};

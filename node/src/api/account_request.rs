@@ -25,11 +25,11 @@ use super::places::API_TURN_TIMEOUT;
 use super::server::Peer;
 use super::slot::{Slot, wait};
 use super::state::ApiState;
+use crate::accounts::filters::UNPAGED_ROWS_MAX;
 use crate::accounts::types::{Naming, Type};
 use crate::accounts::{
     Caller, Page, Place, Query, Rejection, Requester, Rights, Shown, operator_in,
 };
-use crate::limits::UNPAGED_ROWS_MAX;
 use crate::net::Locked;
 use crate::shares::Who;
 

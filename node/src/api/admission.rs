@@ -12,7 +12,7 @@ use super::places::API_TURN_TIMEOUT;
 use super::server::Peer;
 use super::slot::{Slot, wait};
 use super::state::ApiState;
-use crate::planted::Planted;
+use crate::cluster::planted::Planted;
 use crate::shares::Who;
 
 /// The paths that need no place. Their answers are short and come at once, and a monitor of a

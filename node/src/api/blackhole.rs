@@ -4,7 +4,7 @@ use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::{Value, json};
 
 use crate::documents::Documents;
-use crate::webhooks::add_parties;
+use crate::webhook_events::add_parties;
 
 const CHANGES: [&str; 3] = ["doc_created", "doc_edited", "doc_deleted"];
 

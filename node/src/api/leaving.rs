@@ -14,9 +14,9 @@ use super::refusal::conflict;
 use super::route::{Content, Route, route};
 use super::state::ApiState;
 use crate::calls::Calls;
+use crate::cluster::planted::Planted;
 use crate::copies::Leaving;
 use crate::log::Counts;
-use crate::planted::Planted;
 
 /// Time for webhook requests in progress to end, and for their receivers' positions to be saved.
 const DELIVERY_PAUSE: Duration = Duration::from_secs(3);

@@ -110,7 +110,7 @@ mod state;
 mod streams;
 mod switches;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod tls;
 mod transfer;
 mod zones;

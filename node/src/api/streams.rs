@@ -22,7 +22,8 @@ use super::server::Peer;
 use super::state::ApiState;
 use crate::accounts::{Caller, Rights};
 use crate::calls::{Calls, Commanded};
-use crate::streams::{SCRIPT_FEATURE, carriers_of, seal};
+use crate::stream_ticket::{SCRIPT_FEATURE, seal};
+use crate::streams::carriers_of;
 use crate::switch::commands::{invalid, judge, word};
 
 /// The longest form for Twilio's route, in bytes. It has one field.

@@ -350,7 +350,9 @@ pub(super) fn tell_loser(switch: &Switch, loser: NodeId, call: &str) {
 }
 
 fn selection<'a>(switch: &'a Switch, members: &'a Members, started: Instant) -> OwnerSelection<'a> {
-    let reach = crate::planted::believed(switch.host.bugs(), &switch.reach);
+    let reach = &switch.reach;
+    #[cfg(feature = "planted")]
+    let reach = super::planted::believed(switch.host.bugs(), reach);
     OwnerSelection {
         now: Instant::now(),
         members,

@@ -25,6 +25,8 @@ mod merge;
 pub(crate) mod metrics;
 pub(crate) mod outcomes;
 pub(crate) mod peers;
+#[cfg(feature = "planted")]
+mod planted;
 pub(crate) mod queue;
 pub(crate) mod reach;
 mod reconcile;

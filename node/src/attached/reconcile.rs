@@ -8,7 +8,8 @@ use tokio::task::JoinSet;
 
 use super::switch::Switch;
 use super::trace::What;
-use crate::planted::Planted;
+#[cfg(feature = "planted")]
+use crate::cluster::planted::Planted;
 use crate::switch::attachment::Attachment;
 use crate::switch::commands::word;
 use crate::switch::fence::Taken;
@@ -29,9 +30,10 @@ pub(super) async fn rebuild(
     attachment: &Arc<Attachment>,
 ) -> Result<(), Refusal> {
     let shown = attachment.show_channels().await?;
+    #[cfg(feature = "planted")]
     if switch.host.bugs().has(Planted::SnapshotBeforeEpoch) {
         compare(switch, attachment, shown.clone(), &shown).await?;
-        return crate::planted::raise_late(switch, attachment, &shown).await;
+        return super::planted::raise_late(switch, attachment, &shown).await;
     }
     let raised = if attachment.fence().checks_steps() {
         let nameable: Vec<_> =

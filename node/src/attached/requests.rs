@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use super::runs::Delivery;
 use super::switch::Switch;
 use super::trace::What;
-use crate::planted::Planted;
+use crate::cluster::planted::Planted;
 use crate::switch::identifiers::random_id;
 use crate::switch::run::Steps;
 

@@ -21,8 +21,8 @@ use super::reach::watch_owners;
 use super::reconcile::{rebuild, reconcile};
 use super::session::GateListener;
 use super::switch::Switch;
+use crate::cluster::planted::Planted;
 use crate::cluster::{SwitchLink, SwitchTrouble};
-use crate::planted::Planted;
 use crate::switch::Fence;
 use crate::switch::attachment::Attachment;
 use crate::switch::connection::{Connection, EventSink};
@@ -193,7 +193,8 @@ async fn take_over(
         return Ok(false);
     }
     let taking = inventory.take(attachment, leases);
-    let taking = crate::planted::hurry(switch.host.bugs(), taking);
+    #[cfg(feature = "planted")]
+    let taking = super::planted::hurry(switch.host.bugs(), taking);
     let is_complete = Box::pin(taking).await?;
     switch.table().forget_ended_partners();
     Ok(is_complete)

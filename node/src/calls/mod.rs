@@ -14,6 +14,8 @@ pub(crate) mod load;
 pub(crate) mod locations;
 pub(crate) mod metrics;
 pub(crate) mod owned;
+#[cfg_attr(not(feature = "planted"), path = "unplanted.rs")]
+mod planted;
 pub(crate) mod recovered;
 pub(crate) mod route;
 mod scope;

@@ -16,15 +16,16 @@ use tokio::time::{Instant, interval};
 
 use super::attendance::{Attendance, Turn, UNKNOWN};
 use super::callflow::{AccountCall, Callflows, SwitchStore};
+use super::planted::CallBugs;
 use super::recovered::{LostCalls, Progress};
 use super::route::{attached_node, is_attached};
 use crate::attached::peers::Peers;
 use crate::attached::peers::accepted;
 use crate::attached::trace::{Trace, What};
 use crate::calls::attendance::OWNED_UNATTENDED_MS;
+use crate::cluster::planted::Bugs;
 use crate::metrics::Gauge;
 use crate::net::Locked;
-use crate::planted::{Bugs, CallBugs};
 use crate::switch::run::{RUN_ARGUMENTS_MAX_BYTES, RUN_STEPS_MAX};
 use crate::switch::service::Services;
 

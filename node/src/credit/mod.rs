@@ -21,10 +21,10 @@ mod watching;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use crate::cluster::planted::Bugs;
 use crate::documents::Documents;
 use crate::log::Log;
 use crate::net::Locked;
-use crate::planted::Bugs;
 use crate::stewards::Stewards;
 
 #[cfg(feature = "server")]

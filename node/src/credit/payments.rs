@@ -11,9 +11,9 @@ use super::pot::{Pot, TOTAL_MAX};
 use super::reconciling::Round;
 use crate::Error;
 use crate::cluster::Role;
+use crate::cluster::planted::Planted;
 use crate::documents::database_of;
 use crate::log::Kind;
-use crate::planted::Planted;
 
 /// How often money is gathered for one charge. Another node can be dividing it at the same time.
 const GATHER_ATTEMPTS: usize = 3;

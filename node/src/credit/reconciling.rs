@@ -11,7 +11,7 @@ use super::moves::{Move, Want, bequeathed, divide, is_solvent, plan, shares};
 use super::pot::{Pot, Pots};
 use super::script::State;
 use crate::Error;
-use crate::planted::Planted;
+use crate::cluster::planted::Planted;
 
 /// One account while it is reconciled.
 pub(super) struct Round<'a> {

@@ -5,6 +5,8 @@
 //! each receiver is.
 
 mod line;
+#[cfg(feature = "planted")]
+mod planted;
 mod receivers;
 mod servers;
 
@@ -17,13 +19,13 @@ use futures_util::stream::FuturesUnordered;
 use serde_json::json;
 use tokio::time::{Instant, interval, sleep_until};
 
+use crate::cluster::planted::Planted;
 use crate::cluster::{Member, Role};
 use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::log::{Entry, Kind, receiver_of};
 use crate::outbox::Outbox;
 use crate::outside::Problem;
-use crate::planted::Planted;
-use crate::webhooks::failure_word;
+use crate::webhook_events::failure_word;
 use receivers::{Next, Receivers};
 use servers::{Server, Servers};
 

@@ -19,8 +19,8 @@ use crate::log::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 use crate::notifications::Mailer;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::Problem;
+use crate::webhook_events::wants;
 use crate::webhooks::WebClient;
-use crate::webhooks::wants;
 
 /// What sends to each kind of receiver.
 #[derive(Clone)]
@@ -258,7 +258,8 @@ impl Receivers {
                 Some(receiver) => Receiver { to, ..receiver },
                 None => {
                     let progress = outbox.log.progress(&receiver_of(account, &to.id)).await?;
-                    let progress = crate::planted::progress(outbox, progress);
+                    #[cfg(feature = "planted")]
+                    let progress = super::planted::progress(outbox, progress);
                     Receiver::new(to, progress)
                 }
             };

@@ -9,7 +9,7 @@ use super::scope::Extent;
 use super::{Documents, Inner, PROBED_BYTES, ROOM_FILE, Scope, former_zones};
 use crate::Error;
 use crate::cluster::Cluster;
-use crate::planted::Planted;
+use crate::cluster::planted::Planted;
 
 /// How many databases are looked through at a time. This takes less than a millisecond.
 const BATCH_DATABASES: usize = 250;

@@ -10,8 +10,8 @@ use serde_json::{Map, Value, json};
 use super::CLUSTER_DATABASE;
 use super::format::{AUDIO_FIELD, FORMAT_DOCUMENT, FORMAT_FIELD};
 use super::schema::{OPERATORS_DATABASE, PAYMENT_DOCUMENT};
+use crate::cluster::planted::{Bugs, Planted};
 use crate::cluster::{DOCUMENT_FORMAT, Members, Registry, Role, Standing};
-use crate::planted::{Bugs, Planted};
 
 /// The name prefix of the documents in the cluster's database that list the zones that need a
 /// database.

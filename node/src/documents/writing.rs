@@ -5,8 +5,8 @@ use tokio::sync::oneshot;
 
 use super::{Documents, Inner};
 use crate::Error;
+use crate::cluster::planted::Planted;
 use crate::net::Locked;
-use crate::planted::Planted;
 
 /// Writes that may wait for the disk to finish a commit: two seconds of work for a slow disk.
 /// Further ones are refused as busy.

@@ -25,10 +25,10 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
 use crate::Shared;
+use crate::cluster::planted::{Bugs, Planted};
 use crate::cluster::{Cluster, MemberState};
 use crate::documents::Documents;
 use crate::net::{Clock, Host, Locked};
-use crate::planted::{Bugs, Planted};
 use crate::questions::{self, Questions};
 use crate::switch::service::{SwitchApi, SwitchService};
 use groups::Groups;

@@ -14,8 +14,8 @@ use super::series::Series;
 use super::transfer::DayFile;
 use super::{Log, Search};
 use crate::Error;
+use crate::cluster::planted::Planted;
 use crate::net::Locked;
-use crate::planted::Planted;
 
 const FILE: &str = "members.copies";
 

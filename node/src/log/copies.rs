@@ -15,8 +15,8 @@ use super::nodes::{Answer, Question, ask};
 use super::series::{QUEUE_KEPT_DAYS, Series};
 use super::{Log, provenance};
 use crate::Error;
+use crate::cluster::planted::Planted;
 use crate::net::Locked;
-use crate::planted::Planted;
 
 /// How often old entries are deleted.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(60);

@@ -18,8 +18,8 @@ use super::index::{DayIndex, Row};
 use super::listing::Listing;
 use super::series::Series;
 use super::terms::{self, CallTerms};
+use crate::cluster::planted::{Bugs, Planted};
 use crate::net::{BoxStorage, Clock, Disk, Host};
-use crate::planted::{Bugs, Planted};
 
 /// Days without an index whose entries are kept in memory to recognize duplicates: 40 bytes for
 /// each. Nearly all entries are about today or yesterday.

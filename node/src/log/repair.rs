@@ -21,8 +21,8 @@ use super::series::Series;
 use super::transfer::DayFile;
 use crate::Error;
 use crate::cluster::REPAIR_DELAY;
+use crate::cluster::planted::Planted;
 use crate::net::Locked;
-use crate::planted::Planted;
 
 /// The time between rounds unless something prompts one.
 const ROUND_INTERVAL: Duration = Duration::from_secs(60);

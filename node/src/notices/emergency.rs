@@ -16,7 +16,7 @@ use crate::carriers::emergency::{Route, Site};
 use crate::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 use crate::emergency::country;
 use crate::log::{MAIL, receiver_of};
-use crate::webhooks::EMERGENCY_CALL;
+use crate::webhook_events::EMERGENCY_CALL;
 
 /// How the key of an account's notice about its routes begins.
 pub(super) const ROUTE_KEY: &str = "emergency_route/";

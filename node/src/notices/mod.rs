@@ -67,7 +67,7 @@ use crate::net::Host;
 use crate::records::Records;
 use crate::routing::Router;
 use crate::sounds::Sounds;
-use crate::webhooks::Announcer;
+use crate::webhook_events::Announcer;
 use board::{Board, RENEWAL_MS, Update};
 
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;

@@ -6,7 +6,7 @@ use super::{Notice, Notices};
 use crate::Error;
 use crate::documents::{CLUSTER_DATABASE, database_of};
 use crate::log::{Entry, Kind};
-use crate::webhooks::{Announcement, NOTICE};
+use crate::webhook_events::{Announcement, NOTICE};
 
 /// The document in the cluster's database that says who hears of the cluster's notices: `email`,
 /// and the `account` whose webhooks get them.

@@ -17,6 +17,8 @@ pub(crate) mod export;
 mod faxes;
 mod lost;
 mod messages;
+#[cfg(feature = "planted")]
+mod planted;
 mod record;
 mod script;
 mod service;

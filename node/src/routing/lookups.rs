@@ -11,7 +11,7 @@ use crate::calls::AccountCall;
 use crate::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 use crate::rates::{Found, RATEDECK_ID, takes_calls};
 use crate::sounds::SoundId;
-use crate::streams::{SCRIPT_FEATURE, seal};
+use crate::stream_ticket::{SCRIPT_FEATURE, seal};
 
 impl Router {
     /// The ticket for a stream; none if the switch could not use it.

@@ -13,7 +13,9 @@ mod origin;
 #[cfg(feature = "stewards")]
 pub(crate) mod outside;
 #[cfg(feature = "webhooks")]
-mod pivot;
+pub(crate) mod pivot;
+#[cfg(feature = "planted")]
+mod planted;
 mod programs;
 mod selection;
 mod voices;
@@ -47,7 +49,7 @@ use crate::net::{Host, Locked};
 use crate::rates::Rates;
 use crate::records::steps::{NOTE_VARIABLE, Note};
 use crate::sounds::Sounds;
-use crate::webhooks::Announcer;
+use crate::webhook_events::Announcer;
 use expiry::Starts;
 use programs::Programs;
 use selection::Selection;
@@ -380,8 +382,10 @@ impl Router {
     async fn write(&self, account: &str, write: Write) -> Result<(), Error> {
         let Value::Object(fields) = write.fields else { return Ok(()) };
         let database = database_of(account);
-        let place = (database.as_str(), write.document.as_str());
-        let fields = crate::planted::written(&self.host, &self.documents, place, fields).await?;
+        #[cfg(feature = "planted")]
+        let fields =
+            planted::written(&self.host, &self.documents, (&database, &write.document), fields)
+                .await?;
         let edit = if write.is_new {
             fipple_crdt::Edit::Create(fields)
         } else {

@@ -16,7 +16,7 @@ use crate::calls::AccountCall;
 use crate::carriers::Network;
 use crate::documents::{ACCOUNT_DATABASE, database_of};
 use crate::records::{Ended, Numbers, Record};
-use crate::webhooks::Announcement;
+use crate::webhook_events::Announcement;
 
 /// How long a node that has just started does not take a number for unallocated: it may not have
 /// all documents yet.

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use async_trait::async_trait;
+use bytes::Bytes;
 use fipple_callflow::engine::Fields;
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
@@ -13,7 +15,6 @@ use super::Router;
 use crate::calls::AccountCall;
 use crate::net::Locked;
 use crate::outside::Problem;
-use crate::webhooks::WebClient;
 
 /// How long an answer is kept after its request began: longer than any server may take.
 const KEPT_FOR: Duration = Duration::from_secs(15);
@@ -25,6 +26,20 @@ const KEPT_MAX: usize = 8_192;
 /// 64 KB, and takes several times that in memory.
 const KEPT_MAX_BYTES: usize = 4 * 1024 * 1024;
 
+/// Reaches the web servers of accounts.
+#[async_trait]
+pub(crate) trait PivotClient: Send + Sync {
+    /// Sends fields to a server of an account as if it were a webhook, and returns its answer. It
+    /// has no time limit.
+    async fn ask(
+        &self,
+        account: &str,
+        server: &Fields,
+        id: &str,
+        fields: &Fields,
+    ) -> Result<Bytes, Problem>;
+}
+
 /// The first step of a server's answer; none if the request has failed.
 type FirstStep = Arc<OnceCell<Option<Fields>>>;
 
@@ -33,7 +48,7 @@ type FirstStep = Arc<OnceCell<Option<Fields>>>;
 #[derive(Default)]
 pub(super) struct Pivots {
     /// None until the node has joined its cluster.
-    client: OnceLock<WebClient>,
+    client: OnceLock<Box<dyn PivotClient>>,
     recent: Mutex<Recent>,
 }
 
@@ -87,7 +102,7 @@ impl Pivots {
 
 impl Router {
     /// Lets callflows ask web servers.
-    pub(crate) fn ask_through(&self, client: WebClient) {
+    pub(crate) fn ask_through(&self, client: Box<dyn PivotClient>) {
         let _ = self.pivots.client.set(client);
     }
 

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::Sms;
 use crate::Error;
 use crate::log::{Entry, Kind, Term};
-use crate::webhooks::{Announcement, INBOUND_SMS, SMS_STATE};
+use crate::webhook_events::{Announcement, INBOUND_SMS, SMS_STATE};
 
 /// The word by which the SMS are found that count against an account's daily limit.
 pub(super) const SENT_OUT: &str = "o";

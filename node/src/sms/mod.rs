@@ -32,7 +32,7 @@ use crate::documents::database_of;
 use crate::outbox::{Fields, Outbox};
 use crate::rates::Rates;
 use crate::stewards::Stewards;
-use crate::webhooks::Announcer;
+use crate::webhook_events::Announcer;
 
 pub(crate) use accepting::{Draft, Refused};
 pub(crate) use dispatching::Inbox;

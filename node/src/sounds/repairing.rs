@@ -13,9 +13,9 @@ use super::keeping::PAGE_SOUNDS;
 use super::spreading::{AudioCopies, Keeper, Pass};
 use super::{SoundId, Sounds};
 use crate::Error;
+use crate::cluster::planted::Planted;
 use crate::cluster::{MemberState, REPAIR_DELAY, Role};
 use crate::net::Locked;
-use crate::planted::Planted;
 
 /// How often the node compares the members with those of its last pass, in memory.
 const TICK: Duration = Duration::from_secs(2);

@@ -11,10 +11,10 @@ use tokio::time::sleep;
 
 use self::verdict::Verdict;
 use self::watched::{Watched, Writes};
+use crate::cluster::planted::Planted;
 use crate::cluster::{Cluster, Storage};
 use crate::documents::{Documents, PROBED_BYTES};
 use crate::net::Host;
-use crate::planted::Planted;
 
 const ROUND: Duration = Duration::from_secs(1);
 

@@ -9,9 +9,9 @@ use prometheus_client::registry::Registry;
 
 use super::conversation::Conversation;
 use super::stream::Stream;
-use super::ticket::Ticket;
 use crate::outbox::Outbox;
 use crate::shares::{Shares, Who};
+use crate::stream_ticket::Ticket;
 
 /// The most streams of a node, of which one account can have half. One thread carries all of them:
 /// see docs/sizing.md.

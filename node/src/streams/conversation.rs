@@ -15,9 +15,9 @@ use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
 
 use super::program::{Socket, is_done, open_for};
 use super::stream::{Cause, Event, Stream};
-use super::ticket::{Ticket, seal};
 use crate::outbox::Outbox;
 use crate::outside::Problem;
+use crate::stream_ticket::{Ticket, seal};
 
 /// For how long, and how often, a program is called whose connection has broken.
 const RETRIES_FOR: Duration = Duration::from_secs(5);

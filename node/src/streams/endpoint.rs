@@ -27,10 +27,10 @@ use tokio::time::{Instant, interval};
 
 use super::admission::{Admission, STREAMS_MAX};
 use super::stream::{Cause, Event, Stream};
-use super::ticket::Ticket;
 use crate::Error;
 use crate::net::{Host, Random};
 use crate::outbox::Outbox;
+use crate::stream_ticket::Ticket;
 
 /// The legs are spread over so many ticks of a frame, so that not all packets leave at once.
 const PHASES: u64 = 4;

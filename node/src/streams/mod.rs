@@ -1,6 +1,6 @@
 //! Streams: the sound of a call goes to a program over a WebSocket, and the program can answer.
 //!
-//! The owner of a call seals a `ticket`. The switch calls one of the `nodes` that carry sound with
+//! The owner of a call seals a ticket. The switch calls one of the `nodes` that carry sound with
 //! it, and the next one when that dies (`fipple_stream.lua`). There, the `endpoint` speaks SIP and
 //! RTP, and a `conversation` talks to the `program`. The [`relay`] runs beside the program.
 //!
@@ -19,7 +19,6 @@ mod program;
 pub mod relay;
 #[cfg(feature = "streams")]
 mod stream;
-mod ticket;
 #[cfg(feature = "streams")]
 mod voicemail;
 
@@ -28,9 +27,5 @@ pub(crate) use endpoint::{Endpoint, Port};
 pub(crate) use nodes::SoundNodes;
 #[cfg(feature = "streams")]
 pub(crate) use nodes::carriers_of;
-pub(crate) use ticket::seal;
 #[cfg(feature = "streams")]
 pub(crate) use voicemail::Transcriber;
-
-/// The word of `fipple_step.lua features` on a switch that has `fipple_stream.lua`.
-pub(crate) const SCRIPT_FEATURE: &str = "stream";

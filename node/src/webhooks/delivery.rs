@@ -5,6 +5,7 @@ use std::io;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1::{self, SendRequest};
@@ -15,12 +16,14 @@ use tokio::time::{Instant, timeout};
 
 use super::address::{Purpose, connect};
 use super::request::{Secrets, Target, request, target};
-use super::{ANSWERS, TAX, tax_answer};
+use super::tax_answer;
 use crate::accounts::webhook_login::URL_PASSWORD;
 use crate::documents::database_of;
 use crate::net::Locked;
 use crate::outbox::{Fields, Outbox, text};
 use crate::outside::{Problem, encrypt};
+use crate::routing::pivot::PivotClient;
+use crate::webhook_events::{ANSWERS, TAX};
 
 /// How long a server may take for one event.
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
@@ -100,28 +103,6 @@ impl WebClient {
         Err(match pause {
             Some(pause) => Problem::After(problem, pause),
             None => Problem::Later(problem),
-        })
-    }
-
-    /// Sends fields to a server of an account as if it were a webhook, and returns its answer. It
-    /// has no time limit.
-    pub(crate) async fn ask(
-        &self,
-        account: &str,
-        server: &Fields,
-        id: &str,
-        fields: &Fields,
-    ) -> Result<Bytes, Problem> {
-        let (target, uri) = target(text(server, "uri"))?;
-        let request = request(server, &Secrets::default(), &uri, id, fields)?;
-        let server = (account.to_owned(), target);
-        let ServerResponse { status, body, .. } =
-            self.exchange(server, request, READ_MAX_BYTES).await?;
-        if !status.is_success() {
-            return Err(Problem::Later(format!("{ANSWERS}{status}")));
-        }
-        body.ok_or_else(|| {
-            Problem::Final(format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes"))
         })
     }
 
@@ -206,5 +187,28 @@ impl WebClient {
         if idle.values().map(Vec::len).sum::<usize>() < KEPT_MAX {
             idle.entry(server).or_default().push((Instant::now(), connection));
         }
+    }
+}
+
+#[async_trait]
+impl PivotClient for WebClient {
+    async fn ask(
+        &self,
+        account: &str,
+        server: &Fields,
+        id: &str,
+        fields: &Fields,
+    ) -> Result<Bytes, Problem> {
+        let (target, uri) = target(text(server, "uri"))?;
+        let request = request(server, &Secrets::default(), &uri, id, fields)?;
+        let server = (account.to_owned(), target);
+        let ServerResponse { status, body, .. } =
+            self.exchange(server, request, READ_MAX_BYTES).await?;
+        if !status.is_success() {
+            return Err(Problem::Later(format!("{ANSWERS}{status}")));
+        }
+        body.ok_or_else(|| {
+            Problem::Final(format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes"))
+        })
     }
 }

@@ -12,10 +12,10 @@ use percent_encoding::percent_decode_str;
 use ring::hmac::{HMAC_SHA256, Key, sign};
 use serde_json::{Map, Value};
 
-use super::TAX;
 use crate::hex::to_hex;
 use crate::outbox::{Fields, text};
 use crate::outside::Problem;
+use crate::webhook_events::TAX;
 
 /// The ID of the event, which stays the same if it is sent again.
 const ID: &str = "x-fipple-event";

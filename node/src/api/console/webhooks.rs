@@ -11,7 +11,8 @@ use crate::api::route::Access::AccountAdmin;
 use crate::api::route::Content::Data;
 use crate::api::route::{Route, account_route};
 use crate::outbox::{Outbox, text};
-use crate::webhooks::{NOTICE, WebClient, sample};
+use crate::webhook_events::{NOTICE, sample};
+use crate::webhooks::WebClient;
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/webhooks/{id}/test";

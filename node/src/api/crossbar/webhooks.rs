@@ -7,6 +7,7 @@ use fipple_model::is_enabled;
 use serde_json::{Map, Value, json};
 
 use super::{below, kind};
+use crate::accounts::filters::UNPAGED_ROWS_MAX;
 use crate::accounts::types::TYPES;
 use crate::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
 use crate::api::account_request::AccountRequest;
@@ -15,9 +16,8 @@ use crate::api::outcome::{Failure, Success};
 use crate::api::route::Access::{AccountAdmin, AccountUser, LoggedIn};
 use crate::api::route::Content::{Data, List};
 use crate::api::route::{Route, account_route};
-use crate::limits::UNPAGED_ROWS_MAX;
 use crate::log::{Entry, Kind, MAIL, Search, receiver_of};
-use crate::webhooks::{ANSWERS, FAILURES, HOOKS, OBJECT, failures_of, sample};
+use crate::webhook_events::{ANSWERS, FAILURES, HOOKS, OBJECT, failures_of, sample};
 
 const GET: Method = Method::GET;
 

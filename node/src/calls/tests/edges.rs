@@ -6,8 +6,8 @@ use fipple_protocol::peer::{
 use tokio::time::sleep;
 
 use super::world::{World, applications, id};
+use crate::calls::owned::OWNED_WITH_EDGES_MAX_CALLS;
 use crate::cluster::Handler;
-use crate::limits::OWNED_WITH_EDGES_MAX_CALLS;
 
 #[tokio::test(start_paused = true)]
 async fn an_edge_reaches_the_calls_of_its_own_zone_only() {

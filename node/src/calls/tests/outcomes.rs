@@ -6,8 +6,8 @@ use fipple_protocol::peer::{ChannelCommand, OriginateCommand, Refusal, Request, 
 use tokio::time::{Instant, sleep};
 
 use super::world::{FENCES, World, applications};
+use crate::attached::outcomes::{BRIDGE_OBSERVED_MS, COMMAND_OBSERVED_MS};
 use crate::cluster::Handler;
-use crate::limits::{BRIDGE_OBSERVED_MS, COMMAND_OBSERVED_MS};
 use crate::switch::Fence;
 
 fn command(json: &str) -> ChannelCommand {

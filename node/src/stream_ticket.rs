@@ -13,6 +13,9 @@ use crate::Error;
 use crate::documents::{CLUSTER_DATABASE, Documents, database_of};
 use crate::hex::to_hex;
 
+/// The word of `fipple_step.lua features` on a switch that has `fipple_stream.lua`.
+pub(crate) const SCRIPT_FEATURE: &str = "stream";
+
 const NO_ACCOUNT: &str = "-";
 
 const DAY_MS: u64 = 86_400_000;
@@ -62,7 +65,7 @@ pub(crate) async fn seal(
 }
 
 #[cfg(feature = "streams")]
-pub(super) use opened::Ticket;
+pub(crate) use opened::Ticket;
 
 #[cfg(feature = "streams")]
 mod opened {
@@ -75,27 +78,27 @@ mod opened {
     /// What a ticket says.
     #[derive(Debug, Default, Deserialize)]
     #[serde(default)]
-    pub(in crate::streams) struct Ticket {
+    pub(crate) struct Ticket {
         /// Empty for a call without an account.
         #[serde(skip)]
-        pub(in crate::streams) account: String,
-        pub(in crate::streams) call: String,
-        pub(in crate::streams) stream: String,
-        pub(in crate::streams) url: String,
-        pub(in crate::streams) parameters: BTreeMap<String, String>,
+        pub(crate) account: String,
+        pub(crate) call: String,
+        pub(crate) stream: String,
+        pub(crate) url: String,
+        pub(crate) parameters: BTreeMap<String, String>,
         /// The API key that signs the request, if any.
-        pub(in crate::streams) api_key_id: String,
+        pub(crate) api_key_id: String,
         /// What the program hears if it only listens: `inbound`, `outbound` or `both`.
-        pub(in crate::streams) track: Option<String>,
+        pub(crate) track: Option<String>,
         /// Where the program can hand the caller over to.
-        pub(in crate::streams) branches: Vec<String>,
+        pub(crate) branches: Vec<String>,
         last_day: u64,
     }
 
     impl Ticket {
         /// Everybody who answers after a hand-over gets a stream of his own with the same ticket.
         /// `person` tells them apart, and is empty for other streams.
-        pub(in crate::streams) fn for_person(mut self, person: &str) -> Self {
+        pub(crate) fn for_person(mut self, person: &str) -> Self {
             if !person.is_empty() {
                 let key = hmac::Key::new(hmac::HMAC_SHA256, self.stream.as_bytes());
                 self.stream = to_hex(&hmac::sign(&key, person.as_bytes()).as_ref()[..16]);
@@ -104,11 +107,7 @@ mod opened {
         }
 
         /// None if no member has sealed it, it has expired, or this node lacks the key.
-        pub(in crate::streams) async fn open(
-            documents: &Documents,
-            text: &str,
-            now_ms: u64,
-        ) -> Option<Self> {
+        pub(crate) async fn open(documents: &Documents, text: &str, now_ms: u64) -> Option<Self> {
             let (account, sealed) = text.rsplit_once('.')?;
             let account = if account == NO_ACCOUNT { "" } else { account };
             let sealed = URL_SAFE_NO_PAD.decode(sealed).ok()?;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::Problems;
+use crate::problems::Problems;
 
 /// Why an account request failed. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
@@ -76,13 +76,13 @@ pub enum Rejection {
 
 impl Rejection {
     /// For a field whose value must be unique but is taken.
-    pub(super) fn taken(path: &str, value: &str) -> Self {
+    pub(crate) fn taken(path: &str, value: &str) -> Self {
         let problem = Problems::one(path, "unique", "already in use");
         Self::Invalid(problem.caused_by(path, "unique", value))
     }
 
     /// The same, with the ID of the document that has the value, if the caller may learn it.
-    pub(super) fn taken_by(path: &str, value: &str, holder: Option<&str>) -> Self {
+    pub(crate) fn taken_by(path: &str, value: &str, holder: Option<&str>) -> Self {
         match (Self::taken(path, value), holder) {
             (Self::Invalid(problems), Some(holder)) => Self::Invalid(problems.held_by(holder)),
             (taken, _) => taken,
@@ -90,7 +90,7 @@ impl Rejection {
     }
 
     /// For a field that the caller may not change.
-    pub(super) fn read_only(path: &str) -> Self {
+    pub(crate) fn read_only(path: &str) -> Self {
         Self::Invalid(Problems::one(path, "forbidden", "you are not allowed to change this"))
     }
 }
