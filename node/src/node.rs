@@ -14,68 +14,68 @@ use tokio::sync::watch;
 use self::chores::Chores;
 use self::rooms::Rooms;
 use crate::Error;
-use crate::accounts::Accounts;
-use crate::alerts::Alerts;
+use crate::api::support::{RecentLog, Support};
 use crate::api::{
     AdminKey, Api, ApiParts, Listening, Phones, PublishedApi, TlsMaterial, read_admin_key,
 };
-use crate::calls::{Calls, CallsConfig};
-use crate::carriers::Carriers;
-use crate::carriers::emergency::EmergencyService;
-use crate::catalog::stored::Announced;
-use crate::catalog::{Catalog, Sip};
-use crate::changes::Changes;
 use crate::cluster::{Cluster, ClusterConfig, Exclusion, Identity, Scrape, Standing};
 use crate::config::Config;
 use crate::config::shown::{secrets, shown};
-use crate::copies::Copies;
-#[cfg(feature = "stewards")]
-use crate::credit::Credit;
-#[cfg(feature = "webhooks")]
-use crate::delivery::{Couriers, Deliveries};
-use crate::directory::{Absences, Directory, Locations, Routes, Suspects};
-use crate::documents::{Documents, Kept, database_of};
-use crate::events::Events;
-#[cfg(feature = "console")]
-use crate::failover::CopyReporter;
-#[cfg(feature = "fax")]
-use crate::faxes::Faxes;
-use crate::health::{Health, Monitor};
-#[cfg(feature = "console")]
-use crate::https::Https;
-use crate::log::{Custody, Log};
-use crate::lookups::{LookupInbox, Lookups};
+use crate::control::calls::{Calls, CallsConfig};
 use crate::net::Host;
-use crate::notices::Notices;
-use crate::notifications::Lamps;
-#[cfg(feature = "email")]
-use crate::notifications::Mailer;
-#[cfg(feature = "webhooks")]
-use crate::outbox::{Outbox, Preparation};
+use crate::pbx::accounts::Accounts;
+use crate::pbx::carriers::Carriers;
+use crate::pbx::carriers::emergency::EmergencyService;
+use crate::pbx::catalog::stored::Announced;
+use crate::pbx::catalog::{Catalog, Sip};
+use crate::pbx::changes::Changes;
+use crate::pbx::directory::{Absences, Directory, Locations, Routes, Suspects};
+use crate::pbx::directory_lookups::{LookupInbox, Lookups};
+use crate::pbx::events::Events;
+use crate::pbx::media::Sounds;
+use crate::pbx::provisioning::Provisioning;
+use crate::pbx::rates::Rates;
+use crate::pbx::records::{Records, words};
+use crate::pbx::routing::{Expiry, Router};
+use crate::pbx::sip_health::{Health, Monitor};
+use crate::pbx::tie_lines::Ties;
+use crate::pbx::webhook_events::{Announcer, LiveCalls};
 use crate::planted::Inspector;
+use crate::services::copies::Copies;
 #[cfg(feature = "stewards")]
-use crate::probes::Probes;
-use crate::provisioning::Provisioning;
-use crate::purge::Purge;
-use crate::rates::Rates;
-use crate::records::{Records, words};
-use crate::retention::Retention;
-use crate::routing::{Expiry, Router};
-#[cfg(feature = "stewards")]
-use crate::sms::{Inbox, Sms};
-use crate::sounds::Sounds;
-use crate::standby::Standby;
-#[cfg(feature = "stewards")]
-use crate::stewards::{Bells, Stewards};
-use crate::storage::StorageWatch;
-use crate::streams::SoundNodes;
-#[cfg(feature = "streams")]
-use crate::streams::{Endpoint, Port, Transcriber};
-use crate::support::{RecentLog, Support};
-use crate::ties::Ties;
-use crate::webhook_events::{Announcer, LiveCalls};
+use crate::services::credit::Credit;
 #[cfg(feature = "webhooks")]
-use crate::webhooks::WebClient;
+use crate::services::delivery::{Couriers, Deliveries};
+use crate::services::emergency_alerts::Alerts;
+#[cfg(feature = "fax")]
+use crate::services::faxes::Faxes;
+#[cfg(feature = "console")]
+use crate::services::https::Https;
+use crate::services::notices::Notices;
+use crate::services::notifications::Lamps;
+#[cfg(feature = "email")]
+use crate::services::notifications::Mailer;
+#[cfg(feature = "webhooks")]
+use crate::services::outbox::{Outbox, Preparation};
+#[cfg(feature = "stewards")]
+use crate::services::probes::Probes;
+use crate::services::purge::Purge;
+#[cfg(feature = "stewards")]
+use crate::services::sms::{Inbox, Sms};
+use crate::services::standby::Standby;
+#[cfg(feature = "stewards")]
+use crate::services::stewards::{Bells, Stewards};
+use crate::services::streams::SoundNodes;
+#[cfg(feature = "streams")]
+use crate::services::streams::{Endpoint, Port, Transcriber};
+#[cfg(feature = "webhooks")]
+use crate::services::webhooks::WebClient;
+#[cfg(feature = "console")]
+use crate::services::what_if::CopyReporter;
+use crate::store::disk_health::StorageWatch;
+use crate::store::documents::{Documents, Kept, database_of};
+use crate::store::journal::{Custody, Log};
+use crate::store::retention::Retention;
 
 /// A running node. Several may run in one process, each on a [`Host`] of its own.
 pub struct Node {
@@ -98,11 +98,11 @@ pub(crate) struct Surroundings {
     /// Whether it runs inside `fipple restore`, and must not act on what it stores.
     pub(crate) is_restoring: bool,
     #[cfg(feature = "server")]
-    pub(crate) files: crate::backup::machines::Paths,
+    pub(crate) files: crate::services::backup::machines::Paths,
     /// Which of the configured switches has a keeper on this machine.
     pub(crate) managed_switch: Option<String>,
     #[cfg(managed)]
-    pub(crate) local_switch: Option<crate::managed::LocalSwitch>,
+    pub(crate) local_switch: Option<crate::services::managed::LocalSwitch>,
 }
 
 impl Node {
@@ -247,11 +247,13 @@ impl Node {
         #[cfg(feature = "stewards")]
         let inbox = Inbox::default();
         #[cfg(managed)]
-        let remote_switches = crate::managed::RemoteSwitches::default();
+        let remote_switches = crate::services::managed::RemoteSwitches::default();
         let lookup_inbox = LookupInbox::default();
         #[cfg(feature = "server")]
-        let machines =
-            crate::backup::machines::Machines::new(surroundings.files, config.record_days);
+        let machines = crate::services::backup::machines::Machines::new(
+            surroundings.files,
+            config.record_days,
+        );
         let rooms = Arc::new(Rooms {
             #[cfg(feature = "server")]
             machines: machines.clone(),
@@ -336,7 +338,7 @@ impl Node {
             });
             let parts = (local.name.clone(), documents.clone(), catalog.clone(), calls.clone());
             chores.start("emergency settings", parts, |(switch, documents, catalog, calls)| {
-                crate::managed::emergency::inherit(switch, documents, catalog, calls)
+                crate::services::managed::emergency::inherit(switch, documents, catalog, calls)
             });
             let parts = (remote_switches.clone(), cluster.clone(), local.clone());
             chores.start("switch status", parts, |(it, cluster, local)| it.serve(cluster, local));
@@ -402,14 +404,27 @@ impl Node {
             let (cluster, documents, catalog) =
                 (cluster.clone(), documents.clone(), catalog.clone());
             let (log, sounds, credit) = (log.clone(), sounds.clone(), credit.clone());
-            crate::backup::Engine { cluster, documents, catalog, log, sounds, credit, machines }
+            crate::services::backup::Engine {
+                cluster,
+                documents,
+                catalog,
+                log,
+                sounds,
+                credit,
+                machines,
+            }
         };
         #[cfg(feature = "server")]
-        let backups = crate::backup_schedule::Scheduler::new(host.clone(), backup_engine.clone());
+        let backups =
+            crate::services::backup_schedule::Scheduler::new(host.clone(), backup_engine.clone());
         #[cfg(feature = "server")]
         if cluster.is_full(id) {
             registry.register_collector(Box::new(backups.metrics.clone()));
-            chores.start("backups", backups.clone(), crate::backup_schedule::Scheduler::run);
+            chores.start(
+                "backups",
+                backups.clone(),
+                crate::services::backup_schedule::Scheduler::run,
+            );
         }
         let notices = Notices {
             #[cfg(feature = "server")]

@@ -4,7 +4,7 @@
 --   API: lua fipple_probe.lua call <attempt> <account or -> <places or -> <leg>...
 --          Begins an attempt, unless it has begun. The dial strings are in hex, and are tried in
 --          turn. Answers `+OK running`, or +OK, the attempt's age in milliseconds, and its result
---          as JSON: see `Measured` in node/src/probes/result.rs.
+--          as JSON: see `Measured` in node/src/services/probes/result.rs.
 --   API: lua fipple_probe.lua version
 
 local VERSION = "fipple_probe 1"

@@ -1,119 +1,29 @@
 //! The REST API, which every node serves.
 //!
-//! Start with `routes`, which lists all handlers. A request passes through `server` (connections),
-//! `envelope` (request IDs and the JSON of responses), `admission` (its turn), `router` and
-//! `authentication` to its handler. Each of the other files has the handlers of one subject, or
-//! something they share.
+//! Code belongs here if it turns HTTP into calls of the layers below, which hold the rules.
 //!
-//! Files import each other in one direction only, from `mod` down to `outcome`.
+//! Start with `routes`, which lists all handlers. In `http`, a request passes through `server`
+//! (connections), `envelope` (request IDs and the JSON of responses), `admission` (its turn),
+//! `router` and `authentication`. Each of the other folders has the handlers of one subject.
 
-mod account_request;
-mod account_switches;
 mod accounts;
-mod added_switches;
-mod admin_key;
-mod admission;
-#[cfg(feature = "webhooks")]
-mod allowed_addresses;
-mod authentication;
-mod backup;
-#[cfg(feature = "server")]
-mod backup_contents;
-#[cfg(feature = "server")]
-mod backup_schedule;
-pub(crate) mod belonging;
-#[cfg(feature = "websocket")]
-mod blackhole;
-pub(crate) mod body;
+mod billing;
 mod calls;
-mod channels;
-#[cfg(feature = "rates")]
-mod charges;
-pub(crate) mod clock;
-mod cluster;
-mod conferences;
-mod conflicts;
+pub(crate) mod cluster;
 #[cfg(feature = "console")]
 mod console;
-mod cookie;
-mod cors;
 mod crossbar;
-mod dispatcher;
-pub(crate) mod documents;
-mod dry_run;
-mod emergency;
-mod envelope;
-#[cfg(feature = "server")]
-mod erasing;
-#[cfg(feature = "server")]
-mod erasure_status;
-#[cfg(feature = "server")]
-mod erasures;
-mod events;
-#[cfg(feature = "fax")]
-mod faxes;
-mod feed;
-mod fetch;
-pub(crate) mod formats;
-#[cfg(feature = "stewards")]
-mod fraud;
-mod health;
-mod history;
-mod idempotency;
-mod idle;
-pub(crate) mod join_commands;
-mod kinds;
-mod leaving;
-#[cfg(feature = "stewards")]
-mod ledgers;
-mod log_pages;
-#[cfg(managed)]
-mod managed_switches;
+pub(crate) mod data;
+pub(crate) mod http;
 mod messages;
-mod metrics;
-mod notices;
 mod openapi;
-mod outcome;
-mod path;
-mod phone_servers;
-mod phone_states;
 mod phones;
-pub(crate) mod places;
-#[cfg(feature = "stewards")]
-mod probes;
-mod provision;
-mod proxies;
-mod published;
-#[cfg(feature = "rates")]
-mod ratedecks;
-mod recheck;
-mod records;
-pub(crate) mod refusal;
-mod registered;
-mod restore;
-#[cfg(feature = "server")]
-mod retention;
-mod route;
-mod router;
 mod routes;
-pub(crate) mod server;
-mod slot;
-#[cfg(feature = "stewards")]
-mod sms;
-#[cfg(feature = "websocket")]
-mod socket;
-mod sounds;
-mod stalled;
-mod star_codes;
 mod state;
-#[cfg(feature = "streams")]
-mod streams;
+pub(crate) mod support;
 mod switches;
 #[cfg(test)]
 pub(crate) mod tests;
-mod tls;
-mod transfer;
-mod zones;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, LazyLock};
@@ -121,31 +31,31 @@ use std::sync::{Arc, LazyLock};
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 
-pub(crate) use admin_key::{AdminKey, CHALLENGE_HEADER, PROOF};
-pub use admin_key::{KeyDigest, TOKEN_HEADER, ensure_admin_key, read_admin_key};
-pub(crate) use idempotency::IDEMPOTENCY_KEY;
-use metrics::ApiMetrics;
-pub(crate) use phones::Phones;
-use places::Places;
-pub use published::PublishedApi;
-pub(crate) use server::Listening;
-use server::Server;
-use state::ApiState;
-pub use tls::TlsMaterial;
+pub(crate) use http::admin_key::{AdminKey, CHALLENGE_HEADER, PROOF};
+pub use http::admin_key::{KeyDigest, TOKEN_HEADER, ensure_admin_key, read_admin_key};
+use http::capacity::Places;
+pub(crate) use http::idempotency::IDEMPOTENCY_KEY;
+use http::metrics::ApiMetrics;
+pub use http::published::PublishedApi;
+pub(crate) use http::server::Listening;
+use http::server::Server;
+pub use http::tls::TlsMaterial;
 #[cfg(feature = "streams")]
-pub(crate) use tls::{ShownCertificate, acceptor};
+pub(crate) use http::tls::{ShownCertificate, acceptor};
+pub(crate) use phones::switch_login::Phones;
+use state::ApiState;
 
 use crate::Error;
-use crate::calls::Calls;
+use crate::api::support::Support;
 use crate::cluster::Cluster;
-use crate::documents::Documents;
-use crate::events::Events;
-use crate::log::Log;
+use crate::control::calls::Calls;
 use crate::net::Host;
-use crate::notices::Notices;
-use crate::records::Records;
-use crate::sounds::Sounds;
-use crate::support::Support;
+use crate::pbx::events::Events;
+use crate::pbx::media::Sounds;
+use crate::pbx::records::Records;
+use crate::services::notices::Notices;
+use crate::store::documents::Documents;
+use crate::store::journal::Log;
 
 /// What an [`Api`] needs.
 pub(crate) struct ApiParts {
@@ -173,25 +83,25 @@ pub(crate) struct ApiParts {
     pub(crate) metrics_key: Option<KeyDigest>,
     /// What the switches ask about.
     pub(crate) phones: Phones,
-    pub(crate) router: Arc<crate::routing::Router>,
+    pub(crate) router: Arc<crate::pbx::routing::Router>,
     /// The price lists.
     #[cfg(any(feature = "rates", feature = "stewards"))]
-    pub(crate) rates: crate::rates::Rates,
+    pub(crate) rates: crate::pbx::rates::Rates,
     #[cfg(feature = "stewards")]
-    pub(crate) credit: crate::credit::Credit,
+    pub(crate) credit: crate::services::credit::Credit,
     #[cfg(feature = "stewards")]
-    pub(crate) sms: crate::sms::Sms,
+    pub(crate) sms: crate::services::sms::Sms,
     #[cfg(feature = "fax")]
-    pub(crate) faxes: crate::faxes::Faxes,
+    pub(crate) faxes: crate::services::faxes::Faxes,
     /// The records of ended calls.
     pub(crate) records: Records,
     #[cfg(feature = "server")]
-    pub(crate) purge: crate::purge::Purge,
+    pub(crate) purge: crate::services::purge::Purge,
     /// What machines have written.
     pub(crate) log: Log,
     pub(crate) sounds: Sounds,
     #[cfg(feature = "server")]
-    pub(crate) backup: crate::backup::Engine,
+    pub(crate) backup: crate::services::backup::Engine,
     /// What needs attention. It also has the accounts.
     pub(crate) notices: Notices,
     /// What happens to calls.
@@ -203,7 +113,7 @@ pub(crate) struct ApiParts {
 
 /// Checks whether REST can use a certificate with its key.
 pub(crate) fn check_certificate(material: &TlsMaterial) -> Result<(), Error> {
-    tls::ShownCertificate::new(material).map(drop)
+    http::tls::ShownCertificate::new(material).map(drop)
 }
 
 /// The REST server of a node.
@@ -263,7 +173,7 @@ impl Api {
             #[cfg(feature = "console")]
             https_address,
             #[cfg(feature = "console")]
-            failover: crate::failover::Failover::new(notices.clone(), credit.clone()),
+            failover: crate::services::what_if::Failover::new(notices.clone(), credit.clone()),
             notices,
             cluster,
             calls,
@@ -298,7 +208,7 @@ impl Api {
             route_list: LazyLock::new(|| openapi::list_of(&routes::all())),
             openapi: LazyLock::new(|| openapi::document_of(&routes::all())),
         });
-        let router = router::router(state.clone(), routes);
+        let router = http::router::router(state.clone(), routes);
         #[cfg(feature = "console")]
         host.store_thread.serve(Box::pin(console::listener::run(state, router.clone())));
         Self { server: listening.serve(&host, router, metrics), host }

@@ -9,12 +9,12 @@ use axum::http::{Method, header};
 use axum::response::{Html, IntoResponse};
 use serde_json::{Map, Value, json};
 
-use super::outcome::{Failure, Success};
-use super::route::Content::{List, Other};
-use super::route::{Access, Content, Handler, Route, route};
+use super::http::outcome::{Failure, Success};
+use super::http::route::Content::{List, Other};
+use super::http::route::{Access, Content, Handler, Route, route};
 use super::state::ApiState;
-use crate::accounts::types::TYPES;
-use crate::packed::{Packed, packed};
+use crate::base::embedded::{Packed, packed};
+use crate::pbx::accounts::types::TYPES;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -229,8 +229,9 @@ mod tests {
 
     use fipple_protocol::peer::{ChannelCommand, ChannelInfo, OriginateCommand, TraceEntry};
 
-    use super::super::body::RequestData;
-    use super::super::{refusal, routes};
+    use super::super::http::body::RequestData;
+    use super::super::http::refusal;
+    use super::super::routes;
     use super::*;
 
     fn document() -> Value {

@@ -6,81 +6,83 @@
 
 use std::collections::BTreeSet;
 
-use super::route::Route;
+use super::http::route::Route;
 
 pub(super) fn all() -> Vec<Route> {
     let declared = [
         super::openapi::routes(),
-        super::health::routes(),
-        super::fetch::routes(),
-        super::provision::routes(),
-        super::events::routes(),
-        super::records::routes(),
-        super::cluster::routes(),
-        super::clock::routes(),
-        super::belonging::routes(),
-        super::leaving::routes(),
-        super::zones::routes(),
-        super::notices::routes(),
-        super::emergency::routes(),
-        super::phone_states::routes(),
-        super::channels::routes(),
-        super::calls::routes(),
-        super::documents::routes(),
-        super::formats::routes(),
-        super::conflicts::routes(),
-        super::backup::routes(),
-        super::restore::routes(),
+        super::cluster::monitoring::routes(),
+        super::phones::xml_curl::routes(),
+        super::phones::provision::routes(),
+        super::calls::events::routes(),
+        super::calls::records::routes(),
+        super::cluster::overview::routes(),
+        super::cluster::clock::routes(),
+        super::cluster::membership::routes(),
+        super::cluster::leaving::routes(),
+        super::cluster::zones::routes(),
+        super::cluster::notices::routes(),
+        super::calls::emergency::routes(),
+        super::phones::states::routes(),
+        super::calls::channels::routes(),
+        super::calls::trace::routes(),
+        super::data::documents::routes(),
+        super::data::formats::routes(),
+        super::cluster::conflicts::routes(),
+        super::data::backup::routes(),
+        super::data::restore::routes(),
         #[cfg(feature = "server")]
-        super::backup_contents::routes(),
-        super::accounts::routes(),
-        super::account_switches::routes(),
-        super::dry_run::routes(),
-        super::feed::routes(),
-        super::star_codes::routes(),
-        super::history::routes(),
-        super::messages::routes(),
-        super::conferences::routes(),
-        super::sounds::routes(),
-        super::transfer::routes(),
-        super::dispatcher::routes(),
-        super::added_switches::routes(),
+        super::data::backup_contents::routes(),
+        super::accounts::handlers::routes(),
+        super::phones::account_switches::routes(),
+        super::calls::dry_run::routes(),
+        super::accounts::feed::routes(),
+        super::accounts::star_codes::routes(),
+        super::accounts::history::routes(),
+        super::messages::voicemail::routes(),
+        super::calls::conferences::routes(),
+        super::messages::audio::routes(),
+        super::accounts::export::routes(),
+        super::switches::dispatcher::routes(),
+        super::switches::added::routes(),
         #[cfg(managed)]
-        super::managed_switches::routes(),
+        super::switches::managed::routes(),
         #[cfg(feature = "console")]
         super::console::routes(),
         #[cfg(feature = "rates")]
-        super::ratedecks::routes(),
+        super::billing::ratedecks::routes(),
         #[cfg(feature = "rates")]
-        super::charges::routes(),
+        super::billing::charges::routes(),
         #[cfg(feature = "stewards")]
-        super::ledgers::routes(),
+        super::billing::ledgers::routes(),
         #[cfg(feature = "stewards")]
-        super::fraud::routes(),
+        super::billing::fraud::routes(),
         #[cfg(feature = "stewards")]
-        super::probes::routes(),
+        super::calls::probes::routes(),
         #[cfg(feature = "stewards")]
-        super::sms::routes(),
+        super::messages::sms::routes(),
         #[cfg(feature = "streams")]
-        super::streams::routes(),
+        super::calls::streams::routes(),
         #[cfg(feature = "webhooks")]
-        super::allowed_addresses::routes(),
+        super::accounts::allowed_addresses::routes(),
         #[cfg(feature = "fax")]
-        super::faxes::routes(),
+        super::messages::faxes::routes(),
         #[cfg(feature = "server")]
-        super::erasing::routes(),
+        super::data::document_history::routes(),
         #[cfg(feature = "server")]
-        super::backup_schedule::routes(),
+        super::data::backup_schedule::routes(),
         #[cfg(feature = "server")]
-        super::erasures::routes(),
+        super::data::erasures::routes(),
         #[cfg(feature = "server")]
-        super::retention::routes(),
+        super::data::retention::routes(),
         super::crossbar::routes(),
     ];
     let mut all: Vec<_> = declared.into_iter().flatten().collect();
     // Some kinds of documents have handlers of their own.
     let key = |route: &Route| (route.method.to_string(), route.path.clone());
     let taken: BTreeSet<_> = all.iter().map(key).collect();
-    all.extend(super::kinds::routes().into_iter().filter(|route| !taken.contains(&key(route))));
+    all.extend(
+        super::accounts::kinds::routes().into_iter().filter(|route| !taken.contains(&key(route))),
+    );
     all
 }

@@ -9,23 +9,23 @@ use prometheus_client::registry::Registry;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::admin_key::{AdminKey, KeyDigest};
-use super::metrics::ApiMetrics;
-use super::outcome::UnansweredNode;
-use super::phones::Phones;
-use super::places::Places;
-use crate::accounts::Accounts;
-use crate::calls::Calls;
-use crate::catalog::Catalog;
+use super::http::admin_key::{AdminKey, KeyDigest};
+use super::http::capacity::Places;
+use super::http::metrics::ApiMetrics;
+use super::http::outcome::UnansweredNode;
+use super::phones::switch_login::Phones;
+use crate::api::support::Support;
 use crate::cluster::{Cluster, Role};
-use crate::documents::Documents;
-use crate::events::Events;
-use crate::log::Log;
+use crate::control::calls::Calls;
 use crate::net::Host;
-use crate::notices::Notices;
-use crate::records::Records;
-use crate::sounds::Sounds;
-use crate::support::Support;
+use crate::pbx::accounts::Accounts;
+use crate::pbx::catalog::Catalog;
+use crate::pbx::events::Events;
+use crate::pbx::media::Sounds;
+use crate::pbx::records::Records;
+use crate::services::notices::Notices;
+use crate::store::documents::Documents;
+use crate::store::journal::Log;
 
 /// Shared by all handlers.
 pub(super) struct ApiState {
@@ -44,30 +44,30 @@ pub(super) struct ApiState {
     pub(super) proxies: Vec<IpAddr>,
     pub(super) metrics_key: Option<KeyDigest>,
     pub(super) phones: Phones,
-    pub(super) router: Arc<crate::routing::Router>,
+    pub(super) router: Arc<crate::pbx::routing::Router>,
     #[cfg(any(feature = "rates", feature = "stewards"))]
-    pub(super) rates: crate::rates::Rates,
+    pub(super) rates: crate::pbx::rates::Rates,
     #[cfg(feature = "stewards")]
-    pub(super) credit: crate::credit::Credit,
+    pub(super) credit: crate::services::credit::Credit,
     #[cfg(feature = "stewards")]
-    pub(super) sms: crate::sms::Sms,
+    pub(super) sms: crate::services::sms::Sms,
     #[cfg(feature = "fax")]
-    pub(super) faxes: crate::faxes::Faxes,
+    pub(super) faxes: crate::services::faxes::Faxes,
     pub(super) records: Records,
     #[cfg(feature = "server")]
-    pub(super) retention: crate::retention::Retention,
+    pub(super) retention: crate::store::retention::Retention,
     #[cfg(feature = "server")]
-    pub(super) purge: crate::purge::Purge,
+    pub(super) purge: crate::services::purge::Purge,
     pub(super) log: Log,
     pub(super) sounds: Sounds,
     #[cfg(feature = "server")]
-    pub(super) backup: crate::backup::Engine,
+    pub(super) backup: crate::services::backup::Engine,
     pub(super) events: Events,
     pub(super) notices: Notices,
     #[cfg(feature = "console")]
-    pub(super) failover: crate::failover::Failover,
+    pub(super) failover: crate::services::what_if::Failover,
     #[cfg(feature = "console")]
-    pub(super) https: crate::https::Https,
+    pub(super) https: crate::services::https::Https,
     #[cfg(feature = "console")]
     pub(super) https_address: std::net::SocketAddr,
     pub(super) places: Places,

@@ -4,9 +4,9 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use ring::digest::{SHA256, digest};
 
-use crate::accounts::export_format::AudioChunk;
-use crate::hex::to_hex;
-use crate::sounds::SOUND_MAX_BYTES;
+use crate::base::hex::to_hex;
+use crate::pbx::accounts::export_format::AudioChunk;
+use crate::pbx::media::SOUND_MAX_BYTES;
 
 /// Joins chunks into files, one file at a time.
 #[derive(Default)]

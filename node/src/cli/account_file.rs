@@ -17,7 +17,7 @@ use super::account_audio::Assembler;
 use super::files::open;
 use super::listings::text;
 use crate::Error;
-use crate::accounts::export_format::{AudioChunk, AudioReference, MissingAudio, Trailer};
+use crate::pbx::accounts::export_format::{AudioChunk, AudioReference, MissingAudio, Trailer};
 
 /// How much of the first line is read to recognise an export, in bytes. CouchDB's answer can be one
 /// line.

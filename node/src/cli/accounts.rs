@@ -14,8 +14,8 @@ use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::counted;
 use crate::Error;
-use crate::accounts::export_format::MissingAudio;
 use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
+use crate::pbx::accounts::export_format::MissingAudio;
 
 /// After how many documents an import says how far it is: every few seconds.
 const PROGRESS_DOCUMENTS: u64 = 20_000;

@@ -12,7 +12,7 @@ use crate::Error;
 use crate::api::{ShownCertificate, acceptor};
 use crate::config::{Config, TlsSettings};
 use crate::net::Host;
-use crate::streams::relay;
+use crate::services::streams::relay;
 
 pub(super) const HELP: &str = "\
 Run it on the program's machine, and give its address to the stream instead of the program's. When a

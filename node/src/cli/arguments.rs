@@ -281,7 +281,7 @@ pub(super) enum Command {
     Probes(super::probes::Options),
     /// Draw a PDF as a fax. A node runs this for each one
     #[cfg(feature = "fax")]
-    #[command(name = crate::faxes::COMMAND, hide = true)]
+    #[command(name = crate::services::faxes::COMMAND, hide = true)]
     DrawFax,
     /// List the records of ended calls, or print new ones as calls end
     #[command(after_help = super::records::HELP)]
@@ -346,7 +346,7 @@ pub(super) enum Command {
     Manual(super::manual::Manual),
     /// Open a live office, and watch its calls survive a node: real nodes, emulated switches
     #[cfg(feature = "demo")]
-    Demo(crate::demo::DemoArguments),
+    Demo(crate::cli::demo::DemoArguments),
 }
 
 const CALL_HELP: &str = "\

@@ -12,7 +12,7 @@ use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::{Table, moment, or_dash};
 use crate::Error;
-use crate::api::join_commands::JoinCommands;
+use crate::api::cluster::join_commands::JoinCommands;
 use crate::cluster::{Role, Terms, issue_token};
 use crate::config::{Config, Settings};
 use crate::net::{DataDirectory, Disk, Host};

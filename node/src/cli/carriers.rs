@@ -13,12 +13,12 @@ use super::output::{print, print_json};
 use super::phones::{find_account, quoted, text};
 use super::table::{Table, or_dash};
 use crate::Error;
-use crate::carriers::state::{
+use crate::net::Host;
+use crate::pbx::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
-use crate::carriers::{ADDRESSES, GatewayPosition, Network, problem};
-use crate::documents::database_of;
-use crate::net::Host;
+use crate::pbx::carriers::{ADDRESSES, GatewayPosition, Network, problem};
+use crate::store::documents::database_of;
 
 /// How long `carrier add` waits for a new gateway to come up, and how often it looks.
 const STATE_PAUSE: Duration = Duration::from_millis(500);

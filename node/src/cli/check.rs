@@ -9,8 +9,8 @@ use super::client::Client;
 use super::output::{print, print_json};
 use crate::Error;
 use crate::config::{CONFIG_FILE, Config, Settings, SwitchSettings};
+use crate::control::switch::{Finding, SwitchConfig, Verdict, check};
 use crate::net::Host;
-use crate::switch::{Finding, SwitchConfig, Verdict, check};
 
 /// Checks the switch, prints the findings, and fails if something is missing.
 pub(super) async fn run(

@@ -8,7 +8,7 @@ use super::client::Client;
 use super::listings::clock;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::api::clock::{ClockReport, ClockState};
+use crate::api::cluster::clock::{ClockReport, ClockState};
 use crate::cluster::is_off;
 
 const CONFIRM: &str = "If the time above is right, run `fipple clock confirm`.";

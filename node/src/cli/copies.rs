@@ -13,8 +13,8 @@ use super::client::{Client, segment};
 use super::listings::{list, text};
 use super::output::{print, print_json};
 use crate::Error;
-use crate::copies::{Handover, Redundancy};
-use crate::log::Counts;
+use crate::services::copies::{Handover, Redundancy};
+use crate::store::journal::Counts;
 
 pub(super) const ROUTE: &str = "/v2/cluster/copies";
 

@@ -12,7 +12,7 @@ use super::output::{agrees, print, print_json};
 use super::phones::find_account;
 use super::table::{Table, moment};
 use crate::Error;
-use crate::log::time_text;
+use crate::store::journal::time_text;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

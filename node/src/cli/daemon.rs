@@ -70,17 +70,17 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     let surroundings = Surroundings {
         log,
         #[cfg(feature = "server")]
-        files: crate::backup::machines::Paths {
+        files: crate::services::backup::machines::Paths {
             config: config.clone().or_else(|| Some(data_dir.join(crate::config::CONFIG_FILE))),
             #[cfg(managed)]
-            switch: Some(crate::managed::folder::Folder::of_node(data_dir)),
+            switch: Some(crate::services::managed::folder::Folder::of_node(data_dir)),
         },
         ..Surroundings::default()
     };
     #[cfg(not(managed))]
     let switch_removed = std::future::pending::<()>();
     #[cfg(managed)]
-    let beside = crate::managed::Beside::open(data_dir)?;
+    let beside = crate::services::managed::Beside::open(data_dir)?;
     #[cfg(managed)]
     let (surroundings, switch_removed) = {
         let local_switch = beside.switch.clone();

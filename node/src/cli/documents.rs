@@ -14,8 +14,8 @@ use super::listings::{list, text};
 use super::output::{print, print_json, print_on};
 use super::table::{Table, moment, or_dash};
 use crate::Error;
-use crate::api::documents::API_CHANGES_WAIT_MAX_SECONDS;
-use crate::documents::CLUSTER_DATABASE;
+use crate::api::data::documents::API_CHANGES_WAIT_MAX_SECONDS;
+use crate::store::documents::CLUSTER_DATABASE;
 
 /// How long it waits for a copy of a database: 100,000 documents over a slow link.
 pub const CLIENT_PULL_TIMEOUT: Duration = Duration::from_secs(600);
@@ -259,7 +259,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             }?;
             #[cfg(feature = "console")]
             if json!(fields)["enabled"] == false
-                && database == crate::documents::database_of(&document)
+                && database == crate::store::documents::database_of(&document)
             {
                 super::emergency::warn_of_callbacks(client, &document).await;
             }

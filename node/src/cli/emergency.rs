@@ -9,8 +9,8 @@ use super::output::{print, print_json};
 use super::phones::{find_account, find_phone, text};
 use super::table::{Table, or_dash};
 use crate::Error;
-use crate::location::{LOCATION, SITES};
-use crate::log::time_text;
+use crate::pbx::location::{LOCATION, SITES};
+use crate::store::journal::time_text;
 
 pub(super) const EXAMPLES: &str = "\
 fipple sends the callback number as the caller ID. Register its address with your carrier.

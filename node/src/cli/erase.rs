@@ -15,7 +15,7 @@ use super::phones::{find_account, text};
 use super::records::is_id;
 use super::table::Table;
 use crate::Error;
-use crate::log::time_text;
+use crate::store::journal::time_text;
 
 const PATH: &str = "/v2/erasures";
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::belonging::write_secret;
 use crate::Error;
-use crate::text::decode;
+use crate::base::encoding::decode;
 
 /// The byte order mark with which Windows programs begin a text.
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';

@@ -13,7 +13,7 @@ use super::output::{print, print_json};
 use super::phones::find_account;
 use super::table::counted;
 use crate::Error;
-use crate::documents::database_of;
+use crate::store::documents::database_of;
 
 pub(super) const HELP: &str = "\
 The file contains a callflow document, {\"numbers\": [...], \"flow\": {...}}, or only its flow. With

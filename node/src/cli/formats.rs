@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::client::Client;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::api::formats::{AudioFormat, Formats, ROUTE};
+use crate::api::data::formats::{AudioFormat, Formats, ROUTE};
 
 pub(super) async fn upgrade(client: &Client, json: bool) -> Result<(), Error> {
     let formats = client.send_for_data(Method::POST, ROUTE).await?;

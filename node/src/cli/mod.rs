@@ -1,4 +1,7 @@
 //! The command line: `fipple` and its commands.
+//!
+//! Code belongs here if it parses arguments, prints, or runs as a process of its own. Commands
+//! reach a running node only through REST.
 
 mod account_audio;
 mod account_file;
@@ -24,6 +27,8 @@ mod copies;
 #[cfg(feature = "stewards")]
 mod credit;
 mod daemon;
+#[cfg(feature = "demo")]
+pub mod demo;
 pub(crate) mod documents;
 mod drain;
 mod edit;
@@ -44,6 +49,8 @@ mod formats;
 #[cfg(managed)]
 mod home;
 mod install;
+#[cfg(managed)]
+mod keeper;
 pub(crate) mod listings;
 mod logging;
 #[cfg(feature = "manual")]
@@ -68,11 +75,14 @@ mod service;
 mod setup;
 #[cfg(feature = "sinks")]
 mod sink;
+#[cfg(feature = "sinks")]
+mod sinks;
 mod status;
 mod story;
 mod support;
 #[cfg(managed)]
 mod switch_settings;
+mod terminal;
 #[cfg(feature = "rates")]
 mod totals;
 mod trace;
@@ -84,11 +94,11 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches};
 
-pub use crate::terminal::client::{Client, Reply};
+pub use crate::cli::terminal::client::{Client, Reply};
 
 use crate::Error;
+use crate::cli::terminal::{client, output, signals, table};
 use crate::net::Host;
-use crate::terminal::{client, output, signals, table};
 use arguments::{Arguments, Ca, Calls, Command, Members, Switch};
 
 /// Exit status of a command that failed for a reason not listed below.
@@ -267,7 +277,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         #[cfg(feature = "stewards")]
         Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
         #[cfg(feature = "fax")]
-        Command::DrawFax => crate::faxes::serve(),
+        Command::DrawFax => crate::services::faxes::serve(),
         #[cfg(feature = "server")]
         Command::Retention(wanted) => retention::run(&client()?, wanted, json).await,
         #[cfg(feature = "server")]
@@ -296,7 +306,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         #[cfg(feature = "manual")]
         Command::Manual(wanted) => manual::manual(&wanted),
         #[cfg(feature = "demo")]
-        Command::Demo(demo) => crate::demo::run(demo, json).await,
+        Command::Demo(demo) => crate::cli::demo::run(demo, json).await,
     }
 }
 

@@ -9,9 +9,10 @@ use super::listings::list;
 use super::output::{print, print_json};
 use super::phones::{find_account, text};
 use super::table::{Table, counted, or_dash};
-use crate::accounts::people;
+use crate::Error;
+use crate::base::passwords;
 use crate::net::Host;
-use crate::{Error, generated};
+use crate::pbx::accounts::people;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -95,7 +96,7 @@ impl Settings {
     fn request(self, name: Option<&str>, host: &Host) -> Result<Value, Error> {
         let names = name.map(split_name).transpose()?;
         let password =
-            self.login.as_ref().map(|_| generated::password(&*host.random, PASSWORD_LENGTH));
+            self.login.as_ref().map(|_| passwords::password(&*host.random, PASSWORD_LENGTH));
         let numbers =
             self.number.map(|all| Vec::from_iter(all.into_iter().filter(|n| n != "none")));
         // The node treats null like a field that is left out.

@@ -10,8 +10,10 @@ use super::client::{Client, segment};
 use super::listings::list;
 use super::output::{print, print_json};
 use super::table::{Table, moment, or_dash};
+use crate::Error;
+use crate::base::passwords;
 use crate::net::Host;
-use crate::{Error, emergency, generated};
+use crate::pbx::emergency_numbers;
 
 pub(super) const PHONE_EXAMPLES: &str = "\
 Examples:
@@ -200,9 +202,9 @@ pub(super) async fn phone(
     let account = find_account(client, &account).await?;
     let path = format!("/v2/accounts/{}", segment(text(&account, "id")));
     let fields = client.get(&path).await?;
-    let country = fields.as_object().map(emergency::country).unwrap_or_default();
+    let country = fields.as_object().map(emergency_numbers::country).unwrap_or_default();
     let mut numbers = std::iter::once(&extension).chain(&number);
-    if let Some(why) = numbers.find_map(|number| emergency::refusal(number, &country)) {
+    if let Some(why) = numbers.find_map(|number| emergency_numbers::refusal(number, &country)) {
         return Err(Error::Usage(why));
     }
     let is_number = |text: &&String| {
@@ -214,7 +216,7 @@ pub(super) async fn phone(
         let advice = "write it like +13125550100";
         return Err(Error::Usage(format!("{wrong:?} is not a phone number: {advice}")));
     }
-    let password = generated::password(&*host.random, generated::PHONE_PASSWORD_LENGTH)?;
+    let password = passwords::password(&*host.random, passwords::PHONE_PASSWORD_LENGTH)?;
     let mut device = json!({
         "name": name.as_ref().unwrap_or(&extension),
         "sip": { "username": extension, "password": password },

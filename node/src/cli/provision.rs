@@ -8,9 +8,9 @@ use super::client::{Client, segment};
 use super::output::{print, print_json};
 use super::phones::{find_account, find_phone};
 use crate::Error;
-use crate::hex::to_hex;
+use crate::base::hex::to_hex;
 use crate::net::Host;
-use crate::provisioning::mac_address;
+use crate::pbx::provisioning::mac_address;
 
 /// The length of the key in the address for new phones, in bytes.
 const KEY_BYTES: usize = 16;

@@ -15,9 +15,9 @@ use super::output::print_on;
 use super::phones::find_account;
 use super::table::{Table, or_dash};
 use crate::Error;
-use crate::log::{read_time, time_text};
-use crate::records::csv;
-use crate::records::export::{COLUMNS, csv_line};
+use crate::pbx::records::csv;
+use crate::pbx::records::export::{COLUMNS, csv_line};
+use crate::store::journal::{read_time, time_text};
 
 /// How often `--follow` looks for new records. A node gets them from its switch every five seconds.
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);

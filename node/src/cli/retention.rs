@@ -11,8 +11,8 @@ use super::output::{agrees, print, print_json};
 use super::phones::{find_account, text};
 use super::table::{Table, counted};
 use crate::Error;
-use crate::retention::Category;
-use crate::retention::periods::FOREVER;
+use crate::store::retention::Category;
+use crate::store::retention::periods::FOREVER;
 
 pub(super) const HELP: &str = "\
 The kinds are cdrs, ledger, texts, changes, probes, recordings, voicemail and faxes. An account

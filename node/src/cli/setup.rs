@@ -9,13 +9,13 @@ use super::output::print;
 use super::{config_file, files};
 use crate::Error;
 use crate::api::ensure_admin_key;
+use crate::base::error::start_command;
 use crate::cluster::{
     DEFAULT_ZONE, Identity, IfTaken, JoinToken, Newcomer, Role, Standing, found, read_registry,
 };
 use crate::config::{CONFIG_FILE, Config, Settings};
-use crate::documents::Documents;
-use crate::error::start_command;
 use crate::net::Host;
+use crate::store::documents::Documents;
 
 /// `fipple init`
 pub(super) async fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
@@ -63,7 +63,7 @@ pub(super) async fn furnish(
     // A new cluster has no members of releases without automerge.
     documents.upgrade_format().await?;
     #[cfg(feature = "stewards")]
-    crate::probes::probe_all_switches(&documents).await?;
+    crate::services::probes::probe_all_switches(&documents).await?;
     ensure_admin_key(host)?;
     write_first_config(host, name, None, &[])
 }

@@ -14,9 +14,9 @@ use super::phones::find_account;
 use super::records::is_id;
 use super::table::counted;
 use crate::Error;
-use crate::log::read_time;
+use crate::cli::sinks::{self, Settings, Sink, failure};
 use crate::net::Host;
-use crate::sinks::{self, Settings, Sink, failure};
+use crate::store::journal::read_time;
 
 /// The pause after a failure. Nothing is lost meanwhile: the nodes keep the records.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);

@@ -12,7 +12,7 @@ use super::table::{moment, or_dash};
 use super::{copies, failover};
 use crate::Error;
 use crate::cluster::is_off;
-use crate::notices::CERTIFICATE_WARNING_BEFORE_END;
+use crate::services::notices::CERTIFICATE_WARNING_BEFORE_END;
 
 /// How many notices it names, so that they fit one screen.
 const PROBLEMS_SHOWN: usize = 10;

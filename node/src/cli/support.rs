@@ -11,11 +11,11 @@ use super::client::Client;
 use super::output::{print, print_json};
 use super::status::read_status;
 use crate::Error;
+use crate::api::support::registry;
 use crate::cluster::read_registry;
 use crate::config::shown::shown;
 use crate::config::{Config, Settings};
 use crate::net::Host;
-use crate::support::registry;
 
 /// Collects everything that is available, whether the node is running or not.
 pub(super) async fn gather(data_dir: &Path, out: Option<&Path>, json: bool) -> Result<(), Error> {

@@ -12,9 +12,9 @@ use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::Table;
 use crate::Error;
-use crate::managed::fields::FIELDS;
-use crate::managed::report::{ManagedSwitch, Profile};
-use crate::managed::settings::{Invalid, Settings, as_text};
+use crate::services::managed::fields::FIELDS;
+use crate::services::managed::report::{ManagedSwitch, Profile};
+use crate::services::managed::settings::{Invalid, Settings, as_text};
 
 pub(super) const HELP: &str = "\
 Examples:

@@ -9,9 +9,9 @@ use super::listings::text;
 use super::output::{print, print_json, print_on};
 use super::table::Table;
 use crate::Error;
-use crate::log::time_text;
-use crate::records::totals::{Group, Subtotal, Subtotals, Totals};
-use crate::records::{Record, csv};
+use crate::pbx::records::totals::{Group, Subtotal, Subtotals, Totals};
+use crate::pbx::records::{Record, csv};
+use crate::store::journal::time_text;
 
 const COLUMNS: [&str; 10] = [
     "month",

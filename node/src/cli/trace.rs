@@ -9,7 +9,7 @@ use super::listings::{list, node_name, node_names, text};
 use super::output::{print, print_json};
 use super::table::Table;
 use crate::Error;
-use crate::log::time_text;
+use crate::store::journal::time_text;
 
 /// Shows what the nodes remember about a call.
 pub(super) async fn show(client: &Client, uuid: &str, json: bool) -> Result<(), Error> {

@@ -6,11 +6,11 @@ use std::net::{IpAddr, SocketAddr};
 use super::settings::{Settings, SwitchSettings, TlsSettings};
 use super::{Config, SHIPPED_PASSWORD, text};
 use crate::Error;
-use crate::address::{is_address, with_default_port};
 use crate::api::{KeyDigest, TlsMaterial};
-use crate::documents::Kept;
-use crate::switch::fallback::NAME_MAX_BYTES;
-use crate::switch::{Fallback, SwitchConfig};
+use crate::base::address::{is_address, with_default_port};
+use crate::control::switch::fallback::NAME_MAX_BYTES;
+use crate::control::switch::{Fallback, SwitchConfig};
+use crate::store::documents::Kept;
 
 /// The port of the SIP profile `internal`, as FreeSWITCH ships.
 const PHONE_PORT: u16 = 5060;

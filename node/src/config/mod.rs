@@ -21,8 +21,8 @@ use fipple_protocol::call::Flow;
 use crate::Error;
 use crate::api::{KeyDigest, TlsMaterial};
 use crate::cluster::DEFAULT_ZONE;
-use crate::documents::Kept;
-use crate::switch::SwitchConfig;
+use crate::control::switch::SwitchConfig;
+use crate::store::documents::Kept;
 
 pub(crate) use values::ignore_empty_variables;
 
@@ -31,7 +31,7 @@ pub use settings::{FlowList, LogFormat, LogSettings, Settings, SwitchSettings, T
 /// The configuration file in the data directory, which a node reads unless another one is named.
 pub const CONFIG_FILE: &str = "fipple.toml";
 
-pub(crate) use crate::switch::SHIPPED_PASSWORD;
+pub(crate) use crate::control::switch::SHIPPED_PASSWORD;
 
 /// A node's configuration, complete and checked.
 #[derive(Clone, Debug, PartialEq)]
@@ -96,7 +96,7 @@ impl Default for Config {
             seeds: Vec::new(),
             zone: DEFAULT_ZONE.into(),
             weight: 100,
-            record_days: crate::records::RECORDS_KEPT_DAYS,
+            record_days: crate::pbx::records::RECORDS_KEPT_DAYS,
             keep: Kept::All,
             streams: None,
             switches: Vec::new(),
@@ -143,7 +143,7 @@ impl Config {
 /// Adds the switch that `fipple up` runs in this data directory, if there is one.
 #[cfg(managed)]
 fn with_managed_switch(mut settings: Settings, data_directory: &Path) -> Result<Settings, Error> {
-    use crate::managed::folder::{Folder, Machine};
+    use crate::services::managed::folder::{Folder, Machine};
 
     let machine = Folder::of_node(data_directory).machine()?;
     if let Some(Machine { name, password, event_socket, .. }) = machine {

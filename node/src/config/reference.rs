@@ -10,7 +10,7 @@ use toml::{Table, Value};
 
 use super::settings::place;
 use super::{Config, Settings, SwitchSettings};
-use crate::switch::fallback::{FALLBACK_SECONDS_MAX, FALLBACK_SECONDS_MIN};
+use crate::control::switch::fallback::{FALLBACK_SECONDS_MAX, FALLBACK_SECONDS_MIN};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/configuration.md");
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::ignore_empty_variables;
 use super::values::{self, file};
-use crate::switch::Fence;
+use crate::control::switch::Fence;
 
 // The groups of `fipple node --help`, and the sections of `docs/configuration.md`.
 const NODE: &str = "Node";

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Config;
-use crate::switch::Fence;
+use crate::control::switch::Fence;
 
 /// The settings of a node. Each is listed here, so that a new one is not revealed by accident. Of
 /// flows it contains only the names, because their steps may contain passwords.
@@ -51,8 +51,8 @@ mod tests {
     use std::io::Write;
 
     use super::*;
+    use crate::api::support::{RecentLog, Support};
     use crate::config::Settings;
-    use crate::support::{RecentLog, Support};
 
     #[test]
     fn no_password_is_revealed() {

@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use crate::Error;
-use crate::text::decode;
+use crate::base::encoding::decode;
 
 /// Reads a file that a setting names.
 ///

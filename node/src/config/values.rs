@@ -7,7 +7,7 @@ use clap::{Arg, Command};
 
 use super::parse::in_plain_english;
 use super::{FlowList, Settings, SwitchSettings};
-use crate::switch::Fence;
+use crate::control::switch::Fence;
 
 /// Makes an empty variable count as not set. `FIPPLE_ZONE: ${ZONE}` in a compose file sets one if
 /// there is no ZONE.

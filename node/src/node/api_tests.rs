@@ -7,12 +7,12 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 use crate::Node;
-use crate::api::places::{API_REQUESTS_MAX, API_WAITING_MAX};
+use crate::api::http::capacity::{API_REQUESTS_MAX, API_WAITING_MAX};
 use crate::api::tests::in_table;
 use crate::api::{TOKEN_HEADER, read_admin_key};
+use crate::base::testing::TestDirectory;
 use crate::config::Config;
 use crate::net::BoxStream;
-use crate::testing::TestDirectory;
 
 async fn start(name: &str) -> (TestDirectory, Node) {
     let directory = TestDirectory::new(name);

@@ -4,24 +4,24 @@ use async_trait::async_trait;
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallEvent, Request, Response};
 
-use crate::calls::Calls;
-use crate::catalog::Catalog;
+use crate::base::topic::Topic;
 use crate::cluster::Handler;
-use crate::documents::Documents;
-use crate::events::Events;
-use crate::log::Log;
-use crate::lookups::LookupInbox;
+use crate::control::calls::Calls;
+use crate::pbx::catalog::Catalog;
+use crate::pbx::directory_lookups::LookupInbox;
+use crate::pbx::events::Events;
+use crate::pbx::media::Sounds;
 #[cfg(feature = "stewards")]
-use crate::sms::Inbox;
-use crate::sounds::Sounds;
-use crate::topic::Topic;
+use crate::services::sms::Inbox;
+use crate::store::documents::Documents;
+use crate::store::journal::Log;
 
 pub(super) struct Rooms {
     #[cfg(managed)]
-    pub(super) remote_switches: crate::managed::RemoteSwitches,
+    pub(super) remote_switches: crate::services::managed::RemoteSwitches,
     pub(super) catalog: Catalog,
     #[cfg(feature = "server")]
-    pub(super) machines: crate::backup::machines::Machines,
+    pub(super) machines: crate::services::backup::machines::Machines,
     pub(super) calls: Calls,
     pub(super) documents: Documents,
     pub(super) log: Log,

@@ -4,8 +4,8 @@ use fipple_crdt::{Edit, Write};
 use serde_json::Map;
 
 use super::*;
-use crate::log::Search;
-use crate::testing::TestDirectory;
+use crate::base::testing::TestDirectory;
+use crate::store::journal::Search;
 
 /// Copies of a message that are cut off, or have one wrong byte: mostly a length or a type.
 fn damaged(valid: &[u8]) -> impl Iterator<Item = Vec<u8>> {
@@ -25,10 +25,10 @@ async fn damaged_messages_of_members_harm_nothing() {
     let config = Config { listen: local, api: local, ..Config::default() };
     let node = Node::start(directory.host(), config).await.unwrap();
     let examples = [
-        crate::documents::examples(),
-        crate::events::examples(),
-        crate::log::examples(),
-        crate::sounds::examples(),
+        crate::store::documents::examples(),
+        crate::pbx::events::examples(),
+        crate::store::journal::examples(),
+        crate::pbx::media::examples(),
     ];
     for (number, valid) in examples.iter().flatten().enumerate() {
         for bytes in damaged(valid) {

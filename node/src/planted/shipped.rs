@@ -1,7 +1,7 @@
 //! The empty twin of `simulated.rs`.
 
-use crate::events::Events;
-use crate::log::Log;
+use crate::pbx::events::Events;
+use crate::store::journal::Log;
 
 /// Shows nothing.
 pub struct Inspector;

@@ -5,10 +5,10 @@ use std::sync::Mutex;
 use futures_util::FutureExt;
 use serde_json::Value;
 
-use crate::events::{Events, Filter, Listening, LiveEvent};
-use crate::log::{Log, News, Search};
 use crate::net::Locked;
-use crate::records::Record;
+use crate::pbx::events::{Events, Filter, Listening, LiveEvent};
+use crate::pbx::records::Record;
+use crate::store::journal::{Log, News, Search};
 
 /// Shows the simulator a node's events and records.
 pub struct Inspector {

@@ -4,16 +4,16 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 
-use crate::accounts::{Rejection, Rights};
-use crate::address::is_web_name;
-use crate::api::account_request::AccountRequest;
+use crate::api::accounts::request::AccountRequest;
 use crate::api::crossbar::kind;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountUser, Open};
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
-use crate::api::switches::ask_all;
-use crate::directory::BrowserLogin;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountUser, Open};
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::api::switches::broadcast::ask_all;
+use crate::base::address::is_web_name;
+use crate::pbx::accounts::{Rejection, Rights};
+use crate::pbx::directory::BrowserLogin;
 
 /// Where a switch takes the WebSockets of phones, and of visitors: see `deploy/freeswitch`.
 const PHONE_PORT: u16 = 7443;

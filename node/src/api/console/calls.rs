@@ -13,18 +13,18 @@ use serde_json::{Value, json};
 
 use super::legs::{Call, Leg, calls_of};
 use super::timezone;
-use crate::accounts::{Rejection, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::log_pages::{check_export, check_whole, log_page};
-use crate::api::outcome::{Failure, Success};
-use crate::api::records::{of_devices, owners, search_of};
-use crate::api::route::Access::AccountUser;
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
-use crate::documents::database_of;
-use crate::log::{Key, Search};
-use crate::records::spreadsheet::Spreadsheet;
-use crate::records::{Record, words};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::calls::records::{of_devices, owners, search_of};
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::paging::{check_export, check_whole, log_page};
+use crate::api::http::route::Access::AccountUser;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::{Rejection, Rights};
+use crate::pbx::records::spreadsheet::Spreadsheet;
+use crate::pbx::records::{Record, words};
+use crate::store::documents::database_of;
+use crate::store::journal::{Key, Search};
 
 const ALL: &str = "/v2/accounts/{account_id}/calls";
 

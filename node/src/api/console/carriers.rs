@@ -5,14 +5,14 @@ use axum::response::{IntoResponse, Response};
 use serde_json::Value;
 
 use super::all_of;
-use crate::accounts::{Place, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::List;
-use crate::api::route::{Route, account_route};
-use crate::api::switches::{ask_all, ask_attached};
-use crate::carriers::state::{
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::List;
+use crate::api::http::route::{Route, account_route};
+use crate::api::switches::broadcast::{ask_all, ask_attached};
+use crate::pbx::accounts::{Place, Rights};
+use crate::pbx::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
 

@@ -9,12 +9,12 @@ use jiff::tz::TimeZone;
 use serde_json::json;
 
 use super::{all_of, timezone};
-use crate::accounts::{Problems, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::{Problems, Rejection};
 
 pub(super) fn routes() -> Vec<Route> {
     let below = |path: &str| format!("/v2/accounts/{{account_id}}/{path}");

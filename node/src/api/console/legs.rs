@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use fipple_protocol::peer::ChannelInfo;
 use serde::Serialize;
 
-use crate::records::Record;
+use crate::pbx::records::Record;
 
 /// One party of a call.
 #[derive(Clone, Debug, Default, Serialize)]

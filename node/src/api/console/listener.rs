@@ -14,10 +14,10 @@ use rustls::sign::CertifiedKey;
 use tokio::time::timeout;
 
 use crate::Error;
-use crate::api::server::Listening;
+use crate::api::http::server::Listening;
+use crate::api::http::tls::acceptor;
 use crate::api::state::ApiState;
-use crate::api::tls::acceptor;
-use crate::https::Https;
+use crate::services::https::Https;
 
 /// The protocol that a certificate authority asks for when it checks the name (RFC 8737).
 const ACME: &[u8] = b"acme-tls/1";

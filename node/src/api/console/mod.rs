@@ -22,11 +22,11 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 
-use super::account_request::AccountRequest;
+use super::accounts::request::AccountRequest;
 use super::crossbar::kind;
-use super::outcome::Failure;
-use super::route::Route;
-use crate::accounts::{Place, Rights};
+use super::http::outcome::Failure;
+use super::http::route::Route;
+use crate::pbx::accounts::{Place, Rights};
 
 pub(super) fn routes() -> Vec<Route> {
     let all = [

@@ -5,12 +5,12 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
 use super::listener;
-use crate::accounts::invitations::INVITATION_MINUTES;
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::Operator;
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::Operator;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::invitations::INVITATION_MINUTES;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

@@ -4,14 +4,14 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 
 use super::phone_setup;
-use crate::accounts::Rights;
-use crate::accounts::people::{PersonChange, Saved};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::phone_servers::default_zone;
-use crate::api::route::Access::{AccountAdmin, AccountUser};
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser};
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::api::phones::servers::default_zone;
+use crate::pbx::accounts::Rights;
+use crate::pbx::accounts::people::{PersonChange, Saved};
 
 const ALL: &str = "/v2/accounts/{account_id}/people";
 const ONE: &str = "/v2/accounts/{account_id}/people/{id}";

@@ -13,14 +13,14 @@ use serde_json::{Value, json};
 
 use super::listener;
 use crate::Error;
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::Failure;
-use crate::api::phone_servers;
-use crate::api::route::Content::Other;
-use crate::api::route::{Route, route};
-use crate::api::server::Peer;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::Failure;
+use crate::api::http::route::Content::Other;
+use crate::api::http::route::{Route, route};
+use crate::api::http::server::Peer;
+use crate::api::phones::servers;
 use crate::api::state::ApiState;
-use crate::provisioning::{Placement, linphone};
+use crate::pbx::provisioning::{Placement, linphone};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/provision/{account}/{key}/linphone.xml";
@@ -50,7 +50,7 @@ pub(super) async fn settings(request: &AccountRequest, phone: &str) -> Result<Va
     let mut settings = json!(login);
     let Placement { account: fields, zone, .. } =
         state.phones.provisioning.placement(account, phone).await?;
-    let servers = phone_servers::find(state, account, &fields, zone.as_deref()).await;
+    let servers = servers::find(state, account, &fields, zone.as_deref()).await;
     for (name, server) in [("server", &servers.primary), ("backup_server", &servers.backup)] {
         let server = server.as_ref();
         settings[name] = json!(server.map(|it| &it.address));
@@ -81,6 +81,6 @@ async fn file(
     };
     let headers = [(CONTENT_TYPE, "application/xml"), (CACHE_CONTROL, "no-store")];
     let placement = state.phones.provisioning.placement(&account, device).await?;
-    let transport = phone_servers::transport(&state, &account, placement).await?;
+    let transport = servers::transport(&state, &account, placement).await?;
     Ok((headers, linphone::configuration(&login, &transport)).into_response())
 }

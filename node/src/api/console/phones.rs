@@ -6,14 +6,14 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
 use super::all_of;
-use crate::accounts::{Caller, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::phone_states::unknown_logins;
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
-use crate::provisioning::mac_address;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::api::phones::states::unknown_logins;
+use crate::pbx::accounts::{Caller, Rejection};
+use crate::pbx::provisioning::mac_address;
 
 const NEW: &str = "/v2/accounts/{account_id}/devices/new";
 
@@ -55,7 +55,7 @@ async fn waiting(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn forget(request: AccountRequest) -> Result<Response, Failure> {
     let written = request.path.get(4).map_or("", String::as_str);
-    let mac = crate::hex::mac(written).unwrap_or_default();
+    let mac = crate::base::hex::mac(written).unwrap_or_default();
     if !request.state.phones.provisioning.forget(request.account(), &mac).await? {
         return Err(Rejection::Unknown(format!("waiting phone {written:?}")).into());
     }

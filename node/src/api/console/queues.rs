@@ -13,17 +13,17 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{all_of, kind, timezone};
-use crate::accounts::{Rejection, Rights};
-use crate::api::account_request::AccountRequest;
+use crate::api::accounts::request::AccountRequest;
 use crate::api::crossbar::agents::{phones_in, queues_of, username};
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountUser;
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
-use crate::api::switches::{ask_all, ask_attached};
-use crate::log::Search;
-use crate::outbox::text;
-use crate::records::words;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountUser;
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::api::switches::broadcast::{ask_all, ask_attached};
+use crate::pbx::accounts::{Rejection, Rights};
+use crate::pbx::records::words;
+use crate::services::outbox::text;
+use crate::store::journal::Search;
 
 /// How many pages of 1,000 records count for a day. A wallboard asks every few seconds.
 const PAGES_MAX: usize = 5;

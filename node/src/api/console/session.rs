@@ -7,15 +7,15 @@ use serde_json::{Value, json};
 
 use super::listener;
 use crate::Error;
-use crate::accounts::Rejection;
-use crate::accounts::sessions::SESSION_SECONDS;
-use crate::accounts::visitors::Visitor;
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::Open;
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::Open;
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
 use crate::cluster::Role;
+use crate::pbx::accounts::Rejection;
+use crate::pbx::accounts::sessions::SESSION_SECONDS;
+use crate::pbx::accounts::visitors::Visitor;
 
 const PATH: &str = "/v2/session";
 

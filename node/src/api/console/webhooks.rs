@@ -5,14 +5,14 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
 use super::kind;
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
-use crate::outbox::{Outbox, text};
-use crate::webhook_events::{NOTICE, sample};
-use crate::webhooks::WebClient;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::webhook_events::{NOTICE, sample};
+use crate::services::outbox::{Outbox, text};
+use crate::services::webhooks::WebClient;
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/webhooks/{id}/test";

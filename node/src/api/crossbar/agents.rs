@@ -10,13 +10,13 @@ use serde_json::{Map, Value, json};
 
 use super::registrations::{Devices, devices};
 use super::{below, kind, text};
-use crate::accounts::{Edit, Place, Problems, Rejection, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
-use crate::api::switches::ask_attached;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::api::switches::broadcast::ask_attached;
+use crate::pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 
 const GET: Method = Method::GET;
 const POST: Method = Method::POST;

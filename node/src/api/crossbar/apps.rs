@@ -6,12 +6,12 @@ use serde_json::{Map, Value, json};
 
 use super::below;
 use super::monster_ui::{HIDDEN_APPS, app_named};
-use crate::accounts::{Edit, Place};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::{Edit, Place};
 
 pub(super) fn routes() -> Vec<Route> {
     let permission_route = |method: Method, summary: &str| {

@@ -4,14 +4,14 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 
 use super::{below, kind};
-use crate::accounts::types::WHITELABEL;
-use crate::accounts::{Place, Rejection, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::accounts;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, AccountUser, Open};
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::handlers;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser, Open};
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::WHITELABEL;
+use crate::pbx::accounts::{Place, Rejection, Rights};
 
 pub(super) fn routes() -> Vec<Route> {
     let route = |method: Method, path: &str, summary: &str| {
@@ -66,7 +66,7 @@ async fn check_domain(request: &AccountRequest) -> Result<(), Failure> {
 /// `GET /v2/accounts/{account_id}/whitelabel/{domain}`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     check_domain(&request).await?;
-    accounts::read(request, kind(WHITELABEL)?).await
+    handlers::read(request, kind(WHITELABEL)?).await
 }
 
 /// `PUT`, `POST` and `DELETE` on the branding of an account.
@@ -74,8 +74,8 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     check_domain(&request).await?;
     let kind = kind(WHITELABEL)?;
     match request.method {
-        Method::PUT => accounts::create(request, kind).await,
-        Method::POST => accounts::replace(request, kind).await,
-        _ => accounts::delete(request, kind).await,
+        Method::PUT => handlers::create(request, kind).await,
+        Method::POST => handlers::replace(request, kind).await,
+        _ => handlers::delete(request, kind).await,
     }
 }

@@ -8,21 +8,21 @@ use serde_json::{Map, Value, json};
 
 use super::registrations::{Devices, devices};
 use super::{below, text};
-use crate::accounts::{Problems, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::dry_run::{authorize_call, authorize_transfer};
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, AccountUser};
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
-use crate::api::state::ApiState;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::calls::dry_run::{authorize_call, authorize_transfer};
 #[cfg(feature = "streams")]
-use crate::api::streams::{self, Afterwards};
-use crate::api::switches::ask_attached;
-use crate::calls::Calls;
-use crate::documents::BROWSER_DEVICE;
-use crate::routing::Trial;
-use crate::switch::commands::word;
+use crate::api::calls::streams::{self, Afterwards};
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser};
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::api::state::ApiState;
+use crate::api::switches::broadcast::ask_attached;
+use crate::control::calls::Calls;
+use crate::control::switch::commands::word;
+use crate::pbx::accounts::{Problems, Rejection};
+use crate::pbx::routing::Trial;
+use crate::store::documents::BROWSER_DEVICE;
 
 /// The dialplan context for the calls of phones.
 pub(super) const PHONE_CONTEXT: &str = "fipple_phones";

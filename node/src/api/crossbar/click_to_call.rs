@@ -9,18 +9,18 @@ use serde_json::{Map, Value, json};
 
 use super::channels::{PHONE_CONTEXT, start_call};
 use super::{below, kind, text};
-use crate::accounts::types::CLICK_TO_CALL;
-use crate::accounts::{Problems, Rejection, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::dry_run::authorize_call;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, Open};
-use crate::api::route::Content::List;
-use crate::api::route::{Route, account_route};
-use crate::changes::of_document;
-use crate::emergency::{is_emergency, may_be_emergency, ranges};
-use crate::log::{Entry, Kind, Search, Term};
-use crate::routing::Trial;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::calls::dry_run::authorize_call;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, Open};
+use crate::api::http::route::Content::List;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::CLICK_TO_CALL;
+use crate::pbx::accounts::{Problems, Rejection, Rights};
+use crate::pbx::changes::of_document;
+use crate::pbx::emergency_numbers::{is_emergency, may_be_emergency, ranges};
+use crate::pbx::routing::Trial;
+use crate::store::journal::{Entry, Kind, Search, Term};
 
 /// The private field in which releases without a log have put the last calls of a button.
 const HISTORY: &str = "pvt_history";

@@ -14,14 +14,14 @@ use serde_json::{Map, Value, json};
 
 use super::secrets::reveal;
 use super::{below, kind, text};
-use crate::accounts::types::{CONNECTIVITY, Type};
-use crate::accounts::{Edit, Place, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
-use crate::documents::database_of;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::{CONNECTIVITY, Type};
+use crate::pbx::accounts::{Edit, Place, Rights};
+use crate::store::documents::database_of;
 
 /// The private field that names the trunks to which a document belongs.
 const OWNER: &str = "pvt_connectivity";

@@ -7,12 +7,12 @@ use serde_json::{Map, Value, json};
 
 use super::secrets::reveal;
 use super::{kind, text};
-use crate::accounts::types::Type;
-use crate::accounts::{Place, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::Failure;
-use crate::documents::voicemail::Folder;
-use crate::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::Failure;
+use crate::pbx::accounts::types::Type;
+use crate::pbx::accounts::{Place, Rights};
+use crate::store::documents::voicemail::Folder;
+use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 
 type Fields = Map<String, Value>;
 

@@ -11,13 +11,13 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
 
 use super::{below, kind};
-use crate::accounts::types::WHITELABEL;
-use crate::accounts::{Attachment, Place, Problems, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, AccountUser, Open};
-use crate::api::route::Content::{Data, Other};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser, Open};
+use crate::api::http::route::Content::{Data, Other};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::WHITELABEL;
+use crate::pbx::accounts::{Attachment, Place, Problems, Rejection};
 
 /// The largest file, in bytes. Every node that keeps the account stores it.
 const FILE_MAX_BYTES: usize = 128 * 1024;

@@ -8,13 +8,13 @@ use serde_json::{Map, Value, json};
 
 use super::people::vcard;
 use super::{below, kind, text};
-use crate::accounts::types::LIST_ENTRY_FIELDS;
-use crate::accounts::{Place, Problems, Rejection, checked};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::{Data, List, Other};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::{Data, List, Other};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::LIST_ENTRY_FIELDS;
+use crate::pbx::accounts::{Place, Problems, Rejection, checked};
 
 /// How many entries a list has at most. A call compares its number with each of them.
 const ENTRIES_MAX: usize = 1_000;

@@ -7,11 +7,11 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
 use super::{below, kind, text};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountUser;
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountUser;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
 
 /// How Kazoo counts sounds without a language.
 const MISSING: &str = "missing";

@@ -33,10 +33,10 @@ mod webhooks;
 
 use fipple_callflow::engine::text;
 
-use super::outcome::Failure;
-use super::route::Route;
-use crate::accounts::Rejection;
-use crate::accounts::types::{Type, type_of_collection};
+use super::http::outcome::Failure;
+use super::http::route::Route;
+use crate::pbx::accounts::Rejection;
+use crate::pbx::accounts::types::{Type, type_of_collection};
 
 #[cfg(feature = "websocket")]
 pub(super) use channels::control_channel;

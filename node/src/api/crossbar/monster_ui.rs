@@ -8,14 +8,14 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::below;
-use crate::accounts::{Caller, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::accounts::described;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountUser, Open};
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
-use crate::documents::CLUSTER_DATABASE;
+use crate::api::accounts::handlers::described;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountUser, Open};
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::{Caller, Rejection};
+use crate::store::documents::CLUSTER_DATABASE;
 
 const GET: Method = Method::GET;
 

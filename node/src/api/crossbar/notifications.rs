@@ -6,12 +6,12 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 
 use super::{below, text};
-use crate::accounts::{Edit, Place, Problems, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, LoggedIn};
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, LoggedIn};
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::{Edit, Place, Problems, Rejection};
 
 /// An email that accounts can change.
 struct Notification {

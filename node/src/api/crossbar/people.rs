@@ -9,13 +9,13 @@ use serde_json::{Map, Value, json};
 
 use super::registrations::devices;
 use super::{below, kind, text};
-use crate::accounts::{Rejection, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::accounts::logged_in;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, AccountUser};
-use crate::api::route::Content::{List, Other};
-use crate::api::route::{LIST, Route, account_route};
+use crate::api::accounts::handlers::logged_in;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser};
+use crate::api::http::route::Content::{List, Other};
+use crate::api::http::route::{LIST, Route, account_route};
+use crate::pbx::accounts::{Rejection, Rights};
 
 const GET: Method = Method::GET;
 const PUT: Method = Method::PUT;

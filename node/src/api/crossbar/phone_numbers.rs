@@ -9,13 +9,13 @@ use serde_json::{Map, Value, json};
 
 use super::{below, kind};
 use crate::Error;
-use crate::accounts::types::Type;
-use crate::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, AccountUser};
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser};
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::Type;
+use crate::pbx::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
 
 /// How many numbers one request can add or remove.
 const COLLECTION_MAX: usize = 1_000;
@@ -159,7 +159,7 @@ async fn classify(request: AccountRequest) -> Result<Response, Failure> {
     let number = accounts.number_meant(account, written).await?;
     let country = accounts.country(account).await?;
     let is_extension = !number.starts_with('+')
-        && !crate::emergency::EVERYWHERE.contains(&number.as_str())
+        && !crate::pbx::emergency_numbers::EVERYWHERE.contains(&number.as_str())
         && accounts.has_callflow(account, &number).await?;
     let (class, number) = match number::read(&number, &country) {
         _ if is_extension => (Class::Internal, number),

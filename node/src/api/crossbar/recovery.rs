@@ -7,14 +7,14 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::text;
-use crate::accounts::types::{Type, USER};
-use crate::accounts::{Problems, RecoveryRequest, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::accounts::logged_in;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::Open;
-use crate::api::route::{Route, account_route};
-use crate::documents::{CLUSTER_DATABASE, MAIL_SERVER};
+use crate::api::accounts::handlers::logged_in;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::Open;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::{Type, USER};
+use crate::pbx::accounts::{Problems, RecoveryRequest, Rejection};
+use crate::store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 
 const PATH: &str = "/v2/user_auth/recovery";
 

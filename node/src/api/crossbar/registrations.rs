@@ -8,16 +8,16 @@ use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::{Map, Value, json};
 
 use super::{below, kind, text};
-use crate::accounts::Rejection;
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::phone_states::Registrations;
-use crate::api::registered::{Row, registered};
-use crate::api::route::Access::{AccountAdmin, AccountUser};
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
-use crate::api::switches::ask_attached;
-use crate::directory::{log_out, read_configuration};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser};
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::api::phones::registered::{Row, registered};
+use crate::api::phones::states::Registrations;
+use crate::api::switches::broadcast::ask_attached;
+use crate::pbx::accounts::Rejection;
+use crate::pbx::directory::{log_out, read_configuration};
 
 pub(in crate::api) type Devices = BTreeMap<String, Map<String, Value>>;
 

@@ -5,13 +5,13 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 
 use super::{below, text};
-use crate::accounts::types::{ACCOUNT, TYPES};
-use crate::accounts::{Below, Caller, Problems, Query, Rejection};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, LoggedIn};
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, LoggedIn};
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::types::{ACCOUNT, TYPES};
+use crate::pbx::accounts::{Below, Caller, Problems, Query, Rejection};
 
 /// How many results a response has. People look at the first few.
 const RESULTS_MAX: usize = 50;

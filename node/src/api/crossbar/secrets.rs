@@ -3,10 +3,10 @@
 
 use serde_json::{Map, Value};
 
-use crate::accounts::{Caller, Place, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::Failure;
-use crate::documents::{HIDDEN, database_of};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::Failure;
+use crate::pbx::accounts::{Caller, Place, Rights};
+use crate::store::documents::{HIDDEN, database_of};
 
 /// Where they are, by the kind of document.
 const SHOWN: [(&str, &str); 4] = [

@@ -5,12 +5,12 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 
 use super::{below, kind};
-use crate::accounts::{Edit, Place};
-use crate::api::account_request::AccountRequest;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::AccountAdmin;
-use crate::api::route::Content::Data;
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::{Edit, Place};
 
 pub(super) fn routes() -> Vec<Route> {
     let mut routes = Vec::new();

@@ -3,9 +3,9 @@
 use axum::http::StatusCode;
 use serde_json::{Map, Value};
 
-use crate::api::outcome::Failure;
+use crate::api::http::outcome::Failure;
 use crate::api::state::ApiState;
-use crate::api::switches::ask_all;
+use crate::api::switches::broadcast::ask_all;
 
 /// Lets a new text in what a client sends replace the recording of the media. `before` is empty for
 /// a new one.

@@ -7,17 +7,17 @@ use fipple_model::is_enabled;
 use serde_json::{Map, Value, json};
 
 use super::{below, kind};
-use crate::accounts::filters::UNPAGED_ROWS_MAX;
-use crate::accounts::types::TYPES;
-use crate::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::log_pages::{log_page, place};
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, AccountUser, LoggedIn};
-use crate::api::route::Content::{Data, List};
-use crate::api::route::{Route, account_route};
-use crate::log::{Entry, Kind, MAIL, Search, receiver_of};
-use crate::webhook_events::{ANSWERS, FAILURES, HOOKS, OBJECT, failures_of, sample};
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::paging::{log_page, place};
+use crate::api::http::route::Access::{AccountAdmin, AccountUser, LoggedIn};
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::filters::UNPAGED_ROWS_MAX;
+use crate::pbx::accounts::types::TYPES;
+use crate::pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
+use crate::pbx::webhook_events::{ANSWERS, FAILURES, HOOKS, OBJECT, failures_of, sample};
+use crate::store::journal::{Entry, Kind, MAIL, Search, receiver_of};
 
 const GET: Method = Method::GET;
 

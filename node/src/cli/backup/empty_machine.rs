@@ -6,11 +6,11 @@ use std::path::Path;
 
 use super::restore::Plan;
 use super::settings;
+use crate::base::error::start_command;
 use crate::cli::client::Client;
 use crate::cli::setup;
 use crate::cluster::Identity;
 use crate::config::{Config, Settings};
-use crate::error::start_command;
 use crate::net::Host;
 use crate::{Error, Node, Surroundings};
 

@@ -23,8 +23,8 @@ use serde_json::{Value, json};
 use super::client::Client;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::backup::{Source, Summary, check};
-use crate::log::time_text;
+use crate::services::backup::{Source, Summary, check};
+use crate::store::journal::time_text;
 use place::Place;
 
 pub(super) use restore::Restore;
@@ -143,7 +143,7 @@ async fn list(target: &Path, key_file: &Path, json: bool) -> Result<(), Error> {
         return print_json(&json!(snapshots));
     }
     let mut table = super::table::Table::new(["SNAPSHOT", "STATE", "ADDED", "CONTENTS"]);
-    for crate::backup::Snapshot { id, added_bytes, summary, .. } in snapshots {
+    for crate::services::backup::Snapshot { id, added_bytes, summary, .. } in snapshots {
         let state = if summary.is_complete() { "complete" } else { "incomplete" };
         let added = format!("{:.1} MB", added_bytes as f64 / 1e6);
         table.row([id, state.into(), added, summary.to_string()]);

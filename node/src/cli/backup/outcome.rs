@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::documents::Restored;
+use crate::store::documents::Restored;
 
 /// How many documents of each kind are named.
 const EXAMPLES_MAX: usize = 10;

@@ -7,13 +7,14 @@ use async_trait::async_trait;
 use clap::Args;
 
 use crate::Error;
-use crate::backup::{Input, Reader};
 use crate::cli::files;
 #[cfg(feature = "server")]
-use crate::{
-    backup::{RecoveryKey, Repository, target::open_target},
-    net::Host,
-};
+use crate::net::Host;
+#[cfg(feature = "server")]
+use crate::services::backup::target::open_target;
+use crate::services::backup::{Input, Reader};
+#[cfg(feature = "server")]
+use crate::services::backup::{RecoveryKey, Repository};
 
 const READ_BYTES: usize = 256 * 1024;
 

@@ -14,13 +14,13 @@ use super::sending::Order;
 use super::successor::Inheritance;
 use super::{incomplete, name_gaps, understood};
 use crate::Error;
-use crate::backup::{Head, Item, Machine, Source, Summary, check};
 use crate::cli::client::{Client, segment};
 use crate::cli::files;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::counted;
-use crate::documents::BackupKeys;
-use crate::log::{day_of, time_text};
+use crate::services::backup::{Head, Item, Machine, Source, Summary, check};
+use crate::store::documents::BackupKeys;
+use crate::store::journal::{day_of, time_text};
 
 #[derive(Args)]
 pub(in crate::cli) struct Restore {

@@ -10,12 +10,12 @@ use tokio::time::sleep;
 
 use super::understood;
 use crate::Error;
-use crate::backup::target::{Credentials, is_claimed, is_folder};
-use crate::backup::{ObjectStore, Summary};
-use crate::backup_schedule::{Health, Job, Setup, Status, Timing};
 use crate::cli::client::Client;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::{counted, moment};
+use crate::services::backup::target::{Credentials, is_claimed, is_folder};
+use crate::services::backup::{ObjectStore, Summary};
+use crate::services::backup_schedule::{Health, Job, Setup, Status, Timing};
 
 const SCHEDULE: &str = "/v2/backup/schedule";
 

@@ -9,11 +9,11 @@ use super::outcome::{Answer, Outcome};
 use super::place::Found;
 use super::understood;
 use crate::Error;
-use crate::api::body::API_BODY_MAX_BYTES;
-use crate::backup::policy::goes_first;
-use crate::backup::{Audio, Item, Reader, Source, Summary, retrying};
+use crate::api::http::body::API_BODY_MAX_BYTES;
 use crate::cli::client::{Client, segment};
-use crate::documents::{CLUSTER_DATABASE, SavedDocument, database_of};
+use crate::services::backup::policy::goes_first;
+use crate::services::backup::{Audio, Item, Reader, Source, Summary, retrying};
+use crate::store::documents::{CLUSTER_DATABASE, SavedDocument, database_of};
 
 /// Bytes of a backup in one request: with its envelope fewer than `API_BODY_MAX_BYTES`.
 pub const RESTORED_BYTES: usize = API_BODY_MAX_BYTES / 2;

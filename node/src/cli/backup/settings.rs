@@ -7,11 +7,11 @@ use serde_json::json;
 
 use super::restore::Plan;
 use crate::Error;
-use crate::backup::machines::Files;
 use crate::cli::config_file::{with_setting, without_setting};
 use crate::cli::setup;
 use crate::config::{CONFIG_FILE, Settings};
 use crate::net::Host;
+use crate::services::backup::machines::Files;
 
 /// The file as it was, for the operator to compare.
 const ORIGINAL: &str = "fipple.toml.restored";

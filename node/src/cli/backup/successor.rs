@@ -11,14 +11,14 @@ use serde_json::{Map, Value, json};
 use super::restore::Plan;
 use super::settings::is_local;
 use crate::Error;
-use crate::backup::retrying;
 use crate::cli::client::Client;
 use crate::cli::listings::list;
 use crate::cli::{credit, files, setup, switch_settings};
-use crate::managed::folder::{Desired, Folder};
-use crate::managed::operator_files;
-use crate::managed::settings::Settings;
 use crate::net::Host;
+use crate::services::backup::retrying;
+use crate::services::managed::folder::{Desired, Folder};
+use crate::services::managed::operator_files;
+use crate::services::managed::settings::Settings;
 
 /// Where `fipple restore` leaves the inheritance for `fipple up`.
 const PENDING: &str = "restored-switch.json";

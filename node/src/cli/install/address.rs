@@ -11,8 +11,9 @@ use std::str::FromStr;
 use super::disk::{Disk, read};
 use super::files::VARS;
 use super::marks::{ADDED, DIRECTIVE, removed, undo};
+use crate::Error;
+use crate::base::stun;
 use crate::net::Host;
-use crate::{Error, stun};
 
 const VARIABLES: [&str; 2] = ["external_rtp_ip", "external_sip_ip"];
 

@@ -1,7 +1,7 @@
 //! The files that `fipple switch install` writes. `deploy/freeswitch/README.md` describes them.
 
-use crate::packed::{Packed, packed};
-use crate::switch::files::{FRAGMENTS, SITE};
+use crate::base::embedded::{Packed, packed};
+use crate::control::switch::files::{FRAGMENTS, SITE};
 
 /// What happens to a file that is already there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,9 +9,9 @@ use super::marks::{undo, without_comments};
 use super::samples;
 use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, without_tuned};
 use crate::Error;
+use crate::control::switch::Folders;
+use crate::control::switch::files::{SCRIPTS, SITE};
 use crate::net::Random;
-use crate::switch::Folders;
-use crate::switch::files::{SCRIPTS, SITE};
 
 /// The node on the switch's machine, as it is in the template.
 const LOCAL_NODE: &str = "http://127.0.0.1:8000";

@@ -2,7 +2,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::*;
-use crate::testing::TestDirectory;
+use crate::base::testing::TestDirectory;
 
 /// The parts of FreeSWITCH's configuration that are changed.
 const STOCK: [(&str, &str); 7] = [

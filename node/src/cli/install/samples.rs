@@ -6,7 +6,7 @@ use super::disk::{Disk, read, saved};
 use super::files::VARS;
 use super::marks::{remove_lines, undo, without_comments};
 use crate::Error;
-use crate::hex::to_hex;
+use crate::base::hex::to_hex;
 use crate::net::Random;
 
 /// Files with one sample each, and what shows that it is still the sample.

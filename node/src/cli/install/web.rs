@@ -8,9 +8,9 @@ use super::disk::Disk;
 use super::files::Present;
 use crate::Error;
 use crate::api::check_certificate;
+use crate::base::embedded::packed;
 use crate::config::TlsSettings;
-use crate::packed::packed;
-use crate::switch::files::VISITS;
+use crate::control::switch::files::VISITS;
 
 /// The SIP profile, relative to the configuration directory.
 const PROFILE: &str = "sip_profiles/fipple_visitors.xml";
@@ -42,7 +42,7 @@ pub(super) struct Checked {
 impl Web {
     pub(super) fn check(self) -> Result<Checked, Error> {
         let Self { web_name: name, web_certificate: certificate, web_key: key } = self;
-        if let Some(name) = name.as_ref().filter(|name| !crate::address::is_web_name(name)) {
+        if let Some(name) = name.as_ref().filter(|name| !crate::base::address::is_web_name(name)) {
             return Err(Error::Usage(format!(
                 "--web-name: {name:?} is not a name such as {EXAMPLE_NAME}"
             )));

@@ -13,8 +13,8 @@ use crate::cli::files::read_bytes;
 use crate::cli::listings::{list, text};
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::{Table, or_dash};
-use crate::log::time_text;
-use crate::rates::FILE_MAX_BYTES;
+use crate::pbx::rates::FILE_MAX_BYTES;
+use crate::store::journal::time_text;
 
 #[derive(Args)]
 pub(super) struct Options {

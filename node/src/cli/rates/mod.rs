@@ -12,8 +12,8 @@ use super::output::{print, print_json};
 use super::phones::find_account;
 use super::table::{Table, or_dash};
 use crate::Error;
-use crate::log::time_text;
-use crate::rates::{RATEDECK_ID, SMS_RATEDECK_ID};
+use crate::pbx::rates::{RATEDECK_ID, SMS_RATEDECK_ID};
+use crate::store::journal::time_text;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -22,12 +22,12 @@ use super::switch_settings::{self, Flags};
 use super::table::counted;
 use super::{console, logging};
 use crate::Error;
+use crate::cli::keeper;
+use crate::cli::keeper::freeswitch::Control;
 use crate::cluster::JoinToken;
 use crate::config::{Config, Settings};
-use crate::keeper;
-use crate::keeper::freeswitch::Control;
-use crate::managed::folder::{Folder, Machine, Process};
 use crate::net::{Host, process};
+use crate::services::managed::folder::{Folder, Machine, Process};
 use processes::Processes;
 
 pub(super) const HELP: &str = "\

@@ -11,16 +11,16 @@ use super::membership::{Member, Step};
 use super::processes::Processes;
 use super::{Up, failed};
 use crate::Error;
+use crate::base::hex::to_hex;
 use crate::cli::client::Client;
+use crate::cli::keeper::addresses::Interfaces;
+use crate::cli::keeper::installation::{self, Installation, check_path, check_sounds};
+use crate::cli::keeper::{plan, ports};
 use crate::cli::{arguments, config_file, setup};
 use crate::config::{CONFIG_FILE, Config, Settings};
-use crate::hex::to_hex;
-use crate::keeper::addresses::Interfaces;
-use crate::keeper::installation::{self, Installation, check_path, check_sounds};
-use crate::keeper::{plan, ports};
-use crate::managed::folder::{Desired, Machine, Process};
 use crate::net::Host;
 use crate::net::process::Lock;
+use crate::services::managed::folder::{Desired, Machine, Process};
 
 /// The Event Socket and the directory relay take the first free ports here, on loopback. Nobody
 /// has to know which. 8021 is left to a FreeSWITCH that runs as its own service.

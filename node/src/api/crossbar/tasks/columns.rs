@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::accounts::types::Type;
+use crate::pbx::accounts::types::Type;
 
 /// The columns of a list of people, each with other headings that people give it.
 pub(super) const PEOPLE: [(&str, &str); 14] = [
@@ -112,7 +112,7 @@ fn set(fields: &mut Map<String, Value>, name: &str, value: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::accounts::types::type_of_collection;
+    use crate::pbx::accounts::types::type_of_collection;
 
     fn texts(line: &str) -> Vec<String> {
         line.split('|').map(str::to_owned).collect()

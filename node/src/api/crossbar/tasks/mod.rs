@@ -20,15 +20,15 @@ use fipple_callflow::GREGORIAN_1970_S;
 use serde_json::{Map, Value, json};
 
 use super::{below, kind, text};
-use crate::accounts::types::{Naming, TYPES, Type};
-use crate::accounts::{Attachment, Place, Problems, Rejection, Requester, Rights};
-use crate::api::account_request::AccountRequest;
-use crate::api::accounts;
-use crate::api::outcome::{Failure, Success};
-use crate::api::route::Access::{AccountAdmin, LoggedIn};
-use crate::api::route::Content::{Data, Other};
-use crate::api::route::{Route, account_route};
+use crate::api::accounts::handlers;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, LoggedIn};
+use crate::api::http::route::Content::{Data, Other};
+use crate::api::http::route::{Route, account_route};
 use crate::api::state::ApiState;
+use crate::pbx::accounts::types::{Naming, TYPES, Type};
+use crate::pbx::accounts::{Attachment, Place, Problems, Rejection, Requester, Rights};
 use sheet::{Row, Sheet};
 
 /// The largest file, in bytes: all nodes of the account store it.
@@ -288,7 +288,7 @@ async fn stop(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `DELETE /v2/accounts/{account_id}/tasks/{id}`
 async fn remove(request: AccountRequest) -> Result<Response, Failure> {
-    accounts::delete(request, kind("tasks")?).await
+    handlers::delete(request, kind("tasks")?).await
 }
 
 /// A task that this node carries out.
@@ -388,7 +388,7 @@ impl Run {
         #[cfg(feature = "console")]
         if text(task, "category") == PEOPLE {
             let mut wanted = people::wanted(fields)?;
-            wanted.zone = crate::api::phone_servers::default_zone(&self.state, account);
+            wanted.zone = crate::api::phones::servers::default_zone(&self.state, account);
             let saved = accounts.save_person(&self.requester, account, None, wanted);
             return Ok(saved.await.map_err(|error| Failure::from(error).message)?.id);
         }

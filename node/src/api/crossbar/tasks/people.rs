@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::columns::read_flag;
-use crate::accounts::people::{PersonChange, split_name};
+use crate::pbx::accounts::people::{PersonChange, split_name};
 
 /// What a row says about a person.
 ///

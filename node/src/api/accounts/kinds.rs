@@ -1,0 +1,85 @@
+//! The routes that each kind of document of an account has, such as devices.
+
+use axum::http::Method;
+use axum::response::Response;
+
+use super::handlers;
+use super::request::AccountRequest;
+use crate::api::crossbar;
+use crate::api::http::outcome::Failure;
+use crate::api::http::route::Access::AccountUser;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{LIST, Route, account_route};
+use crate::pbx::accounts::types::{Naming, RECORDING, TYPES, Type};
+
+pub(crate) fn routes() -> Vec<Route> {
+    TYPES.iter().filter(|kind| kind.collection != "accounts").flat_map(of_kind).collect()
+}
+
+fn of_kind(kind: &'static Type) -> Vec<Route> {
+    let (schema, one, many) = (kind.collection, kind.one, kind.many);
+    let collection = format!("/v2/accounts/{{account_id}}/{}", kind.collection);
+    let document = format!("{collection}/{{id}}");
+    let place = if let Naming::Single(_) = kind.naming { &collection } else { &document };
+
+    let summary = format!("List {many}");
+    let list = if kind.naming == Naming::Number {
+        kind_route(kind, Method::GET, &collection, crossbar::phone_numbers::list, summary)
+            .returns(Data("NumberList"))
+    } else {
+        kind_route(kind, Method::GET, &collection, handlers::list, summary).returns(List("Summary"))
+    };
+    let mut list = list.parameters(LIST);
+    if kind.name == RECORDING {
+        list = list.describe("Newest first. The parameter `text` finds part of a name or number.");
+    }
+    let read = kind_route(kind, Method::GET, place, handlers::read, format!("Get {one}"))
+        .returns(Data(schema));
+    let replace =
+        kind_route(kind, Method::POST, place, handlers::replace, format!("Replace {one}"))
+            .takes(schema)
+            .returns(Data(schema));
+    let summary = format!("Change some fields of {one}");
+    let patch = kind_route(kind, Method::PATCH, place, handlers::patch, summary)
+        .takes("Patch")
+        .returns(Data(schema));
+    let delete =
+        kind_route(kind, Method::DELETE, &document, handlers::delete, format!("Delete {one}"))
+            .returns(Data(schema));
+    let summary = format!("Create {one}");
+    let create = if kind.naming == Naming::Number {
+        kind_route(kind, Method::PUT, &document, handlers::create_number, summary)
+    } else {
+        kind_route(kind, Method::PUT, &collection, handlers::create, summary)
+    };
+    let create = create.takes(schema).creates(schema);
+    let mut routes = Vec::new();
+    if kind.fields.iter().any(|field| field.name == "owner_id") {
+        let of_user = format!("/v2/accounts/{{account_id}}/users/{{user_id}}/{}", kind.collection);
+        let summary = format!("List {many} of a user");
+        let list = kind_route(kind, Method::GET, &of_user, handlers::list_of_user, summary);
+        routes.push(list.parameters(LIST).returns(List("Summary")));
+    }
+    routes.extend(match kind.naming {
+        Naming::Single(_) => vec![read, replace, patch],
+        Naming::ReadOnly if kind.name == RECORDING => vec![list, read, delete],
+        Naming::ReadOnly => vec![list, read],
+        Naming::Random | Naming::Number => vec![list, create, read, replace, patch, delete],
+    });
+    routes
+}
+
+/// A route for documents of one kind. Users may call it, too: the handler limits them to the
+/// documents that belong to them.
+fn kind_route<F>(
+    kind: &'static Type,
+    method: Method,
+    path: &str,
+    handler: fn(AccountRequest, &'static Type) -> F,
+    summary: String,
+) -> Route
+where
+    F: Future<Output = Result<Response, Failure>> + Send + 'static,
+{
+    account_route(method, path, AccountUser, move |request| handler(request, kind), summary)
+}

@@ -1,0 +1,11 @@
+//! Routes for accounts, logins and their documents.
+
+#[cfg(feature = "webhooks")]
+pub(super) mod allowed_addresses;
+pub(super) mod export;
+pub(super) mod feed;
+pub(super) mod handlers;
+pub(super) mod history;
+pub(super) mod kinds;
+pub(super) mod request;
+pub(super) mod star_codes;

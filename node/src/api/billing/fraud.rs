@@ -1,0 +1,53 @@
+//! `/v2/accounts/{account_id}/fraud`: the account's fraud alarm.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_callflow::FRAUD_ALARM;
+use serde_json::{Value, json};
+
+use super::ledgers::check_above;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::store::documents::database_of;
+
+pub(crate) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/fraud";
+    vec![
+        account_route(Method::GET, path, AccountAdmin, get, "Get the fraud alarm")
+            .returns(Data("FraudAlarm")),
+        account_route(Method::DELETE, path, AccountAdmin, clear, "Clear the fraud alarm")
+            .describe("Only an operator or a parent account can clear an alarm that blocks calls.")
+            .returns(Data("FraudAlarm")),
+    ]
+}
+
+async fn alarm(request: &AccountRequest) -> Result<Value, Failure> {
+    let database = database_of(request.account());
+    let found = request.state.documents.get(&database, FRAUD_ALARM).await?;
+    let alarm = Value::Object(found.map(|alarm| alarm.fields()).unwrap_or_default());
+    Ok(json!({
+        "is_raised": alarm["reason"].is_string(),
+        "reason": alarm["reason"],
+        "stops": alarm["stops"],
+        "since_ms": alarm["since_ms"],
+    }))
+}
+
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    Ok(Success::ok(&alarm(&request).await?)?.into_response())
+}
+
+async fn clear(request: AccountRequest) -> Result<Response, Failure> {
+    let alarm = alarm(&request).await?;
+    if alarm["stops"].is_string() {
+        // The thief may have an admin's password, too.
+        check_above(&request)?;
+    }
+    if alarm["is_raised"] == true {
+        request.state.notices.clear_fraud(request.account()).await?;
+    }
+    get(request).await
+}

@@ -1,0 +1,155 @@
+//! `/v2/accounts/{account_id}/ratedecks`: imports price lists, and says what they charge.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_callflow::number::{country_of, normalized};
+use fipple_rates::import::{Options, read_iso_time};
+use serde_json::{Map, Value, json};
+
+use crate::api::accounts::request::AccountRequest;
+use crate::api::crossbar::kind;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::paging::invalid;
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::{Route, account_route};
+use crate::pbx::accounts::{Place, Problems, Rejection, Rights, checked};
+use crate::pbx::rates::{FILE_MAX_BYTES, Found, Import, Stored};
+
+pub(crate) fn routes() -> Vec<Route> {
+    let path = |rest: &str| format!("/v2/accounts/{{account_id}}/ratedecks/{rest}");
+    vec![
+        account_route(Method::POST, &path("raw"), AccountAdmin, import, "Import a price list")
+            .describe("The body is the file, as CSV or XLSX. A list with this name is replaced.")
+            .parameters(&[
+                "RatedeckName",
+                "RatedeckDryRun",
+                "RatedeckCurrency",
+                "RatedeckChanges",
+                "RatedeckFrom",
+                "RatedeckDates",
+                "RatedeckSteps",
+                "RatedeckPrice",
+            ])
+            .returns(Data("RatedeckImport")),
+        account_route(Method::GET, &path("users"), AccountAdmin, users, "List who has which list")
+            .describe("Lists the account's carriers, the account and the accounts below it.")
+            .returns(List("RatedeckUser")),
+        account_route(
+            Method::GET,
+            &path("{id}/number/{number}"),
+            AccountAdmin,
+            price,
+            "Get the price of calls to a number",
+        )
+        .returns(Data("Tariff")),
+    ]
+}
+
+/// `POST` on `raw`
+async fn import(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, account, kind) = (&request.state, request.account(), kind("ratedecks")?);
+    let name = request.parameter("name").unwrap_or_default().trim();
+    let named = checked(kind.fields, Map::from_iter([("name".to_owned(), name.into())]))?;
+    let mut options = options(&request)?;
+    let is_dry_run = flag(&request, "dry_run")?;
+    let file = request.upload(FILE_MAX_BYTES).await?;
+
+    let mut lists = state.accounts.all_of(request.rights()?, account, kind).await?;
+    let has_name = |own: &str| own.to_lowercase() == name.to_lowercase();
+    lists.retain(|_, list| list.get("name").and_then(Value::as_str).is_some_and(has_name));
+    if lists.len() > 1 {
+        return Err(invalid("name", "several price lists have this name: rename one"));
+    }
+    let (mut id, before) = lists.pop_first().map(|(id, list)| (id, Stored::of(&list))).unzip();
+    let before = before.flatten();
+    options.currency = options.currency.or_else(|| Some(before.as_ref()?.currency.clone()));
+    let list = id.as_deref().zip(before.as_ref());
+    let import = state.rates.read_file(account, list, file, options).await?;
+    let import = import.map_err(|why| Rejection::Invalid(Problems::one("file", "invalid", why)))?;
+    if !is_dry_run {
+        let (requester, rights) = (request.requester()?, request.rights()?);
+        state.accounts.count_list(&requester.caller, import.bytes.len())?;
+        if id.is_none() {
+            let list =
+                state.accounts.create(&requester, rights, account, kind, None, named).await?;
+            id = list.data["id"].as_str().map(str::to_owned);
+        }
+        let place = Place { account, kind, id: id.as_deref().unwrap_or_default() };
+        replace(&request, place, before, &import).await?;
+    }
+    let mut data = json!(import.preview);
+    data["id"] = json!(id);
+    Ok(Success::ok(&data)?.into_response())
+}
+
+/// Stores new prices, makes them apply, and deletes the old ones.
+async fn replace(
+    request: &AccountRequest,
+    place: Place<'_>,
+    before: Option<Stored>,
+    import: &Import,
+) -> Result<(), Failure> {
+    let (accounts, rates) = (&request.state.accounts, &request.state.rates);
+    let mut version = accounts.new_id()?;
+    // The ID of a part has the list's ID too, and room for 64 letters.
+    version.truncate(16);
+    let fields = rates.store((place.account, place.id), version, import).await?;
+    let new = Stored::of(&fields);
+    let changed = accounts.change_private(&request.requester()?, place, fields).await;
+    if let Some(unused) = if changed.is_ok() { before } else { new } {
+        rates.discard(place.account, place.id, &unused).await;
+    }
+    Ok(changed?)
+}
+
+fn flag(request: &AccountRequest, name: &str) -> Result<bool, Failure> {
+    let value = request.parameter(name).unwrap_or("false");
+    value.parse().map_err(|_| invalid(name, "must be true or false"))
+}
+
+fn options(request: &AccountRequest) -> Result<Options, Failure> {
+    let given = |name: &str| request.parameter(name).map(str::trim).filter(|text| !text.is_empty());
+    let time = |text: &str| {
+        read_iso_time(text)
+            .ok_or_else(|| invalid("from", "must be a time such as 2027-02-01 12:00"))
+    };
+    let currency = |text: &str| {
+        let is_code = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
+        let code = is_code.then(|| text.to_ascii_uppercase());
+        code.ok_or_else(|| invalid("currency", "must be a code such as EUR"))
+    };
+    let dates = given("dates").map(str::parse).transpose();
+    let steps = given("steps").map(str::parse).transpose();
+    Ok(Options {
+        now_s: u32::try_from(request.state.host.clock.unix_ms() / 1_000).unwrap_or(u32::MAX),
+        from_s: given("from").map(time).transpose()?,
+        has_only_changes: flag(request, "changes")?,
+        dates: dates.map_err(|why| invalid("dates", why))?,
+        steps: steps.map_err(|why: String| invalid("steps", &why))?,
+        price_column: given("price").map(str::to_owned),
+        currency: given("currency").map(currency).transpose()?,
+    })
+}
+
+/// `GET` on `users`
+async fn users(request: AccountRequest) -> Result<Response, Failure> {
+    let users = request.state.accounts.users_of_ratedecks(request.account()).await?;
+    Ok(Success::ok(&users)?.into_response())
+}
+
+/// `GET` on a number
+async fn price(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, place) = (&request.state, request.place(kind("ratedecks")?));
+    state.accounts.read(request.rights()?, place).await?;
+    let account = state.accounts.stored(&Rights::All, Place::of_account(place.account)).await?;
+    let places = ["country", "timezone"].into_iter().filter_map(|name| account.get(name)?.as_str());
+    let country = places.map(country_of).find(|country| !country.is_empty()).unwrap_or_default();
+    let number = normalized(request.path.get(5).map_or("", String::as_str), &country);
+    let Found::Tariff(tariff) = state.rates.listed(place.account, place.id, &number).await? else {
+        return Err(Rejection::Unknown(format!("price for {number} in this list")).into());
+    };
+    let (name, currency) = (tariff.name, tariff.currency);
+    let data = json!({ "number": number, "name": name, "currency": currency, "rate": tariff.rate });
+    Ok(Success::ok(&data)?.into_response())
+}

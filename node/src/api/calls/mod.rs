@@ -1,0 +1,17 @@
+//! Routes for live calls, their events and their CDRs.
+
+#[cfg(feature = "websocket")]
+pub(super) mod blackhole;
+pub(super) mod channels;
+pub(super) mod conferences;
+pub(super) mod dry_run;
+pub(super) mod emergency;
+pub(super) mod events;
+#[cfg(feature = "stewards")]
+pub(super) mod probes;
+pub(super) mod records;
+#[cfg(feature = "streams")]
+pub(super) mod streams;
+pub(super) mod trace;
+#[cfg(feature = "websocket")]
+pub(super) mod websocket;

@@ -1,0 +1,113 @@
+//! `/v2/calls`: what happened to a call.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_protocol::peer::Refusal;
+
+use super::records::owners;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Gaps, Success};
+use crate::api::http::path::Names;
+use crate::api::http::route::Access::AccountUser;
+use crate::api::http::route::Content::{Data, ListWithGaps};
+use crate::api::http::route::{Route, account_route, route};
+use crate::api::state::ApiState;
+use crate::pbx::accounts::Rights;
+use crate::pbx::timelines::{Stories, Story};
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        route(
+            Method::GET,
+            "/v2/calls/{uuid}/trace",
+            trace,
+            "Trace a call: its owners, steps, commands and events, even after it has ended",
+        )
+        .returns(ListWithGaps("TraceEntry"))
+        .errors(&[400, 404, 429]),
+        route(
+            Method::GET,
+            "/v2/calls/{uuid}/story",
+            story,
+            "Get the story of a call that has ended",
+        )
+        .returns(Data("Story"))
+        .errors(&[400, 404]),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/calls/{uuid}/story",
+            AccountUser,
+            story_in_account,
+            "Get the story of one of the account's calls",
+        )
+        .returns(Data("Story")),
+    ]
+}
+
+/// `GET /v2/calls/{uuid}/trace`
+async fn trace(
+    State(state): State<Arc<ApiState>>,
+    Names(uuid): Names<String>,
+) -> Result<Success, Failure> {
+    let call = uuid.clone();
+    let trace = state.ask_calls(|calls| async move { calls.trace(&call).await }).await;
+    let trace = trace.map_err(|refusal| match refusal {
+        Refusal::UnknownChannel { .. } => {
+            let message = format!(
+                "No node remembers a call {uuid}. Nodes forget the oldest calls first. GET \
+                 /v2/channels lists the calls that are up."
+            );
+            Failure::new(StatusCode::NOT_FOUND, "unknown_call", message)
+        }
+        refusal => refusal.into(),
+    })?;
+    let gaps = Gaps { unanswered: state.with_names(&trace.unanswered), truncated: trace.truncated };
+    Ok(Success::ok(&trace.entries)?.gaps(gaps))
+}
+
+/// `GET /v2/calls/{uuid}/story`
+async fn story(
+    State(state): State<Arc<ApiState>>,
+    Names(uuid): Names<String>,
+) -> Result<Success, Failure> {
+    Ok(tell(&state, None, &uuid).await?.1)
+}
+
+/// `GET /v2/accounts/{account_id}/calls/{uuid}/story`
+async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
+    let uuid = request.path.get(3).map_or("", String::as_str);
+    let (story, success) = tell(&request.state, Some(request.account()), uuid).await?;
+    if *request.rights()? != Rights::All {
+        // A user gets only his own devices.
+        let own = owners(&request).await?;
+        if !story.devices().any(|device| own.contains_key(device)) {
+            return Err(unknown(uuid));
+        }
+    }
+    Ok(success.into_response())
+}
+
+fn unknown(uuid: &str) -> Failure {
+    let message = format!(
+        "There is no record of a call {uuid}. A call has its story a few seconds after it has \
+         ended."
+    );
+    Failure::new(StatusCode::NOT_FOUND, "unknown_call", message)
+}
+
+async fn tell(
+    state: &ApiState,
+    account: Option<&str>,
+    uuid: &str,
+) -> Result<(Story, Success), Failure> {
+    let ApiState { records, log, documents, cluster, .. } = state;
+    let (story, unanswered) =
+        Stories { records, log, documents, cluster }.tell(account, uuid).await?;
+    let story = story.ok_or_else(|| unknown(uuid))?;
+    let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
+    let success = Success::ok(&story)?.gaps(gaps);
+    Ok((story, success))
+}

@@ -1,0 +1,58 @@
+//! What needs attention: `/v2/notices`, those of an account, and `/v2/cluster/warnings`.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::{Failure, Gaps, Success};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::{List, ListWithGaps};
+use crate::api::http::route::{Route, account_route, route};
+use crate::api::state::ApiState;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        route(
+            Method::GET,
+            "/v2/cluster/warnings",
+            warnings,
+            "List what to mend in accounts, carriers and switches",
+        )
+        .describe("`fipple status` shows the same.")
+        .returns(List("Warning")),
+        route(Method::GET, "/v2/notices", list, "List what needs attention, the most urgent first")
+            .returns(ListWithGaps("Notice")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/notices",
+            AccountAdmin,
+            of_account,
+            "List what needs attention in the account",
+        )
+        .returns(List("Notice")),
+    ]
+}
+
+/// `GET /v2/notices`
+pub(crate) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    listed(&state, None).await
+}
+
+/// `GET /v2/accounts/{account_id}/notices`
+async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
+    Ok(listed(&request.state, Some(request.account().to_owned())).await?.into_response())
+}
+
+async fn listed(state: &ApiState, account: Option<String>) -> Result<Success, Failure> {
+    let (notices, unanswered) = state.notices.list(account).await?;
+    let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
+    Ok(Success::ok(&notices)?.gaps(gaps))
+}
+
+/// `GET /v2/cluster/warnings`
+async fn warnings(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    Success::ok(&state.notices.warnings().await?)
+}

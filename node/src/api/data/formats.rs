@@ -1,0 +1,61 @@
+//! The formats in which the cluster stores documents and audio, and the upgrade to the newest.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::Method;
+use serde::{Deserialize, Serialize};
+
+use crate::api::http::idempotency::NoKey;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::{Content, Route, route};
+use crate::api::state::ApiState;
+use crate::pbx::media::Migration;
+use crate::store::documents::FormatState;
+
+pub(crate) const ROUTE: &str = "/v2/cluster/document-format";
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, ROUTE, show, "Show how the cluster stores documents and audio")
+            .returns(Content::Data("DocumentFormat")),
+        route(Method::POST, ROUTE, upgrade, "Upgrade documents to automerge, and audio to files")
+            .describe(
+                "Older releases cannot read these formats, and you cannot undo this. Audio is \
+                 upgraded only if `audio.behind` is empty.",
+            )
+            .returns(Content::Data("DocumentFormat"))
+            .errors(&[409, 429, 503]),
+    ]
+}
+
+#[derive(Default, Deserialize, Serialize)]
+pub(crate) struct Formats {
+    pub(crate) format: u32,
+    pub(crate) newest: u32,
+    pub(crate) behind: Vec<String>,
+    /// None from an older node.
+    pub(crate) audio: Option<AudioFormat>,
+}
+
+#[derive(Deserialize, Serialize)]
+pub(crate) struct AudioFormat {
+    pub(crate) is_upgraded: bool,
+    pub(crate) behind: Vec<String>,
+    pub(crate) migration: Option<Migration>,
+}
+
+async fn show(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    let FormatState { format, newest, behind } = state.documents.format();
+    let audio = AudioFormat {
+        is_upgraded: state.documents.has_audio_files(),
+        behind: state.documents.members_without_audio_files(),
+        migration: state.sounds.store_state().migration,
+    };
+    Success::ok(&Formats { format, newest, behind, audio: Some(audio) })
+}
+
+async fn upgrade(state: State<Arc<ApiState>>, _: NoKey) -> Result<Success, Failure> {
+    state.documents.upgrade_format().await?;
+    show(state).await
+}

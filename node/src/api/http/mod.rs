@@ -1,0 +1,26 @@
+//! Serves HTTP: connections, authentication, limits, and the form of requests and responses.
+
+pub(super) mod admin_key;
+pub(super) mod admission;
+pub(super) mod authentication;
+pub(crate) mod body;
+pub(crate) mod capacity;
+pub(super) mod cookie;
+pub(super) mod cors;
+pub(super) mod envelope;
+pub(super) mod idempotency;
+pub(super) mod idle;
+pub(super) mod metrics;
+pub(super) mod outcome;
+pub(super) mod paging;
+pub(super) mod path;
+pub(super) mod proxies;
+pub(super) mod published;
+pub(super) mod recheck;
+pub(crate) mod refusal;
+pub(super) mod route;
+pub(super) mod router;
+pub(crate) mod server;
+pub(super) mod slot;
+pub(super) mod stalled;
+pub(super) mod tls;

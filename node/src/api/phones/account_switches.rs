@@ -1,0 +1,137 @@
+//! `/v2/accounts/{account_id}/switches`: the primary and backup server of an account's phones.
+
+use std::time::Duration;
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use futures_util::future::join_all;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::servers;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::crossbar::kind;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Access::{AccountAdmin, Operator};
+use crate::api::http::route::Content::Data;
+use crate::api::http::route::{Route, account_route};
+use crate::base::address::is_web_name;
+use crate::pbx::accounts::{Place, Problems, Rejection, Rights};
+use crate::pbx::catalog::choices;
+use crate::pbx::catalog::preference::zone_of_phone;
+use crate::pbx::provisioning::dns;
+use crate::pbx::provisioning::servers::{Server, Servers};
+
+/// How long a response waits for the catalog to follow a change, which takes about 100 ms.
+const CATALOG_WAIT: Duration = Duration::from_secs(5);
+
+pub(crate) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/switches";
+    vec![
+        account_route(Method::GET, path, AccountAdmin, show, "Get the servers of the phones")
+            .parameters(&["SrvDomain"])
+            .returns(Data("AccountSwitches")),
+        account_route(Method::POST, path, Operator, prefer, "Choose the account's switches")
+            .describe("Desk phones follow within an hour. Other phones must be changed by hand.")
+            .takes("PreferredSwitches")
+            .returns(Data("AccountSwitches")),
+    ]
+}
+
+async fn show(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let fields = state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
+    let wanted = request.parameter("domain").map(|domain| domain.trim_end_matches('.'));
+    if wanted.is_some_and(|domain| !is_web_name(domain) || domain.split('.').any(str::is_empty)) {
+        let message = "The domain must be a DNS name, such as pbx.example.com.";
+        return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_query", message));
+    }
+    let preference = state.catalog.preference(account);
+    let names = preference.zones_with_switches();
+    let mut finding = Vec::new();
+    for zone in &names {
+        finding.push(servers::find(state, account, &fields, Some(zone)));
+    }
+    let servers = join_all(finding).await;
+    let published = servers.first().and_then(|main| main.srv_domain.as_deref());
+    let domain = wanted.or(published).or(fields.get("realm").and_then(Value::as_str));
+    let domain = domain.unwrap_or_default().to_ascii_lowercase();
+    let outdated = outdated_phones(&request, &names, &servers).await?;
+    let zones = names.iter().zip(&servers).zip(outdated).map(|((zone, servers), outdated)| {
+        let domain = match preference.is_main(Some(zone)) {
+            true => domain.clone(),
+            false => format!("{}.{domain}", zone.replace('_', "-")),
+        };
+        let shown = |it: &Server| json!({ "switch": it.switch, "address": it.address });
+        let records = dns::records(&domain, servers);
+        json!({
+            "zone": zone,
+            "primary": servers.primary.as_ref().map(shown),
+            "backup": servers.backup.as_ref().map(shown),
+            "expiry_seconds": servers.expiry_seconds(),
+            "outdated_phones": outdated,
+            "domain": domain,
+            "dns_records": records.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        })
+    });
+    let shown = json!({
+        "zones": zones.collect::<Vec<_>>(),
+        "default_zone": servers::default_zone(state, account),
+        "preferred": state.catalog.now().choices.preferred_by(account),
+    });
+    Ok(Success::ok(&shown)?.into_response())
+}
+
+/// For each zone, the usernames of the phones that lack its backup.
+async fn outdated_phones(
+    request: &AccountRequest,
+    zones: &[&str],
+    servers: &[Servers],
+) -> Result<Vec<Vec<String>>, Failure> {
+    let mut outdated = vec![Vec::new(); zones.len()];
+    if servers.iter().all(|servers| servers.backup.is_none()) {
+        return Ok(outdated);
+    }
+    let (accounts, account) = (&request.state.accounts, request.account());
+    let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
+    for (id, device) in accounts.all_of(&Rights::All, account, kind("devices")?).await? {
+        let owner = device.get("owner_id").and_then(|owner| users.get(owner.as_str()?));
+        let zone = zone_of_phone(&device, owner);
+        let place = zones.iter().position(|it| Some(*it) == zone).unwrap_or(0);
+        if servers[place].is_unknown_to(&id, &device) {
+            outdated[place].extend(device["sip"]["username"].as_str().map(str::to_owned));
+        }
+    }
+    outdated.iter_mut().for_each(|usernames| usernames.sort());
+    Ok(outdated)
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Wanted {
+    preferred: Vec<String>,
+}
+
+async fn prefer(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, account, Wanted { preferred }) =
+        (&request.state, request.account(), request.data()?);
+    state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
+    for (place, name) in preferred.iter().enumerate() {
+        let why = if state.catalog.now().get(name).is_none() {
+            format!("there is no switch {name:?}: see `fipple switches`")
+        } else if !state.catalog.may_serve(name, account) {
+            format!("{name} belongs to an edge that does not keep this account")
+        } else if preferred[..place].contains(name) {
+            format!("{name} is listed twice")
+        } else {
+            continue;
+        };
+        return Err(Rejection::Invalid(Problems::one("preferred", "enum", why)).into());
+    }
+    choices::prefer(&state.documents, account, &preferred).await?;
+    let mut switches = state.catalog.watch();
+    let followed = switches.wait_for(|all| all.choices.preferred_by(account) == preferred);
+    drop(timeout(CATALOG_WAIT, followed).await);
+    show(request).await
+}

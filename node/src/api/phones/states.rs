@@ -1,0 +1,233 @@
+//! Where phones are registered, or why they are not.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::Method;
+use fipple_model::is_enabled;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::registered::{all_rows, ask_about};
+use crate::api::data::documents::Parameters;
+use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::route::Content::List;
+use crate::api::http::route::{Route, route};
+use crate::api::state::ApiState;
+use crate::api::switches::broadcast::ask_all;
+use crate::pbx::accounts::types::type_of_collection;
+use crate::pbx::accounts::{Below, Query, Rejection, Rights};
+use crate::pbx::directory::places::places;
+use crate::pbx::directory::{
+    UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
+};
+use crate::store::documents::database_of;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2/phones", list, "List the phones of all accounts")
+            .describe("Each also has `account_id`, `account`, `realm`, `name` and `enabled`.")
+            .parameters(&["RecordAccount", "After"])
+            .returns(List("DeviceStatus"))
+            .errors(&[400, 404]),
+    ]
+}
+
+/// How many accounts are on a page of `/v2/phones`. Each page asks the switches for all phones.
+const PAGE_ACCOUNTS: usize = 2_000;
+
+/// How many accounts are read at a time. This leaves the disk and the switches room for calls.
+const ACCOUNTS_AT_ONCE: usize = 16;
+
+/// The state of a phone.
+#[derive(Serialize)]
+pub(crate) struct PhoneState {
+    device_id: String,
+    pub(crate) registered: bool,
+    switch: Option<String>,
+    /// Where the phone is, or was last.
+    address: Option<String>,
+    #[serde(flatten)]
+    absence: Option<Absence>,
+}
+
+#[derive(Clone, Serialize)]
+struct Absence {
+    reason: &'static str,
+    since_ms: Option<u64>,
+}
+
+/// Where a phone has registered.
+#[derive(Clone)]
+struct Binding {
+    switch: String,
+    address: String,
+    /// Why calls do not reach it there.
+    absence: Option<Absence>,
+}
+
+/// What the switches say about phones.
+pub(crate) struct Registrations {
+    /// By account and device.
+    found: BTreeMap<(String, String), Vec<Binding>>,
+    /// The switches that have answered.
+    answered: Vec<String>,
+}
+
+impl Registrations {
+    /// Asks each switch once, about one account or about all.
+    pub(crate) async fn ask(state: &ApiState, account: Option<&str>) -> Self {
+        let (mut found, mut answered) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+        let mut reports = state.notices.health.reports().await;
+        for (switch, answer) in ask_about(state, account).await {
+            let Some(Ok(answer)) = answer else { continue };
+            let report = reports.remove(&switch).unwrap_or_default();
+            let unreachable = state.notices.health.unreachable(&switch, &report).await;
+            for (phone, row) in all_rows(&answer) {
+                let address = format!("{}:{}", row.network_ip, row.network_port);
+                let since_ms = unreachable.get(&row.reg_user).copied();
+                let absence = match report.serves_phones() {
+                    true => since_ms.map(|_| Absence { reason: "unreachable", since_ms }),
+                    false => Some(Absence { reason: "sip_down", since_ms: None }),
+                };
+                found.entry(phone).or_default().push(Binding {
+                    switch: switch.clone(),
+                    address,
+                    absence,
+                });
+            }
+            answered.push(switch);
+        }
+        Self { found, answered }
+    }
+
+    /// The states of an account's devices, in their order.
+    pub(crate) async fn states(
+        &self,
+        state: &ApiState,
+        account: &str,
+        devices: &BTreeMap<String, Map<String, Value>>,
+    ) -> Vec<PhoneState> {
+        let place = |id: &String| self.found.get(&(account.to_owned(), id.clone()));
+        let mut notes = Vec::new();
+        if devices.keys().any(|id| place(id).is_none()) {
+            let answers = ask_all(state, &notes_command(account)).await.into_values();
+            notes.extend(answers.flatten().flatten().map(|answer| read_notes(account, &answer)));
+        }
+        let state_of = |(id, device): (&String, &Map<String, Value>)| {
+            let device_id = id.clone();
+            // A phone may be registered with its backup too, or have left a dead registration.
+            let order = places(device);
+            let rings_at = place(id).into_iter().flatten().rev().min_by_key(|it| {
+                let rank = order.iter().position(|switch| *switch == it.switch);
+                (it.absence.is_some(), rank.unwrap_or(usize::MAX))
+            });
+            if let Some(Binding { switch, address, absence }) = rings_at.cloned() {
+                let (switch, address) = (Some(switch), Some(address));
+                let registered = absence.is_none();
+                return PhoneState { device_id, registered, switch, address, absence };
+            }
+            let last = notes.iter().filter_map(|notes| notes.get(id)).max_by_key(|note| note.at_ms);
+            let switch = device.get("pvt_switch").and_then(Value::as_str);
+            let switch = switch.filter(|switch| !switch.is_empty()).map(str::to_owned);
+            let reason = match (&switch, last) {
+                _ if !is_enabled(device) => "disabled",
+                (Some(switch), _) if !self.answered.contains(switch) => "switch_unreachable",
+                (_, Some(note)) => note.reason.word(),
+                (_, None) => "never_registered",
+            };
+            let absence = Some(Absence { reason, since_ms: last.map(|note| note.at_ms) });
+            let address = last.map(|note| note.address.clone());
+            PhoneState { device_id, registered: false, switch, address, absence }
+        };
+        let mut states: Vec<_> = devices.iter().map(state_of).collect();
+        let database = database_of(account);
+        for (phone, device) in states.iter_mut().zip(devices.values()) {
+            let lost = state.documents.lost_values(&database, &phone.device_id).await;
+            if is_enabled(device)
+                && lost.iter().flatten().any(|(index, _)| *index == "sip_username")
+            {
+                phone.registered = false;
+                phone.absence = Some(Absence { reason: "username_conflict", since_ms: None });
+            }
+        }
+        states
+    }
+}
+
+/// The unknown logins that the switches have refused lately: in an account's realm, or in the
+/// realms that no account has.
+pub(crate) async fn unknown_logins(state: &ApiState, account: Option<&str>) -> Vec<UnknownLogin> {
+    let answers = ask_all(state, &unknown_logins_command(account)).await.into_values();
+    answers.flatten().flatten().flat_map(|answer| read_unknown_logins(account, &answer)).collect()
+}
+
+/// Selects phones.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PhoneFilter {
+    account: Option<String>,
+    /// `next` of the previous page.
+    after: Option<String>,
+}
+
+/// A phone among those of all accounts.
+#[derive(Serialize)]
+struct Phone {
+    account_id: String,
+    account: Value,
+    realm: Value,
+    name: Value,
+    username: Value,
+    enabled: bool,
+    #[serde(flatten)]
+    state: PhoneState,
+}
+
+/// `GET /v2/phones`
+pub(crate) async fn list(
+    State(state): State<Arc<ApiState>>,
+    Parameters(PhoneFilter { account, after }): Parameters<PhoneFilter>,
+) -> Result<Success, Failure> {
+    let size = if account.is_some() { 1 } else { PAGE_ACCOUNTS };
+    let mut query = Query::first(size);
+    query.start_key = account.clone().or(after);
+    let page = state.accounts.accounts(Below::Everything, &query).await?;
+    if let Some(id) = &account
+        && page.entries.first().is_none_or(|found| found["id"] != **id)
+    {
+        return Err(Rejection::Unknown(format!("account {id:?}")).into());
+    }
+    let registrations = Registrations::ask(&state, account.as_deref()).await;
+    let phones = page.entries.into_iter().map(|account| phones_of(&state, &registrations, account));
+    let phones: Vec<_> = stream::iter(phones).buffered(ACCOUNTS_AT_ONCE).try_concat().await?;
+    let mut refused = unknown_logins(&state, None).await;
+    if account.is_some() {
+        refused.extend(unknown_logins(&state, account.as_deref()).await);
+    }
+    let success = Success::ok(&phones)?.with("refused_logins", serde_json::json!(refused));
+    Ok(success.next(page.next_start_key.filter(|_| account.is_none())))
+}
+
+async fn phones_of(
+    state: &ApiState,
+    registrations: &Registrations,
+    account: Value,
+) -> Result<Vec<Phone>, Failure> {
+    let id = account["id"].as_str().unwrap_or_default();
+    let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
+    let devices = state.accounts.all_of(&Rights::All, id, kind).await?;
+    let states = registrations.states(state, id, &devices).await;
+    let phone = |(device, state): (&Map<String, Value>, PhoneState)| Phone {
+        account_id: id.to_owned(),
+        account: account["name"].clone(),
+        realm: account["realm"].clone(),
+        name: device.get("name").cloned().unwrap_or_default(),
+        username: device.get("sip").map(|sip| sip["username"].clone()).unwrap_or_default(),
+        enabled: is_enabled(device),
+        state,
+    };
+    Ok(devices.values().zip(states).map(phone).collect())
+}

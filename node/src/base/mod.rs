@@ -1,0 +1,24 @@
+//! The bottom layer: errors, encodings, and clients for standard protocols.
+//!
+//! Code belongs here if several layers need it, and it knows nothing of documents or calls.
+
+pub(crate) mod address;
+pub(crate) mod email_address;
+pub(crate) mod embedded;
+pub(crate) mod encoding;
+pub(crate) mod error;
+#[cfg(any(feature = "s3", feature = "webhooks"))]
+pub(crate) mod external;
+pub(crate) mod fair_share;
+pub(crate) mod hex;
+pub(crate) mod passwords;
+pub(crate) mod peer_requests;
+pub(crate) mod problems;
+pub(crate) mod rejection;
+#[cfg(feature = "s3")]
+pub(crate) mod s3;
+pub(crate) mod stun;
+#[cfg(test)]
+pub(crate) mod testing;
+pub(crate) mod topic;
+pub(crate) mod udp;

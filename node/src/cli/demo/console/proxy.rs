@@ -1,0 +1,49 @@
+//! Passes requests to a running node, as a load balancer in front of a real cluster would. It adds
+//! no credentials and changes no header, so the node's own access checks apply.
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use hyper::client::conn::http1;
+use hyper_util::rt::TokioIo;
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use crate::cli::demo::nodes::{NodeState, NodeStatus};
+use crate::cli::terminal::client::CLIENT_ANSWER_TIMEOUT;
+use crate::net::{BoxStream, Host};
+
+#[derive(Clone)]
+pub(super) struct Proxy {
+    pub(super) host: Host,
+    pub(super) nodes: watch::Receiver<Vec<NodeStatus>>,
+}
+
+impl Proxy {
+    /// Prefers the node that has run longest, because a restarted one may still be catching up.
+    pub(super) async fn forward(&self, request: Request) -> Response {
+        let mut nodes = self.nodes.borrow().clone();
+        nodes.retain(|node| node.state == NodeState::Running);
+        nodes.sort_by_key(|node| node.started_at);
+        let (head, mut body) = request.into_parts();
+        for node in nodes {
+            let Ok(stream) = self.host.network.connect_tcp(node.api).await else { continue };
+            let request = Request::from_parts(head.clone(), std::mem::take(&mut body));
+            match timeout(CLIENT_ANSWER_TIMEOUT, exchange(stream, request)).await {
+                Ok(Ok(response)) => return response,
+                _ if head.method == Method::GET => {}
+                // The node may have made the change before it died.
+                _ => break,
+            }
+        }
+        (StatusCode::BAD_GATEWAY, "No node of the demo has answered.\n").into_response()
+    }
+}
+
+async fn exchange(stream: BoxStream, request: Request) -> hyper::Result<Response> {
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+    // It ends with the response's body, which can be a stream of events.
+    tokio::spawn(connection);
+    Ok(sender.send_request(request).await?.map(Body::new))
+}

@@ -1,0 +1,66 @@
+//! The keeper's requests to a node. They need no admin key, which the keeper may not read.
+
+use std::error::Error;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::client::conn::http1;
+use hyper::header::HOST;
+use hyper::http::request::Builder;
+use hyper_util::rt::TokioIo;
+use tokio::time::timeout;
+
+use crate::cli::terminal::client::reachable;
+use crate::cli::terminal::pinned;
+use crate::net::Host;
+use crate::services::managed::folder::NodeApi;
+
+/// A node needs milliseconds. A call waits for this, as with `xml_curl.conf.xml`.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The most that mod_xml_scgi accepts.
+const RESPONSE_MAX_BYTES: usize = 1 << 20;
+
+pub(super) enum Failure {
+    Timeout,
+    Other,
+}
+
+/// The body of a successful response.
+pub(super) async fn send(
+    host: &Host,
+    node: &NodeApi,
+    request: Builder,
+    body: Vec<u8>,
+) -> Result<Bytes, Failure> {
+    let response = timeout(TIMEOUT, exchange(host, node, request, body)).await;
+    response.map_err(|_| Failure::Timeout)?.map_err(|error| {
+        tracing::debug!(%error, node = %node.address, "a request to the node failed");
+        Failure::Other
+    })
+}
+
+async fn exchange(
+    host: &Host,
+    node: &NodeApi,
+    request: Builder,
+    body: Vec<u8>,
+) -> Result<Bytes, Box<dyn Error + Send + Sync>> {
+    let address = reachable(node.address);
+    let mut stream = host.network.connect_tcp(address).await?;
+    if let Some(certificate) = &node.certificate_pem {
+        stream = pinned::connect(stream, certificate, address.ip()).await?;
+    }
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+    let request = request.header(HOST, address.to_string()).body(Full::<Bytes>::from(body))?;
+    // Dropping the sender ends the connection.
+    let response = async move {
+        let response = sender.send_request(request).await?;
+        if !response.status().is_success() {
+            return Err(response.status().to_string().into());
+        }
+        Ok(Limited::new(response.into_body(), RESPONSE_MAX_BYTES).collect().await?.to_bytes())
+    };
+    tokio::join!(response, connection).0
+}

@@ -1,0 +1,59 @@
+//! Sends each batch to a web server, in the manner of a webhook.
+
+use async_trait::async_trait;
+use hyper::Uri;
+use hyper::client::conn::http1;
+use hyper_util::rt::TokioIo;
+use serde_json::{Map, json};
+
+use super::ledger::{Batch, Receiver};
+use super::{Problem, at_server, connect};
+use crate::Error;
+use crate::base::external::encrypt;
+use crate::net::Host;
+use crate::services::webhooks::request::{Secrets, Target, request, target};
+
+pub(super) struct Web {
+    host: Host,
+    target: Target,
+    uri: Uri,
+    secrets: Secrets,
+}
+
+impl Web {
+    pub(super) fn new(host: Host, url: &str, key: Option<String>) -> Result<Self, Error> {
+        let wrong = |_| Error::Usage("--to: this is not a valid HTTP URL".to_owned());
+        let (target, uri) = target(url).map_err(wrong)?;
+        Ok(Self { host, target, uri, secrets: Secrets { key, password: None } })
+    }
+
+    /// What tells it from other sinks. It stays if a password or a token in the URL changes.
+    pub(super) fn name(&self) -> String {
+        format!("{}{}", self.target.address, self.uri.path())
+    }
+
+    async fn send(&self, Batch { name, records }: &Batch) -> Result<(), Problem> {
+        let manner = Map::from_iter([("format".to_owned(), json!("json"))]);
+        let body =
+            Map::from_iter([("batch".into(), json!(name)), ("records".into(), json!(records))]);
+        let request = request(&manner, &self.secrets, &self.uri, name, &body)?;
+        let (mut stream, _) = connect(&self.host, &self.target.address).await?;
+        if let Some(name) = &self.target.tls_name {
+            stream = encrypt(stream, name).await?;
+        }
+        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+        // It ends when the server or `sender` does.
+        crate::spawn(connection);
+        match sender.send_request(request).await?.status() {
+            status if status.is_success() => Ok(()),
+            status => Err(format!("it answers {status}").into()),
+        }
+    }
+}
+
+#[async_trait]
+impl Receiver for Web {
+    async fn take(&mut self, batch: &Batch) -> Result<(), Error> {
+        at_server(&self.target.address, self.send(batch)).await
+    }
+}

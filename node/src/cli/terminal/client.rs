@@ -1,0 +1,479 @@
+//! Talks to a node over REST, with the admin key from its data directory.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::Path;
+use std::time::Duration;
+
+use axum::body::Bytes;
+use fipple_protocol::peer::IdempotencyKey;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::client::conn::http1;
+use hyper::header::{CONTENT_TYPE, HOST, HeaderName, IF_MATCH};
+use hyper::http::request;
+use hyper::{Method, Request};
+use hyper_util::rt::TokioIo;
+use serde_json::Value;
+use tokio::time::timeout;
+
+use super::pinned;
+use super::wording::for_the_command_line;
+use crate::Error;
+use crate::api::http::body::API_BODY_MAX_BYTES;
+use crate::api::{
+    CHALLENGE_HEADER, IDEMPOTENCY_KEY, KeyDigest, PROOF, PublishedApi, TOKEN_HEADER, read_admin_key,
+};
+use crate::net::{BoxStream, Host};
+
+/// How long the command line waits for a connection to the node of its data directory, mostly on
+/// loopback.
+pub const CLIENT_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long it waits for the answer. A call may ring for 60 s by default before the switch answers.
+pub const CLIENT_ANSWER_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// The longest answer that it accepts, in bytes: three times a list of 20,000 channels of 1 KiB.
+pub const CLIENT_ANSWER_MAX_BYTES: usize = 64 * 1024 * 1024;
+
+/// Talks to one running node.
+#[derive(Clone)]
+pub struct Client {
+    host: Host,
+    directory: String,
+    api: PublishedApi,
+    admin_key: String,
+    /// Whether the node can prove that it has the admin key.
+    proves_key: bool,
+    timeout: Duration,
+}
+
+/// A node's answer.
+pub struct Reply {
+    /// The HTTP status.
+    pub status: u16,
+    /// The body, whole.
+    pub body: Bytes,
+}
+
+/// An answer that is still arriving.
+pub(crate) struct Download(hyper::body::Incoming);
+
+impl Download {
+    /// The next bytes; none at the end.
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
+        let frame = self.0.frame().await.transpose().map_err(broken)?;
+        Ok(frame.map(|frame| frame.into_data().unwrap_or_default()))
+    }
+}
+
+fn broken(error: impl std::fmt::Display) -> Error {
+    let message = format!("the node's answer stopped in the middle: {error}");
+    Error::Answer { status: 502, code: String::new(), message }
+}
+
+impl Client {
+    /// The node of this data directory.
+    ///
+    /// # Errors
+    /// If there is no node in it, or it has never run.
+    pub fn open(data_directory: &Path) -> Result<Self, Error> {
+        let directory = data_directory.display().to_string();
+        if !data_directory.exists() {
+            return Err(Error::NotInitialised { directory });
+        }
+        let host = Host::system(data_directory).map_err(Error::io(format!("open {directory}")))?;
+        let named = |error: Error| error.in_directory(data_directory);
+        let Some(admin_key) = read_admin_key(&host).map_err(named)? else {
+            return Err(Error::NotInitialised { directory });
+        };
+        match PublishedApi::read(&host).map_err(named)? {
+            Some(api) => {
+                let proves_key = PublishedApi::proves_key(&host).map_err(named)?;
+                let timeout = CLIENT_ANSWER_TIMEOUT;
+                Ok(Self { host, directory, api, admin_key, proves_key, timeout })
+            }
+            None => Err(Error::NotRunning { directory, detail: String::new() }),
+        }
+    }
+
+    /// Where this machine reaches the node, and whether over HTTPS.
+    #[cfg(feature = "console")]
+    pub(crate) fn address(&self) -> (SocketAddr, bool) {
+        (reachable(self.api.address), self.api.certificate_pem.is_some())
+    }
+
+    /// The time on this machine, in Unix milliseconds.
+    pub fn now_ms(&self) -> u64 {
+        self.host.clock.unix_ms()
+    }
+
+    /// Limits how long it waits for an answer.
+    pub fn with_timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
+    }
+
+    /// Sends a GET, and returns `data` of the answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub async fn get(&self, path: &str) -> Result<Value, Error> {
+        Ok(self.get_envelope(path).await?["data"].take())
+    }
+
+    /// Sends a GET, and returns the whole answer: a listing has more than its `data`.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub async fn get_envelope(&self, path: &str) -> Result<Value, Error> {
+        envelope(&self.request(Method::GET, path, Bytes::new()).await?)
+    }
+
+    /// Sends a POST of `data`, and returns `data` of the answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub async fn post(&self, path: &str, data: Value) -> Result<Value, Error> {
+        self.post_once(path, data, None).await
+    }
+
+    /// [`Client::post`] with a key: the node carries out the request once, however often it comes.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub async fn post_once(
+        &self,
+        path: &str,
+        data: Value,
+        key: Option<&IdempotencyKey>,
+    ) -> Result<Value, Error> {
+        let body = serde_json::json!({ "data": data }).to_string();
+        let key = key.map(|key| (HeaderName::from_static(IDEMPOTENCY_KEY), key.to_string()));
+        let reply = self.send(Method::POST, path, Bytes::from(body), key).await?;
+        Ok(envelope(&reply)?["data"].take())
+    }
+
+    /// Sends a PUT of `data`, which creates something, and returns `data` of the answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub async fn put(&self, path: &str, data: Value) -> Result<Value, Error> {
+        let body = Bytes::from(serde_json::json!({ "data": data }).to_string());
+        Ok(envelope(&self.request(Method::PUT, path, body).await?)?["data"].take())
+    }
+
+    /// Sends a PATCH with the fields that change, and returns `data` of the answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub async fn patch(&self, path: &str, data: Value) -> Result<Value, Error> {
+        let body = Bytes::from(serde_json::json!({ "data": data }).to_string());
+        Ok(envelope(&self.request(Method::PATCH, path, body).await?)?["data"].take())
+    }
+
+    /// Sends a request without a body, and returns `data` of the answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub async fn send_for_data(&self, method: Method, path: &str) -> Result<Value, Error> {
+        Ok(envelope(&self.request(method, path, Bytes::new()).await?)?["data"].take())
+    }
+
+    /// Writes a document if it still has this revision, and returns the whole answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub(crate) async fn write(
+        &self,
+        method: Method,
+        path: &str,
+        fields: &Value,
+        revision: Option<&str>,
+    ) -> Result<Value, Error> {
+        let body = Bytes::from(serde_json::json!({ "data": fields }).to_string());
+        let header = revision.map(|revision| (IF_MATCH, revision.to_owned()));
+        envelope(&self.send(method, path, body, header).await?)
+    }
+
+    /// Sends a POST of a file, and returns `data` of the answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or answers with an error.
+    pub(crate) async fn upload(&self, path: &str, file: Bytes) -> Result<Value, Error> {
+        Ok(envelope(&self.send_any(Method::POST, path, file, None).await?)?["data"].take())
+    }
+
+    /// Sends a GET, and writes the answer to `out` as it arrives, however long it is.
+    ///
+    /// # Errors
+    /// If the node cannot be reached, answers with an error, or stops in the middle.
+    pub(crate) async fn download(
+        &self,
+        path: &str,
+        out: &mut impl std::io::Write,
+    ) -> Result<(), Error> {
+        let mut download = self.begin_download(path).await?;
+        while let Some(bytes) = download.next().await? {
+            out.write_all(&bytes).map_err(Error::io("write the answer"))?;
+        }
+        Ok(())
+    }
+
+    /// Sends a GET whose answer the caller reads at its own pace.
+    pub(crate) async fn begin_download(&self, path: &str) -> Result<Download, Error> {
+        let stream = TokioIo::new(self.reach().await?);
+        let (mut sender, connection) = http1::handshake(stream).await.map_err(broken)?;
+        // It ends with the answer, which also reports its errors.
+        crate::spawn(async move { drop(connection.await) });
+        self.check_node(&mut sender).await.map_err(|error| self.not_running(&error.to_string()))?;
+        let request = self.head(Method::GET, path, None).body(Full::default()).map_err(broken)?;
+        let response = sender.send_request(request).await.map_err(broken)?;
+        let (status, body) = (response.status().as_u16(), response.into_body());
+        if status == 200 {
+            return Ok(Download(body));
+        }
+        let body = Limited::new(body, CLIENT_ANSWER_MAX_BYTES).collect().await.map_err(broken)?;
+        envelope(&Reply { status, body: body.to_bytes() }).and(Err(broken(status)))
+    }
+
+    /// Any request, with any answer.
+    ///
+    /// # Errors
+    /// If the node cannot be reached or does not answer in time.
+    pub async fn request(&self, method: Method, path: &str, body: Bytes) -> Result<Reply, Error> {
+        self.send(method, path, body, None).await
+    }
+
+    async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        header: Option<(HeaderName, String)>,
+    ) -> Result<Reply, Error> {
+        // The node would answer and close the connection, which looks as if it were not running.
+        if body.len() > API_BODY_MAX_BYTES {
+            return Err(Error::Answer {
+                status: 413,
+                code: "body_too_large".into(),
+                message: format!(
+                    "this is too large: it has {} bytes, and the node accepts {API_BODY_MAX_BYTES} \
+                     at once",
+                    body.len()
+                ),
+            });
+        }
+        self.send_any(method, path, body, header).await
+    }
+
+    async fn send_any(
+        &self,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        header: Option<(HeaderName, String)>,
+    ) -> Result<Reply, Error> {
+        let stream = self.reach().await?;
+        let address = reachable(self.api.address);
+        let not_running = |why: String| self.not_running(&why);
+        match timeout(self.timeout, self.exchange(stream, method, path, body, header)).await {
+            Ok(answer) => answer.map_err(|error| not_running(error.to_string())),
+            Err(_elapsed) => Err(Error::Answer {
+                status: 504,
+                code: "timed_out".into(),
+                message: format!(
+                    "the node at {address} did not answer within {} s. The command may have run: \
+                     check before you repeat it",
+                    self.timeout.as_secs()
+                ),
+            }),
+        }
+    }
+
+    fn not_running(&self, why: &str) -> Error {
+        let detail = format!(" (no answer at {}: {why})", reachable(self.api.address));
+        Error::NotRunning { directory: self.directory.clone(), detail }
+    }
+
+    /// Connects to the node.
+    async fn reach(&self) -> Result<BoxStream, Error> {
+        match timeout(CLIENT_CONNECT_TIMEOUT, self.connect(reachable(self.api.address))).await {
+            Ok(connected) => connected.map_err(|error| self.not_running(&error.to_string())),
+            Err(_elapsed) => Err(self.not_running("timed out")),
+        }
+    }
+
+    /// A request without its body.
+    fn head(
+        &self,
+        method: Method,
+        path: &str,
+        header: Option<(HeaderName, String)>,
+    ) -> request::Builder {
+        let request = Request::builder()
+            .method(method)
+            .uri(path)
+            .header(HOST, self.api.address.to_string())
+            .header(TOKEN_HEADER, &self.admin_key)
+            .header(CONTENT_TYPE, "application/json");
+        match header {
+            Some((name, value)) => request.header(name, value),
+            None => request,
+        }
+    }
+
+    async fn connect(&self, address: SocketAddr) -> std::io::Result<BoxStream> {
+        let stream = self.host.network.connect_tcp(address).await?;
+        match &self.api.certificate_pem {
+            None => Ok(stream),
+            Some(certificate) => pinned::connect(stream, certificate, address.ip()).await,
+        }
+    }
+
+    /// Makes sure that the node answers, before it gets the admin key. While the node is down,
+    /// anyone on the machine can listen on its port.
+    async fn check_node(
+        &self,
+        sender: &mut http1::SendRequest<Full<Bytes>>,
+    ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+        if !self.proves_key {
+            return Ok(());
+        }
+        let mut random = [0; 16];
+        self.host.random.fill(&mut random)?;
+        let challenge = format!("{:032x}", u128::from_be_bytes(random));
+        let request = Request::get("/health")
+            .header(HOST, self.api.address.to_string())
+            .header(CHALLENGE_HEADER, &challenge)
+            .body(Full::default())?;
+        let response = sender.send_request(request).await?;
+        let body = Limited::new(response.into_body(), CLIENT_ANSWER_MAX_BYTES).collect().await?;
+        let answer: Value = serde_json::from_slice(&body.to_bytes()).unwrap_or_default();
+        let proof = KeyDigest::of(self.admin_key.as_bytes()).proof(challenge.as_bytes());
+        if answer[PROOF] != proof {
+            return Err("another program is using this port, so the admin key was not sent".into());
+        }
+        Ok(sender.ready().await?)
+    }
+
+    async fn exchange(
+        &self,
+        stream: BoxStream,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        header: Option<(HeaderName, String)>,
+    ) -> Result<Reply, Box<dyn std::error::Error + Send + Sync>> {
+        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+        let request = self.head(method, path, header).body(Full::new(body))?;
+        let exchange = async {
+            self.check_node(&mut sender).await?;
+            let response = sender.send_request(request).await?;
+            let status = response.status().as_u16();
+            let body = Limited::new(response.into_body(), CLIENT_ANSWER_MAX_BYTES)
+                .collect()
+                .await?
+                .to_bytes();
+            Ok(Reply { status, body })
+        };
+        tokio::pin!(exchange);
+        tokio::select! {
+            biased;
+            reply = &mut exchange => reply,
+            // The connection may end with the answer already read into it.
+            _ended = connection => exchange.await,
+        }
+    }
+}
+
+/// The JSON of an answer, or the error that it reports.
+fn envelope(reply: &Reply) -> Result<Value, Error> {
+    let status = reply.status;
+    let envelope: Value = serde_json::from_slice(&reply.body).map_err(|_| Error::Answer {
+        status,
+        code: String::new(),
+        message: "another program answered in place of the fipple node: is its port in use?".into(),
+    })?;
+    if (200..300).contains(&status) {
+        return Ok(envelope);
+    }
+    // About accounts, a node answers like Crossbar: `message` is the code, `data` has the text.
+    let problems = problems(&envelope["data"]);
+    let (code, message) = match envelope["data"]["message"].as_str().or(problems.as_deref()) {
+        Some(message) => (envelope["message"].as_str(), Some(message)),
+        None => (envelope["error"].as_str(), envelope["message"].as_str()),
+    };
+    let code = code.unwrap_or_default().to_owned();
+    let message = for_the_command_line(&code, message.unwrap_or("the node gave no reason"));
+    Err(Error::Answer { status, code, message })
+}
+
+/// What is wrong with each field of a document; none for other errors.
+fn problems(data: &Value) -> Option<String> {
+    let fields = data.as_object()?.iter();
+    let rules = fields.flat_map(|(field, rules)| {
+        rules.as_object().into_iter().flatten().map(move |(_, rule)| (field, rule))
+    });
+    let problem = |(field, rule): (&String, &Value)| {
+        rule["message"].as_str().map(|message| format!("{field}: {message}"))
+    };
+    let problems: Vec<String> = rules.filter_map(problem).collect();
+    (!problems.is_empty()).then(|| problems.join("; "))
+}
+
+/// Where to reach a node: one that listens on all addresses is on loopback too.
+pub(crate) fn reachable(address: SocketAddr) -> SocketAddr {
+    let ip = match address.ip() {
+        IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
+        IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
+        ip => ip,
+    };
+    SocketAddr::new(ip, address.port())
+}
+
+/// `text` as one segment of a path.
+pub(crate) fn segment(text: &str) -> String {
+    let encode = |byte: u8| match byte {
+        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => {
+            char::from(byte).to_string()
+        }
+        _ => format!("%{byte:02X}"),
+    };
+    text.bytes().map(encode).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_segment_stays_one_segment() {
+        assert_eq!(segment("a/../b c?"), "a%2F..%2Fb%20c%3F");
+    }
+
+    #[test]
+    fn each_invalid_field_is_named() {
+        let body = r#"{"message":"invalid data","error":"400","data":{
+            "realm":{"unique":{"message":"is taken"}},"name":{"type":{"message":"is too long"}}}}"#;
+        let reply = Reply { status: 400, body: Bytes::from_static(body.as_bytes()) };
+        let Err(Error::Answer { message, .. }) = envelope(&reply) else { panic!("no error") };
+        assert_eq!(message, "name: is too long; realm: is taken");
+    }
+
+    #[test]
+    fn errors_say_why_without_the_terms_of_rest() {
+        let reply = |status, body: &'static str| Reply {
+            status,
+            body: Bytes::from_static(body.as_bytes()),
+        };
+        assert_eq!(
+            envelope(&reply(200, r#"{"data":[1]}"#)).unwrap(),
+            serde_json::json!({ "data": [1] })
+        );
+        let unknown = r#"{"data":null,"error":"unknown_switch","message":"no switch x. GET /v2"}"#;
+        let said = envelope(&reply(404, unknown)).unwrap_err().to_string();
+        assert!(said.starts_with("no switch x. ") && said.ends_with("`fipple switches`"), "{said}");
+        // As answers about accounts are.
+        let unknown = r#"{"data":{"message":"no account x."},"error":"404","message":"bad"}"#;
+        assert_eq!(envelope(&reply(404, unknown)).unwrap_err().to_string(), "no account x");
+        assert!(matches!(envelope(&reply(200, "<html>")), Err(Error::Answer { status: 200, .. })));
+    }
+}

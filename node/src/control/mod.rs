@@ -1,0 +1,9 @@
+//! Call control: talks to each `switch`, serves those that this node is `attached` to, and runs
+//! the steps of its `calls`.
+//!
+//! It imports only `base`, and knows no account or document. Higher layers plug in through the
+//! traits `Callflows` and `SwitchService`.
+
+pub(crate) mod attached;
+pub mod calls;
+pub mod switch;

@@ -1,0 +1,165 @@
+//! What belongs to a document but has paths of its own, such as the entries of a list.
+
+use fipple_crdt::{Edit, Write};
+use serde_json::{Map, Value, json};
+
+use super::collections::{refusal, unknown};
+use super::credentials::whitelabel_realm;
+use super::field::Field;
+use super::types::{RATEDECK, TASK, USER, WHITELABEL};
+use super::validation::{correct, validate};
+use super::{Accounts, PRIVATE, Place, Rejection, Requester, Rights};
+use crate::Error;
+use crate::pbx::rates::delete_parts;
+use crate::store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
+
+/// The kind of documents with files, such as a logo.
+const ATTACHMENT: &str = "attachment";
+
+/// A file that belongs to a document.
+pub(crate) struct Attachment {
+    /// Such as `image/png`.
+    pub(crate) content_type: String,
+    /// The contents, in Base64.
+    pub(crate) data: String,
+}
+
+/// Corrects and checks the fields of such a part.
+pub(crate) fn checked(
+    fields: &[Field],
+    mut part: Map<String, Value>,
+) -> Result<Map<String, Value>, Rejection> {
+    part.retain(|name, value| !value.is_null() && name != "id");
+    correct(fields, &mut part);
+    let problems = validate(fields, &part).or_none();
+    problems.map_or(Ok(part), |problems| Err(Rejection::Invalid(problems)))
+}
+
+impl Accounts {
+    /// A document with its private fields, if the caller may see it.
+    pub(crate) async fn stored(
+        &self,
+        rights: &Rights,
+        place: Place<'_>,
+    ) -> Result<Map<String, Value>, Error> {
+        let fields = self.entry(place).await?.map(|entry| entry.fields());
+        let own = fields.filter(|fields| rights.covers(place.kind.name, place.id, fields));
+        Ok(own.ok_or_else(|| unknown(place))?)
+    }
+
+    /// Changes private fields of a document: objects are merged, and null removes a value.
+    pub(crate) async fn change_private(
+        &self,
+        requester: &Requester,
+        place: Place<'_>,
+        changes: Map<String, Value>,
+    ) -> Result<(), Error> {
+        self.count_large(&requester.caller, &changes)?;
+        let names = changes.keys().map(|name| name.trim_start_matches(PRIVATE).to_owned());
+        let audited = ("patch", names.collect());
+        let write = Write::new(database_of(place.account), place.id, Edit::Patch(changes));
+        let written = self.write_audited(requester, place, audited, write).await;
+        written.map_err(|error| refusal(error, place))
+    }
+
+    /// Notes something in private fields of a document. It is no change for the audit log.
+    #[cfg(feature = "tasks")]
+    pub(crate) async fn remember(
+        &self,
+        place: Place<'_>,
+        notes: Map<String, Value>,
+    ) -> Result<(), Error> {
+        let write = Write::new(database_of(place.account), place.id, Edit::Patch(notes));
+        self.documents().write(write).await.map(drop)
+    }
+
+    /// The file with this name that belongs to a document.
+    pub(crate) async fn attachment(
+        &self,
+        place: Place<'_>,
+        name: &str,
+    ) -> Result<Attachment, Error> {
+        let id = attachment_id(place, name);
+        let found = self.documents().get(&database_of(place.account), &id).await?;
+        let mut fields = found.map(|entry| entry.fields()).unwrap_or_default();
+        let mut text = |name: &str| match fields.remove(name) {
+            Some(Value::String(text)) => Some(text),
+            _ => None,
+        };
+        let found = text("content_type").zip(text("data"));
+        let (content_type, data) = found.ok_or_else(|| Rejection::Unknown(name.to_owned()))?;
+        Ok(Attachment { content_type, data })
+    }
+
+    /// Counts a file that a client sends.
+    pub(crate) fn count_file(
+        &self,
+        requester: &Requester,
+        file: &Attachment,
+    ) -> Result<(), Rejection> {
+        let fields = Map::from_iter([("data".to_owned(), file.data.as_str().into())]);
+        self.count_large(&requester.caller, &fields)?;
+        self.count_new(&requester.caller, &fields)
+    }
+
+    /// Replaces the file with this name, or deletes it.
+    pub(crate) async fn attach(
+        &self,
+        requester: &Requester,
+        place: Place<'_>,
+        name: &str,
+        file: Option<Attachment>,
+    ) -> Result<(), Error> {
+        let (database, id) = (database_of(place.account), attachment_id(place, name));
+        let is_there = self.documents().get(&database, &id).await?.is_some();
+        let edit = match file {
+            None if !is_there => return Ok(()),
+            None => Edit::Delete,
+            Some(Attachment { content_type, data }) => {
+                let fields = json!({
+                    TYPE_INDEX: ATTACHMENT, "content_type": content_type, "data": data,
+                });
+                let fields = fields.as_object().cloned().unwrap_or_default();
+                if is_there { Edit::Replace(fields) } else { Edit::Create(fields) }
+            }
+        };
+        let write = Write::new(database, id, edit);
+        let written = self.write_audited(requester, place, ("patch", vec![name.to_owned()]), write);
+        written.await.map_err(|error| refusal(error, place))
+    }
+
+    /// Deletes all files of a document.
+    pub(super) async fn delete_attachments(
+        &self,
+        requester: &Requester,
+        place: Place<'_>,
+    ) -> Result<(), Error> {
+        let names: &[&str] = match place.kind.name {
+            RATEDECK => {
+                let all = attachment_id(place, "");
+                return delete_parts(self.documents(), place.account, &all).await;
+            }
+            TASK => &["input", "output"],
+            USER => &["photo"],
+            WHITELABEL => &["logo", "icon", "welcome"],
+            _ => &[],
+        };
+        for name in names {
+            self.attach(requester, place, name, None).await?;
+        }
+        Ok(())
+    }
+
+    /// The account whose Monster UI has this domain.
+    pub(crate) async fn account_of_domain(&self, domain: &str) -> Result<String, Error> {
+        let realm = whitelabel_realm(domain);
+        let found = self.documents().claimants("plain_realm", "", &realm).await?;
+        let account = found.iter().find_map(|place| place.database.strip_prefix(ACCOUNT_DATABASE));
+        let unknown = || Rejection::Unknown(format!("branding for {domain:?}"));
+        Ok(account.map(str::to_owned).ok_or_else(unknown)?)
+    }
+}
+
+fn attachment_id(place: Place<'_>, name: &str) -> String {
+    format!("{}.{name}", place.id)
+}

@@ -1,0 +1,136 @@
+//! The phones of people, and what has to be entered on them.
+
+use fipple_crdt::{Edit, Write};
+use serde::Serialize;
+use serde_json::{Map, json};
+
+use super::draft::Draft;
+use super::office::{Office, full_name};
+use super::saving::{invalid, label};
+use super::{at, kind};
+use crate::Error;
+use crate::base::passwords;
+use crate::pbx::accounts::{Accounts, Place, Rejection, Requester, Rights, text_in};
+use crate::store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
+
+/// What a phone logs in with.
+#[derive(Debug, Serialize)]
+pub(crate) struct PhoneLogin {
+    /// The ID of the device.
+    pub(crate) id: String,
+    pub(crate) name: String,
+    pub(crate) username: String,
+    pub(crate) password: String,
+    pub(crate) realm: String,
+}
+
+impl Draft<'_> {
+    fn phone_password(&self) -> Result<String, Error> {
+        passwords::password(&*self.accounts.inner.host.random, passwords::PHONE_PASSWORD_LENGTH)
+    }
+
+    /// Its username is the extension, a number if that is taken, and the node's suffix. Returns its
+    /// ID.
+    pub(super) async fn add_phone(
+        &mut self,
+        office: &Office,
+        (user, name): (&str, &str),
+        extension: &str,
+        mac: Option<&str>,
+    ) -> Result<String, Error> {
+        let further = (2..).map(|number: u32| format!("{extension}-{number}"));
+        let suffix = self.accounts.documents().name_suffix();
+        let mut usernames =
+            std::iter::once(extension.to_owned()).chain(further).map(|name| name + &suffix);
+        let username = usernames.find(|name| !office.has_sip_username(name));
+        let sip = json!({ "username": username, "password": self.phone_password()? });
+        let phone = json!({ "name": name, "owner_id": user, "sip": sip, "mac_address": mac });
+        self.write("devices", None, phone).await
+    }
+}
+
+impl Accounts {
+    /// Gives a person another phone, or an existing phone a new password. Returns its ID.
+    ///
+    /// # Errors
+    /// [`Rejection`], or if the document cannot be written.
+    pub(crate) async fn set_up_phone(
+        &self,
+        requester: &Requester,
+        account: &str,
+        id: &str,
+        phone: Option<&str>,
+    ) -> Result<String, Error> {
+        let office = Office::read(self, account).await?;
+        let (person, mut draft) = (office.person(id)?, Draft::new(self, requester, account));
+        let Some(phone) = phone else {
+            let missing = || invalid("extension", "required", "a phone or a mailbox needs one");
+            let extension = person.extension().ok_or_else(missing)?;
+            let name = label(&full_name(person.user));
+            return draft.add_phone(&office, (id, &name), extension, None).await;
+        };
+        let present = person.phones.iter().find(|(own, _)| *own == phone);
+        let present = present.ok_or_else(|| Rejection::Unknown(format!("phone {phone:?}")))?;
+        let change = json!({ "sip": { "password": draft.phone_password()? } });
+        draft.write("devices", Some(*present), change).await
+    }
+
+    /// Gives a user a device for the phone in his browser, unless he has it. Returns its ID.
+    ///
+    /// # Errors
+    /// [`Rejection::Unknown`], or if the document cannot be written.
+    pub(crate) async fn browser_device(&self, account: &str, user: &str) -> Result<String, Error> {
+        let office = Office::read(self, account).await?;
+        let (person, id) = (office.person(user)?, format!("{BROWSER_DEVICE}{user}"));
+        let (documents, database) = (self.documents(), database_of(account));
+        // Other phones show what was entered on them.
+        let own = |what| at(person.user, &["caller_id", "internal", what]).as_str();
+        let mut shown =
+            json!({ "name": own("name").map_or(label(&full_name(person.user)), label) });
+        if let Some(number) = own("number").or(person.extension()) {
+            shown["number"] = number.into();
+        }
+        let caller_id = json!({ "internal": shown });
+        let present = documents.get(&database, &id).await?.map(|entry| entry.fields());
+        if let Some(present) = present {
+            if *at(&present, &["caller_id", "internal"]) != shown {
+                let change = Map::from_iter([("caller_id".to_owned(), caller_id)]);
+                documents.write(Write::new(database, &id, Edit::Patch(change))).await?;
+            }
+            return Ok(id);
+        }
+        let random = &*self.inner.host.random;
+        let password = passwords::password(random, passwords::PHONE_PASSWORD_LENGTH)?;
+        let username = format!("browser-{}", &self.new_id()?[..12]);
+        let device = json!({
+            TYPE_INDEX: "device", "name": "Browser", "device_type": "softphone", "enabled": true,
+            "owner_id": user, "sip": { "username": username, "password": password },
+            "caller_id": caller_id,
+        });
+        documents.put(&database, &id, device).await?;
+        Ok(id)
+    }
+
+    /// What a phone logs in with. The caller decides who may learn it.
+    ///
+    /// # Errors
+    /// [`Rejection::Unknown`], or if this node cannot open the password.
+    pub(crate) async fn phone_login(&self, account: &str, id: &str) -> Result<PhoneLogin, Error> {
+        let device =
+            self.stored(&Rights::All, Place { account, kind: kind("devices")?, id }).await?;
+        let fields = self.stored(&Rights::All, Place::of_account(account)).await?;
+        let sealed = at(&device, &["sip", "password"]);
+        if sealed.is_null() {
+            return Err(Rejection::Unknown(format!("password for the phone {id:?}")).into());
+        }
+        let password = self.documents().open_secret(&database_of(account), sealed).await?;
+        let password = password.ok_or(Error::SecretsLocked)?;
+        Ok(PhoneLogin {
+            id: id.to_owned(),
+            name: text_in(&device, "name").to_owned(),
+            username: at(&device, &["sip", "username"]).as_str().unwrap_or_default().to_owned(),
+            password: password.as_str().unwrap_or_default().to_owned(),
+            realm: text_in(&fields, "realm").to_owned(),
+        })
+    }
+}

@@ -1,0 +1,227 @@
+//! Removes a person with everything that he owns, and the references to him.
+
+use std::collections::BTreeSet;
+
+use fipple_crdt::Write;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::office::{Office, Person, numbers_of, owned};
+use super::{Fields, at, kind};
+use crate::Error;
+use crate::pbx::accounts::{Accounts, Edit, Place, Rejection, Requester, Rights, text_in};
+use crate::store::documents::{MAILBOX_INDEX, database_of};
+
+/// A document of somebody else that names a person, or something of his.
+#[derive(Debug, Serialize)]
+pub(crate) struct Mention {
+    collection: &'static str,
+    id: String,
+    name: String,
+    /// Whether it still refers to him after he is removed. An admin has to choose a replacement.
+    needs_attention: bool,
+    /// What takes him out of it.
+    #[serde(skip)]
+    patch: Option<Value>,
+}
+
+/// What the removal of a person has done.
+#[derive(Debug, Serialize)]
+pub(crate) struct Removed {
+    /// The person as he was.
+    #[serde(flatten)]
+    person: Value,
+    deleted: Vec<Value>,
+    deleted_messages: usize,
+    named_by: Vec<Mention>,
+}
+
+/// The IDs of a person's documents.
+type Ids<'a> = BTreeSet<&'a str>;
+
+fn name_of(id: &str, document: &Fields) -> String {
+    let names = [text_in(document, "name")].into_iter().chain(numbers_of(document));
+    { names }.find(|name| !name.is_empty()).unwrap_or(id).to_owned()
+}
+
+fn is_among(value: &Value, ids: &Ids<'_>) -> bool {
+    value.as_str().is_some_and(|id| ids.contains(id))
+}
+
+/// Whether one of the IDs occurs anywhere in a flow.
+fn names(value: &Value, ids: &Ids<'_>) -> bool {
+    match value {
+        Value::Array(elements) => elements.iter().any(|element| names(element, ids)),
+        Value::Object(fields) => fields.values().any(|field| names(field, ids)),
+        other => is_among(other, ids),
+    }
+}
+
+/// A flow whose groups ring without these members. A group keeps its last one: somebody has to
+/// decide who rings instead.
+fn without_members(mut step: Value, ids: &Ids<'_>) -> Value {
+    if let Some(Value::Array(members)) = step.pointer_mut("/data/endpoints")
+        && !members.iter().all(|member| is_among(&member["id"], ids))
+    {
+        members.retain(|member| !is_among(&member["id"], ids));
+    }
+    if let Some(Value::Object(children)) = step.get_mut("children") {
+        children.values_mut().for_each(|child| *child = without_members(child.take(), ids));
+    }
+    step
+}
+
+/// The patch that removes these keys from an object; none if it has none of them.
+fn without_keys(object: &Value, ids: &Ids<'_>) -> Option<Value> {
+    let keys = object.as_object()?.keys().filter(|key| ids.contains(key.as_str()));
+    let patch: Fields = keys.map(|key| (key.clone(), Value::Null)).collect();
+    (!patch.is_empty()).then_some(Value::Object(patch))
+}
+
+impl Mention {
+    fn new(collection: &'static str, id: &str, document: &Fields, patch: Option<Value>) -> Self {
+        let (id, name) = (id.to_owned(), name_of(id, document));
+        Self { collection, id, name, needs_attention: false, patch }
+    }
+}
+
+impl Accounts {
+    /// The documents that name a person.
+    pub(super) async fn mentions(
+        &self,
+        account: &str,
+        office: &Office,
+        person: &Person<'_>,
+    ) -> Result<Vec<Mention>, Error> {
+        let all = async |collection| self.all_of(&Rights::All, account, kind(collection)?).await;
+        let conferences = all("conferences").await?;
+        let own = [&office.devices, &office.mailboxes, &office.callflows, &conferences];
+        let own = own.into_iter().flat_map(|documents| owned(documents, person.id));
+        let ids: Ids<'_> = own.map(|(id, _)| id.as_str()).chain([person.id]).collect();
+        let mut found = Vec::new();
+        for (id, group) in all("groups").await? {
+            let members = at(&group, &["endpoints"]);
+            let Some(patch) = without_keys(members, &ids) else { continue };
+            let count = |object: &Value| object.as_object().map(Fields::len);
+            let needs_attention = count(members) == count(&patch);
+            let mention = Mention::new("groups", &id, &group, Some(json!({ "endpoints": patch })));
+            found.push(Mention { needs_attention, ..mention });
+        }
+        // A queue does not list its agents: each user lists his queues.
+        for (id, queue) in all("queues").await? {
+            let is_agent = |user: &Fields| names(at(user, &["queues"]), &Ids::from([id.as_str()]));
+            if is_agent(person.user) {
+                let needs_attention =
+                    office.users.values().filter(|one| is_agent(one)).count() == 1;
+                found
+                    .push(Mention { needs_attention, ..Mention::new("queues", &id, &queue, None) });
+            }
+        }
+        for (id, directory) in all("directories").await? {
+            let users = at(&directory, &["users"]);
+            let others = users.as_array().into_iter().flatten().filter(|user| *user != person.id);
+            let patch = names(users, &ids).then(|| json!({ "users": others.collect::<Vec<_>>() }));
+            if patch.is_some() || !at(person.user, &["directories", &id]).is_null() {
+                found.push(Mention::new("directories", &id, &directory, patch));
+            }
+        }
+        for (id, device) in office.devices.iter().filter(|(id, _)| !ids.contains(id.as_str())) {
+            let guests = without_keys(at(device, &["hotdesk", "users"]), &ids);
+            let patch = guests.map(|guests| json!({ "hotdesk": { "users": guests } }));
+            found.extend(patch.map(|patch| Mention::new("devices", id, device, Some(patch))));
+        }
+        for (id, callflow) in office.callflows.iter().filter(|(id, _)| !ids.contains(id.as_str())) {
+            let flow = at(callflow, &["flow"]);
+            if names(flow, &ids) {
+                let rest = without_members(flow.clone(), &ids);
+                let needs_attention = names(&rest, &ids);
+                let patch = (rest != *flow).then(|| json!({ "flow": rest }));
+                found.push(Mention {
+                    needs_attention,
+                    ..Mention::new("callflows", id, callflow, patch)
+                });
+            }
+        }
+        Ok(found)
+    }
+
+    /// Removes a person. His phones go first, so that they stop working at once, and the user goes
+    /// last, so that the caller can try again after an error.
+    ///
+    /// # Errors
+    /// [`Rejection::Unknown`], or if the documents cannot be written.
+    pub(crate) async fn remove_person(
+        &self,
+        requester: &Requester,
+        account: &str,
+        id: &str,
+    ) -> Result<Removed, Error> {
+        let office = Office::read(self, account).await?;
+        let person = office.person(id)?;
+        let named_by = self.mentions(account, &office, &person).await?;
+        let mut deleted = Vec::new();
+        let mut delete = async |collection: &str, id: &str| {
+            let place = Place { account, kind: kind(collection)?, id };
+            match self.delete(requester, &Rights::All, place, None).await {
+                Ok(_) => deleted.push(json!({ "collection": collection, "id": id })),
+                Err(Error::Rejected(Rejection::Unknown(_))) => {}
+                Err(error) => return Err(error),
+            }
+            Ok(())
+        };
+        let conferences = self.all_of(&Rights::All, account, kind("conferences")?).await?;
+        for (collection, all) in [
+            ("devices", &office.devices),
+            ("callflows", &office.callflows),
+            ("conferences", &conferences),
+        ] {
+            for (own, _) in owned(all, id) {
+                delete(collection, own).await?;
+            }
+        }
+        for Mention { collection, id, patch, .. } in &named_by {
+            let Some(Value::Object(patch)) = patch.clone() else { continue };
+            let place = Place { account, kind: kind(collection)?, id };
+            self.change(requester, &Rights::All, place, Edit::Patch, patch, None).await?;
+        }
+        let mut deleted_messages = 0;
+        for (own, mailbox) in owned(&office.mailboxes, id) {
+            deleted_messages += self.delete_messages(account, own).await?;
+            for greeting in self.own_greetings(account, &office, (own, mailbox)).await? {
+                delete("media", &greeting).await?;
+            }
+            delete("vmboxes", own).await?;
+        }
+        delete("users", id).await?;
+        Ok(Removed { person: person.shown(), deleted, deleted_messages, named_by })
+    }
+
+    async fn delete_messages(&self, account: &str, mailbox: &str) -> Result<usize, Error> {
+        let (documents, database) = (self.documents(), database_of(account));
+        let messages = documents.find_all(&database, MAILBOX_INDEX, mailbox).await?;
+        let deletes = messages.iter().map(|message| {
+            documents.write(Write::new(&database, &message.document, fipple_crdt::Edit::Delete))
+        });
+        documents.in_bulk(deletes).await.into_iter().try_for_each(|deleted| deleted.map(drop))?;
+        Ok(messages.len())
+    }
+
+    /// The greetings of a mailbox that no other mailbox, callflow or menu plays.
+    async fn own_greetings(
+        &self,
+        account: &str,
+        office: &Office,
+        (id, mailbox): (&str, &Fields),
+    ) -> Result<Vec<String>, Error> {
+        let menus = self.all_of(&Rights::All, account, kind("menus")?).await?;
+        let is_shared = |greeting: &str| {
+            let others = office.mailboxes.iter().chain(&office.callflows).chain(&menus);
+            let mut values =
+                others.filter(|(other, _)| *other != id).flat_map(|(_, one)| one.values());
+            values.any(|value| names(value, &Ids::from([greeting])))
+        };
+        let greetings = at(mailbox, &["media"]).as_object().into_iter().flat_map(Fields::values);
+        let greetings = greetings.filter_map(Value::as_str);
+        Ok(greetings.filter(|greeting| !is_shared(greeting)).map(str::to_owned).collect())
+    }
+}

@@ -1,0 +1,378 @@
+//! Adds and changes people.
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::draft::Draft;
+use super::office::{Office, Person, full_name, is_outside, rings};
+use super::restriction::MayCall;
+use super::{Fields, at, kind};
+use crate::Error;
+use crate::base::passwords;
+use crate::pbx::accounts::numbers::is_number;
+use crate::pbx::accounts::passwords::check_password;
+use crate::pbx::accounts::{Accounts, Place, Problems, Rejection, Requester, text_in};
+use crate::pbx::emergency_numbers;
+
+/// The extensions from which a new person gets the first free one.
+const EXTENSIONS: std::ops::Range<u32> = 101..1_000_000;
+
+/// How long a person's phones ring before the mailbox answers, in seconds.
+const RING_SECONDS: u32 = 20;
+
+const PIN_DIGITS: usize = 6;
+
+/// The longest name of a phone, mailbox or callflow, in characters.
+const NAME_MAX: usize = 128;
+
+/// What a client says about a person. What it leaves out stays as it is.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PersonChange {
+    first_name: Option<String>,
+    last_name: Option<String>,
+    email: Option<String>,
+    extension: Option<String>,
+    /// Numbers in the public telephone network.
+    numbers: Option<Vec<String>>,
+    /// Whether the mailbox takes the calls that he does not answer.
+    voicemail: Option<bool>,
+    pin: Option<String>,
+    may_call: Option<MayCall>,
+    is_admin: Option<bool>,
+    username: Option<String>,
+    password: Option<String>,
+    /// Whether he is to have a phone. New people get one.
+    phone: Option<bool>,
+    /// The MAC address of his new phone.
+    mac_address: Option<String>,
+    /// The zone of the phones; empty for the main zone.
+    pub(crate) zone: Option<String>,
+}
+
+/// What has become of a person.
+#[derive(Debug, Default)]
+pub(crate) struct Saved {
+    pub(crate) id: String,
+    /// The ID of a new phone.
+    pub(crate) phone: Option<String>,
+    /// The PIN that the node has chosen for a new mailbox.
+    pub(crate) pin: Option<String>,
+    /// The numbers that will not ring until the provider assigns them to the account.
+    pub(crate) unassigned: Vec<String>,
+}
+
+/// The numbers that a person is to have, after they were checked.
+struct Numbers {
+    extension: Option<String>,
+    outside: Vec<String>,
+}
+
+pub(super) fn invalid(field: &str, rule: &str, why: impl Into<String>) -> Error {
+    Rejection::Invalid(Problems::one(field, rule, why)).into()
+}
+
+fn is_digits(text: &str, lengths: std::ops::RangeInclusive<usize>) -> bool {
+    lengths.contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// A person's name, as far as it fits into another document.
+pub(super) fn label(name: &str) -> String {
+    name.chars().take(NAME_MAX).collect()
+}
+
+impl PersonChange {
+    pub(crate) fn check_zone(&self, has_switch: impl Fn(&str) -> bool) -> Result<(), Error> {
+        match self.zone.as_deref().map(str::trim) {
+            Some(zone) if !zone.is_empty() && !has_switch(zone) => {
+                Err(invalid("zone", "enum", format!("the account has no switch in {zone}")))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Accounts {
+    /// Adds a person, or changes the one with this ID. If anything is refused, nothing changes.
+    ///
+    /// # Errors
+    /// [`Rejection`], or if the documents cannot be written.
+    pub(crate) async fn save_person(
+        &self,
+        requester: &Requester,
+        account: &str,
+        id: Option<&str>,
+        wanted: PersonChange,
+    ) -> Result<Saved, Error> {
+        let office = Office::read(self, account).await?;
+        let person = id.map(|id| office.person(id)).transpose()?;
+        let numbers = self.numbers_for(account, &office, person.as_ref(), &wanted).await?;
+        let saving = Saving { office: &office, person, wanted, numbers };
+        saving.check()?;
+        let mut draft = Draft::new(self, requester, account);
+        let saved = saving.write(&mut draft).await;
+        let mut saved = draft.finish(saved).await?;
+        if saving.wanted.numbers.is_some() {
+            for id in &saving.numbers.outside {
+                let place = Place { account, kind: kind("phone_numbers")?, id };
+                if !Box::pin(self.assign_number(requester, place)).await.unwrap_or(false) {
+                    saved.unassigned.push(id.clone());
+                }
+            }
+        }
+        Ok(saved)
+    }
+
+    async fn numbers_for(
+        &self,
+        account: &str,
+        office: &Office,
+        person: Option<&Person<'_>>,
+        wanted: &PersonChange,
+    ) -> Result<Numbers, Error> {
+        let country = self.country(account).await?;
+        let check_free = |field: &str, number: &str| match office.holder(number, person) {
+            Some(holder) => Err(invalid(field, "unique", format!("{number} belongs to {holder}"))),
+            None => Ok(()),
+        };
+        let present = person.and_then(Person::extension);
+        let extension = match wanted.extension.as_deref().map(str::trim) {
+            Some(extension) if Some(extension) != present && !extension.is_empty() => {
+                if !is_digits(extension, 2..=6) {
+                    return Err(invalid("extension", "pattern", "must have 2 to 6 digits"));
+                }
+                if let Some(why) = emergency_numbers::refusal(extension, &country) {
+                    return Err(invalid("extension", "forbidden", why));
+                }
+                check_free("extension", extension)?;
+                Some(extension.to_owned())
+            }
+            None if person.is_some() => present.map(str::to_owned),
+            _ => present.map(str::to_owned).or_else(|| {
+                EXTENSIONS.map(|number| number.to_string()).find(|number| {
+                    office.holder(number, None).is_none()
+                        && !office.has_sip_username(number)
+                        && !emergency_numbers::is_emergency(number, &country)
+                })
+            }),
+        };
+        let Some(typed) = &wanted.numbers else {
+            let present = person.into_iter().flat_map(Person::numbers);
+            let outside = present.filter(|number| is_outside(number)).map(str::to_owned).collect();
+            return Ok(Numbers { extension, outside });
+        };
+        let mut outside = Vec::new();
+        for typed in typed {
+            let number = self.number_meant(account, typed.trim()).await?;
+            if !is_number(&number) {
+                let why = format!("{typed} is not a phone number: write it like +14155550100");
+                return Err(invalid("numbers", "pattern", why));
+            }
+            check_free("numbers", &number)?;
+            if !outside.contains(&number) {
+                outside.push(number);
+            }
+        }
+        Ok(Numbers { extension, outside })
+    }
+}
+
+struct Saving<'a> {
+    office: &'a Office,
+    /// None if he is new.
+    person: Option<Person<'a>>,
+    wanted: PersonChange,
+    numbers: Numbers,
+}
+
+impl Saving<'_> {
+    fn has_voicemail(&self) -> bool {
+        let present = || self.person.as_ref().is_none_or(Person::has_voicemail);
+        self.wanted.voicemail.unwrap_or_else(present)
+    }
+
+    /// Refuses what the checks of the single documents would accept, or would name badly.
+    fn check(&self) -> Result<(), Error> {
+        let PersonChange { pin, password, phone, .. } = &self.wanted;
+        password.as_deref().map_or(Ok(()), check_password)?;
+        if pin.as_ref().is_some_and(|pin| !is_digits(pin, 4..=15)) {
+            return Err(invalid("pin", "pattern", "must have 4 to 15 digits"));
+        }
+        if self.wanted.mac_address.is_some() && !self.wants_phone() {
+            return Err(invalid("mac_address", "forbidden", "is only for a new phone"));
+        }
+        let person = self.person.as_ref();
+        if pin.is_some() && !self.has_voicemail() && person.is_none_or(|one| one.mailbox.is_none())
+        {
+            return Err(invalid("pin", "forbidden", "needs a mailbox"));
+        }
+        let Some(person) = person else { return Ok(()) };
+        if self.numbers.extension.is_none() && (self.wants_phone() || self.wants_mailbox()) {
+            return Err(invalid("extension", "required", "a phone or a mailbox needs one"));
+        }
+        if *phone == Some(false) && !person.phones.is_empty() {
+            return Err(invalid("phone", "forbidden", "to remove a phone, delete its device"));
+        }
+        let is_plain = person.callflow.is_none_or(|(_, callflow)| rings(callflow, person.id))
+            && (person.unanswered().is_null() || person.has_voicemail());
+        if self.has_voicemail() != person.has_voicemail() && !is_plain {
+            let why = "the callflow of this person has other steps: change it there";
+            return Err(invalid("voicemail", "forbidden", why));
+        }
+        Ok(())
+    }
+
+    fn wants_phone(&self) -> bool {
+        let person = self.person.as_ref();
+        self.wanted.phone.unwrap_or(person.is_none())
+            && person.is_none_or(|person| person.phones.is_empty())
+    }
+
+    fn wants_mailbox(&self) -> bool {
+        self.person.as_ref().is_none_or(|one| one.mailbox.is_none() && !one.has_voicemail())
+            && self.has_voicemail()
+    }
+
+    /// The user comes first: if the node dies half-way, people see the person and can remove him.
+    async fn write(&self, draft: &mut Draft<'_>) -> Result<Saved, Error> {
+        let present = self.person.as_ref().and_then(|one| self.office.users.get_key_value(one.id));
+        let id = draft.write("users", present, self.user()).await?;
+        let name = self.name();
+        let mut saved = Saved { id, ..Saved::default() };
+        let mailbox = self.write_mailbox(draft, &mut saved).await?;
+        self.write_callflow(draft, &saved.id, mailbox).await?;
+        for phone in self.person.iter().flat_map(|person| &person.phones) {
+            if let Some(name) = self.renamed(phone.1) {
+                draft.write("devices", Some(*phone), json!({ "name": name })).await?;
+            }
+        }
+        if let Some(extension) = self.numbers.extension.as_ref().filter(|_| self.wants_phone()) {
+            let (owner, mac) = ((saved.id.as_str(), name.as_str()), &self.wanted.mac_address);
+            saved.phone =
+                Some(draft.add_phone(self.office, owner, extension, mac.as_deref()).await?);
+        }
+        Ok(saved)
+    }
+
+    fn name(&self) -> String {
+        let part = |wanted: &Option<String>, field: &str| {
+            let present = self.person.as_ref().map_or("", |person| text_in(person.user, field));
+            wanted.as_deref().map_or(present, str::trim).to_owned()
+        };
+        let PersonChange { first_name, last_name, .. } = &self.wanted;
+        label(&format!("{} {}", part(first_name, "first_name"), part(last_name, "last_name")))
+    }
+
+    /// The new name of a document that was named after the person.
+    fn renamed(&self, document: &Fields) -> Option<String> {
+        let (former, name) = (full_name(self.person.as_ref()?.user), self.name());
+        let rest = text_in(document, "name").strip_prefix(&former)?;
+        (former != name).then(|| label(&format!("{name}{rest}")))
+    }
+
+    /// The patch for the user.
+    fn user(&self) -> Value {
+        let PersonChange { first_name, last_name, email, username, password, .. } = &self.wanted;
+        let mut user = json!({});
+        for (field, text) in [("first_name", first_name), ("last_name", last_name)] {
+            text.iter().for_each(|text| user[field] = text.trim().into());
+        }
+        for (field, text) in [("email", email), ("username", username), ("zone", &self.wanted.zone)]
+        {
+            let filled = |text: &String| json!(Some(text.trim()).filter(|text| !text.is_empty()));
+            text.iter().for_each(|text| user[field] = filled(text));
+        }
+        password.iter().for_each(|password| user["password"] = password.as_str().into());
+        if let Some(is_admin) = self.wanted.is_admin {
+            user["priv_level"] = if is_admin { "admin" } else { "user" }.into();
+        }
+        let person = self.person.as_ref();
+        let present = person.map_or(MayCall::Everywhere, |person| MayCall::of(person.user));
+        if let Some(may_call) = self.wanted.may_call.filter(|may_call| *may_call != present) {
+            user["call_restriction"] = may_call.restriction();
+        }
+        let Numbers { extension, outside } = &self.numbers;
+        if extension.as_deref() != person.and_then(Person::extension) {
+            // His phones keep their usernames, so that they need not be set up again.
+            user["presence_id"] = json!(extension);
+            user["caller_id"]["internal"]["number"] = json!(extension);
+        }
+        let shown =
+            person.and_then(|one| at(one.user, &["caller_id", "external", "number"]).as_str());
+        let was_own = |shown: &str| person.is_some_and(|one| one.numbers().any(|own| own == shown));
+        let follows_numbers = match shown {
+            Some(shown) => was_own(shown) && !outside.iter().any(|own| own == shown),
+            None => outside.iter().any(|own| !was_own(own)),
+        };
+        if follows_numbers {
+            user["caller_id"]["external"]["number"] = json!(outside.first());
+        }
+        user
+    }
+
+    /// Returns the ID of the mailbox, if he has one.
+    async fn write_mailbox(
+        &self,
+        draft: &mut Draft<'_>,
+        saved: &mut Saved,
+    ) -> Result<Option<String>, Error> {
+        let (person, extension) = (self.person.as_ref(), &self.numbers.extension);
+        let present = person.and_then(|person| person.mailbox);
+        let mut change = match present {
+            Some((_, mailbox)) => {
+                let mut change = json!({});
+                self.renamed(mailbox).into_iter().for_each(|name| change["name"] = name.into());
+                if mailbox.get("mailbox").and_then(Value::as_str)
+                    == person.and_then(Person::extension)
+                {
+                    change["mailbox"] = json!(extension);
+                }
+                change
+            }
+            None if self.wants_mailbox() => {
+                if self.wanted.pin.is_none() {
+                    let random = &*draft.accounts.inner.host.random;
+                    saved.pin = Some(passwords::drawn(random, b"0123456789", PIN_DIGITS)?);
+                }
+                let (name, owner, pin) = (self.name(), &saved.id, &saved.pin);
+                json!({ "name": name, "owner_id": owner, "mailbox": extension, "pin": pin })
+            }
+            None => return Ok(None),
+        };
+        self.wanted.pin.iter().for_each(|pin| change["pin"] = pin.as_str().into());
+        draft.write("vmboxes", present, change).await.map(Some)
+    }
+
+    async fn write_callflow(
+        &self,
+        draft: &mut Draft<'_>,
+        user: &str,
+        mailbox: Option<String>,
+    ) -> Result<(), Error> {
+        let (person, Numbers { extension, outside }) = (self.person.as_ref(), &self.numbers);
+        let former = person.and_then(Person::extension);
+        let others = person.into_iter().flat_map(Person::numbers);
+        let others = others.filter(|number| !is_outside(number) && Some(*number) != former);
+        let numbers: Vec<_> =
+            extension.iter().chain(outside).map(String::as_str).chain(others).collect();
+        let present = person.and_then(|person| person.callflow);
+        let mut change = json!({ "numbers": numbers });
+        match present {
+            Some((_, callflow)) => {
+                self.renamed(callflow).into_iter().for_each(|name| change["name"] = name.into());
+            }
+            None if numbers.is_empty() => return Ok(()),
+            None => {
+                let data = json!({ "id": user, "timeout": RING_SECONDS });
+                change["flow"] = json!({ "module": "user", "data": data, "children": {} });
+                (change["name"], change["owner_id"]) = (self.name().into(), user.into());
+            }
+        }
+        if self.has_voicemail() != person.is_some_and(Person::has_voicemail) {
+            let step = |id| json!({ "module": "voicemail", "data": { "id": id }, "children": {} });
+            let step = mailbox.filter(|_| self.has_voicemail()).map(step);
+            change["flow"]["children"]["_"] = json!(step);
+        }
+        draft.write("callflows", present, change).await.map(drop)
+    }
+}

@@ -1,0 +1,137 @@
+//! Who may use which price list. The account that has a carrier sells the calls through it, so only
+//! its own lists apply.
+
+use serde_json::{Map, Value};
+
+use super::quantities::LIMITS;
+use super::rights::Standing;
+use super::types::{RATEDECK, RESOURCE, type_of_collection};
+use super::{Accounts, Caller, Place, Problems, Rejection, Rights, text_in};
+use crate::Error;
+use crate::pbx::rates::{RATEDECK_ID, SMS_RATEDECK_ID, Stored, takes_calls};
+use crate::store::documents::{TYPE_INDEX, database_of};
+
+impl Accounts {
+    /// Refuses a price list that a carrier or an account is given, if it would not apply.
+    pub(super) async fn check_ratedeck(
+        &self,
+        caller: &Caller,
+        place: Place<'_>,
+        before: &Map<String, Value>,
+        after: &Map<String, Value>,
+    ) -> Result<(), Error> {
+        for field in [RATEDECK_ID, SMS_RATEDECK_ID] {
+            let id = text_in(after, field);
+            if !id.is_empty() && id != text_in(before, field) {
+                self.check_list(caller, place, field, id).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_list(
+        &self,
+        caller: &Caller,
+        place: Place<'_>,
+        field: &str,
+        id: &str,
+    ) -> Result<(), Error> {
+        let owners = match place.kind.name {
+            RESOURCE => vec![place.account.to_owned()],
+            LIMITS => self.possible_sellers(place.account, field == SMS_RATEDECK_ID).await?,
+            _ => return Ok(()),
+        };
+        for owner in owners {
+            let found = self.documents().get(&database_of(&owner), id).await?;
+            let fields = found.map(|entry| entry.fields()).unwrap_or_default();
+            if text_in(&fields, TYPE_INDEX) == RATEDECK
+                && Stored::of(&fields).is_some()
+                && self.rights(caller, &owner).await.is_ok_and(|rights| rights == Rights::All)
+            {
+                return Ok(());
+            }
+        }
+        let why = "must name a price list with prices, in the account that has the carriers";
+        Err(Rejection::Invalid(Problems::one(field, "invalid", why)).into())
+    }
+
+    /// The same for the limits of an account that is about to be created below another one.
+    pub(super) async fn check_ratedeck_of_new(
+        &self,
+        caller: &Caller,
+        parent: Option<&str>,
+        limits: &Map<String, Value>,
+    ) -> Result<(), Error> {
+        let kind = type_of_collection(LIMITS).ok_or(Rejection::Forbidden)?;
+        let place = Place { account: parent.unwrap_or_default(), kind, id: LIMITS };
+        self.check_ratedeck(caller, place, &Map::new(), limits).await
+    }
+
+    /// The account whose carriers an account uses. While there is none, it and all above it.
+    async fn possible_sellers(&self, account: &str, for_sms: bool) -> Result<Vec<String>, Error> {
+        let standing = self.account(account).await?.map(|entry| Standing::of(&entry));
+        let mut line = standing.map(|standing| standing.pvt_tree).unwrap_or_default();
+        line.push(account.to_owned());
+        for one in line.iter().rev() {
+            let carriers =
+                self.documents().find_all(&database_of(one), TYPE_INDEX, RESOURCE).await?;
+            let fits = |carrier: Map<String, Value>| match for_sms {
+                true => carrier.contains_key("smpp"),
+                false => takes_calls(&carrier),
+            };
+            if carriers.iter().any(|carrier| fits(carrier.fields())) {
+                return Ok(vec![one.clone()]);
+            }
+        }
+        Ok(line)
+    }
+
+    /// Refuses to delete a price list that is in use: calls would have no price.
+    pub(super) async fn check_unused(&self, list: Place<'_>) -> Result<(), Error> {
+        let users = self.users_of_ratedecks(list.account).await?;
+        let Some(user) = users
+            .iter()
+            .find(|user| [&user.ratedeck_id, &user.sms_ratedeck_id].contains(&&list.id.to_owned()))
+        else {
+            return Ok(());
+        };
+        let why = format!("{} uses this price list: choose another one there first", user.name);
+        Err(Rejection::Invalid(Problems::one("id", "forbidden", why)).into())
+    }
+
+    /// The account's carriers, the account and the accounts below it, each with its price list.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub(crate) async fn users_of_ratedecks(&self, account: &str) -> Result<Vec<User>, Error> {
+        let documents = self.documents();
+        let mut users = Vec::new();
+        for carrier in documents.find_all(&database_of(account), TYPE_INDEX, RESOURCE).await? {
+            let fields = carrier.fields();
+            let [name, ratedeck_id] = ["name", RATEDECK_ID].map(|at| text_in(&fields, at).into());
+            let (id, sms_ratedeck_id) = (carrier.document.clone(), String::new());
+            users.push(User { kind: "carrier", id, name, ratedeck_id, sms_ratedeck_id });
+        }
+        for id in [account.to_owned()].into_iter().chain(self.descendants(account).await?) {
+            let Some(entry) = self.account(&id).await? else { continue };
+            let limits = documents.get(&database_of(&id), LIMITS).await?;
+            let limits = limits.map(|limits| limits.fields()).unwrap_or_default();
+            let [ratedeck_id, sms_ratedeck_id] =
+                [RATEDECK_ID, SMS_RATEDECK_ID].map(|at| text_in(&limits, at).into());
+            let name = Standing::of(&entry).name;
+            users.push(User { kind: "account", id, name, ratedeck_id, sms_ratedeck_id });
+        }
+        Ok(users)
+    }
+}
+
+/// A carrier or an account that can have a price list.
+#[derive(serde::Serialize)]
+pub(crate) struct User {
+    kind: &'static str,
+    id: String,
+    name: String,
+    /// Empty if it has none.
+    ratedeck_id: String,
+    sms_ratedeck_id: String,
+}

@@ -1,0 +1,193 @@
+//! Who may do what.
+//!
+//! The operator, who has the node's admin key or a login, may do everything. An admin of an account
+//! may do everything in the account and the accounts below it. Other users can see and change what
+//! belongs to them. For everyone else, an account that exists looks like one that does not.
+
+use fipple_crdt::Entry;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use super::numbers::MAY_ADD;
+use super::types::{ACCOUNT, RATE, USER, WHITELABEL};
+use super::{Accounts, Place, Rejection, Session, text_in};
+use crate::Error;
+use crate::base::fair_share::Who;
+
+/// Who sends a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Caller {
+    /// Someone with the node's admin key, or an operator who has logged in.
+    Operator,
+    /// A user or program that has logged in.
+    Member(Session),
+}
+
+impl Caller {
+    /// Whose share of the node its requests use.
+    pub(crate) fn who(&self) -> Who {
+        match self {
+            Self::Operator => Who::Operator,
+            Self::Member(session) => Who::Account(session.account.clone()),
+        }
+    }
+}
+
+/// What a caller can reach in an account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Rights {
+    /// Everything.
+    All,
+    /// The documents of this user.
+    Own(String),
+}
+
+/// The fields of an account's document that matter for rights.
+#[derive(Deserialize)]
+pub(super) struct Standing {
+    /// The accounts above it, starting at the top.
+    #[serde(default)]
+    pub(super) pvt_tree: Vec<String>,
+    #[serde(default = "yes")]
+    pub(super) enabled: bool,
+    /// When it was last enabled again, in Unix seconds. Earlier sessions have ended.
+    #[serde(default)]
+    pub(super) pvt_enabled_at: u64,
+    #[serde(default)]
+    pub(super) name: String,
+}
+
+const fn yes() -> bool {
+    true
+}
+
+impl Standing {
+    /// Parses only the fields that it needs.
+    pub(super) fn of(account: &Entry) -> Self {
+        serde_json::from_str(&account.json).unwrap_or(Self {
+            pvt_tree: Vec::new(),
+            enabled: false,
+            pvt_enabled_at: 0,
+            name: String::new(),
+        })
+    }
+}
+
+/// The kinds of documents that users may change if they own them. Other kinds determine what calls
+/// cost and where they go.
+const WRITABLE_FOR_USERS: [&str; 3] = [USER, "device", "vmbox"];
+
+/// The fields that users may not change even there, because they define rights, the caller ID, and
+/// names and numbers that nobody else can have then.
+const READ_ONLY_FOR_USERS: [&str; 10] = [
+    "priv_level",
+    "enabled",
+    "owner_id",
+    "username",
+    "call_restriction",
+    "caller_id",
+    crate::pbx::location::LOCATION,
+    "realm",
+    "numbers",
+    "mailbox",
+];
+
+/// The kinds of documents that only someone above the account writes: what limits it, and the
+/// domain of its Monster UI, which must not be another company's.
+const FROM_ABOVE: [&str; 3] = ["limits", RATE, WHITELABEL];
+
+/// Checks whether the caller may change what only someone above the account decides.
+///
+/// # Errors
+/// [`Rejection::ForAccountAbove`]
+pub(super) fn check_from_above(
+    caller: &Caller,
+    place: Place<'_>,
+    before: &Map<String, Value>,
+    after: &Map<String, Value>,
+) -> Result<(), Rejection> {
+    let is_above = match caller {
+        Caller::Operator => true,
+        Caller::Member(session) => session.account != place.account,
+    };
+    let is_permission = place.kind.name == ACCOUNT && before.get(MAY_ADD) != after.get(MAY_ADD);
+    let is_from_above = FROM_ABOVE.contains(&place.kind.name) || is_permission;
+    if is_from_above && !is_above { Err(Rejection::ForAccountAbove) } else { Ok(()) }
+}
+
+impl Accounts {
+    /// The caller's rights in an account.
+    ///
+    /// # Errors
+    /// [`Rejection::Forbidden`] if there are none, whether the account exists or not. Only the
+    /// operator gets [`Rejection::Unknown`] for an account that does not exist.
+    pub async fn rights(&self, caller: &Caller, account: &str) -> Result<Rights, Error> {
+        let session = match caller {
+            Caller::Operator => {
+                let known = self.account(account).await?;
+                return known
+                    .map(|_| Rights::All)
+                    .ok_or_else(|| Rejection::Unknown("such account".into()).into());
+            }
+            Caller::Member(session) => session,
+        };
+        if session.account == account {
+            return Ok(if session.is_admin {
+                Rights::All
+            } else {
+                Rights::Own(session.subject.clone())
+            });
+        }
+        let standing = self
+            .account(account)
+            .await?
+            .filter(|_| session.is_admin)
+            .map(|entry| Standing::of(&entry));
+        let is_below =
+            standing.is_some_and(|standing| standing.pvt_tree.contains(&session.account));
+        is_below.then_some(Rights::All).ok_or_else(|| Rejection::Forbidden.into())
+    }
+
+    /// An alias of [`Self::rights`].
+    ///
+    /// # Errors
+    /// Those of [`Self::rights`].
+    pub async fn reach(&self, caller: &Caller, account: &str) -> Result<Rights, Error> {
+        self.rights(caller, account).await
+    }
+}
+
+impl Rights {
+    /// Whether the caller may read a document.
+    pub(super) fn covers(&self, kind: &str, id: &str, fields: &Map<String, Value>) -> bool {
+        match self {
+            Self::All => true,
+            Self::Own(user) => {
+                (kind == USER && id == user)
+                    || kind == ACCOUNT
+                    || text_in(fields, "owner_id") == user
+            }
+        }
+    }
+
+    /// Checks whether the caller may make this change to a document that it can read.
+    ///
+    /// # Errors
+    /// [`Rejection::Forbidden`], or [`Rejection::Invalid`] with the field that it may not change.
+    pub(super) fn check_change(
+        &self,
+        kind: &str,
+        before: &Map<String, Value>,
+        after: &Map<String, Value>,
+    ) -> Result<(), Rejection> {
+        if *self == Self::All {
+            return Ok(());
+        }
+        if !WRITABLE_FOR_USERS.contains(&kind) {
+            return Err(Rejection::Forbidden);
+        }
+        let mut changed =
+            READ_ONLY_FOR_USERS.into_iter().filter(|name| before.get(*name) != after.get(*name));
+        changed.next().map_or(Ok(()), |name| Err(Rejection::read_only(name)))
+    }
+}

@@ -1,0 +1,301 @@
+//! A phone's directory entry for FreeSWITCH.
+
+use fipple_callflow::{lamp, presence_id, queue_recording};
+use serde_json::{Map, Value};
+
+use super::admission::leg_variables;
+use super::routes::Route;
+use super::tickets::{self, ticket};
+use crate::pbx::location::callback_number;
+
+/// The dialplan context in which the calls of phones begin: see `deploy/freeswitch/phones.xml`.
+const CONTEXT: &str = "fipple_phones";
+
+/// The parameter that says how to call a phone.
+pub(super) const DIAL_STRING: &str = "dial-string";
+
+/// The variable with which the switch insists on SRTP.
+const SECURE_MEDIA: &str = "rtp_secure_media";
+
+/// The longest text that a call gets from a document, in characters. What phones show is shorter.
+const TEXT_MAX_CHARACTERS: usize = 128;
+
+/// A device and the documents that it inherits settings from.
+pub(super) struct Phone<'a> {
+    pub(super) account: (&'a str, &'a Map<String, Value>),
+    /// The user that the device belongs to, if it belongs to one.
+    pub(super) owner: Option<&'a Map<String, Value>>,
+    pub(super) device: (&'a str, &'a Map<String, Value>),
+}
+
+/// The name under which the switch keeps the registrations of a device. No other device has it. So
+/// nobody can register as someone else, whatever the phone writes into its `To` header. None if the
+/// switch could misread one of the IDs.
+pub(crate) fn registered_name(account: &str, device: &str) -> Option<String> {
+    let fits = |id: &str| is_name(id) && !id.contains('@');
+    (fits(account) && fits(device)).then(|| format!("{device}*{account}"))
+}
+
+/// The account and the device of a registration.
+pub(crate) fn device_of_registration(name: &str) -> Option<(&str, &str)> {
+    name.split_once('*').map(|(device, account)| (account, device))
+}
+
+/// The username that a device registers with; none if it cannot register.
+pub(super) fn name_of_device(device: &Map<String, Value>) -> Option<&str> {
+    let sip = device.get("sip")?;
+    let logs_in =
+        sip.get("method").and_then(Value::as_str).is_none_or(|method| method == "password");
+    sip.get("username")?.as_str().filter(|name| logs_in && is_name(name) && !name.ends_with('.'))
+}
+
+/// Whether a username or realm has only characters that the switch leaves as they are.
+pub(super) fn is_name(text: &str) -> bool {
+    let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"+@.-_".contains(&byte);
+    !text.is_empty() && text.len() <= 253 && text.bytes().all(fits)
+}
+
+fn text<'a>(fields: &'a Map<String, Value>, path: &[&str]) -> Option<&'a str> {
+    let (first, rest) = path.split_first()?;
+    let value = rest.iter().try_fold(fields.get(*first)?, |value, name| value.get(*name))?;
+    value.as_str().filter(|text| !text.is_empty())
+}
+
+/// A text that people have written, as a value for a channel variable. FreeSWITCH refuses values
+/// that contain a variable, and control characters could end a header.
+pub(super) fn shown(text: &str) -> String {
+    text.chars().filter(|c| !c.is_control() && *c != '$').take(TEXT_MAX_CHARACTERS).collect()
+}
+
+/// What the switch gets in place of a password.
+pub(super) fn a1_hash((user, realm): (&str, &str), password: &str) -> String {
+    format!("{:x}", md5::compute(format!("{user}:{realm}:{password}")))
+}
+
+impl Phone<'_> {
+    /// Whether the account, the user and the device are all enabled.
+    pub(super) fn is_enabled(&self) -> bool {
+        [self.account.1, self.device.1].into_iter().chain(self.owner).all(fipple_model::is_enabled)
+    }
+
+    /// A setting of the device, or else of its user, or else of the account.
+    fn setting(&self, path: &[&str]) -> Option<String> {
+        let levels = [Some(self.device.1), self.owner, Some(self.account.1)];
+        levels.into_iter().flatten().find_map(|fields| text(fields, path)).map(shown)
+    }
+
+    /// The networks from which the phone may register, if they are limited. The switch takes what
+    /// has no `/` for the name of a list.
+    fn networks(&self) -> Option<String> {
+        let lists = [self.device.1, self.account.1].into_iter().find_map(|fields| {
+            fields.get("access_lists")?.get("cidrs")?.as_array().filter(|all| !all.is_empty())
+        });
+        let networks = lists?.iter().filter_map(Value::as_str).map(|network| {
+            let length = if network.contains(':') { "/128" } else { "/32" };
+            format!("{network}{}", if network.contains('/') { "" } else { length })
+        });
+        Some(networks.collect::<Vec<_>>().join(","))
+    }
+
+    /// The address that lamps watch, if somebody has chosen one. Otherwise, the switch takes the
+    /// phone's own.
+    fn lamp(&self) -> Option<String> {
+        presence_id(self.device.1, self.owner)?;
+        lamp(self.device.1, self.owner, text(self.account.1, &["realm"])?)
+    }
+
+    fn needs_encryption(&self) -> bool {
+        let media = self.device.1.get("media");
+        media.is_some_and(|media| media["encryption"]["enforce_security"] == true)
+    }
+
+    /// The variables that the phone's calls carry.
+    pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
+        let caller = |which, what| self.setting(&["caller_id", which, what]);
+        let owner_name = || {
+            let names = ["first_name", "last_name"].map(|name| text(self.owner?, &[name]));
+            let names: Vec<_> = names.into_iter().flatten().collect();
+            Some(shown(&names.join(" "))).filter(|name| !name.is_empty())
+        };
+        // A phone could write any number into its From header.
+        let number = || name_of_device(self.device.1).map(str::to_owned);
+        let optional = [
+            ("effective_caller_id_name", caller("internal", "name").or_else(owner_name)),
+            ("effective_caller_id_number", caller("internal", "number").or_else(number)),
+            (
+                "emergency_caller_id_name",
+                caller("emergency", "name").or_else(|| caller("external", "name")),
+            ),
+            (
+                "emergency_caller_id_number",
+                callback_number(self.device.1, self.owner, self.account.1).as_deref().map(shown),
+            ),
+            (
+                "fipple_emergency_gateway",
+                self.setting(&["pvt_emergency_gateway"]).filter(|name| is_name(name)),
+            ),
+            ("timezone", self.setting(&["timezone"])),
+            ("presence_id", self.lamp()),
+            (SECURE_MEDIA, self.needs_encryption().then(|| "mandatory".to_owned())),
+            ("fipple_call_recording", queue_recording(self.device.1, self.owner, self.account.1)),
+        ];
+        let fixed = [
+            ("fipple_account", self.account.0.to_owned()),
+            ("fipple_device", self.device.0.to_owned()),
+            ("user_context", CONTEXT.to_owned()),
+            ("force_transfer_context", CONTEXT.to_owned()),
+            // mod_voicemail would look for a mailbox of its own each time that the phone registers.
+            ("send-message-query-on-register", "false".to_owned()),
+        ];
+        let optional = optional.into_iter().filter_map(|(name, value)| Some((name, value?)));
+        fixed.into_iter().chain(optional).collect()
+    }
+
+    /// How a switch calls the phone: here, or at another switch.
+    fn dial_string(&self, elsewhere: Option<Route>, ticket: &str) -> Option<String> {
+        let name = registered_name(self.account.0, self.device.0)?;
+        let lamp = self.lamp().map(|lamp| format!("presence_id={lamp}"));
+        let srtp = self.needs_encryption().then(|| format!("{SECURE_MEDIA}=mandatory"));
+        let variables = lamp.iter().cloned().chain(srtp).collect::<Vec<_>>().join(",");
+        let here = if variables.is_empty() { variables } else { format!("{{{variables}}}") };
+        let Some(route) = elsewhere else {
+            return Some(here + &self.addressed(format!("${{sofia_contact(*/{name})}}")));
+        };
+        let realm = text(self.account.1, &["realm"]).filter(|realm| is_name(realm));
+        let mut variables = Vec::from_iter(lamp);
+        variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));
+        variables.extend(self.called_number().map(|it| format!("sip_h_X-fipple-number={it}")));
+        Some(route.dial_string(&name, &variables.join(","), &here))
+    }
+
+    /// What the switch turns into the number that was called, if the device needs it: a telephone
+    /// system has many.
+    fn called_number(&self) -> Option<String> {
+        let digits = match text(self.device.1, &["sip", "invite_format"])? {
+            "e164" => r"^(\+?[0-9*#]{1,36})$",
+            "1npan" => r"^\+?([0-9*#]{1,36})$",
+            "npan" => r"^(?:\+?1(?=[0-9]{10}$))?\+?([0-9*#]{1,36})$",
+            _ => return None,
+        };
+        Some(format!("${{regex(${{destination_number}}|{digits}|%1|n)}}"))
+    }
+
+    /// The contact of a device, with that number in place of its user.
+    fn addressed(&self, contact: String) -> String {
+        let Some(number) = self.called_number() else { return contact };
+        // The colon keeps the digits apart from `%1`.
+        format!("${{regex({contact}|^(.*):[^:@]+(@.*)$|%1:{number}%2)}}")
+    }
+
+    /// The parameters for the switch itself; none if it cannot keep such a device. `login` is the
+    /// username and the realm, as the phone spells them. `elsewhere` is the way to other
+    /// switches, if the phone may be there.
+    pub(super) fn parameters(
+        &self,
+        login: (&str, &str),
+        password: &str,
+        elsewhere: Option<Route>,
+    ) -> Option<Vec<(&'static str, String)>> {
+        let name = registered_name(self.account.0, self.device.0)?;
+        let ticket = ticket(&name, password);
+        let seconds = self.device.1.get("sip").and_then(|sip| sip.get("expire_seconds")?.as_u64());
+        let mut parameters = vec![
+            // An MD5 hash: it works only while the profile leaves the RFC 8760 algorithms unset.
+            ("a1-hash", a1_hash(login, password)),
+            // Without this, an entry that has lost its hash would let anyone in.
+            ("allow-empty-password", "false".to_owned()),
+            (DIAL_STRING, self.dial_string(elsewhere, &ticket)?),
+            (tickets::PARAMETER, format!("{name}:{ticket}")),
+            ("sip-force-extension", name),
+        ];
+        parameters.extend(seconds.map(|seconds| ("sip-force-expires", seconds.to_string())));
+        parameters.extend(self.networks().map(|networks| ("auth-acl", networks)));
+        Some(parameters)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn fields(value: Value) -> Map<String, Value> {
+        value.as_object().unwrap().clone()
+    }
+
+    #[test]
+    fn a_phone_that_must_encrypt_does_so_in_both_directions() {
+        let device = fields(json!({ "media": { "encryption": { "enforce_security": true } } }));
+        let phone = Phone { account: ("a", &Map::new()), owner: None, device: ("d", &device) };
+        assert!(phone.variables().contains(&(SECURE_MEDIA, "mandatory".to_owned())));
+        assert!(phone.dial_string(None, "").unwrap().starts_with("{rtp_secure_media=mandatory}"));
+    }
+
+    #[test]
+    fn settings_come_from_the_device_then_its_user_then_the_account() {
+        let account = fields(json!({
+            "timezone": "America/Chicago", "pvt_emergency_gateway": "boston",
+            "caller_id": { "external": { "name": "Acme", "number": "+13125550100" } },
+        }));
+        let owner = fields(json!({ "first_name": "Ada", "last_name": "O'Brien ${x}\r\n" }));
+        let device = fields(json!({
+            "timezone": "Europe/Berlin", "sip": { "username": "101" },
+            "caller_id": { "external": { "name": "" } },
+        }));
+        let phone = Phone { account: ("a", &account), owner: Some(&owner), device: ("d", &device) };
+        let variables = phone.variables();
+        let value = |name: &str| {
+            variables.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str())
+        };
+        assert_eq!(value("timezone"), Some("Europe/Berlin"));
+        assert_eq!(value("effective_caller_id_name"), Some("Ada O'Brien {x}"));
+        assert_eq!(value("effective_caller_id_number"), Some("101"));
+        assert_eq!(value("emergency_caller_id_name"), Some("Acme"));
+        assert_eq!(value("emergency_caller_id_number"), Some("+13125550100"));
+        assert_eq!(value("fipple_emergency_gateway"), Some("boston"));
+        assert_eq!((value("fipple_account"), value("fipple_device")), (Some("a"), Some("d")));
+    }
+
+    #[test]
+    fn only_devices_with_an_ordinary_username_and_a_password_register() {
+        let name = |sip: Value| name_of_device(&fields(json!({ "sip": sip }))).map(str::to_owned);
+        assert_eq!(name(json!({ "username": "Desk-1" })).as_deref(), Some("Desk-1"));
+        for sip in [
+            json!({}),
+            json!({ "username": "" }),
+            json!({ "username": "10." }),
+            json!({ "username": "a b" }),
+            json!({ "username": "a\"/><param" }),
+            json!({ "username": "101", "method": "ip" }),
+        ] {
+            assert_eq!(name(sip.clone()), None, "{sip}");
+        }
+    }
+
+    #[test]
+    fn the_hash_is_the_one_that_phones_compute() {
+        let empty = Map::new();
+        let phone = Phone { account: ("a", &empty), owner: None, device: ("d", &empty) };
+        // printf '101:acme.example:secret' | md5sum
+        let expected = ("a1-hash", "0359e11c19ec37536cf1b00883c9d1ec".to_owned());
+        let parameters = phone.parameters(("101", "acme.example"), "secret", None).unwrap();
+        assert_eq!(parameters[0], expected);
+        assert!(!parameters.iter().any(|(name, _)| *name == "auth-acl"));
+        let lists = json!({ "access_lists": { "cidrs": ["192.0.2.0/24", "198.51.100.7"] } });
+        let limited = fields(lists);
+        let phone = Phone { account: ("a", &limited), ..phone };
+        let parameters = phone.parameters(("101", "acme.example"), "secret", None).unwrap();
+        assert!(parameters.contains(&("auth-acl", "192.0.2.0/24,198.51.100.7/32".to_owned())));
+        assert!(!parameters.iter().any(|(_, value)| value.contains("secret")));
+        let system = fields(json!({ "sip": { "invite_format": "e164" } }));
+        let phone = Phone { device: ("d", &system), ..phone };
+        let expected = r"${regex(${sofia_contact(*/d*a)}|^(.*):[^:@]+(@.*)$|%1:${regex(${destination_number}|^(\+?[0-9*#]{1,36})$|%1|n)}%2)}";
+        assert_eq!(phone.dial_string(None, "").as_deref(), Some(expected));
+        let far = phone.dial_string("192.0.2.2:5080".parse().ok().map(Route::Direct), "").unwrap();
+        assert!(far.contains(",sip_h_X-fipple-number=${regex(${destination_number}|"), "{far}");
+        assert_eq!(device_of_registration("d*a"), Some(("a", "d")));
+        assert_eq!(registered_name("a", "d").as_deref(), Some("d*a"));
+        assert_eq!(registered_name("a b", "d"), None);
+    }
+}

@@ -1,0 +1,304 @@
+//! Gives desk phones their configuration over HTTPS: login, keys, clock and telephone book.
+//!
+//! A new phone asks with the key of its account, which all phones of a site get by DHCP, and its
+//! MAC address. Its configuration has a key that belongs to this phone alone. From then on, the
+//! account's key gets no secrets for this MAC address: nobody can fetch another phone's password.
+
+mod brands;
+mod clock;
+pub(crate) mod dns;
+#[cfg(feature = "console")]
+pub(crate) mod linphone;
+mod office;
+mod phone;
+pub(crate) mod servers;
+mod transport;
+mod waiting;
+
+use std::sync::Arc;
+
+use fipple_callflow::user_of;
+use fipple_crdt::{Edit, Write};
+use ring::digest::{SHA256, digest};
+use serde_json::{Map, Value, json};
+
+use crate::Error;
+use crate::base::hex::to_hex;
+use crate::net::Host;
+use crate::pbx::catalog::preference::zone_of_phone;
+use crate::store::documents::{Documents, PerAccount, database_of};
+use brands::{BOOK, Brand};
+use clock::Clock;
+use office::Office;
+pub(crate) use phone::mac_address;
+use phone::{Phone, keys, mac_in};
+pub(crate) use transport::{Security, Transport};
+
+/// How long a new phone can use the account's key, in milliseconds: phones restart a few times and
+/// fetch several files until they are set up.
+const ENROLMENT_MS: u64 = 10 * 60_000;
+
+/// The length of a phone's key, in bytes: nobody guesses it.
+const KEY_BYTES: usize = 16;
+
+/// How many accounts' [`Office`] is cached. The phones of one site start together.
+const OFFICES_CACHED: usize = 32;
+
+type Fields = Map<String, Value>;
+
+/// Knows the phones and their keys.
+#[derive(Clone)]
+pub(crate) struct Provisioning {
+    documents: Documents,
+    host: Host,
+    offices: Arc<PerAccount<Arc<Office>>>,
+}
+
+/// A file for a phone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct File {
+    pub(crate) content_type: &'static str,
+    pub(crate) text: String,
+}
+
+/// What a phone asks for, and what is known about it.
+pub(crate) struct FileRequest<'a> {
+    pub(crate) account: &'a str,
+    pub(crate) key: &'a str,
+    pub(crate) file: &'a str,
+    /// Its `User-Agent`.
+    pub(crate) agent: &'a str,
+    /// Its IP address.
+    pub(crate) address: String,
+}
+
+/// What decides about a phone's servers and transport.
+pub(crate) struct Placement {
+    /// The account's document.
+    pub(crate) account: Fields,
+    pub(crate) zone: Option<String>,
+    pub(crate) enforces_security: Option<bool>,
+}
+
+/// Whom a key belongs to.
+enum Holder {
+    Account,
+    Device(String),
+}
+
+impl Provisioning {
+    pub(crate) fn new(host: Host, documents: Documents) -> Self {
+        Self { documents, host, offices: Arc::new(PerAccount::new(OFFICES_CACHED)) }
+    }
+
+    /// The file that a phone asks for by its MAC address. None if there is no such file, or the key
+    /// is not the right one. `transport` asks the switches.
+    pub(crate) async fn file<Found: Future<Output = Result<Transport, Error>>>(
+        &self,
+        request: &FileRequest<'_>,
+        transport: impl FnOnce(Placement) -> Found,
+    ) -> Result<Option<File>, Error> {
+        let FileRequest { account, key, file, agent, .. } = *request;
+        let (database, wanted) = (database_of(account), mac_in(file));
+        if wanted.is_none() && file != BOOK {
+            return Ok(None);
+        }
+        let Some(account_fields) = self.read(&database, account).await? else { return Ok(None) };
+        let (fields, own_key) = match (self.holder(&database, &account_fields, key).await?, &wanted)
+        {
+            (Some(Holder::Device(device)), _) => {
+                (self.read(&database, &device).await?.unwrap_or_default(), Some(key.to_owned()))
+            }
+            (Some(Holder::Account), Some(mac)) => self.admit(&database, mac, request).await?,
+            _ => return Ok(None),
+        };
+        let mac = mac_address(&fields).filter(|own| wanted.is_none_or(|wanted| wanted == *own));
+        let Some(brand) = mac.and_then(|mac| Brand::of(&fields, &mac, agent)) else {
+            return Ok(None);
+        };
+        let Some(own_key) = own_key else { return Ok(brand.file(None, file)) };
+        let phone = self.phone(request, &account_fields, &fields, &own_key).await?;
+        let Some(mut phone) = phone else { return Ok(None) };
+        phone.transport = transport(self.place(&database, account_fields, &fields).await?).await?;
+        if phone.transport.servers.primary.is_none() {
+            return Err(Error::Usage("the address of the phone's switch is unknown".into()));
+        }
+        Ok(brand.file(Some(&phone), file))
+    }
+
+    #[cfg(feature = "console")]
+    pub(crate) async fn placement(&self, account: &str, device: &str) -> Result<Placement, Error> {
+        let database = database_of(account);
+        let device = self.read(&database, device).await?.unwrap_or_default();
+        let account = self.read(&database, account).await?.unwrap_or_default();
+        self.place(&database, account, &device).await
+    }
+
+    async fn place(
+        &self,
+        database: &str,
+        account: Fields,
+        device: &Fields,
+    ) -> Result<Placement, Error> {
+        // Not the user of a hot desk, who may be visiting from another site.
+        let owner = device.get("owner_id").and_then(Value::as_str).unwrap_or_default();
+        let owner = self.read(database, owner).await?;
+        let zone = zone_of_phone(device, owner.as_ref()).map(str::to_owned);
+        Ok(Placement { account, zone, enforces_security: transport::is_enforced(device) })
+    }
+
+    /// The device that a phone with the account's key is, and its own key if it may learn that.
+    /// Otherwise it waits for an admin.
+    async fn admit(
+        &self,
+        database: &str,
+        mac: &str,
+        request: &FileRequest<'_>,
+    ) -> Result<(Fields, Option<String>), Error> {
+        let device =
+            self.office(request.account).await?.devices.get(mac).cloned().unwrap_or_default();
+        let Some(fields) = self.read(database, &device).await? else {
+            self.note(database, mac, request).await?;
+            return Ok((Fields::new(), None));
+        };
+        let own_key = self.enrol(database, &device, &fields).await?;
+        if own_key.is_some() {
+            self.forget(request.account, mac).await?;
+        } else {
+            tracing::warn!(
+                account = request.account, %device, %mac,
+                "a phone that is set up asks for its configuration with the account's key. If it \
+                 was reset, run `fipple phone provision`"
+            );
+            self.note(database, mac, request).await?;
+        }
+        Ok((fields, own_key))
+    }
+
+    /// Who has this key. It is `SECRET` for an account and `DEVICE.SECRET` for a phone, so that a
+    /// wrong one costs one or two reads.
+    async fn holder(
+        &self,
+        database: &str,
+        account: &Fields,
+        key: &str,
+    ) -> Result<Option<Holder>, Error> {
+        let (device, secret) = key.split_once('.').map_or(("", key), |parts| parts);
+        if device.is_empty() {
+            let is_right = self.has_secret(database, account, secret).await?;
+            return Ok(is_right.then_some(Holder::Account));
+        }
+        let Some(fields) = self.read(database, device).await? else { return Ok(None) };
+        let is_right = self.has_secret(database, &fields, secret).await?;
+        Ok(is_right.then(|| Holder::Device(device.to_owned())))
+    }
+
+    async fn has_secret(
+        &self,
+        database: &str,
+        fields: &Fields,
+        given: &str,
+    ) -> Result<bool, Error> {
+        let known = match fields.get("provision").and_then(|one| one.get("secret")) {
+            Some(sealed) if !sealed.is_null() => self.open(database, sealed).await?,
+            _ => return Ok(false),
+        };
+        // The time that this takes tells nothing about the secret.
+        let hash = |text: &str| digest(&SHA256, text.as_bytes()).as_ref().to_vec();
+        Ok(!known.is_empty() && hash(&known) == hash(given))
+    }
+
+    /// The phone's own key, which a new phone gets now. None if it is not new.
+    async fn enrol(
+        &self,
+        database: &str,
+        device: &str,
+        fields: &Fields,
+    ) -> Result<Option<String>, Error> {
+        let own = |secret: &str| format!("{device}.{secret}");
+        let known = fields.get("provision");
+        let now_ms = self.documents.now_ms().unwrap_or_default();
+        if let Some(sealed) = known.and_then(|one| one.get("secret")).filter(|one| !one.is_null()) {
+            let since_ms = known.and_then(|one| one.get("since_ms")?.as_u64()).unwrap_or_default();
+            let is_new = now_ms.saturating_sub(since_ms) < ENROLMENT_MS;
+            return Ok(if is_new { Some(own(&self.open(database, sealed).await?)) } else { None });
+        }
+        let mut bytes = [0; KEY_BYTES];
+        self.host.random.fill(&mut bytes).map_err(Error::io("generate a phone's key"))?;
+        let secret = to_hex(&bytes);
+        let change = json!({ "provision": { "secret": secret, "since_ms": now_ms } });
+        let Value::Object(change) = change else { return Ok(None) };
+        self.documents.write(Write::new(database, device, Edit::Patch(change))).await?;
+        Ok(Some(own(&secret)))
+    }
+
+    async fn phone(
+        &self,
+        request: &FileRequest<'_>,
+        account_fields: &Fields,
+        fields: &Fields,
+        key: &str,
+    ) -> Result<Option<Phone>, Error> {
+        let (account, database) = (request.account, &database_of(request.account));
+        let text = |fields: &Fields, path: [&str; 2]| {
+            fields.get(path[0]).and_then(|one| one.get(path[1])?.as_str()).map(str::to_owned)
+        };
+        let realm = account_fields.get("realm").and_then(Value::as_str).unwrap_or_default();
+        let Some(username) = text(fields, ["sip", "username"]) else { return Ok(None) };
+        let password = match fields.get("sip").and_then(|sip| sip.get("password")) {
+            Some(sealed) => self.open(database, sealed).await?,
+            None => return Ok(None),
+        };
+        let user = self.read(database, user_of(fields)).await?;
+        let inherited = |name: &str| {
+            let levels = [Some(fields), user.as_ref(), Some(account_fields)].into_iter().flatten();
+            let mut values = levels.filter_map(|level| level.get(name)?.as_str());
+            values.find(|value| !["", "inherit"].contains(value)).unwrap_or_default()
+        };
+        let language = inherited("language").split(['-', '_']).next().unwrap_or_default();
+        let model = text(fields, ["provision", "endpoint_model"]);
+        let names = user.as_ref().map(|user| {
+            let part = |name: &str| user.get(name).and_then(Value::as_str).unwrap_or_default();
+            format!("{} {}", part("first_name"), part("last_name")).trim().to_owned()
+        });
+        let own = || fields.get("name").and_then(Value::as_str).map(str::to_owned);
+        let base = text(account_fields, ["provision", "url"]).unwrap_or_default();
+        let office = self.office(account).await?;
+        Ok(Some(Phone {
+            name: names.filter(|name| !name.is_empty()).or_else(own).unwrap_or_default(),
+            username,
+            password,
+            realm: realm.to_owned(),
+            transport: Transport::default(),
+            url: format!("{}/provision/{account}/{key}/", base.trim_end_matches('/')),
+            model: model.as_deref().unwrap_or(request.agent).to_ascii_uppercase(),
+            language: language.to_ascii_lowercase(),
+            clock: Clock::of(inherited("timezone"), self.host.clock.unix_ms()),
+            keys: keys(account, fields),
+            pickup: office.pickup.clone(),
+            book: office.book.clone(),
+        }))
+    }
+
+    async fn office(&self, account: &str) -> Result<Arc<Office>, Error> {
+        let read =
+            async { Office::read(&self.documents, &database_of(account)).await.map(Arc::new) };
+        self.offices.get(&self.documents, account, read).await
+    }
+
+    async fn read(&self, database: &str, document: &str) -> Result<Option<Fields>, Error> {
+        if document.is_empty() {
+            return Ok(None);
+        }
+        let entry = self.documents.get(database, document).await?;
+        Ok(entry.map(|entry| entry.fields()))
+    }
+
+    /// A secret in plain text.
+    async fn open(&self, database: &str, sealed: &Value) -> Result<String, Error> {
+        let opened = self.documents.open_secret(database, sealed).await?;
+        // Another node may have the key.
+        let opened = opened.ok_or(Error::SecretsLocked)?;
+        Ok(opened.as_str().unwrap_or_default().to_owned())
+    }
+}

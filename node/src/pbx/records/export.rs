@@ -1,0 +1,67 @@
+//! Records as the command line and sinks write them.
+
+use fipple_rates::Money;
+use serde_json::{Value, json};
+
+use super::csv;
+use crate::store::journal::time_text;
+
+/// The columns of the CSV.
+pub(crate) const COLUMNS: [&str; 36] = [
+    "ended_at",
+    "uuid",
+    "call",
+    "other_leg",
+    "account",
+    "device",
+    "switch",
+    "direction",
+    "caller_id_name",
+    "caller_id_number",
+    "destination_number",
+    "callee_id_number",
+    "created_at",
+    "answered_at",
+    "duration_seconds",
+    "ringing_seconds",
+    "billing_seconds",
+    "disposition",
+    "hangup_cause",
+    "source",
+    "hung_up_by",
+    "lost_percent",
+    "jitter_ms",
+    "mos",
+    "carrier",
+    "seller",
+    "rated_number",
+    "rate_name",
+    "ratedeck",
+    "rate",
+    "charged_seconds",
+    "price",
+    "currency",
+    "cost",
+    "cost_currency",
+    "tax",
+];
+
+/// The line of the CSV for a record that a node has listed.
+pub(crate) fn csv_line(record: &Value) -> String {
+    let mut record = with_times(record);
+    let amount = |tax: &Value| tax["amount"].as_str()?.parse::<Money>().ok();
+    let taxes = record["taxes"].as_array();
+    record["tax"] = json!(taxes.map(|taxes| taxes.iter().filter_map(amount).sum::<Money>()));
+    csv::line(&record, &COLUMNS)
+}
+
+/// A record with times that people can read.
+pub(crate) fn with_times(record: &Value) -> Value {
+    let mut record = record.clone();
+    for name in ["created_at", "answered_at", "ended_at"] {
+        if let Some(at_ms) = record[format!("{name}_ms")].as_u64() {
+            record[name] = time_text(at_ms).into();
+        }
+    }
+    record
+}

@@ -1,0 +1,193 @@
+//! Stores the voicemail messages that callers have left, and the recordings of calls.
+//!
+//! Most callers end a message by hanging up, so no later step of the callflow can store it. Before
+//! it records, a step sets a variable on the leg. So the leg's record names the message, even if
+//! no node was running when the caller hung up.
+
+use fipple_callflow::{GREGORIAN_1970_S, MESSAGE, Privacy, RECORDING};
+use fipple_crdt::{Edit, Write};
+use serde_json::{Value, json};
+
+use super::record::Record;
+use super::{Records, cdr};
+use crate::Error;
+use crate::pbx::media::Length;
+use crate::store::documents::voicemail::{Folder, NewMessage, Notification};
+use crate::store::documents::{UNCOLLECTED_INDEX, database_of};
+
+/// A caller who hangs up at the beep leaves no message, but is still recorded for a second or two.
+const MESSAGE_MIN_MS: u64 = 2_000;
+
+/// The same if only the switch's own figure is known. Kazoo has this limit.
+const TOLD_MIN_MS: u64 = 500;
+
+/// Something that was recorded during a call.
+#[derive(Debug)]
+pub(super) struct Recorded {
+    /// The document about it.
+    pub(super) write: Write,
+    /// The message's file on the switch; none for the recording of the call itself.
+    pub(super) message: Option<String>,
+    /// How long the switch says that it is, in milliseconds. It only knows the length of the last
+    /// recording of a call, and that may be another one.
+    told_ms: u64,
+}
+
+impl Recorded {
+    /// Whether the caller has said anything.
+    pub(super) fn is_message(&self, length: Length) -> bool {
+        match length {
+            Length::Ms(length) => length >= MESSAGE_MIN_MS,
+            Length::Unknown => self.told_ms >= TOLD_MIN_MS,
+            Length::Gone => false,
+        }
+    }
+}
+
+/// The messages that a caller has left and the recordings of his call, read from the content of the
+/// leg's file.
+pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
+    if !content.contains(MESSAGE) && !content.contains(RECORDING) {
+        return Vec::new();
+    }
+    let (cdr, _) = cdr::parse(content);
+    let Some(variables) = cdr["variables"].as_object() else { return Vec::new() };
+    let named = |prefix: &str| {
+        let named = variables.iter().filter_map(|(name, path)| {
+            Some((name.strip_prefix(prefix)?.parse::<u64>().ok()?, path.as_str()?))
+        });
+        let mut named: Vec<_> = named.collect();
+        named.sort_unstable();
+        named
+    };
+    let last_ms = variables.get("record_ms").and_then(Value::as_str);
+    let last_ms = last_ms.and_then(|length| length.parse::<u64>().ok()).unwrap_or(0);
+    let privacy = Privacy::of_channel(|name| variables.get(name)?.as_str());
+    let (caller_id_name, caller_id_number) =
+        privacy.shown(record.caller_id_name.clone(), record.caller_id_number.clone());
+    let shown = &Record { caller_id_name, caller_id_number, ..record.clone() };
+    let messages = named(MESSAGE);
+    let last = messages.last().map(|(step, _)| *step);
+    let messages = messages.into_iter().filter_map(|(step, path)| {
+        let told_ms = if Some(step) == last { last_ms } else { TOLD_MIN_MS };
+        let message = Some(path.to_owned());
+        Some(Recorded { write: message_document(shown, step, path)?, message, told_ms })
+    });
+    let calls = named(RECORDING).into_iter().filter_map(|(step, path)| {
+        Some(Recorded { write: call(record, step, path)?, message: None, told_ms: 0 })
+    });
+    messages.chain(calls).collect()
+}
+
+/// The document for the recording of a call. The second folder is the account.
+fn call(record: &Record, step: u64, path: &str) -> Option<Write> {
+    let account = path.rsplit('/').nth(2)?;
+    let fields = json!({
+        "pvt_type": "recording",
+        "timestamp": record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
+        "caller_name": record.caller_id_name,
+        "caller_number": record.caller_id_number,
+        "dialled_number": record.destination_number,
+        "call": record.call,
+        "switch": record.switch,
+        UNCOLLECTED_INDEX: record.switch,
+        "path": path,
+    });
+    let id = format!("recording-{}-{step}", record.uuid);
+    let edit = Edit::Create(fields.as_object()?.clone());
+    Some(Write::new(database_of(account), id, edit))
+}
+
+/// The document for a message. The names of the folders are the account and the mailbox.
+fn message_document(record: &Record, step: u64, path: &str) -> Option<Write> {
+    let mut folders = path.rsplit('/').skip(1);
+    let (mailbox, account) = (folders.next()?, folders.next()?);
+    let fields = json!(NewMessage {
+        mailbox_id: mailbox,
+        folder: Folder::New,
+        timestamp: record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
+        caller_name: &record.caller_id_name,
+        caller_number: &record.caller_id_number,
+        call: &record.call,
+        switch: &record.switch,
+        uncollected: &record.switch,
+        path,
+        notify: Notification::Email,
+    });
+    let id = format!("message-{}-{step}", record.uuid);
+    let edit = Edit::Create(fields.as_object()?.clone());
+    Some(Write::new(database_of(account), id, edit))
+}
+
+impl Records {
+    /// Stores messages. Those that another node has stored already stay as they are.
+    pub(super) async fn deliver(&self, messages: Vec<Write>) -> Result<(), Error> {
+        let Some(sounds) = self.inner.sounds.get() else { return Ok(()) };
+        #[cfg(feature = "planted")]
+        let messages = super::planted::stored_messages(&self.inner.host, messages);
+        for message in messages {
+            sounds.report(message).await?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PATH: &str = "/var/lib/freeswitch/recordings/fipple/acme/ann-box/6f0e-4.wav";
+
+    fn recorded(record_ms: &str, variables: &Value) -> Vec<Recorded> {
+        let mut variables = variables.clone();
+        variables["record_ms"] = record_ms.into();
+        let record =
+            Record { uuid: "6f0e".into(), caller_id_number: "101".into(), ..Record::default() };
+        read(&json!({ "variables": variables }).to_string(), &record)
+    }
+
+    #[test]
+    fn the_record_of_a_leg_names_the_messages_that_the_caller_left() {
+        let found = recorded("2400", &json!({ "fipple_message_4": PATH }));
+        let [Recorded { write, message, .. }] = &found[..] else { panic!("{found:?}") };
+        let Write { database, document, edit: Edit::Create(fields), .. } = write else {
+            panic!("{write:?}")
+        };
+        assert_eq!((&**database, &**document), ("account.acme", "message-6f0e-4"));
+        assert_eq!((&fields["mailbox_id"], &fields["path"]), (&"ann-box".into(), &PATH.into()));
+        assert_eq!((&fields["caller_number"], &fields["folder"]), (&"101".into(), &"new".into()));
+        assert_eq!(message.as_deref(), Some(PATH));
+    }
+
+    #[test]
+    fn the_record_of_a_leg_names_the_recordings_of_the_call() {
+        let path = "/var/lib/freeswitch/recordings/fipple/acme/recordings/6f0e-3.wav";
+        let found = recorded("90000", &json!({ "fipple_recording_3": path }));
+        let [Recorded { write, message: None, .. }] = &found[..] else { panic!("{found:?}") };
+        let Write { database, document, edit: Edit::Create(fields), .. } = write else {
+            panic!("{write:?}")
+        };
+        assert_eq!((&**database, &**document), ("account.acme", "recording-6f0e-3"));
+        assert_eq!((&fields["pvt_type"], &fields["path"]), (&"recording".into(), &path.into()));
+    }
+
+    #[test]
+    fn a_caller_who_hangs_up_at_the_beep_leaves_no_message() {
+        // The whole call was recorded, so the switch tells the length of that.
+        let call = json!({ "fipple_message_4": PATH, "fipple_recording_2": PATH });
+        let found = recorded("90000", &call);
+        let message = found.iter().find(|one| one.message.is_some()).unwrap();
+        assert!(!message.is_message(Length::Ms(1_200)));
+        assert!(!message.is_message(Length::Gone));
+        assert!(message.is_message(Length::Ms(2_100)));
+    }
+
+    #[test]
+    fn without_the_file_the_switch_knows_the_length_of_the_last_message() {
+        // He has left one earlier in the same call.
+        let both = json!({ "fipple_message_9": PATH, "fipple_message_10": PATH });
+        let found = recorded("120", &both);
+        let left: Vec<_> = found.iter().map(|one| one.is_message(Length::Unknown)).collect();
+        assert_eq!(left, [true, false]);
+    }
+}

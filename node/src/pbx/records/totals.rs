@@ -1,0 +1,156 @@
+//! Adds up prices, taxes and costs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use fipple_callflow::{GREGORIAN_1970_S, local_time};
+use fipple_rates::Money;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::Record;
+use super::closed::{self, Amounts, Item};
+use crate::Error;
+use crate::store::documents::Documents;
+use crate::store::journal::day_of;
+
+/// What the calls of a sum have in common. Amounts in different currencies are never added.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(crate) struct Group {
+    /// In which the calls ended, such as `2026-12`.
+    pub(crate) month: String,
+    pub(crate) account_id: String,
+    /// The account that has the carrier.
+    pub(crate) seller_id: String,
+    pub(crate) resource_id: String,
+    pub(crate) currency: String,
+    pub(crate) cost_currency: String,
+}
+
+impl Group {
+    pub(crate) fn of(slot: &Slot, timezone: &str) -> Self {
+        let time = local_time(slot.at_ms / 1_000 + GREGORIAN_1970_S, timezone);
+        // A gateway is named by its account, its carrier and its number, unless the operator has
+        // chosen the name.
+        let own = slot
+            .item
+            .name
+            .strip_prefix(&slot.seller)
+            .and_then(|rest| Some(rest.strip_prefix('-')?.rsplit_once('-')?.0));
+        Self {
+            month: time.chars().take("2026-12".len()).collect(),
+            account_id: slot.account.clone(),
+            seller_id: slot.seller.clone(),
+            resource_id: own.unwrap_or(&slot.item.name).to_owned(),
+            currency: slot.item.currency.clone(),
+            cost_currency: slot.item.cost_currency.clone(),
+        }
+    }
+}
+
+/// The sums of some calls.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Total {
+    pub(crate) calls: u64,
+    /// How long people have talked.
+    pub(crate) seconds: u64,
+    pub(crate) price: Money,
+    pub(crate) tax: Money,
+    pub(crate) cost: Money,
+}
+
+impl Total {
+    /// The fields of a group and of its sums, in one object.
+    pub(crate) fn with(self, group: &Group) -> Value {
+        #[derive(Serialize)]
+        struct Both<'a> {
+            #[serde(flatten)]
+            group: &'a Group,
+            #[serde(flatten)]
+            total: Total,
+        }
+        json!(Both { group, total: self })
+    }
+}
+
+/// The sums of each group.
+#[derive(Debug, Default)]
+pub(crate) struct Totals(pub(crate) BTreeMap<Group, Total>);
+
+impl Totals {
+    pub(crate) fn add(&mut self, group: Group, amounts: Amounts) {
+        let (total, [calls, seconds, price, tax, cost]) =
+            (self.0.entry(group).or_default(), amounts.0);
+        total.calls += calls;
+        total.seconds += seconds;
+        total.price = total.price + Money(price);
+        total.tax = total.tax + Money(tax);
+        total.cost = total.cost + Money(cost);
+    }
+}
+
+/// The calls of one [`closed::slot`] with the same parties and carrier.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Slot {
+    at_ms: u64,
+    pub(crate) account: String,
+    pub(crate) seller: String,
+    #[serde(flatten)]
+    pub(crate) item: Item,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Subtotal {
+    #[serde(flatten)]
+    pub(crate) slot: Slot,
+    pub(crate) amounts: Amounts,
+}
+
+/// The sums of the CDRs that still exist.
+#[derive(Debug, Default)]
+pub(crate) struct Subtotals(BTreeMap<Slot, Amounts>);
+
+impl Subtotals {
+    pub(crate) fn add(&mut self, record: Record) {
+        let ((item, amounts), at_ms) = (record.charge(), closed::slot(record.ended_at_ms).start);
+        let slot = Slot { at_ms, account: record.account, seller: record.seller, item };
+        self.0.entry(slot).or_default().include(amounts);
+    }
+
+    /// Those that are not stored. Read the stored ones last: CDRs may expire while they are added.
+    pub(crate) fn except(self, stored: &[Subtotal]) -> Vec<Subtotal> {
+        let closed: BTreeSet<_> = stored.iter().map(|one| &one.slot).collect();
+        let open = self.0.into_iter().filter(|(slot, _)| !closed.contains(slot));
+        open.map(|(slot, amounts)| Subtotal { slot, amounts }).collect()
+    }
+}
+
+/// The stored totals within a time, of the calls that `party` pays or sells, or of all.
+pub(crate) async fn stored(
+    documents: &Documents,
+    party: Option<&str>,
+    times: Range<u64>,
+) -> Result<Vec<Subtotal>, Error> {
+    /// Later years would not sort as text.
+    const LAST_DAY: u32 = 2_900_000;
+    let [first, last] =
+        [times.start, times.end].map(|ms| closed::month_of(day_of(ms).min(LAST_DAY)));
+    let (party, ledger) = (party.map(closed::tag), closed::tag(closed::LEDGER));
+    let is_wanted = |[account, seller, month]: [&str; 3]| {
+        seller != ledger
+            && (first.as_str()..=last.as_str()).contains(&month)
+            && party.as_ref().is_none_or(|party| party == account || party == seller)
+    };
+    let mut all = Vec::new();
+    for (((account, seller), _), day) in closed::read(documents, "", &is_wanted).await? {
+        for (item, slots) in day.0 {
+            let slot = Slot { at_ms: 0, account: account.clone(), seller: seller.clone(), item };
+            for (&at_ms, &amounts) in slots.range(times.start..) {
+                if closed::slot(at_ms).end <= times.end {
+                    all.push(Subtotal { slot: Slot { at_ms, ..slot.clone() }, amounts });
+                }
+            }
+        }
+    }
+    Ok(all)
+}

@@ -1,0 +1,266 @@
+//! Queues the events that an account's webhooks subscribe to.
+//!
+//! Each event goes into the log's queue once, whatever webhooks the account has. `delivery` sends
+//! it from there. The hook for `taxes` is the only one whose answers are kept.
+
+mod live_calls;
+mod parties;
+mod taxes;
+
+use std::sync::Arc;
+
+use fipple_callflow::GREGORIAN_1970_S;
+use serde_json::{Map, Value, json};
+
+use crate::Error;
+use crate::pbx::records::{Record, ended};
+use crate::store::documents::{Documents, PerAccount, TYPE_INDEX, database_of};
+use crate::store::journal::{Entry, Kind, Log, Term};
+
+pub(crate) use live_calls::LiveCalls;
+pub(crate) use parties::add_parties;
+
+/// The hook for changed documents.
+pub(crate) const OBJECT: &str = "object";
+
+/// The hook for ended legs.
+const ENDED: &str = "channel_destroy";
+
+/// The hook for what needs attention.
+pub(crate) const NOTICE: &str = "notice";
+
+/// The hook for emergency calls.
+pub(crate) const EMERGENCY_CALL: &str = "emergency_call";
+
+/// The hooks for text messages: one has come for the account, and one has a new state.
+pub(crate) const INBOUND_SMS: &str = "inbound_sms";
+pub(crate) const SMS_STATE: &str = "sms_state";
+
+/// The hook that asks a tax engine.
+pub(crate) const TAX: &str = "tax";
+
+/// The hook for everything but taxes.
+const ALL: &str = "all";
+
+/// The events that webhooks can subscribe to: the name in `hook`, the label and the description.
+pub(crate) const HOOKS: [(&str, &str, &str); 11] = [
+    ("channel_create", "Channel Create", "A leg of a call begins"),
+    ("channel_answer", "Channel Answer", "A leg is answered"),
+    ("channel_bridge", "Channel Bridge", "Two legs are connected"),
+    (ENDED, "Channel Destroy", "A leg has ended"),
+    (OBJECT, "Object", "A document was created, edited or deleted"),
+    (NOTICE, "Notice", "Something needs attention, or has cleared"),
+    (EMERGENCY_CALL, "Emergency Call", "Someone has dialed an emergency number"),
+    (INBOUND_SMS, "Inbound SMS", "A text message has arrived for a number or extension"),
+    (SMS_STATE, "SMS State", "A text message was sent or delivered, or has failed"),
+    (TAX, "Tax", "Rated calls are ready to be taxed"),
+    (ALL, "All", "Everything but taxes"),
+];
+
+/// The private field in which older releases have put the last failures of a webhook.
+pub(crate) const FAILURES: &str = "pvt_failures";
+
+/// How the reason for a failure begins if the server has answered. The status follows.
+pub(crate) const ANSWERS: &str = "the server answers ";
+
+/// Of how many accounts a node remembers which hooks they have. Looking for each event would cost
+/// more than everything else that is done with it.
+const KNOWN_MAX: usize = 10_000;
+
+/// Finds the failures of a webhook in the log.
+pub(crate) fn failures_of(webhook: &str) -> Term {
+    Term::whole(failure_word(webhook))
+}
+
+/// The word by which they are found.
+pub(crate) fn failure_word(webhook: &str) -> String {
+    format!("h{webhook}")
+}
+
+/// An event for webhooks.
+#[derive(Clone, Debug)]
+pub(crate) struct Announcement {
+    pub(crate) account: String,
+    /// What distinguishes it from others of the account. Repeating it changes nothing.
+    pub(crate) id: String,
+    /// What has to arrive in order, such as the ID of a call.
+    pub(crate) group: String,
+    /// The switch of the call; empty if it is about something else.
+    pub(crate) switch: String,
+    /// With the name of its hook in `hook_event`.
+    pub(crate) event: Value,
+}
+
+/// Tells the webhooks of accounts. Cloning is cheap: clones share what they know.
+#[derive(Clone)]
+pub(crate) struct Announcer {
+    documents: Documents,
+    log: Log,
+    hooks: Arc<PerAccount<Arc<[String]>>>,
+}
+
+/// Whether a webhook with the hook `own` gets the events of a hook.
+fn covers(own: &str, hook: &str) -> bool {
+    own == hook || own == ALL && hook != TAX
+}
+
+/// Whether a webhook wants an event. With the hook `object`, its `custom_data` can name the type of
+/// documents, and the action.
+#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
+pub(crate) fn wants(webhook: &Map<String, Value>, hook: &str, event: &Value) -> bool {
+    let is_hook = webhook.get("hook").and_then(Value::as_str).is_some_and(|own| covers(own, hook));
+    let fits = |name: &str| {
+        let wanted = webhook.get("custom_data").and_then(|custom| custom.get(name)?.as_str());
+        hook != OBJECT || wanted.is_none_or(|wanted| wanted == ALL || event[name] == wanted)
+    };
+    is_hook && fits("type") && fits("action")
+}
+
+impl Announcer {
+    pub(crate) fn new(documents: Documents, log: Log) -> Self {
+        Self { documents, log, hooks: Arc::new(PerAccount::new(KNOWN_MAX)) }
+    }
+
+    /// Tells the webhooks of accounts. After that, nothing is lost if this node dies.
+    ///
+    /// # Errors
+    /// If the log takes nothing. Announcing the same again then does no harm.
+    pub(crate) async fn announce(&self, all: Vec<Announcement>) -> Result<(), Error> {
+        let mut entries = Vec::new();
+        let now_ms = self.log.now_ms();
+        for Announcement { account, id, group, switch, mut event } in all {
+            let hook = event["hook_event"].as_str().unwrap_or_default();
+            let is_about_leg = hook.starts_with("channel_");
+            if self.has_hook(&account, hook).await? {
+                if is_about_leg {
+                    add_parties(&self.documents, &account, &mut event).await;
+                }
+                let content = json!({ "group": group, "switch": switch, "event": event });
+                let content = content.as_object().cloned().unwrap_or_default();
+                entries.push(Entry::new(&account, Kind::Event, id, now_ms, content));
+            }
+        }
+        if entries.is_empty() { Ok(()) } else { self.log.send(&entries).await }
+    }
+
+    /// Whether a webhook of the account may want such events. A disabled one may be enabled again.
+    pub(crate) async fn has_hook(&self, account: &str, hook: &str) -> Result<bool, Error> {
+        let database = database_of(account);
+        if !self.documents.keeps_whole(&database) {
+            // The node that sends the event keeps the account, and decides.
+            return Ok(true);
+        }
+        let read = async {
+            let webhooks = self.documents.find_all(&database, TYPE_INDEX, "webhook").await?;
+            let hooks = webhooks.iter().filter_map(|webhook| {
+                webhook.fields().get("hook").and_then(Value::as_str).map(str::to_owned)
+            });
+            Ok(hooks.collect())
+        };
+        let hooks = self.hooks.get(&self.documents, account, read).await?;
+        Ok(hooks.iter().any(|own| covers(own, hook)))
+    }
+}
+
+fn changed(account: &str, (kind, document): (&str, &str), action: &str, now_ms: u64) -> Value {
+    json!({
+        "hook_event": OBJECT,
+        "account_id": account,
+        "action": action,
+        "type": kind,
+        "id": document,
+        "timestamp": now_ms / 1_000 + GREGORIAN_1970_S,
+    })
+}
+
+/// An example of what a hook sends.
+pub(crate) fn sample(hook: &str, now_ms: u64) -> Option<Value> {
+    let of_leg = |mut event: Value| {
+        ["from", "to", "request", "owner_id"].into_iter().for_each(|name| event[name] = "".into());
+        event
+    };
+    match hook {
+        ENDED => Some(of_leg(ended(&Record { ended_at_ms: now_ms, ..Record::default() }))),
+        OBJECT => Some(changed("", ("device", ""), "doc_edited", now_ms)),
+        NOTICE => Some(json!({
+            "hook_event": NOTICE,
+            "key": "node_down/5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
+            "severity": "warning",
+            "title": "Node west-2 does not answer",
+            "effect": "The other nodes have its calls.",
+            "remedy": "Start it.",
+            "since_ms": now_ms,
+            "is_cleared": false,
+        })),
+        EMERGENCY_CALL => Some(json!({
+            "hook_event": EMERGENCY_CALL,
+            "call_id": "5c1d4f0a-9b3e-47d2-a6c0-8f1e2d3c4b5a",
+            "started_at_ms": now_ms,
+            "number": "933",
+            "is_test": true,
+            "device_name": "Front desk",
+            "user_name": "",
+            "caller_number": "100",
+            "site": "",
+            "address": "1 Main St, Floor 2, Chicago, IL, 60601",
+            "callback_number": "+13125550100",
+        })),
+        INBOUND_SMS | SMS_STATE => Some(json!({
+            "hook_event": hook,
+            "id": "5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
+            "direction": "inbound",
+            "from": "+13125550177",
+            "to": "+13125550100",
+            "body": "Running late",
+            "state": if hook == INBOUND_SMS { "queued" } else { "delivered" },
+            "created": now_ms / 1_000 + GREGORIAN_1970_S,
+        })),
+        TAX => Some(taxes::sample(now_ms)),
+        ALL => None,
+        other => {
+            let (hook, ..) = HOOKS.iter().find(|(hook, ..)| *hook == other)?;
+            Some(of_leg(live_calls::content(hook, "", now_ms, |_| String::new())))
+        }
+    }
+}
+
+/// Somebody has changed a document. `revision` distinguishes the changes.
+pub(crate) fn document_changed(
+    account: &str,
+    (kind, document): (&str, &str),
+    (action, revision): (&str, &str),
+    now_ms: u64,
+) -> Announcement {
+    Announcement {
+        account: account.to_owned(),
+        id: format!("{document}-{revision}"),
+        group: document.to_owned(),
+        switch: String::new(),
+        event: changed(account, (kind, document), action, now_ms),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn accounts_can_choose_each_hook() {
+        assert_eq!(HOOKS.map(|(hook, ..)| hook), crate::pbx::accounts::types::HOOK_NAMES);
+    }
+
+    #[test]
+    fn a_webhook_gets_what_it_asks_for() {
+        let wants = |webhook: Value, hook: &str| {
+            let event = json!({ "type": "device", "action": "doc_created" });
+            wants(webhook.as_object().unwrap(), hook, &event)
+        };
+        assert!(wants(json!({ "hook": "channel_answer" }), "channel_answer"));
+        assert!(wants(json!({ "hook": "all" }), "channel_answer"));
+        assert!(!wants(json!({ "hook": "channel_create" }), "channel_answer"));
+        let devices =
+            json!({ "hook": "object", "custom_data": { "type": "device", "action": "all" } });
+        assert!(wants(devices, OBJECT));
+        assert!(!wants(json!({ "hook": "object", "custom_data": { "type": "user" } }), OBJECT));
+    }
+}

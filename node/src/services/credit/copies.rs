@@ -1,0 +1,122 @@
+//! The copies of pots and their bookings, in the log.
+
+use fipple_rates::Money;
+use serde_json::{Map, Value, json};
+
+use super::Credit;
+use super::books::{AboutSwitch, Books, CHECKPOINT};
+use super::pot::{Booking, Pot};
+use crate::Error;
+use crate::cluster::{MemberState, Role};
+use crate::store::journal::{Entry, Kind, Search, Term};
+
+/// How many of the latest copies are compared. The clocks of nodes differ, so the last one that was
+/// stored need not be the latest.
+const COPIES_COMPARED: u32 = 20;
+
+/// How old a checkpoint may be while its pot changes, in milliseconds.
+const CHECKPOINT_AGE_MS: u64 = 3_600_000;
+
+/// The last that nodes know of a pot.
+#[derive(Debug, Default)]
+pub(super) struct Copy {
+    pub(super) pot: Pot,
+    pub(super) at_ms: u64,
+    /// Whether too many nodes are missing to be sure that there is no later one.
+    pub(super) is_doubtful: bool,
+}
+
+fn word_of(switch: &str) -> String {
+    format!("p{switch}")
+}
+
+fn object(value: &Value) -> Map<String, Value> {
+    value.as_object().cloned().unwrap_or_default()
+}
+
+fn entry_of(account: &str, booking: &Booking, now_ms: u64) -> Entry {
+    let Booking { id, number, kind, seconds, amount, .. } = booking;
+    let content =
+        json!({ "kind": kind, "number": number, "seconds": seconds, "amount": Money(*amount) });
+    // A switch with a wrong clock must not make entries that never expire, or expire at once.
+    let own_ms = booking.at_s * 1_000;
+    let is_plausible = (now_ms.saturating_sub(86_400_000)..now_ms + 3_600_000).contains(&own_ms);
+    let at_ms = if is_plausible { own_ms } else { now_ms };
+    let mut entry = Entry::new(account, Kind::Booking, id, at_ms, object(&content));
+    entry.terms = vec![format!("b{kind}")];
+    entry
+}
+
+impl Credit {
+    /// Stores a copy of a pot and its new bookings on two nodes, and tells the switch so.
+    ///
+    /// # Errors
+    /// If the log takes nothing.
+    pub(super) async fn store(&self, place: (&str, &str), pot: &Pot) -> Result<(), Error> {
+        let ((account, switch), (life, serial)) = (place, pot.version);
+        if serial <= pot.stored {
+            return Ok(());
+        }
+        let now_ms = self.log.now_ms();
+        let id = format!("{switch}-{life}-{serial}");
+        let mut copy =
+            Entry::new(account, Kind::Pot, id, now_ms, object(&json!({ "pot": pot.text() })));
+        copy.terms = vec![word_of(switch)];
+        let new = pot.bookings.iter().filter(|booking| booking.serial > pot.stored);
+        let bookings = new.map(|booking| entry_of(account, booking, now_ms));
+        self.log.append(&bookings.chain([copy]).collect::<Vec<_>>()).await?;
+        // Otherwise the switch asks again.
+        self.ask(place, "stored", &format!("{life} {serial}")).await;
+        Ok(())
+    }
+
+    /// The latest copy of a pot; an empty one if there is none.
+    ///
+    /// # Errors
+    /// If the log cannot be read.
+    pub(super) async fn copy(&self, place: (&str, &str), books: &Books) -> Result<Copy, Error> {
+        let (account, switch) = place;
+        let checkpoint = books.checkpoints.get(switch);
+        let search = Search {
+            kind: Some(Kind::Pot.name().to_owned()),
+            terms: vec![vec![Term::whole(word_of(switch))]],
+            since_ms: checkpoint.map_or(0, |it| it.at_ms.saturating_sub(CHECKPOINT_AGE_MS)),
+            limit: COPIES_COMPARED,
+            ..Search::all(Some(account.to_owned()))
+        };
+        let page = self.log.page(search).await?;
+        let copies = page.entries().filter_map(|entry| {
+            Some((Pot::read(entry.content.get("pot")?.as_str()?)?, entry.at_ms))
+        });
+        let all = checkpoint.map(|it| (it.pot(), it.at_ms)).into_iter().chain(copies);
+        let (pot, at_ms) = all.max_by_key(|(pot, _)| pot.version).unwrap_or_default();
+        let members = self.stewards.members();
+        let full = || members.all.values().filter(|member| member.role == Role::Full);
+        // Two nodes have each copy, unless the other one did not answer then either.
+        let is_doubtful = full().filter(|member| member.state == MemberState::Down).count() > 1
+            || full().any(|it| it.state != MemberState::Down && page.unanswered.contains(&it.id));
+        Ok(Copy { pot, at_ms, is_doubtful })
+    }
+
+    /// Writes a pot into its checkpoint, if that is missing or old.
+    ///
+    /// # Errors
+    /// If the document cannot be written.
+    pub(super) async fn keep_checkpoint(
+        &self,
+        (account, switch): (&str, &str),
+        pot: &Pot,
+        books: &Books,
+    ) -> Result<(), Error> {
+        let is_current = |checkpoint: &AboutSwitch| {
+            checkpoint.pot().version >= pot.version
+                || self.log.now_ms() < checkpoint.at_ms + CHECKPOINT_AGE_MS
+        };
+        if books.checkpoints.get(switch).is_some_and(is_current) {
+            return Ok(());
+        }
+        let about =
+            AboutSwitch { switch: switch.to_owned(), pot: pot.text(), ..Default::default() };
+        self.note(account, CHECKPOINT, about).await
+    }
+}

@@ -1,0 +1,210 @@
+//! What people read about credit: the balance, and the ledger in Kazoo's form.
+
+use fipple_callflow::GREGORIAN_1970_S;
+use fipple_protocol::NodeId;
+use fipple_rates::Money;
+use futures_util::future::join_all;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::Credit;
+use super::books::{Books, PAYMENT, Payment, Source, typed};
+use super::pot::Pot;
+use crate::Error;
+use crate::store::journal::{Entry, Key, Kind, Search, Term};
+
+/// The `source.service` of calls, which is Kazoo's, and that of text messages.
+pub(crate) const CALLS_SERVICE: &str = "per-minute-voip";
+pub(crate) const SMS_SERVICE: &str = "sms";
+
+/// An account's money.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Balance {
+    /// Payments less everything that was booked. Running calls are not booked yet.
+    pub(crate) balance: Money,
+    /// The part of it that running calls have reserved.
+    reserved: Money,
+    paid: Money,
+    spent: Money,
+    withdrawn: Money,
+    home_switch: Option<String>,
+    pots: Vec<ShownPot>,
+    /// The part of `spent` that nodes have fetched from the switches, in millionths.
+    #[serde(skip)]
+    pub(super) logged: u64,
+}
+
+#[derive(Debug, Serialize)]
+struct ShownPot {
+    switch: String,
+    /// `open`, `out_of_reach` or `written_off`.
+    state: &'static str,
+    free: Money,
+    reserved: Money,
+    /// When these figures were true, in Unix milliseconds.
+    as_of_ms: u64,
+}
+
+impl Balance {
+    /// What each switch within reach can spend by itself, in millionths.
+    #[cfg(feature = "console")]
+    pub(crate) fn free_by_switch(&self) -> std::collections::BTreeMap<String, u64> {
+        let open = self.pots.iter().filter(|pot| pot.state == "open");
+        open.map(|pot| (pot.switch.clone(), pot.free.0)).collect()
+    }
+
+    /// The single document that represents the whole ledger in an export, if there is any money.
+    pub(crate) fn exported(&self, now_ms: u64) -> Option<Value> {
+        let source = Source::import();
+        let (id, description) = (source.document(), "The balance at the export".to_owned());
+        let amount = Money(self.balance.0.saturating_sub(self.reserved.0));
+        let payment = Payment { amount, source, description, at_ms: now_ms, ..Payment::default() };
+        (amount.0 > 0).then(|| json!({ "id": id, "fields": typed(PAYMENT, &payment) }))
+    }
+}
+
+impl Payment {
+    /// As an entry of Kazoo's ledger.
+    pub(crate) fn shown(&self) -> Value {
+        let amount = self.amount.to_number();
+        let kind = if self.is_debit { "debit" } else { "credit" };
+        let mut entry = json!({
+            "id": self.source.document(),
+            "source": self.source,
+            "amount": if self.is_debit { -amount } else { amount },
+            "description": self.description,
+            "usage": { "type": kind, "quantity": 0, "unit": "" },
+            "period": { "start": self.at_ms / 1_000 + GREGORIAN_1970_S },
+            "created": self.at_ms / 1_000 + GREGORIAN_1970_S,
+        });
+        self.details.iter().for_each(|(name, value)| entry[name] = value.clone());
+        entry
+    }
+}
+
+fn shown(Entry { id, at_ms, content, .. }: &Entry) -> Value {
+    let field = |name: &str| content.get(name).cloned().unwrap_or_default();
+    let amount: Money = serde_json::from_value(field("amount")).unwrap_or_default();
+    let (seconds, end) = (field("seconds").as_u64().unwrap_or(0), at_ms / 1_000 + GREGORIAN_1970_S);
+    let (service, usage) = if field("kind") == "sms" {
+        (SMS_SERVICE, json!({ "type": "sms", "quantity": 1, "unit": "message" }))
+    } else {
+        (CALLS_SERVICE, json!({ "type": "voice", "quantity": seconds, "unit": "sec" }))
+    };
+    json!({
+        "id": id,
+        "source": { "service": service, "id": id },
+        "amount": 0.0 - amount.to_number(),
+        "description": field("number"),
+        "usage": usage,
+        "period": { "start": end.saturating_sub(seconds), "end": end },
+        "created": end,
+        "metadata": { "to": field("number"), "lost_with_switch": field("kind") == "lost" },
+    })
+}
+
+impl Credit {
+    /// The balance by the pots within reach, and the last copies of the others.
+    ///
+    /// # Errors
+    /// If the documents or the log cannot be read.
+    pub(crate) async fn balance(&self, account: &str) -> Result<Balance, Error> {
+        let books = self.books(account).await?;
+        let pots = books.switches().into_iter().map(|switch| self.look(account, switch, &books));
+        let (paid, home_switch) = (Money(books.paid()), books.home.clone());
+        let mut all = Balance { paid, home_switch, ..Balance::default() };
+        for found in join_all(pots).await {
+            let (pot, shown) = found?;
+            // Legs that ran on a switch that is written off have used what they held.
+            let lost = pot.held - shown.reserved.0;
+            all.spent = all.spent + Money(pot.spent + lost);
+            let new = pot.bookings.iter().filter(|it| it.serial > pot.stored && it.kind != "debit");
+            all.logged += (pot.spent + lost).saturating_sub(new.map(|it| it.amount).sum());
+            all.withdrawn = all.withdrawn + Money(pot.withdrawn);
+            all.reserved = all.reserved + shown.reserved;
+            all.pots.push(shown);
+        }
+        all.balance = Money(paid.0.saturating_sub((all.spent + all.withdrawn).0));
+        Ok(all)
+    }
+
+    async fn look(
+        &self,
+        account: &str,
+        switch: String,
+        books: &Books,
+    ) -> Result<(Pot, ShownPot), Error> {
+        if let Some(lost) = books.write_offs.iter().find(|lost| lost.switch == switch) {
+            let (free, reserved, as_of_ms) = (Money(0), Money(0), lost.at_ms);
+            let state = "written_off";
+            return Ok((lost.pot(), ShownPot { switch, state, free, reserved, as_of_ms }));
+        }
+        let (mut pot, state, as_of_ms) = match self.change((account, &switch), "read", "").await {
+            Some(pot) => (pot, "open", self.log.now_ms()),
+            None => {
+                let copy = self.copy((account, &switch), books).await?;
+                (copy.pot, "out_of_reach", copy.at_ms)
+            }
+        };
+        pot.paid = books.paid_to(&switch);
+        let (free, reserved) = (Money(pot.free()), Money(pot.held));
+        Ok((pot, ShownPot { switch, state, free, reserved, as_of_ms }))
+    }
+
+    /// A page of payments and bookings, the latest first, of one service or of all. Also returns
+    /// where the next page starts, and the nodes that did not answer. The totals of expired entries
+    /// up to `until_ms` come last.
+    ///
+    /// # Errors
+    /// If the documents or the log cannot be read.
+    pub(crate) async fn ledger(
+        &self,
+        mut search: Search,
+        service: Option<&str>,
+        until_ms: u64,
+    ) -> Result<(Vec<Value>, Option<Key>, Vec<NodeId>), Error> {
+        let account = search.account.clone().unwrap_or_default();
+        let kinds = [("call", CALLS_SERVICE), ("lost", CALLS_SERVICE), ("sms", SMS_SERVICE)];
+        let kinds = kinds.into_iter().filter(|(_, own)| service.is_none_or(|it| it == *own));
+        search.kind = Some(Kind::Booking.name().to_owned());
+        search.terms = vec![kinds.map(|(kind, _)| Term::whole(format!("b{kind}"))).collect()];
+        let (mut entries, mut next, mut unanswered) = (Vec::new(), None, Vec::new());
+        if !search.terms[0].is_empty() {
+            let page = self.log.page(search.clone()).await?;
+            let key = |entry: &Entry| Key { at_ms: entry.at_ms, id: entry.id.clone() };
+            entries.extend(page.entries().map(|entry| (key(&entry), shown(&entry))));
+            (next, unanswered) = (page.next, page.unanswered);
+        }
+        let payments = self.all::<Payment>(&account, PAYMENT).await?;
+        let opened_ms = payments.iter().map(|payment| payment.at_ms).min();
+        for payment in payments {
+            let key = Key { at_ms: payment.at_ms, id: payment.source.document() };
+            let is_wanted = service.is_none_or(|service| service == payment.source.service)
+                && key.at_ms >= search.since_ms
+                && key < search.before
+                && next.as_ref().is_none_or(|next| key >= *next);
+            entries.extend(is_wanted.then(|| (key, payment.shown())));
+        }
+        let limit = search.limit.max(1) as usize;
+        if next.is_none() && entries.len() <= limit {
+            let times = search.since_ms..until_ms;
+            let opened_ms = opened_ms.filter(|at_ms| service.is_none() && times.contains(at_ms));
+            let (carried, silent) = self.carried(&account, opened_ms).await?;
+            unanswered.retain(|node| !silent.contains(node));
+            unanswered.extend(silent);
+            for one in carried {
+                let key = Key { at_ms: 0, id: one.id.clone() };
+                let is_wanted = service.is_none_or(|service| service == one.service)
+                    && times.contains(&one.at_ms)
+                    && key < search.before;
+                entries.extend(is_wanted.then(|| (key, one.shown())));
+            }
+        }
+        entries.sort_by(|one, other| other.0.cmp(&one.0));
+        if entries.len() > limit {
+            entries.truncate(limit);
+            next = entries.last().map(|(key, _)| key.clone());
+        }
+        Ok((entries.into_iter().map(|(_, entry)| entry).collect(), next, unanswered))
+    }
+}

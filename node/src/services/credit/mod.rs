@@ -1,0 +1,63 @@
+//! Prepaid credit.
+//!
+//! An account's money lies in pots, one on each switch where it calls. Only a script on that switch
+//! changes a pot (`pot`, `script`), so no death of a node and no partition can spend money twice.
+//! Nodes carry totals from pot to pot (`moves`, `reconciling`) when a switch asks for it
+//! (`watching`), and keep `copies` in the log. `books` has the documents, `payments` what people
+//! do, and `ledger` what they read.
+
+mod backup;
+mod books;
+mod carried;
+mod copies;
+mod ledger;
+mod moves;
+mod payments;
+mod pot;
+mod reconciling;
+mod script;
+mod watching;
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use crate::cluster::planted::Bugs;
+use crate::net::Locked;
+use crate::services::stewards::Stewards;
+use crate::store::documents::Documents;
+use crate::store::journal::Log;
+
+#[cfg(feature = "server")]
+pub(crate) use backup::Freshness;
+pub(crate) use backup::is_later_checkpoint;
+pub(crate) use books::{Payment, Source};
+pub(crate) use ledger::{CALLS_SERVICE, SMS_SERVICE};
+pub(crate) use payments::Refused;
+
+/// The prepaid credit of all accounts. Cloning is cheap: clones are the same credit.
+#[derive(Clone)]
+pub(crate) struct Credit {
+    bugs: Bugs,
+    documents: Documents,
+    log: Log,
+    stewards: Stewards,
+    /// The accounts that have had a payment, as far as this node keeps them.
+    accounts: Arc<Mutex<BTreeSet<String>>>,
+}
+
+impl Credit {
+    pub(crate) fn new(log: Log, stewards: Stewards, bugs: Bugs) -> Self {
+        Self {
+            bugs,
+            documents: stewards.documents.clone(),
+            log,
+            stewards,
+            accounts: Arc::default(),
+        }
+    }
+
+    /// The accounts that have ever had a payment.
+    pub(crate) fn accounts(&self) -> MutexGuard<'_, BTreeSet<String>> {
+        self.accounts.locked()
+    }
+}

@@ -1,0 +1,132 @@
+//! What an account's documents say about emergency calls: where its phones are, and whom to alert.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fipple_callflow::engine::{Fields, text};
+use fipple_callflow::number::normalized;
+use fipple_callflow::user_of;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::Error;
+use crate::base::email_address::{addresses, is_address};
+use crate::pbx::catalog::preference::zone_of_phone;
+use crate::pbx::emergency_numbers::country;
+use crate::pbx::location::{Location, callback_number, is_callable, locate};
+use crate::store::documents::{Documents, TYPE_INDEX, database_of};
+
+/// The account's field with the `users` and `emails` to alert.
+const RECIPIENTS: &str = "emergency_alerts";
+
+/// An account. Its parents are never read.
+pub(crate) struct Office<'a> {
+    documents: &'a Documents,
+    database: String,
+    pub(crate) id: &'a str,
+    pub(crate) fields: Fields,
+}
+
+/// A phone, and where it is.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Phone {
+    pub(crate) id: String,
+    pub(crate) name: String,
+    pub(crate) user_name: String,
+    #[serde(flatten)]
+    pub(crate) location: Location,
+    #[serde(skip)]
+    pub(crate) extension: String,
+    #[serde(skip)]
+    pub(crate) zone: Option<String>,
+    /// Whom Kazoo's `e911` of its callback number names.
+    #[serde(skip)]
+    pub(crate) contacts: Vec<String>,
+}
+
+fn texts<'a>(object: Option<&'a Value>, name: &str) -> Vec<&'a str> {
+    let list = object.and_then(|object| object[name].as_array());
+    list.into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+impl<'a> Office<'a> {
+    /// Its `fields` are empty if this node does not have the account.
+    pub(crate) async fn read(documents: &'a Documents, id: &'a str) -> Result<Self, Error> {
+        let mut office = Self { documents, database: database_of(id), id, fields: Fields::new() };
+        office.fields = office.document(id).await?;
+        Ok(office)
+    }
+
+    /// Empty if it is missing: an incomplete alert is better than none.
+    async fn document(&self, id: &str) -> Result<Fields, Error> {
+        if id.is_empty() {
+            return Ok(Fields::new());
+        }
+        match self.documents.get(&self.database, id).await {
+            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(Fields::new()),
+            found => Ok(found?.map(|entry| entry.fields()).unwrap_or_default()),
+        }
+    }
+
+    pub(crate) async fn phone(&self, id: &str) -> Result<Phone, Error> {
+        self.locate(id, &self.document(id).await?).await
+    }
+
+    /// All phones that can call.
+    pub(super) async fn phones(&self) -> Result<Vec<Phone>, Error> {
+        let mut phones = Vec::new();
+        for entry in self.documents.find_all(&self.database, TYPE_INDEX, "device").await? {
+            let device = entry.fields();
+            let logs_in = |sip: &Value| sip["username"].is_string() || sip["ip"].is_string();
+            if fipple_model::is_enabled(&device) && device.get("sip").is_some_and(logs_in) {
+                phones.push(self.locate(&entry.document, &device).await?);
+            }
+        }
+        phones.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(phones)
+    }
+
+    async fn locate(&self, id: &str, device: &Fields) -> Result<Phone, Error> {
+        let (user, country) = (self.document(user_of(device)).await?, country(&self.fields));
+        let number = callback_number(device, Some(&user), &self.fields)
+            .filter(|number| is_callable(number, &country))
+            .map(|number| normalized(&number, &country))
+            .unwrap_or_default();
+        let e911 = self.document(&number).await?.remove("e911");
+        let contacts = texts(e911.as_ref(), "notification_contact_emails");
+        let user_name = ["first_name", "last_name"].map(|name| text(&user, name)).join(" ");
+        let registered = e911.as_ref().and_then(Value::as_object);
+        let internal = [device, &user]
+            .into_iter()
+            .filter_map(|it| it.get("caller_id")?["internal"]["number"].as_str());
+        let username = device.get("sip").and_then(|sip| sip["username"].as_str());
+        let extension = internal.chain(username).find(|it| !it.is_empty()).unwrap_or_default();
+        Ok(Phone {
+            extension: extension.to_owned(),
+            id: id.to_owned(),
+            name: text(device, "name").to_owned(),
+            user_name: user_name.trim().to_owned(),
+            location: locate(device, Some(&user), &self.fields, &number, registered),
+            zone: zone_of_phone(device, Some(&user)).map(str::to_owned),
+            contacts: contacts.into_iter().map(str::to_owned).collect(),
+        })
+    }
+
+    /// The users to alert, by ID, without those who have left.
+    pub(crate) async fn users(&self) -> Result<BTreeMap<String, Fields>, Error> {
+        let mut users = BTreeMap::new();
+        for id in texts(self.fields.get(RECIPIENTS), "users") {
+            users.insert(id.to_owned(), self.document(id).await?);
+        }
+        users.retain(|_, user| !user.is_empty() && fipple_model::is_enabled(user));
+        Ok(users)
+    }
+
+    /// The addresses that get an email about calls from these phones.
+    pub(crate) async fn emails(&self, phones: &[Phone]) -> Result<BTreeSet<String>, Error> {
+        let users = self.users().await?;
+        let mut all = texts(self.fields.get(RECIPIENTS), "emails");
+        all.extend(users.values().flat_map(|user| addresses(text(user, "email"))));
+        all.extend(phones.iter().flat_map(|phone| &phone.contacts).map(String::as_str));
+        Ok(all.into_iter().filter(|it| is_address(it)).map(str::to_lowercase).collect())
+    }
+}

@@ -1,0 +1,147 @@
+//! Sends faxes.
+//!
+//! A fax is a document, and its pages are kept like a recording. A PDF is drawn when it is uploaded
+//! (`converting`). One node then hands the fax to a switch and asks for the result (`sending`). The
+//! switch dials and sends by itself, so no death of a node breaks a fax off. The callflow module
+//! `receive_fax` and `records/faxes.rs` receive them.
+
+mod converting;
+mod sending;
+
+use std::sync::Arc;
+
+use fipple_callflow::GREGORIAN_1970_S;
+use fipple_crdt::{Edit, Write};
+use serde_json::{Value, json};
+
+use crate::Error;
+use crate::base::fair_share::Shares;
+use crate::pbx::media::{Refused, SoundId, Sounds};
+use crate::pbx::routing::Router;
+use crate::pbx::routing::outside::Outgoing;
+use crate::services::outbox::{Fields, Outbox};
+use crate::services::stewards::Stewards;
+use crate::store::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
+
+pub(crate) use converting::{COMMAND, serve};
+
+/// The `pvt_type` of a fax, and what its ID begins with.
+pub(crate) const FAX: &str = "fax";
+const ID_PREFIX: &str = "fax-";
+
+/// What `notify` says while a fax is still to be sent.
+const SEND: &str = "send";
+
+/// How many faxes of an account may wait: some hours of work for its four lines.
+const WAITING_MAX: usize = 200;
+
+/// The faxes of all accounts. Cloning is cheap.
+#[derive(Clone)]
+pub(crate) struct Faxes {
+    outbox: Outbox,
+    stewards: Stewards,
+    sounds: Sounds,
+    router: Arc<Router>,
+    /// One PDF is drawn at a time: it takes a processor.
+    converting: Arc<Shares>,
+}
+
+/// A fax that somebody wants to send.
+pub(crate) struct Order {
+    pub(crate) from_number: String,
+    pub(crate) to_number: String,
+    pub(crate) retries: u64,
+    /// Who asks, for the log of changes.
+    pub(crate) requester: Fields,
+}
+
+/// Why a fax was not accepted.
+pub(crate) enum Rejected {
+    /// The parameter, and what is wrong with it.
+    Invalid(&'static str, String),
+    /// Too many faxes wait, or the account has no room.
+    Full(String),
+    Node(Error),
+}
+
+impl From<Error> for Rejected {
+    fn from(error: Error) -> Self {
+        Self::Node(error)
+    }
+}
+
+impl Faxes {
+    pub(crate) fn new(
+        outbox: Outbox,
+        stewards: Stewards,
+        sounds: Sounds,
+        router: Arc<Router>,
+    ) -> Self {
+        let converting = Arc::new(Shares::new("drawing faxes", 1, 0));
+        Self { outbox, stewards, sounds, router, converting }
+    }
+
+    /// Stores a PDF as a fax that is to be sent. Returns the ID of its document.
+    ///
+    /// # Errors
+    /// [`Rejected`]. Nothing is sent then.
+    pub(crate) async fn accept(
+        &self,
+        (account, id): (&str, &str),
+        Order { from_number, to_number, retries, requester }: Order,
+        pdf: Vec<u8>,
+    ) -> Result<String, Rejected> {
+        let (database, documents) = (database_of(account), &self.outbox.documents);
+        let verdict = self.router.authorize(&call_of(account, &from_number, &to_number)).await?;
+        verdict.map_err(|denial| Rejected::Invalid("to_number", denial.to_string()))?;
+        if documents.find(&database, NOTIFY_INDEX, SEND, None, WAITING_MAX).await?.len()
+            >= WAITING_MAX
+        {
+            return Err(Rejected::Full(format!("{WAITING_MAX} faxes of the account wait already")));
+        }
+        let drawn = self.draw(account, pdf).await?;
+        let (tiff, pages) = drawn.map_err(|why| Rejected::Invalid("file", why))?;
+        let sound = self.sounds.keep_within_limit(account, &tiff).await.map_err(|it| match it {
+            Refused::Full(limit) => {
+                Rejected::Full(format!("the account may keep {limit} MB of faxes and sound"))
+            }
+            Refused::Unreadable(why) => Rejected::Invalid("file", why),
+            Refused::Failed(error) => error.into(),
+        })?;
+        let fields = json!({
+            TYPE_INDEX: FAX,
+            NOTIFY_INDEX: SEND,
+            "direction": "outbound",
+            "status": "pending",
+            "from_number": from_number,
+            "to_number": to_number,
+            "pages": pages,
+            "retries": retries,
+            "attempts": 0,
+            "timestamp": self.outbox.log.now_ms() / 1_000 + GREGORIAN_1970_S,
+            "sound": sound,
+        });
+        let (id, fields) = (format!("{ID_PREFIX}{id}"), fields.as_object().cloned());
+        let write = Write::new(database, &*id, Edit::Create(fields.unwrap_or_default()));
+        documents.write(Write { requester: Some(requester), ..write }).await?;
+        Ok(id)
+    }
+
+    /// The pages of a fax as a PDF; none if no node that works has them.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub(crate) async fn pdf(&self, account: &str, fax: &Fields) -> Result<Option<Vec<u8>>, Error> {
+        let Some(pages) = pages_of(account, fax) else { return Ok(None) };
+        Ok(self.sounds.read(&pages).await?.and_then(|tiff| fipple_fax::to_pdf(&tiff)))
+    }
+}
+
+fn call_of<'a>(account: &'a str, from: &'a str, to: &'a str) -> Outgoing<'a> {
+    Outgoing { account, device: FAX, from, to, through: "" }
+}
+
+fn pages_of(account: &str, fax: &Fields) -> Option<SoundId> {
+    let hash = fax.get("sound")?.get("hash").and_then(Value::as_str)?;
+    SoundId::new(&database_of(account), hash)
+}

@@ -1,0 +1,37 @@
+//! What runs beside calls: credit, messaging, deliveries, monitoring and backups.
+//!
+//! Code belongs here if it builds on the `pbx`, which must work without it. Router builds leave
+//! most of it to other nodes.
+
+pub(crate) mod backup;
+#[cfg(feature = "server")]
+pub(crate) mod backup_schedule;
+pub(crate) mod copies;
+#[cfg(feature = "stewards")]
+pub(crate) mod credit;
+#[cfg(feature = "webhooks")]
+pub(crate) mod delivery;
+pub(crate) mod emergency_alerts;
+#[cfg(feature = "fax")]
+pub(crate) mod faxes;
+#[cfg(feature = "console")]
+pub(crate) mod https;
+#[cfg(managed)]
+pub(crate) mod managed;
+pub(crate) mod notices;
+pub(crate) mod notifications;
+#[cfg(feature = "webhooks")]
+pub(crate) mod outbox;
+#[cfg(feature = "stewards")]
+pub(crate) mod probes;
+pub(crate) mod purge;
+#[cfg(feature = "stewards")]
+pub(crate) mod sms;
+pub(crate) mod standby;
+#[cfg(feature = "stewards")]
+pub(crate) mod stewards;
+pub mod streams;
+#[cfg(feature = "webhooks")]
+pub(crate) mod webhooks;
+#[cfg(feature = "console")]
+pub(crate) mod what_if;

@@ -1,0 +1,318 @@
+//! Notices: one place for everything that needs attention.
+//!
+//! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
+//! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
+//! `sound`, `sip`, `dropped_calls`, `probes` and `fraud`. `board` decides when a finding becomes a
+//! notice. The log keeps it, so every node can list it, and `telling` sends the event, the webhook
+//! and the email.
+
+mod audio_store;
+#[cfg(feature = "server")]
+mod backup;
+mod board;
+mod branches;
+mod callbacks;
+mod clock;
+mod collisions;
+mod copies;
+#[cfg(feature = "stewards")]
+mod credit;
+mod deliveries;
+#[cfg(feature = "server")]
+mod documents;
+mod dropped_calls;
+mod emergency;
+#[cfg(feature = "stewards")]
+mod fraud;
+#[cfg(feature = "console")]
+mod https;
+mod machine;
+#[cfg(managed)]
+mod managed;
+mod members;
+mod namesakes;
+mod notice;
+mod outbound;
+#[cfg(feature = "stewards")]
+mod probes;
+mod sip;
+mod sound;
+mod storage;
+mod switches;
+mod telling;
+mod ties;
+pub(crate) mod warnings;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use fipple_protocol::NodeId;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use crate::Error;
+use crate::cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role, is_off};
+use crate::control::calls::Calls;
+use crate::net::Host;
+use crate::pbx::accounts::Accounts;
+use crate::pbx::carriers::Carriers;
+use crate::pbx::catalog::Catalog;
+use crate::pbx::directory::Directory;
+use crate::pbx::events::Events;
+use crate::pbx::media::Sounds;
+use crate::pbx::records::Records;
+use crate::pbx::routing::Router;
+use crate::pbx::sip_health::Health;
+use crate::pbx::webhook_events::Announcer;
+use crate::services::emergency_alerts::Alerts;
+use crate::store::documents::{ACCOUNT_DATABASE, Documents, database_of};
+use crate::store::journal::{Entry, Kind, Log, Search};
+use board::{Board, RENEWAL_MS, Update};
+
+pub use machine::CERTIFICATE_WARNING_BEFORE_END;
+pub(crate) use notice::Notice;
+
+/// How often a node looks at what it has in memory.
+const ROUND: Duration = Duration::from_secs(15);
+
+/// In every so many rounds it also asks switches, accounts and the log.
+const THOROUGH_ROUNDS: u32 = 4;
+
+/// The notices of the cluster. Cloning is cheap: clones are the same notices.
+#[derive(Clone)]
+pub(crate) struct Notices {
+    pub(crate) host: Host,
+    pub(crate) cluster: Cluster,
+    pub(crate) calls: Calls,
+    pub(crate) documents: Documents,
+    pub(crate) catalog: Catalog,
+    pub(crate) router: Arc<Router>,
+    pub(crate) accounts: Accounts,
+    pub(crate) records: Records,
+    pub(crate) sounds: Sounds,
+    pub(crate) log: Log,
+    pub(crate) copies: crate::services::copies::Copies,
+    pub(crate) events: Events,
+    pub(crate) announcer: Announcer,
+    pub(crate) carriers: Carriers,
+    pub(crate) alerts: Alerts,
+    pub(crate) directory: Directory,
+    pub(crate) health: Health,
+    #[cfg(feature = "server")]
+    pub(crate) backups: crate::services::backup_schedule::Scheduler,
+    #[cfg(feature = "stewards")]
+    pub(crate) stewards: crate::services::stewards::Stewards,
+    #[cfg(feature = "stewards")]
+    pub(crate) credit: crate::services::credit::Credit,
+    #[cfg(feature = "stewards")]
+    pub(crate) sms: crate::services::sms::Inbox,
+    #[cfg(feature = "stewards")]
+    pub(crate) probes: crate::services::probes::Probes,
+    #[cfg(feature = "console")]
+    pub(crate) https: crate::services::https::Https,
+    #[cfg(managed)]
+    pub(crate) local_switch: Option<crate::services::managed::LocalSwitch>,
+    #[cfg(managed)]
+    pub(crate) remote_switches: crate::services::managed::RemoteSwitches,
+}
+
+/// What a node remembers from round to round.
+#[derive(Default)]
+struct Watch {
+    board: Board,
+    /// Whether it looked at the cluster in the last round; none before the first.
+    was_lead: Option<bool>,
+    /// What it found when it last looked thoroughly.
+    thorough: Vec<Notice>,
+    /// The accounts that may have a fraud alarm.
+    #[cfg(feature = "stewards")]
+    alarmed: std::collections::BTreeSet<String>,
+}
+
+impl Notices {
+    /// The open notices of one account or of all, the most urgent first. Also returns the nodes
+    /// that did not answer.
+    ///
+    /// # Errors
+    /// If this node's disk cannot be read, or is too busy.
+    pub(crate) async fn list(
+        &self,
+        account: Option<String>,
+    ) -> Result<(Vec<Notice>, Vec<NodeId>), Error> {
+        let (mut stored, unanswered) = self.stored(Search::all(account.clone())).await?;
+        // The operator has one notice for the switch, instead of one for each tenant.
+        stored.retain(|(it, _)| account.is_some() || !it.key.starts_with(emergency::ROUTE_KEY));
+        let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
+        if account.is_none() {
+            self.add_own_storage(&mut notices);
+        }
+        notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
+        Ok((notices, unanswered))
+    }
+
+    /// The open notices among these entries, each with when it was stored last.
+    async fn stored(&self, among: Search) -> Result<(Vec<(Notice, u64)>, Vec<NodeId>), Error> {
+        let mut search = Search {
+            kind: Some(Kind::Notice.name().to_owned()),
+            since_ms: self.log.now_ms().saturating_sub(2 * RENEWAL_MS),
+            ..among
+        };
+        // What a clock that was ahead has stored would otherwise outlast its own clearing.
+        let now_ms = self.log.now_ms();
+        let is_past = |entry: &Entry| !is_off(entry.at_ms.saturating_sub(now_ms).cast_signed());
+        let mut latest = BTreeMap::new();
+        let unanswered = loop {
+            let page = self.log.page(search.clone()).await?;
+            for Entry { content, at_ms, .. } in page.entries().filter(is_past) {
+                let notice: Notice = serde_json::from_value(content.into()).unwrap_or_default();
+                latest.entry(notice.key.clone()).or_insert((notice, at_ms));
+            }
+            match page.next {
+                Some(next) => search.before = next,
+                None => break page.unanswered,
+            }
+        };
+        // A node that has been removed cannot clear what it said about itself.
+        let members = self.cluster.members().borrow().clone();
+        let is_member = |node: &str| node.parse().is_ok_and(|id| members.all.contains_key(&id));
+        let stands = |(notice, _): &(Notice, u64)| {
+            !notice.is_cleared && (notice.node.is_empty() || is_member(&notice.node))
+        };
+        Ok((latest.into_values().filter(stands).collect(), unanswered))
+    }
+
+    /// Looks for what needs attention, until it is canceled.
+    pub(crate) async fn run(self) {
+        let mut watch = Watch::default();
+        for round in (0..THOROUGH_ROUNDS).cycle() {
+            sleep(ROUND).await;
+            if let Err(error) = self.look(&mut watch, round == 0).await {
+                tracing::warn!(%error, "cannot update the notices, retrying");
+            }
+        }
+    }
+
+    async fn look(&self, watch: &mut Watch, is_thorough: bool) -> Result<(), Error> {
+        let (own, is_lead) = (self.cluster.local().to_string(), self.is_lead());
+        // Another node may have been the lead meanwhile, as on the other side of a partition.
+        if watch.was_lead != Some(is_lead) || is_lead && is_thorough {
+            let all = Search { spares_edges: true, ..Search::all(None) };
+            let (stored, _) = self.stored(all).await?;
+            let is_own = |(notice, _): &(Notice, u64)| {
+                notice.node == own || is_lead && notice.node.is_empty()
+            };
+            watch.board.resume(stored.into_iter().filter(is_own));
+            watch.thorough = if is_lead { self.look_thoroughly().await? } else { Vec::new() };
+            #[cfg(feature = "stewards")]
+            if is_lead {
+                watch.alarmed = self.alarmed().await?;
+            }
+            watch.was_lead = Some(is_lead);
+        }
+        let mut findings = self.about_machine();
+        findings.extend(self.about_site().await);
+        findings.extend(self.about_missing_policy().await);
+        for finding in &mut findings {
+            (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
+        }
+        if is_lead {
+            findings.extend(self.about_members_and_switches().await);
+            findings.extend(self.about_storage());
+            #[cfg(feature = "console")]
+            findings.extend(self.about_certificate());
+            #[cfg(feature = "stewards")]
+            findings.extend(self.about_fraud(&mut watch.alarmed).await?);
+            #[cfg(feature = "server")]
+            findings.extend(self.about_backups().await);
+            findings.extend(self.about_namesakes());
+            findings.extend(self.about_copies());
+            findings.extend(self.about_losses());
+            findings.extend(self.about_sip().await);
+            findings.extend(watch.thorough.iter().cloned());
+        }
+        let now_ms = self.log.now_ms();
+        let mut outcome = Ok(());
+        for update in watch.board.compare(findings, now_ms) {
+            // One that fails must not keep people from hearing of the others.
+            match self.carry_out(update, now_ms).await {
+                Ok(notice) => watch.board.stored(notice, now_ms),
+                Err(error) => outcome = Err(error),
+            }
+        }
+        outcome
+    }
+
+    async fn carry_out(&self, update: Update, now_ms: u64) -> Result<Notice, Error> {
+        // First, because a node with a full disk can still hand this to another one.
+        if let Update::Tell(notice) = &update {
+            self.tell(notice).await?;
+        }
+        let (Update::Tell(notice) | Update::Store(notice)) = update;
+        let content = json!(notice).as_object().cloned().unwrap_or_default();
+        let id = format!("{}@{now_ms}", notice.key);
+        let entry = Entry::new(&notice.account_id, Kind::Notice, id, now_ms, content);
+        self.log.append(&[entry]).await?;
+        Ok(notice)
+    }
+
+    async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
+        let mut findings = self.about_accounts().await?;
+        findings.extend(self.about_emergency_calls().await?);
+        findings.extend(self.about_suspensions().await?);
+        findings.extend(self.about_deliveries().await?);
+        findings.extend(self.about_branches().await);
+        findings.extend(self.about_collisions().await?);
+        findings.extend(self.about_outbound_calls());
+        findings.extend(self.about_sound().await?);
+        findings.extend(self.about_dropped_calls().await?);
+        findings.extend(self.about_phones().await);
+        #[cfg(feature = "stewards")]
+        findings.extend(self.about_probes().await?);
+        #[cfg(feature = "stewards")]
+        findings.extend(self.about_credit().await);
+        Ok(findings)
+    }
+
+    /// Whether this node looks at the cluster: the first living full member that has a log, and
+    /// that can store and keeps all accounts if any does.
+    fn is_lead(&self) -> bool {
+        let members = self.cluster.members().borrow().clone();
+        let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
+        let able = members.all.values().filter(|member| {
+            member.role == Role::Full
+                && member.state != MemberState::Down
+                && member.log_format >= LOG_FORMAT
+        });
+        // Older releases choose without regard to stewards, and all have to agree.
+        let all_know = able.clone().all(|member| member.is_steward.is_some());
+        let is_small = |member: &Member| all_know && member.is_steward == Some(false);
+        let mut ranking: Vec<_> = able.collect();
+        ranking.sort_by_key(|it| (!keep_all.contains(&it.id), is_small(it), it.id));
+        let ranking: Vec<_> = ranking.iter().map(|member| member.id).collect();
+        self.cluster.elect(&ranking) == Some(self.cluster.local())
+    }
+
+    /// A field of a document; null if this node does not have it.
+    pub(crate) async fn field(&self, database: &str, document: &str, name: &str) -> Value {
+        let entry = self.documents.get(database, document).await.ok().flatten();
+        entry.and_then(|entry| entry.fields().remove(name)).unwrap_or_default()
+    }
+
+    /// A document as people know it, such as `Front desk (Office)`; none if it is gone.
+    async fn name_of(&self, account: &str, document: &str) -> Option<String> {
+        let database = database_of(account);
+        let own = self.field(&database, document, "name").await;
+        let owner = self.field(&database, account, "name").await;
+        Some(format!("{} ({})", own.as_str()?, owner.as_str()?))
+    }
+
+    /// A gateway as people know it: by its carrier and account, if it has any.
+    pub(crate) async fn name_of_gateway(&self, gateway: &str) -> String {
+        let name = async {
+            let (account, rest) = gateway.split_once('-')?;
+            self.name_of(account, rest.rsplit_once('-')?.0).await
+        };
+        name.await.unwrap_or_else(|| gateway.to_owned())
+    }
+}

@@ -1,0 +1,148 @@
+//! Sends the emails that documents and notices ask for.
+
+use lettre::Message;
+use lettre::message::Mailbox;
+use lettre::message::header::ContentType;
+use serde_json::{Value, json};
+
+use super::smtp::Server;
+use super::{email, recovery};
+use crate::Error;
+use crate::base::external::Problem;
+use crate::pbx::media::Sounds;
+use crate::services::outbox::{Outbox, text};
+use crate::store::documents::database_of;
+use crate::store::journal::Entry;
+
+/// The longest `email_problem` of a mailbox, in characters: room for a few answers of a server.
+const PROBLEM_MAX: usize = 1_000;
+
+/// An email to one receiver.
+pub(super) struct Letter {
+    pub(super) receiver: String,
+    pub(super) message: Message,
+}
+
+/// The emails about a document.
+#[derive(Default)]
+pub(super) struct Letters {
+    pub(super) letters: Vec<Letter>,
+    /// What was meant as a receiver, and is no address.
+    pub(super) unreadable: Vec<String>,
+    /// The mailbox that shows who did not get the email.
+    pub(super) mailbox: Option<String>,
+    /// How the document changes when they have been sent.
+    pub(super) afterwards: Option<Value>,
+}
+
+/// Sends emails.
+pub(crate) struct Mailer {
+    outbox: Outbox,
+    sounds: Sounds,
+}
+
+impl Mailer {
+    pub(crate) fn new(outbox: Outbox, sounds: Sounds) -> Self {
+        Self { outbox, sounds }
+    }
+
+    /// Sends what an entry of the log's queue names.
+    pub(crate) async fn send(&self, account: &str, entry: &Entry) -> Result<(), Problem> {
+        let (database, document) = (database_of(account), text(&entry.content, "document"));
+        // Nobody has set up a server: then nobody expects emails.
+        let Some(server) = Server::of_cluster(&self.outbox).await? else { return Ok(()) };
+        let place = (&*database, document);
+        let letters = if document.is_empty() {
+            Some(as_written(entry, &server.sender)?)
+        } else if document.starts_with("recovery-") {
+            recovery::letters(&self.outbox, place, &server.sender).await?
+        } else if document.starts_with("fax-") {
+            #[cfg(not(feature = "fax"))]
+            return Err(Problem::Later("this program cannot turn a fax into a PDF".to_owned()));
+            #[cfg(feature = "fax")]
+            super::fax::letters(&self.outbox, &self.sounds, place, &server.sender).await?
+        } else {
+            email::letters(&self.outbox, &self.sounds, place, &server.sender).await?
+        };
+        let Some(Letters { mut letters, unreadable, mailbox, afterwards }) = letters else {
+            return Ok(());
+        };
+        let mut refusals: Vec<_> =
+            unreadable.iter().map(|text| format!("{text}: not an email address")).collect();
+        // Receivers that could not be reached last time.
+        if let Some(only) = entry.content.get("only").and_then(Value::as_array) {
+            letters.retain(|letter| only.iter().any(|receiver| *receiver == *letter.receiver));
+        }
+        let outcomes = server.send(&self.outbox.host, &letters).await;
+        let has_arrived = outcomes.iter().any(Result::is_ok);
+        let (mut left, mut problem) = (Vec::new(), refusals.first().cloned().map(Problem::Final));
+        for (letter, outcome) in letters.into_iter().zip(outcomes) {
+            match outcome {
+                Ok(()) => {}
+                // One wrong address must not keep the others from getting the message.
+                Err(refused @ Problem::Final(_)) => {
+                    tracing::warn!(
+                        account, document, receiver = letter.receiver, problem = %refused,
+                        "an email was refused"
+                    );
+                    refusals.push(format!("{}: {refused}", letter.receiver));
+                    problem.get_or_insert(refused);
+                }
+                Err(later) => {
+                    left.push(letter.receiver);
+                    problem = Some(later);
+                }
+            }
+        }
+        let is_complete = left.is_empty() && !entry.content.contains_key("only");
+        if let Some(mailbox) = mailbox.filter(|_| is_complete || !refusals.is_empty()) {
+            self.show_refusals(&database, &mailbox, &refusals).await?;
+        }
+        if has_arrived && !left.is_empty() {
+            self.send_rest(entry, left).await?;
+        } else if let Some(problem) = problem.filter(|_| !has_arrived) {
+            return Err(problem);
+        }
+        if let Some(change) = afterwards {
+            self.outbox.change(&database, document, change).await?;
+        }
+        Ok(())
+    }
+
+    /// Writes into a mailbox who did not get its last message. The same again makes no history.
+    async fn show_refusals(
+        &self,
+        database: &str,
+        mailbox: &str,
+        refusals: &[String],
+    ) -> Result<(), Error> {
+        let problem: String = refusals.join("; ").chars().take(PROBLEM_MAX).collect();
+        let present = self.outbox.fields(database, mailbox).await?.unwrap_or_default();
+        if text(&present, "email_problem") == problem {
+            return Ok(());
+        }
+        let problem = Some(problem).filter(|problem| !problem.is_empty());
+        self.outbox.change(database, mailbox, json!({ "email_problem": problem })).await
+    }
+
+    /// Puts the receivers into the queue again that could not be reached.
+    async fn send_rest(&self, entry: &Entry, left: Vec<String>) -> Result<(), Error> {
+        let mut rest = entry.clone();
+        rest.id = format!("{}-{}", entry.id, left.len());
+        rest.at_ms = self.outbox.log.now_ms();
+        rest.content.insert("only".to_owned(), json!(left));
+        self.outbox.log.send(&[rest]).await
+    }
+}
+
+/// The email of an entry that has its words itself.
+fn as_written(entry: &Entry, sender: &Mailbox) -> Result<Letters, Problem> {
+    let [to, subject, words] = ["to", "subject", "text"].map(|name| text(&entry.content, name));
+    let receiver: Mailbox =
+        to.parse().map_err(|_| Problem::Final(format!("{to:?} is not an email address")))?;
+    let email =
+        Message::builder().from(sender.clone()).to(receiver).header(ContentType::TEXT_PLAIN);
+    let message = email.subject(subject.replace(['\r', '\n'], " ")).body(words.to_owned());
+    let message = message.map_err(|error| Problem::Final(error.to_string()))?;
+    Ok(Letters { letters: vec![Letter { receiver: to.to_owned(), message }], ..Letters::default() })
+}

@@ -1,0 +1,94 @@
+//! Sends links for new passwords to new users, and to people who have forgotten theirs.
+
+use lettre::Message;
+use lettre::message::Mailbox;
+use serde_json::{Value, json};
+
+use super::mailer::{Letter, Letters};
+use super::template::fill;
+use crate::base::external::Problem;
+use crate::services::outbox::{Fields, Outbox, text};
+use crate::store::documents::ACCOUNT_DATABASE;
+
+/// What an email says unless the account has its own words in `recovery_email`.
+const SUBJECT: &str = "Your new password";
+const TEXT: &str = "Somebody has asked for a new password for {username} in {account}. To choose \
+                    one, open this link within an hour:\n\n{link}\n\nIf it was not you, do \
+                    nothing. Your password stays as it is.\n";
+
+/// What a new user gets.
+const WELCOME_SUBJECT: &str = "Your login for {account}";
+const WELCOME_TEXT: &str = "Your username in {account} is {username}. To choose a password, open \
+                            this link within an hour:\n\n{link}\n\nAfter that, ask for a new link \
+                            on the login page.\n";
+
+/// The email with a link. None if the user has opened it already, or has no address.
+pub(super) async fn letters(
+    outbox: &Outbox,
+    (database, document): (&str, &str),
+    sender: &Mailbox,
+) -> Result<Option<Letters>, Problem> {
+    let Some(request) = outbox.fields(database, document).await? else { return Ok(None) };
+    let now_s = outbox.log.now_ms() / 1_000;
+    if request.get("expires_s").and_then(Value::as_u64).is_some_and(|until_s| until_s <= now_s) {
+        return Err(Problem::Final("the link has expired".to_owned()));
+    }
+    let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
+    let account = outbox.fields(database, account).await?.unwrap_or_default();
+    let user = outbox.fields(database, text(&request, "user")).await?.unwrap_or_default();
+    let link = outbox.secret(database, request.get("secret")).await?;
+    let receiver = text(&user, "email").parse::<Mailbox>().ok();
+    let Some((link, receiver)) = link.zip(receiver) else { return Ok(None) };
+    let link = address(text(&request, "ui_url"), &link);
+    let message = email(
+        sender,
+        receiver.clone(),
+        (&account, &user),
+        (&link, request.contains_key("is_new")),
+    )?;
+    let letters = vec![Letter { receiver: receiver.email.to_string(), message }];
+    // The link itself is only in the email.
+    Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })), ..Letters::default() }))
+}
+
+/// The address of the web interface with the end of the link.
+fn address(interface: &str, link: &str) -> String {
+    let page = interface.split('#').next().unwrap_or_default();
+    let mark = if page.contains('?') { '&' } else { '?' };
+    format!("{page}{mark}recovery={link}")
+}
+
+fn email(
+    sender: &Mailbox,
+    receiver: Mailbox,
+    (account, user): (&Fields, &Fields),
+    (link, is_new): (&str, bool),
+) -> Result<Message, Problem> {
+    let own = |name: &str| account.get("recovery_email")?.get(name)?.as_str();
+    let value = |word: &str| match word {
+        "account" => Some(text(account, "name").to_owned()),
+        "link" => Some(link.to_owned()),
+        "username" => Some(text(user, "username").to_owned()),
+        _ => None,
+    };
+    let filled =
+        |name, usual| fill(own(name).filter(|words| !words.is_empty()).unwrap_or(usual), value);
+    let (subject, words) = match is_new {
+        true => (fill(WELCOME_SUBJECT, value), fill(WELCOME_TEXT, value)),
+        false => (filled("subject", SUBJECT), filled("text", TEXT)),
+    };
+    let email = Message::builder().from(sender.clone()).to(receiver);
+    let email = email.subject(subject.replace(['\r', '\n'], " ")).body(words);
+    email.map_err(|error| Problem::Final(error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_link_leads_to_the_page_that_the_user_came_from() {
+        assert_eq!(address("https://ui.example/#/login", "a"), "https://ui.example/?recovery=a");
+        assert_eq!(address("https://ui.example/?x=1", "a"), "https://ui.example/?x=1&recovery=a");
+    }
+}

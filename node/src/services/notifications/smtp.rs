@@ -1,0 +1,188 @@
+//! The SMTP server that takes emails. A document in the database `cluster` names it.
+
+use std::fmt;
+use std::io;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use lettre::message::Mailbox;
+use lettre::transport::smtp::authentication::{Credentials, Mechanism};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
+use serde_json::{Map, Value};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::time::timeout;
+
+use super::mailer::Letter;
+use crate::base::external::{Problem, encrypt};
+use crate::net::{BoxStream, Host};
+use crate::services::outbox::Outbox;
+use crate::store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
+
+/// How long a server may take for one email.
+const SEND_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// How long it may take to say goodbye.
+const QUIT_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl From<lettre::transport::smtp::Error> for Problem {
+    fn from(error: lettre::transport::smtp::Error) -> Self {
+        let text = format!("the SMTP server: {error}");
+        if error.is_permanent() { Self::Final(text) } else { Self::Later(text) }
+    }
+}
+
+/// How a connection is encrypted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Encryption {
+    /// After a command of the client, as on port 587.
+    StartTls,
+    /// From the beginning, as on port 465.
+    Tls,
+    None,
+}
+
+/// The settings in the document `email`.
+#[derive(Debug)]
+pub(super) struct Server {
+    /// With its port.
+    address: String,
+    encryption: Encryption,
+    credentials: Option<Credentials>,
+    pub(super) sender: Mailbox,
+}
+
+impl Server {
+    fn read(settings: &Map<String, Value>, password: Option<&str>) -> Result<Self, Problem> {
+        let text = |name: &str| settings.get(name).and_then(Value::as_str).unwrap_or_default();
+        let wrong =
+            |what: &str| Problem::Later(format!("the document `email` in `cluster`: {what}"));
+        let (server, encryption) = (text("server"), text("encryption"));
+        if server.is_empty() {
+            return Err(wrong("`server` must be a name and a port, such as smtp.example.com:587"));
+        }
+        let address =
+            if server.contains(':') { server.to_owned() } else { format!("{server}:587") };
+        let encryption = match encryption {
+            "" if address.ends_with(":465") => Encryption::Tls,
+            "" | "starttls" => Encryption::StartTls,
+            "tls" => Encryption::Tls,
+            "none" => Encryption::None,
+            _ => return Err(wrong("`encryption` must be starttls, tls or none")),
+        };
+        let sender = text("from").parse();
+        let sender = sender.map_err(|_| wrong("`from` must be the email address of the sender"))?;
+        let username = Some(text("username")).filter(|name| !name.is_empty());
+        let credentials = username
+            .map(|name| Credentials::new(name.to_owned(), password.unwrap_or_default().to_owned()));
+        Ok(Self { address, encryption, credentials, sender })
+    }
+
+    /// The server that the operator has set up, if there is one.
+    pub(super) async fn of_cluster(outbox: &Outbox) -> Result<Option<Self>, Problem> {
+        let Some(settings) = outbox.fields(CLUSTER_DATABASE, MAIL_SERVER).await? else {
+            return Ok(None);
+        };
+        let password = outbox.secret(CLUSTER_DATABASE, settings.get("password")).await?;
+        Self::read(&settings, password.as_deref()).map(Some)
+    }
+
+    /// Hands emails to the server, over one connection if none is refused. Returns what became of
+    /// each.
+    pub(super) async fn send(&self, host: &Host, letters: &[Letter]) -> Vec<Result<(), Problem>> {
+        let (mut connection, mut outcomes) = (None, Vec::new());
+        for letter in letters {
+            let sending = async {
+                let mut open = match connection.take() {
+                    Some(open) => open,
+                    None => connect(host, self).await?,
+                };
+                let Letter { message, .. } = letter;
+                open.send(message.envelope(), &message.formatted()).await?;
+                connection = Some(open);
+                Ok(())
+            };
+            let outcome = timeout(SEND_TIMEOUT, sending).await;
+            outcomes.push(outcome.unwrap_or(Err(Problem::TimedOut)));
+        }
+        if let Some(mut connection) = connection {
+            // The server has the emails, whatever becomes of the connection.
+            let _ = timeout(QUIT_TIMEOUT, connection.quit()).await;
+        }
+        outcomes
+    }
+
+    fn name(&self) -> &str {
+        self.address.rsplit_once(':').map_or("", |(name, _)| name)
+    }
+}
+
+/// Connects to the server, and logs in.
+async fn connect(host: &Host, server: &Server) -> Result<AsyncSmtpConnection, Problem> {
+    let addresses = host.network.resolve(&server.address).await?;
+    let address = *addresses.first().ok_or_else(|| io::Error::other("it has no address"))?;
+    let mut stream = host.network.connect_tcp(address).await?;
+    if server.encryption == Encryption::Tls {
+        stream = encrypt(stream, server.name()).await?;
+    }
+    // The domain of the sender: the machine may have no name of its own.
+    let own_name = ClientId::Domain(server.sender.email.domain().to_owned());
+    let stream = Box::new(Connected(stream, address));
+    let mut connection = AsyncSmtpConnection::connect_with_transport(stream, &own_name).await?;
+    if server.encryption == Encryption::StartTls {
+        let parameters = TlsParameters::new_rustls(server.name().to_owned())?;
+        connection.starttls(parameters, &own_name).await?;
+    }
+    if let Some(credentials) = &server.credentials {
+        let mechanisms = [Mechanism::Plain, Mechanism::Login];
+        // A wrong password is the operator's, who can correct it.
+        let login = connection.auth(&mechanisms, credentials).await;
+        login.map_err(|error| Problem::Later(format!("the SMTP server: {error}")))?;
+    }
+    Ok(connection)
+}
+
+/// A connection to the server at this address.
+struct Connected(BoxStream, SocketAddr);
+
+impl fmt::Debug for Connected {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.1.fmt(f)
+    }
+}
+
+impl AsyncTokioStream for Connected {
+    fn peer_addr(&self) -> io::Result<SocketAddr> {
+        Ok(self.1)
+    }
+}
+
+impl AsyncRead for Connected {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_read(context, buffer)
+    }
+}
+
+impl AsyncWrite for Connected {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.0).poll_write(context, bytes)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_shutdown(context)
+    }
+}

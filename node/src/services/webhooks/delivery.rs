@@ -1,0 +1,214 @@
+//! Sends events to webhooks.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::{Bytes, Incoming};
+use hyper::client::conn::http1::{self, SendRequest};
+use hyper::header::RETRY_AFTER;
+use hyper::{Request, Response, StatusCode};
+use hyper_util::rt::TokioIo;
+use tokio::time::{Instant, timeout};
+
+use super::address::{Purpose, connect};
+use super::request::{Secrets, Target, request, target};
+use super::tax_answer;
+use crate::base::external::{Problem, encrypt};
+use crate::net::Locked;
+use crate::pbx::accounts::webhook_login::URL_PASSWORD;
+use crate::pbx::routing::pivot::PivotClient;
+use crate::pbx::webhook_events::{ANSWERS, TAX};
+use crate::services::outbox::{Fields, Outbox, text};
+use crate::store::documents::database_of;
+
+/// How long a server may take for one event.
+const SEND_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a connection is kept for the next event. Most servers close idle ones after a minute.
+const KEPT_FOR: Duration = Duration::from_secs(30);
+
+/// How many idle connections are kept, at some 20 KB each.
+const KEPT_MAX: usize = 256;
+
+/// How much of other responses is read so that their connections can be kept.
+const READ_MAX_BYTES: usize = 64 * 1024;
+
+type Connection = SendRequest<Full<Bytes>>;
+
+/// An account and its server. Another account may not be allowed to use the same connection.
+type Server = (String, Target);
+
+/// What a server answers.
+struct ServerResponse {
+    status: StatusCode,
+    /// How long it wants to be left alone.
+    pause: Option<Duration>,
+    /// None if it is too long, or breaks off.
+    body: Option<Bytes>,
+}
+
+/// Tells the servers of webhooks what has happened.
+pub(crate) struct WebClient {
+    outbox: Outbox,
+    /// Idle connections, and since when.
+    idle: Mutex<BTreeMap<Server, Vec<(Instant, Connection)>>>,
+}
+
+impl WebClient {
+    pub(crate) fn new(outbox: Outbox) -> Self {
+        Self { outbox, idle: Mutex::default() }
+    }
+
+    /// Sends an event to a webhook of an account.
+    pub(crate) async fn send(
+        &self,
+        account: &str,
+        (webhook_id, webhook): (&str, &Fields),
+        id: &str,
+        event: &Fields,
+    ) -> Result<(), Problem> {
+        let (database, is_tax) = (&database_of(account), text(webhook, "hook") == TAX);
+        let password = webhook.get(URL_PASSWORD).and_then(|stored| stored.get("secret"));
+        let secrets = Secrets {
+            key: self.outbox.secret(database, webhook.get("secret")).await?,
+            password: self.outbox.secret(database, password).await?,
+        };
+        let (target, uri) = target(text(webhook, "uri"))?;
+        let mut request = request(webhook, &secrets, &uri, id, event)?;
+        // Receivers made for Kazoo tell webhooks apart by them.
+        for (name, value) in [("x-account-id", account), ("x-hook-id", webhook_id)] {
+            if let Ok(value) = value.parse() {
+                request.headers_mut().insert(name, value);
+            }
+        }
+        let max_bytes = if is_tax { tax_answer::ANSWER_MAX_BYTES } else { READ_MAX_BYTES };
+        let answer =
+            timeout(SEND_TIMEOUT, self.exchange((account.to_owned(), target), request, max_bytes))
+                .await;
+        let ServerResponse { status, pause, body } = answer.map_err(|_| Problem::TimedOut)??;
+        // A redirect could lead anywhere.
+        if status.is_success() {
+            if is_tax {
+                let body = body.unwrap_or_default();
+                let taxes = tax_answer::entries(account, event, &body).map_err(Problem::Later)?;
+                self.outbox.log.append(&taxes).await?;
+            }
+            return Ok(());
+        }
+        let problem = format!("{ANSWERS}{status}");
+        Err(match pause {
+            Some(pause) => Problem::After(problem, pause),
+            None => Problem::Later(problem),
+        })
+    }
+
+    /// Sends a request over a connection that was kept, or over a new one.
+    async fn exchange(
+        &self,
+        server: Server,
+        mut request: Request<Full<Bytes>>,
+        max_bytes: usize,
+    ) -> Result<ServerResponse, Problem> {
+        if let Some(mut connection) = self.take(&server) {
+            match connection.try_send_request(request).await {
+                Ok(answer) => return Ok(self.read(server, connection, answer, max_bytes).await),
+                // The server has closed it meanwhile, and got nothing.
+                Err(mut failed) => match failed.take_message() {
+                    Some(unsent) => request = unsent,
+                    None => return Err(io::Error::other(failed.into_error()).into()),
+                },
+            }
+        }
+        let mut connection = self.connect(&server).await?;
+        let answer = connection.send_request(request).await.map_err(io::Error::other)?;
+        Ok(self.read(server, connection, answer, max_bytes).await)
+    }
+
+    /// Reads the rest of a response. Only then the connection can be used again.
+    async fn read(
+        &self,
+        server: Server,
+        connection: Connection,
+        answer: Response<Incoming>,
+        max_bytes: usize,
+    ) -> ServerResponse {
+        let status = answer.status();
+        let asks_to_wait =
+            matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
+        let pause = answer.headers().get(RETRY_AFTER).filter(|_| asks_to_wait);
+        let pause = pause.and_then(|pause| pause.to_str().ok()?.parse().ok());
+        let body = Limited::new(answer.into_body(), max_bytes).collect().await;
+        if body.is_ok() {
+            self.keep(server, connection);
+        }
+        let body = body.ok().map(|body| body.to_bytes());
+        ServerResponse { status, pause: pause.map(Duration::from_secs), body }
+    }
+
+    async fn connect(&self, (account, target): &Server) -> Result<Connection, Problem> {
+        let mut stream = connect(&self.outbox, Purpose::Server(account), &target.address).await?;
+        if let Some(name) = &target.tls_name {
+            stream = encrypt(stream, name).await?;
+        }
+        let (sender, connection) =
+            http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
+        // It ends when the server or `sender` does.
+        crate::spawn(connection);
+        Ok(sender)
+    }
+
+    fn idle(&self) -> MutexGuard<'_, BTreeMap<Server, Vec<(Instant, Connection)>>> {
+        self.idle.locked()
+    }
+
+    fn take(&self, server: &Server) -> Option<Connection> {
+        let mut idle = self.idle();
+        let kept = idle.get_mut(server)?;
+        while let Some((since, connection)) = kept.pop() {
+            if since.elapsed() < KEPT_FOR && connection.is_ready() {
+                return Some(connection);
+            }
+        }
+        None
+    }
+
+    fn keep(&self, server: Server, connection: Connection) {
+        let mut idle = self.idle();
+        idle.retain(|_, kept| {
+            kept.retain(|(since, connection)| {
+                since.elapsed() < KEPT_FOR && !connection.is_closed()
+            });
+            !kept.is_empty()
+        });
+        if idle.values().map(Vec::len).sum::<usize>() < KEPT_MAX {
+            idle.entry(server).or_default().push((Instant::now(), connection));
+        }
+    }
+}
+
+#[async_trait]
+impl PivotClient for WebClient {
+    async fn ask(
+        &self,
+        account: &str,
+        server: &Fields,
+        id: &str,
+        fields: &Fields,
+    ) -> Result<Bytes, Problem> {
+        let (target, uri) = target(text(server, "uri"))?;
+        let request = request(server, &Secrets::default(), &uri, id, fields)?;
+        let server = (account.to_owned(), target);
+        let ServerResponse { status, body, .. } =
+            self.exchange(server, request, READ_MAX_BYTES).await?;
+        if !status.is_success() {
+            return Err(Problem::Later(format!("{ANSWERS}{status}")));
+        }
+        body.ok_or_else(|| {
+            Problem::Final(format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes"))
+        })
+    }
+}

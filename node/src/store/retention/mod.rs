@@ -1,0 +1,115 @@
+//! What must not be kept any longer: `periods` by kind and account, and erasure `orders`.
+//!
+//! Both are documents in the cluster's database, which every member keeps and no edge can write.
+//! `rules` applies them to `lines` of the log, documents and audio; `caller` recognizes a number in
+//! any spelling. Nothing here deletes: that is the job of the module `purge`.
+
+mod caller;
+mod lines;
+mod orders;
+pub(crate) mod periods;
+mod rules;
+#[cfg(test)]
+#[cfg(feature = "server")]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use fipple_crdt::{Edit, Write};
+use serde_json::json;
+
+use crate::Error;
+use crate::net::{Host, Locked};
+use crate::store::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX};
+use crate::store::journal::Log;
+use orders::Orders;
+use periods::Periods;
+
+#[cfg(feature = "server")]
+pub(crate) use caller::Caller;
+pub(crate) use lines::Book;
+pub(crate) use orders::{Audio, Order, Subject, fingerprint};
+pub(crate) use periods::Category;
+pub(crate) use rules::{Media, Rules};
+
+/// An order's `pvt_type`, and the prefix of its document's name.
+pub(crate) const ERASURE: &str = "erasure";
+
+/// Every order that this node has seen. So orders apply from the start, and deleting or editing a
+/// document undoes none.
+const ORDERS_FILE: &str = "erasures.json";
+
+/// The current rules. Clones share them.
+#[derive(Clone)]
+pub(crate) struct Retention {
+    documents: Documents,
+    log: Log,
+    rules: Arc<Mutex<Rules>>,
+    /// How many orders the file has. Held during a refresh, so that an older one cannot win.
+    saved: Arc<tokio::sync::Mutex<usize>>,
+}
+
+impl Retention {
+    pub(crate) fn new(host: &Host, documents: Documents, log: Log, record_days: u16) -> Self {
+        // The documents have the same orders.
+        let bytes = host.disk.read(ORDERS_FILE).ok().flatten().unwrap_or_default();
+        let orders: BTreeMap<String, Order> = serde_json::from_slice(&bytes).unwrap_or_default();
+        let saved = Arc::new(orders.len().into());
+        let retention = Self { documents, log, rules: Arc::default(), saved };
+        retention.change(|rules| *rules = Rules { record_days, ..Rules::of(orders) });
+        retention
+    }
+
+    pub(crate) fn rules(&self) -> Rules {
+        self.rules.locked().clone()
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Rules)) {
+        let mut rules = self.rules.locked();
+        change(&mut rules);
+        self.log.sift_by(Arc::new(rules.clone()));
+    }
+
+    /// Sets the time by which data expires. Without one, nothing does.
+    pub(crate) fn set_time(&self, now_ms: Option<u64>) {
+        self.change(|rules| rules.now_ms = now_ms);
+    }
+
+    /// Reads the periods and orders again.
+    pub(crate) async fn refresh(&self) -> Result<(), Error> {
+        let mut saved = self.saved.lock().await;
+        let periods = Arc::new(Periods::read(&self.documents).await?);
+        let mut all = self.rules().orders().clone();
+        for entry in self.documents.find_all(CLUSTER_DATABASE, TYPE_INDEX, ERASURE).await? {
+            // An edge can give its own document any type.
+            let id = entry.document.strip_prefix(ERASURE).and_then(|id| id.strip_prefix('.'));
+            if let (Some(id), Ok(order)) = (id, serde_json::from_str(&entry.json)) {
+                all.entry(id.to_owned()).or_insert(order);
+            }
+        }
+        let orders = Arc::new(Orders::new(all));
+        self.change(|rules| (rules.periods, rules.orders) = (periods, orders.clone()));
+        // A full disk must not stop expiry, which makes room.
+        if orders.all.len() > *saved
+            && self.log.save(ORDERS_FILE, json!(orders.all).to_string().into()).await.is_ok()
+        {
+            *saved = orders.all.len();
+        }
+        Ok(())
+    }
+
+    /// Writes an order's document, unless it exists.
+    pub(crate) async fn publish(&self, id: &str, order: &Order) -> Result<(), Error> {
+        let name = format!("{ERASURE}.{id}");
+        if self.documents.get(CLUSTER_DATABASE, &name).await?.is_some() {
+            return Ok(());
+        }
+        let mut fields = json!(order).as_object().cloned().unwrap_or_default();
+        fields.insert(TYPE_INDEX.to_owned(), ERASURE.into());
+        match self.documents.write(Write::new(CLUSTER_DATABASE, name, Edit::Create(fields))).await {
+            Ok(_) | Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}
