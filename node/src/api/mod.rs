@@ -42,37 +42,24 @@ use http::server::Server;
 pub use http::tls::TlsMaterial;
 #[cfg(feature = "streams")]
 pub(crate) use http::tls::{ShownCertificate, acceptor};
-pub(crate) use phones::switch_login::Phones;
+use phones::switch_login::Phones;
 use state::ApiState;
 
 use crate::Error;
 use crate::api::support::Support;
-use crate::cluster::Cluster;
-use crate::control::calls::Calls;
+use crate::base::tasks::Tasks;
 use crate::net::Host;
-use crate::pbx::events::Events;
-use crate::pbx::media::Sounds;
-use crate::pbx::records::Records;
-use crate::services::notices::Notices;
-use crate::store::documents::Documents;
-use crate::store::journal::Log;
+use crate::pbx::Pbx;
+use crate::pbx::directory_lookups::Lookups;
+use crate::services::Services;
+#[cfg(feature = "console")]
+use crate::services::what_if::Failover;
 
-/// What an [`Api`] needs.
-pub(crate) struct ApiParts {
-    /// The machine.
-    pub(crate) host: Host,
-    /// The node's cluster.
-    pub(crate) cluster: Cluster,
-    /// The node's calls.
-    pub(crate) calls: Calls,
-    /// The node's documents.
-    pub(crate) documents: Documents,
+/// Where an [`Api`] listens, and whom it serves.
+pub(crate) struct ApiSettings {
+    pub(crate) listening: Listening,
     /// The key that gives full access.
     pub(crate) admin_key: AdminKey,
-    /// All metrics of the node except those of the API.
-    pub(crate) registry: Registry,
-    /// Becomes true when the node starts to leave.
-    pub(crate) leaving: watch::Receiver<bool>,
     /// What `GET /v2/support` returns.
     pub(crate) support: Support,
     /// The origins whose web pages may use the API; `*` for all.
@@ -81,31 +68,6 @@ pub(crate) struct ApiParts {
     pub(crate) proxies: Vec<IpAddr>,
     /// The key that `GET /metrics` needs, if any.
     pub(crate) metrics_key: Option<KeyDigest>,
-    /// What the switches ask about.
-    pub(crate) phones: Phones,
-    pub(crate) router: Arc<crate::pbx::routing::Router>,
-    /// The price lists.
-    #[cfg(any(feature = "rates", feature = "stewards"))]
-    pub(crate) rates: crate::pbx::rates::Rates,
-    #[cfg(feature = "stewards")]
-    pub(crate) credit: crate::services::credit::Credit,
-    #[cfg(feature = "stewards")]
-    pub(crate) sms: crate::services::sms::Sms,
-    #[cfg(feature = "fax")]
-    pub(crate) faxes: crate::services::faxes::Faxes,
-    /// The records of ended calls.
-    pub(crate) records: Records,
-    #[cfg(feature = "server")]
-    pub(crate) purge: crate::services::purge::Purge,
-    /// What machines have written.
-    pub(crate) log: Log,
-    pub(crate) sounds: Sounds,
-    #[cfg(feature = "server")]
-    pub(crate) backup: crate::services::backup::Engine,
-    /// What needs attention. It also has the accounts.
-    pub(crate) notices: Notices,
-    /// What happens to calls.
-    pub(crate) events: Events,
     /// Where it serves HTTPS with the certificate of the cluster.
     #[cfg(feature = "console")]
     pub(crate) https_address: SocketAddr,
@@ -124,86 +86,61 @@ pub(crate) struct Api {
 
 impl Api {
     /// Starts to serve requests.
-    pub(crate) fn start(listening: Listening, parts: ApiParts) -> Self {
-        let ApiParts {
-            host,
-            cluster,
-            calls,
-            documents,
-            admin_key,
-            mut registry,
-            #[cfg(feature = "server")]
-            backup,
-            leaving,
-            support,
-            cors,
-            proxies,
-            metrics_key,
-            phones,
-            router,
-            #[cfg(any(feature = "rates", feature = "stewards"))]
-            rates,
-            #[cfg(feature = "stewards")]
-            credit,
-            #[cfg(feature = "stewards")]
-            sms,
-            #[cfg(feature = "fax")]
-            faxes,
-            records,
-            #[cfg(feature = "server")]
-            purge,
-            log,
-            events,
-            sounds,
-            notices,
-            #[cfg(feature = "console")]
-            https_address,
-        } = parts;
+    pub(crate) fn start(
+        pbx: Pbx,
+        lookups: Lookups,
+        services: Services,
+        settings: ApiSettings,
+        tasks: Tasks,
+        mut registry: Registry,
+    ) -> Self {
+        let Tasks { host, cluster, leaving, .. } = tasks;
+        let notices = services.notices;
         let metrics = Arc::new(ApiMetrics::new());
         metrics.register(&mut registry);
         let routes = routes::all();
         let state = Arc::new(ApiState {
-            catalog: notices.catalog.clone(),
-            #[cfg(feature = "server")]
-            backup,
             host: host.clone(),
-            accounts: notices.accounts.clone(),
+            cluster,
+            leaving,
+            registry,
+            metrics: metrics.clone(),
+            admin_key: settings.admin_key,
+            support: settings.support,
+            cors: settings.cors,
+            proxies: settings.proxies,
+            metrics_key: settings.metrics_key,
+            #[cfg(feature = "console")]
+            https_address: settings.https_address,
+            documents: pbx.store.documents,
+            log: pbx.store.log,
+            #[cfg(feature = "server")]
+            retention: pbx.store.retention,
+            phones: Phones::new(lookups, pbx.provisioning, pbx.calls.clone()),
+            calls: pbx.calls,
+            accounts: pbx.accounts,
+            catalog: pbx.catalog,
+            router: pbx.router,
+            records: pbx.records,
+            events: pbx.events,
+            sounds: pbx.sounds,
+            #[cfg(any(feature = "rates", feature = "stewards"))]
+            rates: pbx.rates,
+            #[cfg(feature = "server")]
+            backup: services.backup,
+            #[cfg(feature = "server")]
+            purge: services.purge,
+            #[cfg(feature = "stewards")]
+            sms: services.sms,
+            #[cfg(feature = "fax")]
+            faxes: services.faxes,
+            #[cfg(feature = "stewards")]
+            credit: notices.credit.clone(),
             #[cfg(feature = "console")]
             https: notices.https.clone(),
             #[cfg(feature = "console")]
-            https_address,
-            #[cfg(feature = "console")]
-            failover: crate::services::what_if::Failover::new(notices.clone(), credit.clone()),
+            failover: Failover::new(notices.clone(), notices.credit.clone()),
             notices,
-            cluster,
-            calls,
-            documents,
-            admin_key,
-            registry,
-            metrics: metrics.clone(),
-            leaving,
-            support,
-            cors,
-            proxies,
-            metrics_key,
-            phones,
-            router,
-            #[cfg(any(feature = "rates", feature = "stewards"))]
-            rates,
-            #[cfg(feature = "stewards")]
-            credit,
-            #[cfg(feature = "stewards")]
-            sms,
-            #[cfg(feature = "fax")]
-            faxes,
-            records,
-            #[cfg(feature = "server")]
-            retention: purge.retention.clone(),
-            #[cfg(feature = "server")]
-            purge,
-            log,
-            events,
-            sounds,
             places: Places::default(),
             route_list: LazyLock::new(|| openapi::list_of(&routes::all())),
             openapi: LazyLock::new(|| openapi::document_of(&routes::all())),
@@ -211,7 +148,7 @@ impl Api {
         let router = http::router::router(state.clone(), routes);
         #[cfg(feature = "console")]
         host.store_thread.serve(Box::pin(console::listener::run(state, router.clone())));
-        Self { server: listening.serve(&host, router, metrics), host }
+        Self { server: settings.listening.serve(&host, router, metrics), host }
     }
 
     /// The address that it listens on.

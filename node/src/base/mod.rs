@@ -18,6 +18,7 @@ pub(crate) mod rejection;
 #[cfg(feature = "s3")]
 pub(crate) mod s3;
 pub(crate) mod stun;
+pub(crate) mod tasks;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod topic;

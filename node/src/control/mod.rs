@@ -7,3 +7,13 @@
 pub(crate) mod attached;
 pub mod calls;
 pub mod switch;
+
+use prometheus_client::registry::Registry;
+
+use crate::base::tasks::Tasks;
+
+/// Attaches to the switches, and takes calls.
+pub(crate) fn start(calls: &calls::Calls, tasks: &Tasks, metrics: &mut Registry) {
+    calls.run(tasks.cluster.clone());
+    calls.metrics().register(metrics);
+}

@@ -36,8 +36,8 @@ async fn damaged_messages_of_members_harm_nothing() {
             tokio::task::yield_now().await;
         }
         let write = Write::new("notes", format!("after-{number}"), Edit::Create(Map::new()));
-        node.documents.write(write).await.unwrap();
-        node.records.page(Search::all(None)).await.unwrap();
+        node.documents().write(write).await.unwrap();
+        node.pbx.records.page(Search::all(None)).await.unwrap();
     }
     node.shutdown().await;
 }

@@ -21,7 +21,10 @@ pub(crate) mod rates;
 pub(crate) mod records;
 pub(crate) mod routing;
 pub(crate) mod sip_health;
+mod start;
 pub(crate) mod stream_ticket;
 pub(crate) mod tie_lines;
 pub(crate) mod timelines;
 pub(crate) mod webhook_events;
+
+pub(crate) use start::Pbx;

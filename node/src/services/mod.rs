@@ -28,6 +28,7 @@ pub(crate) mod purge;
 #[cfg(feature = "stewards")]
 pub(crate) mod sms;
 pub(crate) mod standby;
+mod start;
 #[cfg(feature = "stewards")]
 pub(crate) mod stewards;
 pub mod streams;
@@ -35,3 +36,5 @@ pub mod streams;
 pub(crate) mod webhooks;
 #[cfg(feature = "console")]
 pub(crate) mod what_if;
+
+pub(crate) use start::{Inboxes, Services, Settings};

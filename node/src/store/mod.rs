@@ -8,3 +8,6 @@ pub(crate) mod disk_health;
 pub mod documents;
 pub(crate) mod journal;
 pub(crate) mod retention;
+mod start;
+
+pub(crate) use start::Store;

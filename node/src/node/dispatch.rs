@@ -1,0 +1,57 @@
+//! Hands what other nodes send to the module that it concerns.
+
+use async_trait::async_trait;
+use fipple_protocol::NodeId;
+use fipple_protocol::peer::{CallEvent, Request, Response};
+
+use crate::base::topic::Topic;
+use crate::cluster::Handler;
+use crate::pbx::Pbx;
+use crate::services::Inboxes;
+
+pub(super) struct Dispatch {
+    pub(super) pbx: Pbx,
+    #[cfg_attr(not(feature = "stewards"), expect(dead_code, reason = "routers lack them"))]
+    pub(super) services: Inboxes,
+}
+
+#[async_trait]
+impl Handler for Dispatch {
+    async fn request(&self, from: NodeId, request: Request) -> Response {
+        self.pbx.calls.request(from, request).await
+    }
+
+    fn event(&self, from: NodeId, event: CallEvent) {
+        self.pbx.calls.event(from, event);
+    }
+
+    fn document(&self, from: NodeId, message: &[u8]) {
+        match Topic::split(message) {
+            Some((Topic::Events, rest)) => self.pbx.events.receive(from, rest),
+            Some((Topic::Log, rest)) => self.pbx.store.log.receive(from, rest),
+            Some((Topic::Lookups, rest)) => self.pbx.lookup_inbox.receive(from, rest),
+            Some((Topic::Sounds, rest)) => self.pbx.sounds.receive(from, rest),
+            #[cfg(feature = "stewards")]
+            Some((Topic::Texts, rest)) => self.services.sms.receive(from, rest),
+            #[cfg(not(feature = "stewards"))]
+            Some((Topic::Texts, _)) => {}
+            #[cfg(managed)]
+            Some((Topic::Managed, rest)) => self.services.remote_switches.receive(from, rest),
+            #[cfg(not(managed))]
+            Some((Topic::Managed, _)) => {}
+            #[cfg(feature = "server")]
+            Some((Topic::Backup, rest)) => self.services.machines.receive(from, rest),
+            #[cfg(not(feature = "server"))]
+            Some((Topic::Backup, _)) => {}
+            None => self.pbx.store.documents.receive(from, message),
+        }
+    }
+
+    fn has_switch(&self, name: &str) -> bool {
+        self.pbx.catalog.now().get(name).is_some()
+    }
+
+    fn is_zone_in_use(&self, zone: &str) -> bool {
+        self.pbx.store.documents.is_zone_in_use(zone)
+    }
+}
