@@ -64,7 +64,6 @@ use follow::{Heard, Listening};
 use nodes::{Answer, Message, Others, Question, Questions, ask};
 use positions::Positions;
 use search::{Found, Scan, merge};
-use terms::CallTerms;
 
 pub(crate) use calendar::{day_of, read_time, start_of, time_text};
 pub(crate) use census::{CopyReport, Counts};
@@ -85,7 +84,7 @@ pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
 pub(crate) use series::Series;
 pub(crate) use sieve::Sieve;
-pub(crate) use terms::Term;
+pub(crate) use terms::{CallTerms, Term};
 
 /// Questions of other nodes that are answered at a time. Each can hold a megabyte.
 const ANSWERING_MAX: usize = 16;
