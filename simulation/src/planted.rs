@@ -191,7 +191,9 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
             (pot, "math.max(self.taken[switch] or 0, total)", "(self.taken[switch] or 0) + total")
         }
         PlantedBug::NoGuard => (pot, "local GUARD = 2", "local GUARD = -1"),
-        PlantedBug::UnlockedPots => (credit, "insert_ifempty/\" .. lock", "insert/\" .. lock"),
+        PlantedBug::UnlockedPots => {
+            (credit, r#"fipplelock/credit.""#, r#"fipplelock/" .. api:execute("create_uuid")"#)
+        }
         PlantedBug::SettledEarlyLegs => (
             pot,
             "pot.life = pot.life + 1",

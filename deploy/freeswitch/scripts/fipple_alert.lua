@@ -24,9 +24,8 @@ local WAITING_MAX = 50
 local WORD_MAX = 64
 
 local api = freeswitch.API()
+local Files = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_files.lua")
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_alerts"
-local is_windows = package.config:sub(1, 1) == "\\"
-local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
 
 local function name_of(uuid)
   return (uuid:sub(1, WORD_MAX):gsub("[^%w-]", "-"))
@@ -60,7 +59,7 @@ local function save(name, line)
   local path = folder .. "/" .. name
   local file = io.open(path .. ".new", "wb")
   if not file then
-    os.execute(is_windows and "mkdir " .. quoted or "mkdir -p -m 700 " .. quoted)
+    Files.make_folder(folder, true)
     file = io.open(path .. ".new", "wb")
   end
   if not (file and file:write(line) and file:close() and os.rename(path .. ".new", path)) then
@@ -88,11 +87,7 @@ local function record(name)
 end
 
 local function read(name)
-  local file = io.open(folder .. "/" .. name, "rb")
-  local text = file and file:read("*a")
-  if file then
-    file:close()
-  end
+  local text = Files.read(folder .. "/" .. name)
   -- After a power failure, a file can contain zeros.
   return text and text:match("^%d+ [%w +._-]+$")
 end
@@ -103,8 +98,7 @@ local function list()
     lines[#lines + 1], is_listed[name] = line, true
   end
   -- Renaming something to its own name only fails if it does not exist.
-  local output = os.rename(folder, folder)
-    and io.popen((is_windows and "dir /b " or "ls -f ") .. quoted)
+  local output = os.rename(folder, folder) and Files.listing(folder)
   if output then
     for name in output:lines() do
       lines[#lines + 1] = not is_listed[name] and name:find("^[%w-]+$") and read(name) or nil

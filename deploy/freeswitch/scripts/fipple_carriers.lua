@@ -20,14 +20,11 @@ local VERSION = "fipple_carriers 1"
 
 local USAGE = "-USAGE: fipple_carriers.lua list | put <name> <hex> | delete <name>...\n"
 
-local is_windows = package.config:sub(1, 1) == "\\"
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
 
-local folder = freeswitch.API():execute("global_getvar", "storage_dir")
-
--- A path as an argument of the shell.
-local function quoted(path)
-  return "'" .. path:gsub("'", "'\\''") .. "'"
-end
+local folder = api:execute("global_getvar", "storage_dir")
 
 local ENDINGS = {
   gateways = ".xml", addresses = ".xml", routes = ".txt", trunk = ".txt", resolved = ".txt",
@@ -39,20 +36,8 @@ local function path_of(name)
   return ENDINGS[kind] and folder .. "/fipple_" .. name .. ENDINGS[kind] or nil
 end
 
-local function read(path)
-  local file = io.open(path, "rb")
-  local text = file and file:read("*a")
-  if file then
-    file:close()
-  end
-  return text
-end
-
 local function list(ending)
-  -- Lua cannot list a folder by itself.
-  local command = is_windows and 'dir /b "' .. folder .. '"'
-    or "ls -f " .. quoted(folder)
-  local names, output = {}, io.popen(command)
+  local names, output = {}, Files.listing(folder)
   for file in output:lines() do
     local name = file:match("^fipple_(.+)%." .. ending .. "$")
     if path_of(name) then
@@ -60,7 +45,7 @@ local function list(ending)
     end
   end
   output:close()
-  local unwritten = ending == "txt" and freeswitch.API():execute("hash_dump", "db fipple_unwritten")
+  local unwritten = ending == "txt" and api:execute("hash_dump", "db fipple_unwritten")
   for name in (unwritten or ""):gmatch("D/fipple_unwritten_([^/]+)/") do
     names[#names + 1] = name .. "\n"
   end
@@ -70,15 +55,14 @@ end
 -- Opens a new file. FreeSWITCH does not always create the folder.
 local function create(path)
   local file, problem = io.open(path, "wb")
-  local name = is_windows and '"' .. folder .. '"' or quoted(folder)
-  if not file and os.execute("mkdir " .. name) then
+  if not file and Files.make_folder(folder) then
     file, problem = io.open(path, "wb")
   end
   return file, problem
 end
 
 local function put(path, text)
-  if read(path) == text then
+  if Files.read(path) == text then
     return "+OK unchanged\n"
   end
   local new_path = path .. ".new"
@@ -88,9 +72,9 @@ local function put(path, text)
   end
   -- It contains passwords. FreeSWITCH also copies its whole configuration into a file in its log
   -- folder. On Windows, the permissions of the folders count.
-  if not is_windows then
-    os.execute("chmod 600 " .. quoted(new_path))
-    os.execute("chmod o-rwx " .. quoted(freeswitch.API():execute("global_getvar", "log_dir")))
+  if not Files.is_windows then
+    os.execute("chmod 600 " .. Files.quoted(new_path))
+    os.execute("chmod o-rwx " .. Files.quoted(api:execute("global_getvar", "log_dir")))
   end
   local done
   done, problem = file:write(text)
@@ -113,7 +97,7 @@ end
 local function keep_in_memory(name, hex)
   if path_of(name):find("%.txt$") then
     local key = "/fipple_unwritten/" .. name
-    freeswitch.API():execute("hash", hex and "insert" .. key .. "/" .. hex or "delete" .. key)
+    api:execute("hash", hex and "insert" .. key .. "/" .. hex or "delete" .. key)
   end
 end
 
@@ -124,9 +108,7 @@ if command == "version" then
 elseif command == "list" then
   reply = list(name == "txt" and "txt" or "xml")
 elseif command == "put" and path_of(name) and hex and #hex % 2 == 0 and hex:match("^%x+$") then
-  reply = put(path_of(name), (hex:gsub("%x%x", function(digits)
-    return string.char(tonumber(digits, 16))
-  end)))
+  reply = put(path_of(name), Common.from_hex(hex))
   keep_in_memory(name, reply:find("^%-") and hex)
 elseif command == "delete" and path_of(name) then
   reply = "+OK\n"

@@ -23,11 +23,8 @@ local TIMER_SECONDS_MIN = 2
 local USAGE = "-USAGE: fipple_clock.lua rewind <seconds> <extension> <dialplan> <context>\n"
 
 local api = freeswitch.API()
-
--- Returns nil while the switch shuts down.
-local function now()
-  return tonumber((api:execute("strepoch") or ""):match("^%d+") or "")
-end
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local now = Common.now
 
 local function rewind_leases(seconds)
   local watchdogs, count = api:execute("hash_dump", "db fipplewatchdog"), 0

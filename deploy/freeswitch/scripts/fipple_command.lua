@@ -25,31 +25,16 @@ end
 -- How many keys a call remembers. fipple has at most two unanswered commands for each call.
 local KEYS_MAX = 8
 
--- About twenty times as long as a lock is normally held.
-local LOCK_WAIT_MS = 500
-
 -- The causes with which a bridge ends that has not failed. Keep in line with outcomes.rs.
 local NO_FAILURE = { [""] = true, SUCCESS = true, ORIGINATOR_CANCEL = true, PICKED_OFF = true }
 
 local api = freeswitch.API()
-
-local function variable(name)
-  return session:getVariable(name) or ""
-end
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local variable = Common.variable
 
 local function with_lock(call, action)
-  local lock, token = "fipplelock/" .. call, api:execute("create_uuid")
-  local waited_ms = 0
-  while api:execute("hash", "insert_ifempty/" .. lock .. "/" .. token):sub(1, 3) ~= "+OK" do
-    if waited_ms >= LOCK_WAIT_MS then
-      return "locked"
-    end
-    waited_ms = waited_ms + 1
-    freeswitch.msleep(1)
-  end
-  local ran, result = pcall(action)
-  api:execute("hash", "delete_ifmatch/" .. lock .. "/" .. token)
-  if not ran then
+  local ran, result = Common.with_lock("fipplelock/" .. call, action)
+  if ran == false then
     freeswitch.consoleLog("ERR", "fipple_command.lua: " .. tostring(result) .. "\n")
     return "locked"
   end

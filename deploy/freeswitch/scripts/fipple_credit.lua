@@ -53,47 +53,31 @@ local WARNS_SECONDS = 2
 local WARNING = "tone_stream://%(150,100,1400);loops=3"
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
+local hash, exists, now = Common.hash, Common.exists, Common.now
 local unpack = table.unpack or unpack -- luacheck: compat
-local Pot = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_pot.lua")
+local Pot = Common.script("fipple_pot.lua")
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_credit"
-local is_windows = package.config:sub(1, 1) == "\\"
-local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
-
-local function hash(command)
-  return api:execute("hash", command)
-end
 
 local function is_ok(reply)
   return reply:sub(1, 3) == "+OK"
 end
 
-local function exists(leg)
-  return api:execute("uuid_exists", leg) == "true"
-end
-
-local function now()
-  return tonumber(api:execute("strepoch"))
-end
-
 local function load_text(account)
-  local file = io.open(folder .. "/" .. account, "rb")
-  local text = file and file:read("*a")
-  if file then
-    file:close()
-  end
-  return text or ""
+  return Files.read(folder .. "/" .. account) or ""
 end
 
 local function save_text(account, text)
   local path = folder .. "/" .. account
   local file = io.open(path .. ".new", "wb")
   if not file then
-    os.execute((is_windows and "mkdir " or "mkdir -p ") .. quoted)
+    Files.make_folder(folder)
     file = assert(io.open(path .. ".new", "wb"))
   end
   local written, problem = file:write(text)
   assert(file:close() and written, problem or "cannot write a pot")
-  if is_windows then
+  if Files.is_windows then
     os.remove(path)
   end
   assert(os.rename(path .. ".new", path))
@@ -209,20 +193,14 @@ end
 -- Changes a pot, one script at a time. Returns the pot, if there is one, and whether it is open; or
 -- nil, nil and the error.
 local function change(account, action)
-  local lock, token = "fipplelock/credit." .. account, api:execute("create_uuid"):match("%S+")
-  for _ = 1, LOCK_WAIT_MS do
-    if is_ok(hash("insert_ifempty/" .. lock .. "/" .. token)) then
-      local ran, pot, is_open = pcall(change_locked, account, action)
-      hash("delete_ifmatch/" .. lock .. "/" .. token)
-      if ran then
-        return pot, is_open
-      end
-      freeswitch.consoleLog("ERR", "fipple_credit.lua: " .. tostring(pot) .. "\n")
-      return nil, nil, tostring(pot)
-    end
-    freeswitch.msleep(1)
+  local ran, pot, is_open = Common.with_lock("fipplelock/credit." .. account,
+    function() return change_locked(account, action) end, LOCK_WAIT_MS)
+  if ran then
+    return pot, is_open
+  elseif ran == false then
+    freeswitch.consoleLog("ERR", "fipple_credit.lua: " .. tostring(pot) .. "\n")
   end
-  return nil, nil, "locked"
+  return nil, nil, tostring(pot)
 end
 
 local function settle(accounts, leg, seconds)
@@ -393,7 +371,7 @@ end
 -- legs, whether or not they are back yet.
 local function start()
   for _ = 1, 600 do
-    if hash("select/fipple_sweeps/since") == "" and tonumber(api:execute("strepoch")) then
+    if hash("select/fipple_sweeps/since") == "" and now() then
       break
     end
     freeswitch.msleep(100)
@@ -401,7 +379,7 @@ local function start()
   if not os.rename(folder, folder) then
     return
   end
-  local output = io.popen((is_windows and "dir /b " or "ls -f ") .. quoted)
+  local output = Files.listing(folder)
   for name in output:lines() do
     if name:match("^[%w_-]+$") and load_text(name):find("\nhold ", 1, true) then
       sweep_pot(name)

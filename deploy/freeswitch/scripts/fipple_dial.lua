@@ -8,12 +8,9 @@ local FINAL = {
 }
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 
-local Dial = { FINAL = FINAL }
-
-function Dial.from_hex(hex)
-  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
-end
+local Dial = { FINAL = FINAL, from_hex = Common.from_hex }
 
 -- Returns the answered leg, or nil and the cause. `variables` are those of the leg.
 function Dial.directly(variables, target)
@@ -28,7 +25,7 @@ end
 -- fipple_outside.lua reads the account's limits from the caller's channel, and there is none.
 function Dial.legs_of(account, places)
   local variables = { fipple_account = account, fipple_places = places }
-  return dofile(api:execute("global_getvar", "script_dir") .. "/fipple_outside.lua").of({
+  return Common.script("fipple_outside.lua").of({
     getVariable = function(_, name) return variables[name] end,
     setVariable = function(_, name, value) variables[name] = value end,
     get_uuid = function() return "t" .. api:execute("strepoch"):match("%d+") end,

@@ -41,20 +41,14 @@ local LEG = "outbound_redirect_fatal=true,media_mix_inbound_outbound_codecs=true
   .. "codec_string='PCMU,PCMA'"
 
 local api, uuid = freeswitch.API(), session:get_uuid()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local variable, now_ms = Common.variable, Common.now_ms
 
 local function global(name)
   return api:execute("global_getvar", name) or ""
 end
 
-local resolver = dofile(global("script_dir") .. "/fipple_resolver.lua")
-
-local function variable(name)
-  return session:getVariable(name) or ""
-end
-
-local function now_ms()
-  return tonumber(api:execute("strmicroepoch", ""):match("%d+")) / 1000
-end
+local resolver = Common.script("fipple_resolver.lua")
 
 local function settings(kind, name)
   local all = {}

@@ -16,10 +16,9 @@ local VERSION = "fipple_fax 1"
 local RINGS_SECONDS = 60
 
 local api = freeswitch.API()
+local Files = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_files.lua")
 local unpack = table.unpack or unpack -- luacheck: compat
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_faxes"
-local is_windows = package.config:sub(1, 1) == "\\"
-local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
 
 local function note(attempt, state)
   local file = assert(io.open(folder .. "/" .. attempt, "wb"))
@@ -31,11 +30,7 @@ local function state_of(attempt)
   if api:execute("hash", "select/fipple_faxes/" .. attempt) ~= "" then
     return "running"
   end
-  local file = io.open(folder .. "/" .. attempt, "rb")
-  local state = file and file:read("*a")
-  if file then
-    file:close()
-  end
+  local state = Files.read(folder .. "/" .. attempt)
   return state and (state:match("^%l+ %d.*") or "failed 0 the switch was restarted") or "unknown"
 end
 
@@ -74,9 +69,10 @@ end
 
 local function run(attempt)
   -- The latest 1,000 stay whatever the clock says: without its file, a fax would be sent again.
+  local quoted = Files.quoted(folder)
   local prune = "mkdir -p %s && cd %s && ls -t | sed '1,1000d; s|^|./|'"
     .. [[ | xargs -r sh -c 'find "$@" -type f -mtime +7 -delete' sh]]
-  os.execute(is_windows and "mkdir " .. quoted or prune:format(quoted, quoted))
+  os.execute(Files.is_windows and "mkdir " .. quoted or prune:format(quoted, quoted))
   local _, state = pcall(function()
     note(attempt, "begun")
     return dial(unpack(argv, 3))

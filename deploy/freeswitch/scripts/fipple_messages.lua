@@ -32,17 +32,10 @@ local REPORT_WAIT_SECONDS = 22
 local SENT_KEPT_SECONDS = 600
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
+local to_hex, from_hex = Common.to_hex, Common.from_hex
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_messages"
-local is_windows = package.config:sub(1, 1) == "\\"
-local quoted = is_windows and '"' .. folder .. '"' or "'" .. folder:gsub("'", "'\\''") .. "'"
-
-local function to_hex(text)
-  return (text:gsub(".", function(letter) return ("%02x"):format(letter:byte()) end))
-end
-
-local function from_hex(hex)
-  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
-end
 
 -- Counts a phone's messages that wait, and returns their number.
 local function count(phone, more)
@@ -73,7 +66,7 @@ local function save(account, device, to, body)
   local path = folder .. "/" .. time .. "-" .. api:execute("create_uuid"):sub(1, 8)
   local file = io.open(path .. ".new", "wb")
   if not file then
-    os.execute(is_windows and "mkdir " .. quoted or "mkdir -p -m 700 " .. quoted)
+    Files.make_folder(folder, true)
     file = assert(io.open(path .. ".new", "wb"))
   end
   assert(file:write(table.concat({ account, device, to_hex(to), to_hex(body) }, " ")))
@@ -109,11 +102,7 @@ local function take()
 end
 
 local function read(name)
-  local file = io.open(folder .. "/" .. name, "rb")
-  local text = file and file:read("*a")
-  if file then
-    file:close()
-  end
+  local text = Files.read(folder .. "/" .. name)
   -- After a power failure, a file can contain zeros.
   return text and text:gsub("%c", "")
 end
@@ -122,7 +111,7 @@ local function list()
   local names, lines = {}, { "+OK\n" }
   -- Renaming something to its own name only fails if it does not exist.
   if os.rename(folder, folder) then
-    local output = io.popen((is_windows and "dir /b " or "ls -f ") .. quoted)
+    local output = Files.listing(folder)
     for name in output:lines() do
       names[#names + 1] = name:match("^%d+%-%x+$")
     end
@@ -162,8 +151,8 @@ local function send_to(contact, from, body)
   end
   event:addBody(body)
   event:fire()
-  local ends = tonumber(api:execute("strepoch")) + REPORT_WAIT_SECONDS
-  while tonumber(api:execute("strepoch")) < ends do
+  local ends = Common.now() + REPORT_WAIT_SECONDS
+  while Common.now() < ends do
     local report = reports:pop(1, 500)
     if report and report:getHeader("fipple_token") == token then
       return tonumber(report:getHeader("Delivery-Result-Code")) or 0

@@ -44,18 +44,8 @@ local DIALLED, ABROAD_KEPT_SECONDS = "fipple_outside", 900
 local NO_CREDIT = "FACILITY_NOT_SUBSCRIBED"
 
 local api = freeswitch.API()
-
-local function hash(command)
-  return api:execute("hash", command)
-end
-
-local function exists(uuid)
-  return api:execute("uuid_exists", uuid) == "true"
-end
-
-local function now_ms()
-  return tonumber(api:execute("strmicroepoch"):match("^(%d+)%d%d%d"))
-end
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local hash, exists, now_ms = Common.hash, Common.exists, Common.now_ms
 
 -- Takes one of so many places, and returns it with its holder. `is_over` says whether another
 -- holder has no need of its place. Calls begin at different places, so most need one attempt.
@@ -111,7 +101,7 @@ local function note_failures(gateway, count)
 end
 
 local function load_credit()
-  return dofile(api:execute("global_getvar", "script_dir") .. "/fipple_credit.lua")
+  return Common.script("fipple_credit.lua")
 end
 
 local function free()

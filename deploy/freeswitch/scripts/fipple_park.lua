@@ -26,11 +26,8 @@ local ANY_PLACE = "auto.in.1.99"
 local ANSWERED = "fipple_reminded"
 
 local api = freeswitch.API()
-
-local function variable(uuid, name)
-  local value = api:execute("uuid_getvar", uuid .. " " .. name)
-  return value ~= "_undef_" and value:sub(1, 4) ~= "-ERR" and value or ""
-end
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local variable = Common.variable_of
 
 -- Who is at a place, and where somebody is.
 local function places(lot)

@@ -23,13 +23,12 @@ local USAGE = "-USAGE: fipple_phones.lua add <account> <offset> <hex> | end <acc
 -- The IDs of a device and an account, with the names of the fields around them.
 local USER_MAX_BYTES = 300
 
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
+
 local function read(path)
-  local file = io.open(path, "rb")
-  local text = file and file:read("*a") or ""
-  if file then
-    file:close()
-  end
-  return text
+  return Files.read(path) or ""
 end
 
 local function length_of(path)
@@ -48,7 +47,7 @@ local function add(path, offset, hex)
   local mode = offset == 0 and "wb" or "ab"
   local file, problem = io.open(path, mode)
   -- FreeSWITCH does not always create the folder.
-  if not file and os.execute('mkdir "' .. path:match("^(.*)/") .. '"') then
+  if not file and Files.make_folder(path:match("^(.*)/")) then
     file, problem = io.open(path, mode)
   end
   if not file then
@@ -56,11 +55,9 @@ local function add(path, offset, hex)
   end
   if offset == 0 then
     -- The hashes are enough to log in. On Windows, the folder's permissions apply.
-    os.execute("chmod 600 '" .. path .. "'")
+    os.execute("chmod 600 " .. Files.quoted(path))
   end
-  local text = hex:gsub("%x%x", function(digits)
-    return string.char(tonumber(digits, 16))
-  end)
+  local text = Common.from_hex(hex)
   local done
   done, problem = file:write(text)
   -- A full disk can also show up here.
@@ -91,7 +88,7 @@ end
 -- The switch cannot select rows, and all of them can be more than nodes send to each other. A value
 -- cannot look like the start of a row, because its quotes are escaped.
 local function registered(account)
-  local all = freeswitch.API():execute("show", "registrations as json")
+  local all = api:execute("show", "registrations as json")
   local rows, place = {}, 1
   while true do
     local _, last = all:find("*" .. account .. '","realm":', place, true)
@@ -106,7 +103,7 @@ end
 
 -- At 130 bytes a row, 120,000 phones fit into a message between nodes.
 local function addresses()
-  local all, rows = freeswitch.API():execute("show", "registrations as json"), {}
+  local all, rows = api:execute("show", "registrations as json"), {}
   local row = '({"reg_user":.-),"realm":.-(,"network_ip":.-),"network_proto":'
   for user, address in all:gmatch(row) do
     rows[#rows + 1] = user .. address .. "}"
@@ -123,7 +120,7 @@ elseif command == "addresses" then
 elseif command == "registered" and account then
   reply = registered(account)
 elseif account and account:match("^[%w+_.-]+$") and number then
-  local path = freeswitch.API():execute("global_getvar", "storage_dir")
+  local path = api:execute("global_getvar", "storage_dir")
     .. "/fipple_phones." .. account .. ".xml"
   if command == "add" and hex and #hex % 2 == 0 and hex:match("^%x+$") then
     reply = add(path .. ".new", number, hex)

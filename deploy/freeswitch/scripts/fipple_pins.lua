@@ -19,33 +19,20 @@ local PATIENCE_SECONDS = 20
 -- Counts are forgotten after a day without a wrong PIN, so that the switch does not keep them all.
 local KEPT_SECONDS = 86400
 
--- About twenty times as long as the lock is normally held.
-local LOCK_WAIT_MS = 500
-
 local api = freeswitch.API()
-
-local function hash(operation, key, value)
-  return api:execute("hash", operation .. "/fipplepins/" .. key .. (value and "/" .. value or ""))
-end
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local now, hash = Common.now, Common.realm("fipplepins")
 
 -- Otherwise, many calls could try a PIN each at the same moment.
-local function with_lock(action)
-  local token, waited_ms = api:execute("create_uuid"), 0
-  while hash("insert_ifempty", "lock", token):sub(1, 3) ~= "+OK" do
-    if waited_ms >= LOCK_WAIT_MS then
-      -- The lock's holder was killed.
-      hash("delete", "lock")
-    end
-    waited_ms = waited_ms + 1
-    freeswitch.msleep(1)
+local function one_at_a_time(action)
+  local ran, result = Common.with_lock("fipplepins/lock", action)
+  if ran == nil then
+    -- The lock's holder was killed.
+    hash("delete", "lock")
+    ran, result = Common.with_lock("fipplepins/lock", action)
   end
-  local result = action()
-  hash("delete_ifmatch", "lock", token)
+  assert(ran, tostring(result))
   return result
-end
-
-local function now()
-  return tonumber(api:execute("strepoch"):match("%d+"))
 end
 
 local function names()
@@ -93,7 +80,7 @@ end
 if argv[1] == "version" then
   stream:write("+OK " .. VERSION .. "\n")
 else
-  local rest = with_lock(function() return judge(argv[1] == "right") end)
+  local rest = one_at_a_time(function() return judge(argv[1] == "right") end)
   local result = not rest and "1" or rest <= PATIENCE_SECONDS and "2" or "3"
   if result == "2" and rest > 0 then
     session:execute("sleep", string.format("%d", rest * 1000))

@@ -19,19 +19,10 @@ local SETTLES_MS = 1000
 local KEPT_SECONDS = 600
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
+local script, now_ms, hash = Common.script, Common.now_ms, Common.realm("fipple_probes")
 local unpack = table.unpack or unpack -- luacheck: compat
-
-local function script(name)
-  return dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
-end
-
-local function hash(command, key, value)
-  return api:execute("hash", command .. "/fipple_probes/" .. key .. (value and "/" .. value or ""))
-end
-
-local function now_ms()
-  return tonumber(api:execute("strmicroepoch"):match("^(%d+)%d%d%d"))
-end
 
 local function to_json(result)
   local fields = {}
@@ -55,11 +46,7 @@ local function record(leg, attempt, stream)
   leg:execute("playback", stream)
   local is_whole = leg:ready()
   leg:execute("stop_record_session", path)
-  local file = is_whole and io.open(path, "rb")
-  local wav = file and file:read("*a")
-  if file then
-    file:close()
-  end
+  local wav = is_whole and Files.read(path)
   os.remove(path)
   return wav or "", is_whole
 end

@@ -25,6 +25,8 @@ local VERSION = "fipple_queue 1"
 local LAMP_SECONDS = 2
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local hash = Common.realm("fipplequeue")
 
 -- A switch without a limit of its own has Kazoo's.
 local MISSES = 3
@@ -34,10 +36,6 @@ local LEAVE_KEY = "D"
 
 -- What a caller has whom nobody will serve.
 local IS_OVER = "fipple_queue_over"
-
-local function hash(operation, key, value)
-  return api:execute("hash", operation .. "/fipplequeue/" .. key .. (value and "/" .. value or ""))
-end
 
 -- <name>:<busy agents>:<callers>:<agents>:…
 local function count(queue)

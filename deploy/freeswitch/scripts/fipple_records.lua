@@ -37,10 +37,12 @@ local ANSWER_MAX_BYTES = 1024 * 1024
 
 local USAGE = "-USAGE: fipple_records.lua list <number> | read <name>... | delete <name>...\n"
 
-local is_windows = package.config:sub(1, 1) == "\\"
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
 
 local function folder()
-  return freeswitch.API():execute("global_getvar", "log_dir") .. "/" .. FOLDER
+  return api:execute("global_getvar", "log_dir") .. "/" .. FOLDER
 end
 
 local function encode(name)
@@ -49,7 +51,7 @@ end
 
 -- Returns nil unless the text names a record in the folder itself.
 local function decode(text)
-  local name = text:gsub("%%(%x%x)", function(digits) return string.char(tonumber(digits, 16)) end)
+  local name = text:gsub("%%(%x%x)", Common.from_hex)
   local is_safe = name:sub(1, 1) ~= "." and not name:find("[%c/\\]")
   return is_safe and FORMATS[name:match("%.cdr%.(%l+)$")] and name or nil
 end
@@ -60,10 +62,7 @@ local function list(limit)
   if not os.rename(path, path) then
     return "-ERR there is no folder " .. path .. "\n"
   end
-  -- Lua cannot list a folder by itself. With -f, ls does not sort, which takes long for many files.
-  local command = is_windows and 'dir /b "' .. path .. '"'
-    or "ls -f '" .. path:gsub("'", "'\\''") .. "'"
-  local names, output = {}, io.popen(command)
+  local names, output = {}, Files.listing(path)
   for name in output:lines() do
     if #names == limit then
       break

@@ -33,6 +33,8 @@ local REFRESHING = "fipple_resolver/refreshing"
 local REGISTRARS = "fipple_registrar/"
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
 
 local function file_name(kind, name)
   return kind .. "." .. name:gsub("[^%w_-]", "_")
@@ -42,15 +44,10 @@ end
 local function read(kind, name)
   local unwritten = api:execute("hash", "select/fipple_unwritten/" .. file_name(kind, name))
   if unwritten:find("^%x+$") then
-    return (unwritten:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
+    return Common.from_hex(unwritten)
   end
   local folder = api:execute("global_getvar", "storage_dir")
-  local file = io.open(folder .. "/fipple_" .. file_name(kind, name) .. ".txt", "rb")
-  local text = file and file:read("*a")
-  if file then
-    file:close()
-  end
-  return text or ""
+  return Files.read(folder .. "/fipple_" .. file_name(kind, name) .. ".txt") or ""
 end
 
 local function words(text)
@@ -156,7 +153,7 @@ local function remember(gateway, addresses)
   if not gateway.is_up or #addresses == 0 or text == read("resolved", gateway.name) then
     return
   end
-  local hex = text:gsub(".", function(byte) return string.format("%02x", byte:byte()) end)
+  local hex = Common.to_hex(text)
   local name = file_name("resolved", gateway.name)
   api:execute("lua", "fipple_carriers.lua put " .. name .. " " .. hex)
   api:execute("global_setvar", "fipple_resolved=" .. api:execute("create_uuid", ""))

@@ -32,8 +32,11 @@ local USAGE = "-USAGE: fipple_sounds.lua read <name> <offset> [hex] | "
   .. "write <name> <offset> <base64> | finish <name> | find <name> | take <name> <copy> | "
   .. "remove <name> | clean\n"
 
+local api = freeswitch.API()
+local Files = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_files.lua")
+
 local function folder()
-  return freeswitch.API():execute("global_getvar", "recordings_dir")
+  return api:execute("global_getvar", "recordings_dir")
 end
 
 local function encode(data)
@@ -147,7 +150,7 @@ local function remove(name)
 end
 
 local function clean()
-  local quoted = "'" .. folder():gsub("'", "'\\''") .. "'"
+  local quoted = Files.quoted(folder())
   os.execute("find " .. quoted .. " -maxdepth 1 -name 'fipple-*.wav*' -atime +7 -delete")
   return "+OK\n"
 end

@@ -16,23 +16,8 @@
 local POLL_MS = 100
 
 local api = freeswitch.API()
-
-local function script(name)
-  return dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
-end
-
-local function exists(uuid)
-  return api:execute("uuid_exists", uuid) == "true"
-end
-
-local function now()
-  return tonumber(api:execute("strepoch"))
-end
-
-local function get(uuid, name)
-  local value = api:execute("uuid_getvar", uuid .. " " .. name)
-  return value ~= "_undef_" and value:sub(1, 4) ~= "-ERR" and value or ""
-end
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local script, exists, now, get = Common.script, Common.exists, Common.now, Common.variable_of
 
 local function set(uuid, name, value)
   api:execute("uuid_setvar", uuid .. " " .. name .. " " .. value)

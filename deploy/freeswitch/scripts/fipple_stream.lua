@@ -48,6 +48,8 @@ local TOO_LONG, MOVES = "ALLOTTED_TIMEOUT", "MEDIA_TIMEOUT"
 local LOOK_MS = 100
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local of_call = Common.variable_or_error
 local command, ticket = argv[1], argv[2]
 
 -- A random number that is the same each time.
@@ -208,11 +210,6 @@ local function play_summary()
   end, is_ready, sleep)
 end
 
-local function of_call(uuid, name)
-  local value = api:execute("uuid_getvar", uuid .. " " .. name)
-  return value ~= "_undef_" and value or ""
-end
-
 local function listen(name, tracks, uuid)
   local listeners = of_call(uuid, "fipple_listeners")
   if listeners:sub(1, 4) == "-ERR" then
@@ -230,7 +227,7 @@ end
 -- Runs in a thread of its own, with one leg for each track.
 local function hear(name, tracks, uuid)
   local function goes_on()
-    return api:execute("uuid_exists", uuid) == "true"
+    return Common.exists(uuid)
   end
   while goes_on() and api:execute("eval", "uuid:" .. uuid .. " ${Answer-State}") ~= "answered" do
     freeswitch.msleep(LOOK_MS)

@@ -42,6 +42,8 @@ local NO_CALLS = "fipple_no_calls"
 local ECHO = "fipple~echo"
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
 local folder = api:execute("global_getvar", "storage_dir")
 local now = os.time()
 
@@ -54,12 +56,7 @@ local function items(text)
 end
 
 local function read(name)
-  local file = io.open(folder .. "/" .. name, "rb")
-  local text = file and file:read("*a")
-  if file then
-    file:close()
-  end
-  return text or ""
+  return Files.read(folder .. "/" .. name) or ""
 end
 
 -- Returns whether the file has changed.
@@ -288,7 +285,7 @@ function commands.put(...)
 end
 
 function commands.dial(phone, route, variables, own_variables)
-  variables = variables:gsub("%%(%x%x)", function(pair) return string.char(tonumber(pair, 16)) end)
+  variables = variables:gsub("%%(%x%x)", Common.from_hex)
   local contacts = api:execute("sofia_contact", "*/" .. phone)
   -- A telephone system gets the number that was called.
   local number = variables:match("X%-fipple%-number=([%d+*#]+)")
@@ -300,7 +297,7 @@ end
 -- Runs in a thread of its own. A line can be up while a router drops the audio.
 function commands.test(name)
   local leg = commands.dial(ECHO, name, "process_cdr=false")
-  local hex = leg:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end)
+  local hex = Common.to_hex(leg)
   local result
   repeat
     freeswitch.msleep(1000)

@@ -44,24 +44,16 @@ local USAGE = "-USAGE: fipple_watchdog.lua "
   .. "<node> <lease seconds> <extension> [<dialplan> [<context>]]\n"
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local hash, now, words_from = Common.hash, Common.now, Common.words_from
 
--- Names must not contain characters that are special in the switch's hash, variables or commands.
 local function is_name(text)
-  return text ~= nil and text ~= "" and not text:find("[%s%c;:,/|'\"\\$&]")
+  return Common.is_name(text) and not text:find("&", 1, true)
 end
 
 local function seconds_of(text)
   local seconds = text and (text == "0" or text:match("^[1-9]%d*$")) and tonumber(text)
   return seconds and seconds <= LEASE_SECONDS_MAX and seconds or nil
-end
-
-local function hash(operation, realm, node, value)
-  return api:execute("hash",
-    operation .. "/" .. realm .. "/" .. node .. (value and "/" .. value or ""))
-end
-
-local function now()
-  return tonumber(api:execute("strepoch"):match("%d+"))
 end
 
 local function is_expired(node, lease_seconds)
@@ -188,15 +180,6 @@ local function renew(lease_text, target, nodes)
   end
   watch_clock(target, second)
   return "+OK " .. #nodes .. "\n"
-end
-
--- mod_lua splits at most 128 arguments: the last one contains all remaining words.
-local function words_from(position)
-  local words = {}
-  for word in (#argv >= position and table.concat(argv, " ", position) or ""):gmatch("%S+") do
-    words[#words + 1] = word
-  end
-  return words
 end
 
 local function are_names(words)

@@ -112,7 +112,8 @@ pub(crate) fn hex(text: &str) -> String {
 
 /// A script, with locks that hold nobody back.
 pub(crate) fn unlocked(text: &str) -> String {
-    let unlocked = text.replace(r#":sub(1, 3) ~= "+OK" do"#, r#":sub(1, 3) == "never" do"#);
+    let unlocked =
+        text.replace(r#""fipplelock/""#, r#""fipplelock/" .. api:execute("create_uuid")"#);
     assert_ne!(text, unlocked);
     unlocked
 }

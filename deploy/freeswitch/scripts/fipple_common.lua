@@ -1,0 +1,101 @@
+-- What the scripts share: the switch's clock, hash and channels, locks, and hex encoding.
+--
+-- fipple_step.lua and fipple_take.lua do without it: they run for every call, and the switch
+-- compiles a file each time that it is loaded.
+
+-- About twenty times as long as a lock is normally held.
+local LOCK_WAIT_MS = 500
+
+local api = freeswitch.API()
+
+local Common = {}
+
+-- Loads another script as a library.
+function Common.script(name)
+  return dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
+end
+
+-- The switch's time since 1970. Both return nil while it shuts down.
+function Common.now()
+  return tonumber((api:execute("strepoch") or ""):match("^%d+") or "")
+end
+
+function Common.now_ms()
+  return tonumber((api:execute("strmicroepoch") or ""):match("^(%d+)%d%d%d") or "")
+end
+
+-- Runs a command of mod_hash: operation, realm, key and value.
+function Common.hash(...)
+  return api:execute("hash", table.concat({ ... }, "/"))
+end
+
+-- The same for one realm.
+function Common.realm(name)
+  return function(operation, ...) return Common.hash(operation, name, ...) end
+end
+
+-- Identifies this run in the locks that it holds.
+local token
+
+local function release(lock, ...)
+  Common.hash("delete_ifmatch", lock, token)
+  return ...
+end
+
+-- Calls `action` while holding the lock <realm>/<key>, and releases it even after an error.
+-- Returns what pcall does, or nil and "locked" if the lock stays taken.
+function Common.with_lock(lock, action, wait_ms)
+  token = token or api:execute("create_uuid"):match("%S+")
+  for _ = 0, wait_ms or LOCK_WAIT_MS do
+    if Common.hash("insert_ifempty", lock, token):sub(1, 3) == "+OK" then
+      return release(lock, pcall(action))
+    end
+    freeswitch.msleep(1)
+  end
+  return nil, "locked"
+end
+
+function Common.exists(uuid)
+  return api:execute("uuid_exists", uuid) == "true"
+end
+
+-- A variable of the script's own channel; empty if it is not set.
+function Common.variable(name)
+  return session:getVariable(name) or ""
+end
+
+-- A variable of any channel; "-ERR ..." if the channel is gone. Each read costs about 20 us.
+function Common.variable_or_error(uuid, name)
+  local value = api:execute("uuid_getvar", uuid .. " " .. name)
+  return value ~= "_undef_" and value or ""
+end
+
+-- The same, but empty if the channel is gone.
+function Common.variable_of(uuid, name)
+  local value = Common.variable_or_error(uuid, name)
+  return value:sub(1, 4) ~= "-ERR" and value or ""
+end
+
+-- Names must not contain characters that are special in the switch's hash, variables or commands.
+function Common.is_name(text)
+  return text ~= nil and text ~= "" and not text:find("[%s%c;:,/|'\"\\$]")
+end
+
+-- The script's arguments. mod_lua splits at most 128: the last one contains all remaining words.
+function Common.words_from(position)
+  local words = {}
+  for word in table.concat(argv, " ", position):gmatch("%S+") do
+    words[#words + 1] = word
+  end
+  return words
+end
+
+function Common.to_hex(text)
+  return (text:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end))
+end
+
+function Common.from_hex(hex)
+  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
+end
+
+return Common
