@@ -4,20 +4,12 @@
 use std::path::PathBuf;
 use std::{env, fs, io};
 
-const SCRIPTS: &str = "../../deploy/freeswitch/scripts";
+use fipple_checkout::{SCRIPTS, names, text, watched};
 
 fn main() -> io::Result<()> {
-    println!("cargo:rerun-if-changed={SCRIPTS}");
-    let mut paths: Vec<PathBuf> = fs::read_dir(SCRIPTS)?
-        .map(|entry| fs::canonicalize(entry?.path()))
-        .collect::<io::Result<_>>()?;
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "lua"));
-    paths.sort();
-    let line = |path: &PathBuf| {
-        let name = path.file_name().unwrap_or_default();
-        format!("    ({:?}, include_str!({:?})),\n", name.display().to_string(), path)
-    };
-    let lines: String = paths.iter().map(line).collect();
+    println!("cargo:rerun-if-changed={}", watched(SCRIPTS, "simulation/emulator/src").display());
+    let line = |name: &String| Ok(format!("    ({name:?}, {:?}),\n", text(name)?));
+    let lines = names(SCRIPTS, ".lua")?.iter().map(line).collect::<io::Result<String>>()?;
     let folder = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
     fs::write(folder.join("scripts.rs"), format!("&[\n{lines}]\n"))
 }

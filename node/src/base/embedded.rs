@@ -1,26 +1,36 @@
-//! Texts that the program carries compressed, so that it fits on routers. `build.rs` packs them.
+//! Texts that the binary carries compressed, so that it fits on routers. `build.rs` packs them.
 
 /// A compressed text.
 #[derive(Clone, Copy)]
-pub(crate) struct Packed(pub(crate) &'static [u8]);
+pub(crate) struct Packed {
+    pub(crate) name: &'static str,
+    pub(crate) bytes: &'static [u8],
+}
 
 impl Packed {
     pub(crate) fn text(self) -> String {
+        if fipple_checkout::is_live()
+            && let Ok(text) = fipple_checkout::text(self.name)
+        {
+            return text;
+        }
+        self.unpacked()
+    }
+
+    fn unpacked(self) -> String {
         // The build has packed a text, so neither step can fail.
-        let bytes = miniz_oxide::inflate::decompress_to_vec(self.0).unwrap_or_default();
+        let bytes = miniz_oxide::inflate::decompress_to_vec(self.bytes).unwrap_or_default();
         String::from_utf8(bytes).unwrap_or_default()
     }
 }
 
-/// The file with this name, from one of the folders that `build.rs` lists.
+/// The file with this name, from one of the folders in [`fipple_checkout::TEXTS`].
 macro_rules! packed {
     ($name:literal) => {
-        $crate::base::embedded::Packed(include_bytes!(concat!(
-            env!("OUT_DIR"),
-            "/",
-            $name,
-            ".deflate"
-        )))
+        $crate::base::embedded::Packed {
+            name: $name,
+            bytes: include_bytes!(concat!(env!("OUT_DIR"), "/", $name, ".deflate")),
+        }
     };
 }
 
@@ -30,8 +40,12 @@ pub(crate) use packed;
 mod tests {
     #[test]
     fn a_text_comes_back_as_it_is_in_the_repository() {
-        let script = include_str!("../../../deploy/freeswitch/scripts/fipple_fence.lua");
-        assert_eq!(packed!("fipple_fence.lua").text(), script);
-        assert_eq!(packed!("openapi.json").text(), include_str!("../api/openapi.json"));
+        assert_eq!(packed!("openapi.json").unpacked(), include_str!("../api/openapi.json"));
+    }
+
+    #[test]
+    fn only_a_debug_build_reads_the_repository() {
+        let outdated = super::Packed { name: "fipple_fence.lua", bytes: &[] };
+        assert_eq!(outdated.text().contains("local VERSION"), cfg!(debug_assertions));
     }
 }

@@ -202,6 +202,12 @@ impl Default for Config {
 
 /// The scripts that fipple asks an operator to install: all that are in their folder.
 fn deployed_scripts() -> BTreeMap<String, String> {
+    if fipple_checkout::is_live()
+        && let Ok(names) = fipple_checkout::names(fipple_checkout::SCRIPTS, ".lua")
+    {
+        let read = |name: String| fipple_checkout::text(&name).ok().map(|text| (name, text));
+        return names.into_iter().filter_map(read).collect();
+    }
     let scripts: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"));
     scripts.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect()
 }

@@ -3,13 +3,15 @@
 //! watchdog. Without the locks, or their order, the same races go wrong.
 #![allow(clippy::unwrap_used, reason = "it is test code, which clippy sees only in #[test]")]
 
-use crate::common::race::{Race, hex, unlocked};
+use std::sync::LazyLock;
+
+use crate::common::race::{Race, deployed, hex, unlocked};
 use fipple_emulator::{Config, ConnectionId};
 
 const SEEDS: u64 = 100;
 
-const COMMAND: &str = include_str!("../../../deploy/freeswitch/scripts/fipple_command.lua");
-const FENCE: &str = include_str!("../../../deploy/freeswitch/scripts/fipple_fence.lua");
+static COMMAND: LazyLock<String> = LazyLock::new(|| deployed("fipple_command.lua"));
+static FENCE: LazyLock<String> = LazyLock::new(|| deployed("fipple_fence.lua"));
 
 /// A switch whose scripts are held up between any two things that they do, longer with some seeds
 /// than with others.
@@ -64,7 +66,7 @@ fn send_twice(seed: u64, script: &str, fence: &str) -> (Vec<String>, usize) {
 #[test]
 fn a_command_that_two_controllers_send_runs_once() {
     for seed in 0..SEEDS {
-        assert_eq!(send_twice(seed, COMMAND, FENCE), (vec![], 6), "seed {seed}");
+        assert_eq!(send_twice(seed, &COMMAND, &FENCE), (vec![], 6), "seed {seed}");
     }
 }
 
@@ -73,15 +75,15 @@ fn without_the_lock_commands_run_again() {
     let wrong = |script: &str, fence: &str| {
         (0..SEEDS / 2).filter(|seed| !send_twice(*seed, script, fence).0.is_empty()).count()
     };
-    let (script, fence) = (unlocked(COMMAND), unlocked(FENCE));
-    let counts = [wrong(&script, &fence), wrong(&script, FENCE), wrong(COMMAND, &fence)];
+    let (script, fence) = (unlocked(&COMMAND), unlocked(&FENCE));
+    let counts = [wrong(&script, &fence), wrong(&script, &FENCE), wrong(&COMMAND, &fence)];
     assert!(counts.iter().all(|count| *count > 0), "{counts:?}");
 }
 
 /// Controllers that bridge the same two calls in both orders of their names, while others raise
 /// their epochs. Gives how many bridges came to be, and how many found a lock held for too long.
 fn bridge_both_ways(seed: u64, fence: &str) -> (usize, usize) {
-    let mut race = Race::new(seed, config(seed, COMMAND, fence));
+    let mut race = Race::new(seed, config(seed, &COMMAND, fence));
     race.ask("originate {origination_uuid=v,fipple_epoch=1}null/x &park()");
     race.ask("uuid_setvar_multi u fipple_owner=n1;park_after_bridge=true");
     race.ask("uuid_setvar_multi v fipple_owner=n1;park_after_bridge=true");
@@ -121,13 +123,13 @@ fn commands_for_two_legs_do_not_wait_for_each_other_in_a_circle() {
     let mut bridged = 0;
     for seed in 0..SEEDS {
         // With pauses of up to 20 ms a lock is held for longer than others wait.
-        let (bridges, locked) = bridge_both_ways(seed, FENCE);
+        let (bridges, locked) = bridge_both_ways(seed, &FENCE);
         assert!(locked == 0 || seed % 4 == 3, "seed {seed}: {locked} waited in vain");
         bridged += bridges;
     }
     assert!(bridged as u64 > 3 * SEEDS, "only {bridged} bridges");
     let unsorted = FENCE.replace("  table.sort(uuids)\n", "");
-    assert_ne!(FENCE, unsorted);
+    assert_ne!(*FENCE, unsorted);
     let stuck =
         (0..SEEDS / 2).filter(|seed| seed % 4 != 3).map(|seed| bridge_both_ways(seed, &unsorted).1);
     assert!(stuck.sum::<usize>() > 0, "the order makes no difference");
@@ -136,7 +138,7 @@ fn commands_for_two_legs_do_not_wait_for_each_other_in_a_circle() {
 /// Two controllers raise the epoch, a third takes the call, and a fourth sends steps in the epoch
 /// that the third asked for. Returns the violations, and how many epochs were granted.
 fn raise_and_take(seed: u64, fence: &str) -> (Vec<String>, usize) {
-    let mut race = Race::new(seed, config(seed, COMMAND, fence));
+    let mut race = Race::new(seed, config(seed, &COMMAND, fence));
     race.ask("uuid_setvar u fipple_owner n1");
     race.heard.clear();
     for round in 1..=8_u64 {
@@ -186,12 +188,12 @@ fn raise_and_take(seed: u64, fence: &str) -> (Vec<String>, usize) {
 fn an_epoch_that_is_raised_or_taken_has_one_holder() {
     let mut given = 0;
     for seed in 0..SEEDS {
-        let (wrong, count) = raise_and_take(seed, FENCE);
+        let (wrong, count) = raise_and_take(seed, &FENCE);
         assert_eq!(wrong, [""; 0], "seed {seed}");
         given += count;
     }
     assert!(given as u64 > 8 * SEEDS, "only {given} epochs");
-    let fence = unlocked(FENCE);
+    let fence = unlocked(&FENCE);
     let wrong =
         (0..SEEDS).filter(|seed| !raise_and_take(*seed, &fence).0.is_empty()).count() as u64;
     assert!(wrong > SEEDS / 4, "the lock makes little difference: {wrong}");
@@ -200,7 +202,7 @@ fn an_epoch_that_is_raised_or_taken_has_one_holder() {
 /// The watchdog of a node that seems to be dead finds no calls and goes, while the node comes back
 /// and several renew its lease. Gives how many tasks and markers there are then.
 fn retire_and_renew((seed, renewals): (u64, u64), watchdog: &str) -> (usize, usize) {
-    let mut config = config(seed, COMMAND, FENCE);
+    let mut config = config(seed, &COMMAND, &FENCE);
     config.lua_scripts.insert("fipple_watchdog.lua".into(), watchdog.to_owned());
     let mut race = Race::new(seed, config);
     race.ask("lua fipple_watchdog.lua renew 2 rescue XML default n1");
@@ -221,11 +223,11 @@ fn retire_and_renew((seed, renewals): (u64, u64), watchdog: &str) -> (usize, usi
 
 #[test]
 fn a_node_that_comes_back_while_its_watchdog_goes_has_one() {
-    let watchdog = include_str!("../../../deploy/freeswitch/scripts/fipple_watchdog.lua");
+    let watchdog = deployed("fipple_watchdog.lua");
     // Several renewals race each other, but the last one mostly repairs what went wrong.
     let trials = || (0..SEEDS).flat_map(|seed| [(seed, 1), (seed, 3)]);
     for trial in trials() {
-        assert_eq!(retire_and_renew(trial, watchdog), (1, 1), "{trial:?}");
+        assert_eq!(retire_and_renew(trial, &watchdog), (1, 1), "{trial:?}");
     }
     let careless = watchdog.replace(
         "if not is_expired(node, lease_seconds) then\n    make_task",
@@ -240,7 +242,7 @@ fn a_node_that_comes_back_while_its_watchdog_goes_has_one() {
 /// the owner of each call once the other has named one, and that at the end; and how many calls the
 /// first has been given.
 fn lose_the_gate(seed: u64, fence: &str) -> ([String; 2], usize) {
-    let mut race = Race::new(seed, config(seed, COMMAND, fence));
+    let mut race = Race::new(seed, config(seed, &COMMAND, fence));
     race.ask("originate {origination_uuid=v,fipple_epoch=1}null/x &park()");
     let gate = format!("fipple/gate.{}", race.switch.core_uuid());
     race.ask(&format!("hash insert/{gate}/n1.1"));
@@ -272,12 +274,12 @@ fn lose_the_gate(seed: u64, fence: &str) -> ([String; 2], usize) {
 fn a_call_that_the_holder_of_the_gate_has_taken_stays_with_its_owner() {
     let mut given = 0;
     for seed in 0..SEEDS {
-        let (owners, given_before) = lose_the_gate(seed, FENCE);
+        let (owners, given_before) = lose_the_gate(seed, &FENCE);
         assert_eq!(owners, ["n2", "n2"], "seed {seed}");
         given += given_before;
     }
     assert!(given > 0, "the first was never in time");
     let unchecked = FENCE.replace(r#"if gate ~= "-" then"#, "if false then");
-    assert_ne!(FENCE, unchecked);
+    assert_ne!(*FENCE, unchecked);
     assert_eq!(lose_the_gate(0, &unchecked).0, ["n2", "n1"], "the gate makes no difference");
 }

@@ -3,7 +3,7 @@
 //! do, and the same races without the fence go wrong.
 #![allow(clippy::unwrap_used, reason = "it is test code, which clippy sees only in #[test]")]
 
-use crate::common::race::{OBSERVER, Race, hex, unlocked};
+use crate::common::race::{OBSERVER, Race, deployed, hex, unlocked};
 use fipple_emulator::dialplan::{Action, Extension};
 use fipple_emulator::{Config, ConnectionId};
 
@@ -145,7 +145,7 @@ fn without_a_fence_steps_are_repeated() {
 
 #[test]
 fn a_step_that_looks_at_the_epoch_before_it_marks_runs_unseen() {
-    let text = include_str!("../../../deploy/freeswitch/scripts/fipple_step.lua");
+    let text = deployed("fipple_step.lua");
     let marks_late = text.replace("  refusal = out_of_turn(running)\n", "");
     assert_ne!(text, marks_late);
     let unseen = |seed| {
@@ -199,7 +199,7 @@ fn an_epoch_is_given_once_and_never_goes_back() {
 
 /// The fence, with a lock that holds nobody back.
 fn unlocked_fence() -> String {
-    unlocked(include_str!("../../../deploy/freeswitch/scripts/fipple_fence.lua"))
+    unlocked(&deployed("fipple_fence.lua"))
 }
 
 #[test]

@@ -28,26 +28,40 @@ static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
 /// The file at a path that no route has. Pages have addresses such as `/calls/UUID`, so browsers
 /// get `index.html` there. Programs still get the error that they know.
 pub(in crate::api) fn serve(method: &Method, path: &str, headers: &HeaderMap) -> Option<Response> {
+    respond(method, path, headers, fipple_checkout::is_live())
+}
+
+/// With `is_live`, a file that was edited since the build comes from the repository.
+fn respond(method: &Method, path: &str, headers: &HeaderMap, is_live: bool) -> Option<Response> {
     let has = |name: HeaderName, word: &str| {
         headers.get(name).and_then(|value| value.to_str().ok()).is_some_and(|it| it.contains(word))
     };
     let is_api = ["/v2/", "/provision/", "/console/"].iter().any(|start| path.starts_with(start));
     let is_page = path == "/" || !is_api && has(ACCEPT, "text/html");
-    let file = FILES.iter().find(|file| file.path == if is_page { INDEX } else { path });
-    let file = file.filter(|_| [Method::GET, Method::HEAD].contains(method))?;
+    let path = if is_page { INDEX } else { path };
+    if ![Method::GET, Method::HEAD].contains(method) {
+        return None;
+    }
     let always = [
-        (CONTENT_TYPE, file.content_type),
         (CONTENT_SECURITY_POLICY, POLICY),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (REFERRER_POLICY, "no-referrer"),
         (HeaderName::from_static("cross-origin-opener-policy"), "same-origin"),
         // After an upgrade, the next visit gets the new files.
         (CACHE_CONTROL, "no-cache"),
-        (ETAG, file.tag),
         (VARY, "accept, accept-encoding"),
     ];
+    let file = FILES.iter().find(|file| file.path == path);
+    if is_live
+        && let Ok((content_type, text)) = fipple_checkout::console::read(path)
+        && file.is_none_or(|file| file.plain != text.as_bytes())
+    {
+        return Some((always, [(CONTENT_TYPE, content_type)], text).into_response());
+    }
+    let file = file?;
+    let always = (always, [(CONTENT_TYPE, file.content_type), (ETAG, file.tag)]);
     Some(if has(IF_NONE_MATCH, file.tag) {
-        (StatusCode::NOT_MODIFIED, always).into_response()
+        (StatusCode::NOT_MODIFIED, always, ()).into_response()
     } else if has(ACCEPT_ENCODING, "gzip") {
         (always, [(CONTENT_ENCODING, "gzip")], file.compressed).into_response()
     } else {
@@ -61,7 +75,7 @@ mod tests {
 
     fn get(path: &str, lines: &[(HeaderName, &str)]) -> Option<Response> {
         let headers = lines.iter().map(|(name, value)| (name.clone(), value.parse().unwrap()));
-        serve(&Method::GET, path, &headers.collect())
+        respond(&Method::GET, path, &headers.collect(), false)
     }
 
     #[test]

@@ -458,7 +458,7 @@ mod tests {
 
     #[test]
     fn scripts_and_nodes_write_channel_variables_in_one_format() {
-        let script = include_str!("../../../../deploy/freeswitch/scripts/fipple_fence.lua");
+        let script = fipple_checkout::text("fipple_fence.lua").unwrap();
         let expected = format!("\nlocal FORMAT = {}\n", FORMAT);
         assert!(
             script.contains(&expected),

@@ -117,3 +117,8 @@ pub(crate) fn unlocked(text: &str) -> String {
     assert_ne!(text, unlocked);
     unlocked
 }
+
+/// The text of a script that fipple installs.
+pub(crate) fn deployed(name: &str) -> String {
+    Config::default().lua_scripts[name].clone()
+}

@@ -1,0 +1,68 @@
+//! Reads the scripts, XML and console files that fipple embeds.
+//!
+//! Build scripts embed them. A debug build also reads them at run time, while it is in Cargo's
+//! target directory, so that editing them compiles nothing. A copy of that binary has the files as
+//! they were when its Rust code last changed.
+
+#![expect(clippy::disallowed_methods, reason = "it reads sources, never a node's data")]
+
+pub mod console;
+
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+use std::{env, fs, io};
+
+/// The folder with the switch's scripts.
+pub const SCRIPTS: &str = "deploy/freeswitch/scripts";
+
+/// The folders with embedded texts, and how the names of those files end.
+pub const TEXTS: [(&str, &str); 4] = [
+    ("deploy/freeswitch", ".xml"),
+    (SCRIPTS, ".lua"),
+    ("node/src/api", ".html"),
+    ("node/src/api", ".json"),
+];
+
+/// Resolves a path that is relative to the top of the repository.
+pub fn path(relative: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(relative)
+}
+
+/// Whether this process prefers the files in the repository to its embedded ones.
+#[inline]
+pub fn is_live() -> bool {
+    static IS_IN_TARGET: LazyLock<bool> = LazyLock::new(|| {
+        let has_lock = |folder: &Path| folder.join(".cargo-lock").exists();
+        // Tests are one folder further down.
+        env::current_exe().is_ok_and(|binary| binary.ancestors().skip(1).take(2).any(has_lock))
+    });
+    cfg!(debug_assertions) && *IS_IN_TARGET
+}
+
+/// The folder that a build script has to watch for its `files`: in a debug build, only `code`.
+pub fn watched(files: &str, code: &str) -> PathBuf {
+    let is_debug = env::var_os("CARGO_CFG_DEBUG_ASSERTIONS").is_some()
+        && env::var_os("PROFILE").is_some_and(|profile| profile == "debug");
+    path(if is_debug { code } else { files })
+}
+
+/// The sorted names of the files in a folder that have this ending.
+///
+/// # Errors
+/// If the folder cannot be read.
+pub fn names(folder: &str, ending: &str) -> io::Result<Vec<String>> {
+    let name = |entry: io::Result<fs::DirEntry>| Ok(entry?.file_name().to_string_lossy().into());
+    let mut names = fs::read_dir(path(folder))?.map(name).collect::<io::Result<Vec<String>>>()?;
+    names.retain(|name| name.ends_with(ending));
+    names.sort();
+    Ok(names)
+}
+
+/// Reads one of the [`TEXTS`].
+///
+/// # Errors
+/// If there is none of this name.
+pub fn text(name: &str) -> io::Result<String> {
+    let home = TEXTS.iter().find(|(_, ending)| name.ends_with(ending));
+    fs::read_to_string(path(home.ok_or(io::ErrorKind::NotFound)?.0).join(name))
+}
