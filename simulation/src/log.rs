@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::io::IsTerminal;
-use std::str::FromStr;
 
 use tracing_subscriber::filter::{LevelFilter, Targets, filter_fn};
 use tracing_subscriber::fmt::format::Writer;
@@ -19,15 +18,11 @@ use crate::history::NodeLogs;
 ///
 /// # Errors [`Error::LogLevels`].
 pub fn log_to_stderr(levels: &str) -> Result<(), Error> {
-    let wrong = |problem: String| Error::LogLevels { levels: levels.to_owned(), problem };
-    let targets = Targets::from_str(levels).map_err(|error| wrong(error.to_string()))?;
-    // `Targets` takes a word that is not a level for a module, and would show all of its logs.
-    if let Some(word) =
-        levels.split(',').find(|word| !word.contains('=') && word.parse::<LevelFilter>().is_err())
-    {
-        return Err(wrong(format!("{word:?} is not error, warn, info, debug, trace or off")));
-    }
-    subscribe(Some(targets));
+    let wrong = |what: String| Error::LogLevels {
+        levels: levels.to_owned(),
+        problem: format!("{what}. Use error, warn, info, debug, trace or off"),
+    };
+    subscribe(Some(fipple::cli::log_filter::parse(levels).map_err(wrong)?));
     Ok(())
 }
 

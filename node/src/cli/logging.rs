@@ -2,10 +2,9 @@
 
 use std::fmt;
 use std::io::IsTerminal;
-use std::str::FromStr;
 
 use tracing::{Event, Level, Subscriber};
-use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt::format::{Format, Full, Writer};
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
 use tracing_subscriber::layer::SubscriberExt;
@@ -61,12 +60,7 @@ pub(super) fn targets(level: &str) -> Result<Targets, Error> {
                  info,fipple::calls=debug"
         ))
     };
-    // The parser would treat a mistyped level as a module, and log nothing else.
-    let is_level = |word: &&str| word.contains('=') || LevelFilter::from_str(word.trim()).is_ok();
-    if let Some(word) = level.split(',').find(|word| !is_level(word)) {
-        return Err(refused(format!("{word:?} is not a log level")));
-    }
-    Targets::from_str(level).map_err(|error| refused(format!("{level:?}: {error}")))
+    super::log_filter::parse(level).map_err(refused)
 }
 
 fn wrong(detail: String) -> Error {

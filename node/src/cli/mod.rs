@@ -52,6 +52,8 @@ mod install;
 #[cfg(managed)]
 mod keeper;
 pub(crate) mod listings;
+#[doc(hidden)]
+pub mod log_filter;
 mod logging;
 #[cfg(feature = "manual")]
 mod manual;
