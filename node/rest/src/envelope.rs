@@ -1,4 +1,4 @@
-//! What surrounds the `data` of a successful response.
+//! What surrounds the `data` of a response.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -24,6 +24,8 @@ pub struct Envelope {
     pub unanswered: Vec<UnansweredNode>,
     /// Whether a list has more entries than one response can hold.
     pub truncated: bool,
+    /// Why the request failed.
+    pub message: Option<String>,
 }
 
 /// A node that did not answer in time.

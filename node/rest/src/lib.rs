@@ -2,7 +2,7 @@
 //! [`read()`]s it, so both fail to compile if a field is renamed.
 //!
 //! The command line may be older or newer than the node. It ignores unknown fields, and takes a
-//! missing one as empty. States and other keywords are strings, so that it can show new ones.
+//! missing one as empty. A keyword is a string, or an enum with a fallback for new values.
 //!
 //! Doc comments become the descriptions in `/openapi.json`. To keep schemars out of the binary, a
 //! test generates `schemas.json`, and CI checks it. After a change, run

@@ -4,9 +4,9 @@
 
 use std::{env, fs};
 
-use schemars::Schema;
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
+use schemars::{Schema, json_schema};
 use serde_json::{Map, Value};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/schemas.json");
@@ -17,6 +17,7 @@ fn generate() -> Map<String, Value> {
         .with(|settings| settings.definitions_path = "/components/schemas".into())
         .with_transform(RecursiveTransform(tidy))
         .into_generator();
+    schemas.subschema_for::<crate::UnansweredNode>();
     crate::account::describe(&mut schemas);
     crate::operator::describe(&mut schemas);
     schemas.take_definitions(true)
@@ -24,6 +25,7 @@ fn generate() -> Map<String, Value> {
 
 /// Removes what says more about the Rust source than about the API.
 fn tidy(schema: &mut Schema) {
+    merge_variants(schema);
     if let Some(Value::String(description)) = schema.get_mut("description") {
         *description = description.replace('\n', " ");
     }
@@ -32,6 +34,19 @@ fn tidy(schema: &mut Schema) {
         schema.remove("format");
     }
     schema.remove("default");
+}
+
+/// schemars writes an enum with doc comments as `oneOf`. Client generators do better with `enum`.
+fn merge_variants(schema: &mut Schema) -> Option<()> {
+    let (mut words, mut description) =
+        (Vec::new(), schema.get("description")?.as_str()?.to_owned());
+    for variant in schema.get("oneOf")?.as_array()? {
+        let word = variant["const"].as_str()?;
+        description += &format!(" `{word}`: {}", variant["description"].as_str()?);
+        words.push(word);
+    }
+    *schema = json_schema!({ "type": "string", "enum": words, "description": description });
+    Some(())
 }
 
 #[test]
