@@ -25,6 +25,12 @@ local ANY_PLACE = "auto.in.1.99"
 -- What a phone has that was reminded and has answered.
 local ANSWERED = "fipple_reminded"
 
+-- When a caller was parked, in Unix seconds.
+local PARKED_AT = "fipple_parked_at"
+
+-- What valet_park plays if there is nobody to retrieve.
+local EMPTY_TONE = "tone_stream://%(275,10,600);%(275,100,300)"
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable = Common.variable_of
@@ -52,8 +58,33 @@ local function music()
   return stream and own or "file_string://" .. own .. "!silence_stream://2000"
 end
 
-local function keep(lot, place, ...)
+-- The slot in this range whose caller has waited longest. valet_park's own `auto out` also chooses
+-- slots that were vacated in the last few seconds, and then parks the person who retrieves.
+local function longest_wait(lot, first, last)
+  local found, earliest
+  for slot, caller in pairs((places(lot))) do
+    local number = tonumber(slot)
+    if number and number >= first and number <= last then
+      local since = tonumber(variable(caller, PARKED_AT)) or 0
+      if not found or since < earliest then
+        found, earliest = slot, since
+      end
+    end
+  end
+  return found
+end
+
+-- If somebody else was a moment faster, valet_park parks this call instead. The timeout ends that.
+local function retrieve(lot, slot)
+  session:setVariable("valet_hold_music", "silence")
+  session:setVariable("valet_parking_timeout", "1")
+  session:execute("valet_park", lot .. " " .. slot)
+  session:setVariable("valet_parking_timeout", "")
+end
+
+local function park(lot, place, ...)
   local uuid = session:get_uuid()
+  session:setVariable(PARKED_AT, api:execute("strepoch"):match("%d+"))
   session:setVariable("valet_hold_music", music())
   if ... then
     local command = table.concat({ "lua fipple_park.lua watch", uuid, lot, ... }, " ")
@@ -63,6 +94,18 @@ local function keep(lot, place, ...)
   session:execute("block_dtmf")
   session:execute("valet_park", lot .. " " .. place:gsub("%.", " "))
   session:execute("unblock_dtmf")
+end
+
+local function keep(lot, place, ...)
+  local first, last = place:match("^auto%.out%.(%d+)%.(%d+)$")
+  local slot = first and longest_wait(lot, tonumber(first), tonumber(last))
+  if slot then
+    retrieve(lot, slot)
+  elseif first then
+    session:execute("playback", EMPTY_TONE)
+  else
+    park(lot, place, ...)
+  end
   session:setVariable("fipple_digits", "1")
 end
 
@@ -75,7 +118,7 @@ end
 local function take(lot, place)
   session:setVariable(ANSWERED, "true")
   if places(lot)[place] then
-    session:execute("valet_park", lot .. " " .. place)
+    retrieve(lot, place)
   end
 end
 
