@@ -68,7 +68,9 @@ local function judge(is_right)
       local beyond = one.wrong + 1 - one.free
       local pause = beyond > 0
         and math.min(FIRST_PAUSE_SECONDS * 2 ^ math.min(beyond - 1, 20), one.longest) or 0
-      hash("insert", one.name, string.format("%d %d", one.wrong + 1, present + pause))
+      -- The present time would turn into a pause if the clock were set back.
+      local ends = pause > 0 and present + pause or 0
+      hash("insert", one.name, string.format("%d %d", one.wrong + 1, ends))
       api:execute("sched_api",
         "+" .. KEPT_SECONDS .. " " .. timer .. " hash delete/fipplepins/" .. one.name)
       rest = math.max(rest, pause)
