@@ -89,6 +89,11 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::SweepNeedsNode
         | PlantedBug::SingleCarrier
         | PlantedBug::UnsentTexts
+        | PlantedBug::SharedSlot
+        | PlantedBug::BlindPickup
+        | PlantedBug::LostPosition
+        | PlantedBug::AnyPin
+        | PlantedBug::EjectedWaiters
         | PlantedBug::ForgottenPosition => {}
     }
 }
@@ -183,7 +188,7 @@ pub(crate) fn plant_in_scripts(
     Ok(())
 }
 
-/// The script, what it says, and what a bug in prepaid credit or in streams makes of that.
+/// The script, what it says, and what a bug in one of the features makes of that.
 fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static str)> {
     let (pot, credit) = ("fipple_pot.lua", "fipple_credit.lua");
     Some(match bug {
@@ -219,6 +224,22 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
             (credit, "if not os.rename(folder, folder) then", "if true then")
         }
         PlantedBug::SingleCarrier => ("fipple_stream.lua", "LOSSES_MAX = 20", "LOSSES_MAX = 1"),
+        PlantedBug::SharedSlot => ("fipple_park.lua", r#"place:gsub("%.", " ")"#, "1"),
+        PlantedBug::BlindPickup => ("fipple_pickup.lua", r#"lamps[value("presence_id")]"#, "true"),
+        PlantedBug::LostPosition => (
+            "fipple_queue.lua",
+            r#"session:execute("fifo","#,
+            "if callers == 0 then \
+               session:setVariable('fifo_orbit_exten', '_continue_:3') \
+               session:execute('fifo', queue .. ' in') \
+               session:setVariable('fifo_orbit_exten', '') \
+             end \
+             session:execute('fifo',",
+        ),
+        PlantedBug::AnyPin => ("fipple_pins.lua", r#"argv[1] == "right""#, "true"),
+        PlantedBug::EjectedWaiters => {
+            ("fipple_fence.lua", "elseif is_busy(uuid)", "elseif variable(uuid, 'bridge_to') ~= ''")
+        }
         _ => return None,
     })
 }
@@ -421,6 +442,11 @@ mod tests {
             PlantedBug::UnpaidCalls,
             PlantedBug::EndlessForwards,
             PlantedBug::ForgottenCallers,
+            PlantedBug::SharedSlot,
+            PlantedBug::BlindPickup,
+            PlantedBug::LostPosition,
+            PlantedBug::AnyPin,
+            PlantedBug::EjectedWaiters,
         ] {
             let deployed = fipple_emulator::Config::default().lua_scripts;
             let mut scripts = deployed.clone();

@@ -160,6 +160,9 @@ fn play(
         if let Err(what) = texts.act(&mut world, people.is_set_up()) {
             checks.violated(texts::RULE, world.now(), what);
         }
+        if let Some(Err((rule, what))) = people.features.as_mut().map(|it| it.act(&mut world)) {
+            checks.violated(rule, world.now(), what);
+        }
         outsiders.act(&mut world);
         filing.act(&mut world);
         neighbours.act(&mut world);
@@ -197,6 +200,7 @@ fn play(
     if checks.violation().is_none() {
         note_broken(rules.at_end(world.now())?, &world, &mut checks);
     }
+    let feature_calls = people.features.take().map_or(0, office::Features::finish);
     if let Some(what) = played.faults.replacements.unfinished() {
         checks.violated(replacements::RULE, world.now(), what);
     }
@@ -248,6 +252,7 @@ fn play(
     }
     let mut report = report(seed, &world, &checks, &workload, played.begun)?;
     report.calls += customer.map_or(0, |it| it.calls) + callers.map_or(0, |it| it.calls);
+    report.calls += feature_calls;
     report.calls += archivist.as_ref().map_or(0, Archivist::calls);
     report.archive = archivist.map(|archivist| archivist.tally(&played.faults));
     beliefs.sample(&mut world);

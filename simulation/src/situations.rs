@@ -12,7 +12,7 @@ use crate::office::EMERGENCY;
 /// A situation, and how to recognize it after something has happened to a leg.
 type Situation = (&'static str, fn(&Moment<'_>) -> bool);
 
-const SITUATIONS: [Situation; 16] = [
+const SITUATIONS: [Situation; 19] = [
     ("a takeover", |it| it.is_takeover),
     ("a takeover during a transfer", |it| {
         it.is_takeover && it.has("fipple_actor") && !matches!(it.hears(), Heard::Leg(_))
@@ -27,6 +27,9 @@ const SITUATIONS: [Situation; 16] = [
     ("a takeover during a recording", |it| it.is_takeover && it.runs("record", "")),
     ("a takeover of a prepaid call", |it| it.is_takeover && it.runs("bridge", "fipple_payers")),
     ("a takeover during a stream", |it| it.is_takeover && it.runs("lua", "fipple_stream.lua")),
+    ("a takeover of a parked call", |it| it.is_takeover && it.runs("valet_park", "")),
+    ("a takeover of a queued call", |it| it.is_takeover && it.runs("fifo", "")),
+    ("a takeover during a conference", |it| it.is_takeover && it.runs("conference", "")),
     ("a second takeover of one call", |it| it.is_takeover && it.takeovers > 1),
     ("a step of a former owner is refused", |it| it.reports("stale")),
     ("a repeated step or command is refused", |it| it.reports("duplicate")),

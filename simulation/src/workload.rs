@@ -130,7 +130,8 @@ impl Workload {
 
     /// Does everything that is due.
     pub(crate) fn act(&mut self, world: &mut World, people: &mut People) {
-        let has_phones = self.settings.phone_calls_percent > 0;
+        let has_phones =
+            self.settings.phone_calls_percent > 0 || self.settings.features_per_100_s > 0;
         let taken = if has_phones { people.act(world) } else { Vec::new() };
         for PhoneCall { switch, uuid } in taken {
             self.calls += 1;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::applications::media::Tap;
-use crate::applications::queues::Place;
 use crate::applications::socket::Outbound;
+use crate::applications::valet::Parked;
 use crate::attempt::AttemptId;
 use crate::cause::Cause;
 use crate::config::DirectoryUser;
@@ -288,7 +288,7 @@ pub(crate) enum Doing {
         name: String,
     },
     /// Waits in a valet parking lot.
-    Valet(Place),
+    Valet(Parked),
     /// `execute_extension`: these run inside it.
     Extension(VecDeque<Action>),
     /// What `execute_on_blind_transfer` names runs, and then the channel goes elsewhere.
@@ -406,6 +406,8 @@ pub(crate) struct Channel {
     pub(crate) reads_on: bool,
     /// Digits that were pressed and not yet read.
     pub(crate) digits: String,
+    /// Set by `block_dtmf`: digits are dropped.
+    pub(crate) blocks_dtmf: bool,
     /// Files of `record_session` and `uuid_record`, with the moments they began.
     pub(crate) recordings: Vec<(String, Time)>,
     /// What the switch has on disk of it.

@@ -1,13 +1,14 @@
 //! The agents of mod_fifo (its outbound members), with the `ringall` strategy and one call per
 //! agent. This follows the module's source, not a recording, and fires no `fifo::info` for agents.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use crate::api::ReplyTo;
 use crate::attempt::AttemptId;
 use crate::cause::Cause;
 use crate::channel::{Channel, DialPurpose, Doing, Uuid};
-use crate::dial_string::DialString;
+use crate::dial_string::{DialLeg, DialString};
 use crate::ledger::HungUpBy;
 use crate::separate;
 use crate::switch::{Switch, Timer};
@@ -26,9 +27,27 @@ const AGENT_ID: &str = "fifo_outbound_uuid";
 #[derive(Debug, Default)]
 pub(crate) struct Agents {
     all: Vec<Agent>,
-    /// The attempt that rings agents for a caller.
-    ringing: BTreeMap<Uuid, AttemptId>,
+    /// By caller.
+    ringing: BTreeMap<Uuid, Round>,
+    last_round: u64,
     is_polling: bool,
+}
+
+/// One attempt to reach the free agents for a caller.
+#[derive(Debug)]
+struct Round {
+    number: u64,
+    ring_seconds: u64,
+    /// The agents whose dial strings have yet to be expanded.
+    unexpanded: VecDeque<Agent>,
+    legs: Vec<DialLeg>,
+    attempt: Option<AttemptId>,
+}
+
+/// Splits a dial string that ends with `${lua(...)}` into its start and the script's command line.
+/// Scripts can take time, which an ordinary expansion in the emulator cannot.
+fn split_script(dial_string: &str) -> Option<(&str, &str)> {
+    dial_string.strip_suffix(")}")?.split_once("${lua(")
 }
 
 #[derive(Debug, Clone)]
@@ -71,7 +90,7 @@ impl Agents {
             agent.state = State::FreeFrom(Time(0));
             update(agent);
         }
-        self.ringing.remove(caller)
+        self.ringing.remove(caller)?.attempt
     }
 }
 
@@ -194,20 +213,62 @@ impl Switch {
 
     fn ring_for(&mut self, queue: &str, caller: &Uuid) {
         let free = self.agents.of(queue).filter(|agent| self.is_free(agent));
-        let free: Vec<Agent> = free.cloned().collect();
-        let Some(seconds) = free.iter().map(|agent| agent.ring_seconds).max() else { return };
-        let mut legs = Vec::new();
-        for Agent { id, dial_string, .. } in &free {
-            let own = DialString::parse(&self.expand(caller, None, dial_string));
-            for mut leg in own.groups.into_iter().flatten() {
-                leg.variables.extend(own.variables.iter().cloned());
-                leg.variables.push((AGENT_ID.to_owned(), id.clone()));
-                legs.push(leg);
-            }
-            for agent in self.agents.all.iter_mut().filter(|agent| agent.id == *id) {
+        let unexpanded: VecDeque<Agent> = free.cloned().collect();
+        let Some(ring_seconds) = unexpanded.iter().map(|agent| agent.ring_seconds).max() else {
+            return;
+        };
+        for agent in &mut self.agents.all {
+            if unexpanded.iter().any(|free| free.id == agent.id) {
                 agent.state = State::RingsFor(caller.clone());
             }
         }
+        self.agents.last_round += 1;
+        let number = self.agents.last_round;
+        let round = Round { number, ring_seconds, unexpanded, legs: Vec::new(), attempt: None };
+        self.agents.ringing.insert(caller.clone(), round);
+        self.expand_agents(caller);
+    }
+
+    /// Expands dial strings up to the next script, and dials after the last one.
+    fn expand_agents(&mut self, caller: &Uuid) {
+        while let Some(round) = self.agents.ringing.get(caller) {
+            let Some(agent) = round.unexpanded.front() else { return self.dial_agents(caller) };
+            let dial_string = agent.dial_string.clone();
+            if let Some((_, script)) = split_script(&dial_string) {
+                return self.run_api(ReplyTo::Fifo(round.number), &format!("lua {script}"));
+            }
+            let expanded = self.expand(caller, None, &dial_string);
+            self.add_agent_legs(caller, &expanded);
+        }
+    }
+
+    /// The script in a dial string has ended. The caller may have left meanwhile.
+    pub(crate) fn agent_expanded(&mut self, number: u64, output: &str) {
+        let found = self.agents.ringing.iter().find(|(_, round)| round.number == number);
+        if let Some((caller, round)) = found
+            && let Some(agent) = round.unexpanded.front()
+            && let Some((start, _)) = split_script(&agent.dial_string)
+        {
+            let (caller, expanded) = (caller.clone(), format!("{start}{output}"));
+            self.add_agent_legs(&caller, &expanded);
+            self.expand_agents(&caller);
+        }
+    }
+
+    fn add_agent_legs(&mut self, caller: &Uuid, expanded: &str) {
+        let Some(round) = self.agents.ringing.get_mut(caller) else { return };
+        let Some(agent) = round.unexpanded.pop_front() else { return };
+        let own = DialString::parse(expanded);
+        for mut leg in own.groups.into_iter().flatten() {
+            leg.variables.extend(own.variables.iter().cloned());
+            leg.variables.push((AGENT_ID.to_owned(), agent.id.clone()));
+            round.legs.push(leg);
+        }
+    }
+
+    fn dial_agents(&mut self, caller: &Uuid) {
+        let Some(round) = self.agents.ringing.get_mut(caller) else { return };
+        let (seconds, legs) = (round.ring_seconds, std::mem::take(&mut round.legs));
         let mut variables = vec![("originate_timeout".to_owned(), seconds.to_string())];
         for name in ["caller_id_name", "caller_id_number"] {
             let value = self.variable(caller, name).unwrap_or_default();
@@ -216,7 +277,9 @@ impl Switch {
         let purpose = DialPurpose::Fifo { caller: caller.clone() };
         match self.begin_attempt(DialString { variables, groups: vec![legs] }, purpose) {
             Ok(attempt) => {
-                self.agents.ringing.insert(caller.clone(), attempt);
+                if let Some(round) = self.agents.ringing.get_mut(caller) {
+                    round.attempt = Some(attempt);
+                }
             }
             Err(_) => self.agents_failed(caller),
         }

@@ -22,6 +22,17 @@ pub enum Heard {
     Company,
 }
 
+/// Where somebody is who hears [`Heard::Company`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Venue<'a> {
+    /// The parking slot with this number.
+    Slot(&'a str),
+    /// The queue with this name.
+    Queue(&'a str),
+    /// The conference with this name.
+    Conference(&'a str),
+}
+
 fn file(path: &str) -> Heard {
     if path.starts_with("silence_stream://") || path.is_empty() {
         Heard::Silence
@@ -43,6 +54,16 @@ impl Switch {
         };
         let heard = channel.stack.iter().rev().find_map(|frame| self.sound_of(channel, frame));
         heard.unwrap_or(Heard::Silence)
+    }
+
+    /// The parking slot, queue or conference that a leg is in.
+    pub fn venue(&self, uuid: &str) -> Option<Venue<'_>> {
+        self.channels.get(uuid)?.stack.iter().find_map(|frame| match &frame.doing {
+            Doing::Valet(parked) => Some(Venue::Slot(&parked.slot.extension)),
+            Doing::Fifo { name } => Some(Venue::Queue(name)),
+            Doing::Conference { name, .. } => Some(Venue::Conference(name)),
+            _ => None,
+        })
     }
 
     /// What an application lets its caller hear; `None` if that is left to the one around it.

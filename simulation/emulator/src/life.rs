@@ -158,6 +158,7 @@ impl Switch {
             reads_on: false,
             digits: String::new(),
             recordings: Vec::new(),
+            blocks_dtmf: false,
             track: None,
             taps: Vec::new(),
             listed_at: self.now + lag,

@@ -280,6 +280,7 @@ impl Switch {
         self.limits = Default::default();
         self.conferences = Default::default();
         self.agents.restart();
+        self.lots = Default::default();
         self.schedule = Default::default();
         self.scripts = Default::default();
         self.config.globals.clone_from(&self.configured_globals);

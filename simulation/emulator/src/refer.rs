@@ -106,10 +106,14 @@ impl Switch {
                 self.make_runnable(other);
             }
             None => {
-                // The other call is with an application: the partner starts it from the beginning.
+                // The other call is with an application: the partner starts it from the beginning,
+                // unless the application has left other instructions.
                 let number =
                     self.channels.get(other).map(|channel| channel.destination().to_owned());
-                self.transfer(&partner, &number.unwrap_or_default(), "XML", "");
+                match self.variable(other, "inline_destination") {
+                    Some(actions) => self.transfer(&partner, &actions, "inline", ""),
+                    None => self.transfer(&partner, &number.unwrap_or_default(), "XML", ""),
+                };
                 self.hang_up(other, Cause::named("ATTENDED_TRANSFER"), HungUpBy::Switch);
             }
         }

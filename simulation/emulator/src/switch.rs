@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::api::ReplyTo;
+use crate::applications::valet::Lots;
 use crate::attempt::{AttemptId, Attempts};
 use crate::bus::Bus;
 use crate::channel::{Channel, Uuid};
@@ -178,6 +179,7 @@ pub struct Switch {
     pub(crate) vanished: BTreeSet<String>,
     pub(crate) conferences: Conferences,
     pub(crate) agents: Agents,
+    pub(crate) lots: Lots,
     pub(crate) life: Life,
     pub(crate) paused: Paused,
     /// When this run of the switch began.
@@ -267,6 +269,7 @@ impl Switch {
             vanished: BTreeSet::new(),
             conferences: Conferences::default(),
             agents: Agents::default(),
+            lots: Lots::default(),
             life: Life::default(),
             paused: Paused::default(),
             started: Time(0),
@@ -503,6 +506,11 @@ impl Switch {
     /// The wall clock, in microseconds since 1970.
     pub(crate) fn wall_micros(&self) -> u64 {
         self.config.wall_clock_at_start_micros + self.now.0
+    }
+
+    /// The wall clock at [`Time`] zero, in Unix microseconds. It changes when the clock jumps.
+    pub fn clock_origin(&self) -> u64 {
+        self.config.wall_clock_at_start_micros
     }
 
     /// The wall clock is set ahead or back.

@@ -315,9 +315,19 @@ impl Switch {
         format!("+OK cleared {cleared} entr{}\n", if cleared == 1 { "y" } else { "ies" })
     }
 
+    /// Whether it is waiting for a node to say who this user is.
+    pub fn is_looking_up(&self, user: &str) -> bool {
+        self.directory.lookups.values().any(|lookup| lookup.user == user)
+    }
+
     /// Whether it has copies of phones, for the time when no node answers.
     pub fn has_copies_of_phones(&self) -> bool {
         !self.directory.copies.is_empty()
+    }
+
+    /// Whether this user is among those copies.
+    pub fn has_copy_of(&self, user: &str) -> bool {
+        self.directory.copies.iter().any(|copy| copy.id == user)
     }
 
     /// `reloadxml`: reads the copies of phones that are on the disk.

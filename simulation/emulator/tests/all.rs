@@ -34,5 +34,6 @@ mod sessions;
 mod signal;
 mod steps;
 mod takeover;
+mod valet;
 mod waiting;
 mod wire;

@@ -38,8 +38,17 @@ const CALLED: [&str; 6] = ["411", "412", "413", "415", "416", "418"];
 /// How long a phone waits until it connects the customer with the colleague who rings.
 const RINGS_FOR: Duration = Duration::from_secs(1);
 
-fn did(extension: &str) -> String {
+pub(super) fn did(extension: &str) -> String {
     format!("+13125550{extension}")
+}
+
+/// A call from the carrier to an extension's DID.
+pub(super) fn carrier_call(caller: &str, extension: &str) -> InboundCall {
+    InboundCall {
+        context: "public".into(),
+        variables: vec![("sip_gateway".into(), GATEWAY.into())],
+        ..InboundCall::new(caller, did(extension))
+    }
 }
 
 /// The callflows and the carrier, each with its ID.
@@ -74,7 +83,7 @@ pub(super) fn documents() -> Vec<(String, Value)> {
 }
 
 /// What phones and the people outside do when they are called.
-pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
+pub(super) fn habits() -> Vec<(String, Vec<Step>)> {
     let answers = |then: Vec<(u64, Act)>| {
         let all = [(50, Act::Rings), (150, Act::Answers)].into_iter().chain(then);
         all.map(|(ms, act)| Step::new(Duration::from_millis(ms), act)).collect()
@@ -144,12 +153,8 @@ impl Customers {
 
     fn call(&mut self, world: &mut World, switch: usize) {
         let extension = *self.draw.choose(&CALLED).unwrap_or(&CALLED[0]);
-        let call = InboundCall {
-            context: "public".into(),
-            variables: vec![("sip_gateway".into(), GATEWAY.into())],
-            script: vec![Step::new(self.patience, Act::HangsUp)],
-            ..InboundCall::new("+491701111111", did(extension))
-        };
+        let script = vec![Step::new(self.patience, Act::HangsUp)];
+        let call = InboundCall { script, ..carrier_call("+491701111111", extension) };
         let taken = world.act(switch, |switch, now| switch.inbound_call(now, &call));
         if let Some(Ok(customer)) = taken
             && extension == "418"

@@ -1,6 +1,7 @@
 //! An office: an account with phones, numbers and callflows, and the people who call from there.
 
 mod customers;
+mod features;
 mod people;
 pub(crate) mod texts;
 
@@ -13,7 +14,8 @@ use std::time::Duration;
 
 use crate::engine::CLIENT_ADDRESS;
 
-pub(crate) use customers::{ABROAD, CIRCLE, GATEWAY, habits};
+pub(crate) use customers::{ABROAD, CIRCLE, GATEWAY};
+pub(crate) use features::Features;
 pub(crate) use people::{People, PhoneCall};
 
 /// The database of the account, whose own document has the rest of this name.
@@ -133,6 +135,12 @@ pub(crate) fn device_of(phone: &str) -> String {
     format!("phone{phone}")
 }
 
+/// That document with its ID.
+fn device(phone: &str) -> (String, Value) {
+    let sip = json!({ "username": phone, "password": PASSWORD });
+    (device_of(phone), json!({ "pvt_type": "device", "name": phone, "sip": sip }))
+}
+
 /// The documents of the account, each with its ID. The first is the account's own.
 fn documents() -> Vec<(String, Value)> {
     let account = json!({ "pvt_type": "account", "name": "Office", "realm": REALM });
@@ -141,10 +149,7 @@ fn documents() -> Vec<(String, Value)> {
     });
     let mailbox = json!({ "pvt_type": "vmbox", "name": "Box", "mailbox": "302" });
     let phones = CALLED.iter().chain(&CALLERS).chain(&QUIET).chain(&customers::PHONES);
-    let phones = phones.map(|phone| {
-        let sip = json!({ "username": phone, "password": PASSWORD });
-        (device_of(phone), json!({ "pvt_type": "device", "name": phone, "sip": sip }))
-    });
+    let phones = phones.copied().map(device);
     let callflows = EXTENSIONS.iter().map(|extension| {
         // A test checks that this can be parsed.
         let flow: Value = serde_json::from_str(extension.flow).unwrap_or_default();
@@ -175,6 +180,11 @@ fn cluster_documents(edges_keep_office: bool) -> Vec<(String, Value)> {
 fn phone(user: &str) -> Phone {
     let phone = Phone::new(user, REALM).with_password(PASSWORD);
     Phone { call_id: format!("phone-{user}"), ..phone }
+}
+
+/// What the phones of customers' calls and of the features do when they are called.
+pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
+    [customers::habits(), features::habits()].concat()
 }
 
 /// What the phones do that are called.

@@ -10,6 +10,7 @@ use fipple_emulator::{InboundCall, RequestId, Switch, Time};
 use serde_json::{Value, json};
 
 use super::customers::{self, Customers};
+use super::features::{self, Features};
 use super::{
     CALLED, CALLERS, EMERGENCY, EXTENSIONS, Extension, OFFICE_DATABASE, QUIET, TOGGLE,
     cluster_documents, documents, phone,
@@ -42,6 +43,8 @@ pub(crate) struct People {
     /// Documents that no node has acknowledged, by their places in the list, and when they were
     /// sent.
     unwritten: BTreeMap<usize, Option<Time>>,
+    /// The account's documents.
+    documents: Vec<(String, Value)>,
     /// These follow the account's documents in that list.
     cluster_documents: Vec<(String, Value)>,
     /// Full members, which keep the documents.
@@ -55,6 +58,10 @@ pub(crate) struct People {
     last_change: Time,
     refused: Option<String>,
     customers: Customers,
+    /// The phones that register at each switch.
+    phones: Vec<&'static str>,
+    /// None if the scenario has no parking, pickup, queues and conferences.
+    pub(crate) features: Option<Features>,
 }
 
 /// The phones at one run of a switch.
@@ -77,11 +84,19 @@ impl People {
     pub(crate) fn new(seed: u64, nodes: Vec<usize>, end: Time, scenario: &Scenario) -> Self {
         let workload = &scenario.workload;
         let cluster_documents = cluster_documents(scenario.edges_keep_office);
-        let count = documents().len() + cluster_documents.len();
+        let mut documents = documents();
+        let mut phones = [&CALLED[..], &CALLERS, &customers::PHONES].concat();
+        let features = Features::of(scenario, seed);
+        if features.is_some() {
+            documents.extend(features::documents());
+            phones.extend(features::phones());
+        }
+        let count = documents.len() + cluster_documents.len();
         Self {
             draw: Stream::new(seed, "office"),
             next_look: Time(2_000_000),
             unwritten: (0..count).map(|place| (place, None)).collect(),
+            documents,
             cluster_documents,
             nodes,
             is_ready: false,
@@ -91,6 +106,8 @@ impl People {
             last_change: Time(end.0.saturating_sub(CHANGES_END_BEFORE.as_micros() as u64)),
             refused: None,
             customers: Customers::new(seed, workload.customers_per_100_s, workload.patience_s),
+            phones,
+            features,
         }
     }
 
@@ -116,6 +133,7 @@ impl People {
             let ready = (0..world.switch_count()).filter(|switch| self.are_there(world, *switch));
             let ready: Vec<usize> = ready.collect();
             self.customers.act(world, &ready);
+            self.features.iter_mut().for_each(|features| features.begin(world, &ready));
         }
         self.hear(world)
     }
@@ -124,7 +142,7 @@ impl People {
     fn set_up(&mut self, world: &mut World) {
         let now = world.now();
         if self.unwritten.is_empty() {
-            let count = documents().len();
+            let count = self.documents.len();
             let has_all = async |node: &fipple::Node| {
                 let found = node.documents().list(OFFICE_DATABASE, None, usize::MAX).await;
                 found.is_ok_and(|found| found.len() >= count)
@@ -135,7 +153,7 @@ impl People {
         let has_account = !self.unwritten.contains_key(&0);
         for (place, sent) in &mut self.unwritten {
             let is_due = sent.is_none_or(|sent| now >= sent + PHONE_TIMEOUT);
-            let documents = documents();
+            let documents = &self.documents;
             if !is_due {
                 continue;
             }
@@ -178,7 +196,7 @@ impl People {
             self.asked.retain(|(of, _), _| *of != switch);
         }
         let now = world.now();
-        for name in CALLED.iter().chain(&CALLERS).chain(&customers::PHONES).copied() {
+        for name in self.phones.iter().copied() {
             let here = self.switches.entry(switch).or_default();
             let is_asking = self.asked.iter().any(|((of, _), asked)| {
                 (*of, asked.phone, asked.number) == (switch, name, None)
@@ -199,6 +217,7 @@ impl People {
             while let Some(reply) = world.next_reply(switch) {
                 let Some(asked) = self.asked.remove(&(switch, reply.request)) else {
                     self.customers.hear(switch, &reply, world.now());
+                    self.features.iter_mut().for_each(|features| features.hear(switch, &reply));
                     continue;
                 };
                 match (reply.call, asked.number) {
@@ -232,8 +251,7 @@ impl People {
         let core_uuid = world.switch(switch).map(|switch| switch.core_uuid().to_owned());
         let here =
             self.switches.get(&switch).filter(|here| Some(&here.core_uuid) == core_uuid.as_ref());
-        let count = CALLED.len() + CALLERS.len() + customers::PHONES.len();
-        here.is_some_and(|here| here.phones.len() >= count)
+        here.is_some_and(|here| here.phones.len() >= self.phones.len())
     }
 
     /// Somebody calls from a phone at this switch. `false` if the phones there are not ready yet.

@@ -133,6 +133,9 @@ pub struct Workload {
     pub interruptions_per_100_s: u64,
     /// Text messages that phones and programs send to a phone of the office, in 100 seconds.
     pub texts_per_100_s: u64,
+    /// Episodes of parking, pickup, queues and conferences in 100 seconds. Each has several calls,
+    /// and a switch plays one episode of each feature at a time.
+    pub features_per_100_s: u64,
 }
 
 /// What other tenants do. By default there are none.
@@ -293,6 +296,16 @@ pub enum PlantedBug {
     SingleCarrier,
     /// The script on the switch reports text messages as delivered that it has not sent
     UnsentTexts,
+    /// The script on the switch parks all callers in one slot
+    SharedSlot,
+    /// Pickup takes the call that has rung longest, at whichever phone
+    BlindPickup,
+    /// The first caller in a queue goes to its end after a few seconds
+    LostPosition,
+    /// Any PIN opens a conference
+    AnyPin,
+    /// While no node runs, callers in slots, queues and conferences go to the fallback
+    EjectedWaiters,
     /// A standby keeps a managed switch although the switch's own node is back
     KeptSwitch,
     /// The survivors do not restore the second copy after a member has died
@@ -352,6 +365,7 @@ impl Default for Workload {
             originated_per_100_s: 0,
             interruptions_per_100_s: 0,
             texts_per_100_s: 0,
+            features_per_100_s: 0,
         }
     }
 }
@@ -452,6 +466,7 @@ impl Scenario {
             originated_per_100_s,
             interruptions_per_100_s,
             texts_per_100_s,
+            features_per_100_s,
         } = self.workload;
         within("calls_per_100_s", calls_per_100_s, 0..=PER_100_S_MAX)?;
         within("phone_calls_percent", phone_calls_percent, 0..=100)?;
@@ -463,6 +478,7 @@ impl Scenario {
         within("originated_per_100_s", originated_per_100_s, 0..=PER_100_S_MAX)?;
         within("interruptions_per_100_s", interruptions_per_100_s, 0..=PER_100_S_MAX)?;
         within("texts_per_100_s", texts_per_100_s, 0..=PER_100_S_MAX)?;
+        within("features_per_100_s", features_per_100_s, 0..=PER_100_S_MAX)?;
         for clock in &self.clocks {
             within("node in clocks", clock.node as u64, 1..=self.nodes as u64)?;
             within(

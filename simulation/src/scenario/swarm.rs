@@ -78,6 +78,10 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         workload.interruptions_per_100_s = odd.in_range(0..=30);
     }
     workload.texts_per_100_s = Stream::new(seed, "texts").in_range(0..=30);
+    let mut features = Stream::new(seed, "feature rate");
+    if features.happens(FEATURES_PPM) {
+        workload.features_per_100_s = features.in_range(10..=30);
+    }
     Scenario {
         seed: Some(seed),
         nodes,
@@ -109,6 +113,9 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
 /// How long a swarm's run goes on after its faults: twice as long as anything may take to heal, the
 /// slowest being a TCP connection that waits to send again after a partition of 15 s.
 const QUIET_S: u64 = 60;
+
+/// How many of a million seeds have parking, pickup, queues and conferences.
+const FEATURES_PPM: u32 = 400_000;
 
 /// How long callers wait, in seconds.
 const PATIENCE_S: u64 = 40;

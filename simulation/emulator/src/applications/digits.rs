@@ -276,6 +276,9 @@ impl Switch {
     pub(crate) fn receive_digits(&mut self, uuid: &str, digits: &str, source: &str) -> bool {
         let living = self.channels.get(uuid).filter(|channel| channel.hangup.is_none());
         let Some(uuid) = living.map(|channel| channel.uuid.clone()) else { return false };
+        if living.is_some_and(|channel| channel.blocks_dtmf) {
+            return true;
+        }
         for digit in digits.chars().filter(|digit| is_key(*digit)) {
             let text = digit.to_string();
             let after =

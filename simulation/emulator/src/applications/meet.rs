@@ -6,6 +6,7 @@ use crate::channel::{Doing, Next, State, Uuid};
 use crate::dialplan::Action;
 use crate::ledger::HungUpBy;
 use crate::switch::Switch;
+use crate::variables::is_true;
 
 impl Switch {
     /// `uuid_bridge`: both channels leave what they do and meet (transcript
@@ -143,8 +144,17 @@ impl Switch {
         let Some(target) = target.filter(|target| living(target) && target != uuid) else {
             return Started::Done(None);
         };
-        self.answer(uuid);
+        let spares_bridges = self.variable(uuid, "intercept_unbridged_only");
         let partner = partner_of(self, &target);
+        if partner.is_some() && spares_bridges.is_some_and(|value| is_true(&value)) {
+            return Started::Done(None);
+        }
+        // Without a bridge: whoever has intercepted it a moment ago, or the leg that it dials.
+        let partner = partner
+            .or_else(|| self.on_the_way_to(&target).filter(|other| other != uuid))
+            .or_else(|| self.attempts.legs(self.attempt_of(&target)?).last().cloned());
+        self.answer(uuid);
+        self.answer(&target);
         self.set_variable(&target, "intercepted_by", &**uuid);
         self.set_variable(uuid, "last_intercepted_uuid", &*target);
         self.bridge_channels(uuid, &target);
@@ -152,6 +162,12 @@ impl Switch {
             self.hang_up(&partner, Cause::named("PICKED_OFF"), HungUpBy::Switch);
         }
         Started::Done(None)
+    }
+
+    /// The A leg of a `uuid_bridge` to this leg, while it is still leaving its applications.
+    fn on_the_way_to(&self, uuid: &Uuid) -> Option<Uuid> {
+        let other = self.channels.get(self.channel_variable(uuid, "signal_bond")?)?;
+        matches!(&other.next, Some(Next::BridgeTo(to)) if to == uuid).then(|| other.uuid.clone())
     }
 
     /// `att_xfer <dial string>`: the channel talks to a third one; when it hangs up, that one gets

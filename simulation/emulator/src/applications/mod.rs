@@ -6,9 +6,10 @@ pub(crate) mod extension;
 pub(crate) mod media;
 mod meet;
 mod methods;
-pub(crate) mod queues;
+mod queues;
 mod simple;
 pub(crate) mod socket;
+pub(crate) mod valet;
 
 use std::mem;
 use std::time::Duration;
@@ -44,6 +45,7 @@ pub(crate) enum Started {
 pub(crate) const KNOWN: &[&str] = &[
     "answer",
     "att_xfer",
+    "block_dtmf",
     "bridge",
     "conference",
     "echo",
@@ -83,6 +85,7 @@ pub(crate) const KNOWN: &[&str] = &[
     "socket",
     "stop_record_session",
     "transfer",
+    "unblock_dtmf",
     "unset",
     "unshift",
     "valet_park",
@@ -380,10 +383,9 @@ impl Switch {
                 self.leave_fifo(uuid, &name, frame.until.is_some_and(|until| until <= self.now));
                 None
             }
-            Doing::Valet(place) => match self.go_on_valet(uuid, place) {
-                Some(place) => {
-                    frame.doing = Doing::Valet(place);
-                    frame.until = None;
+            Doing::Valet(parked) => match self.go_on_valet(uuid, parked) {
+                Some((parked, until)) => {
+                    (frame.doing, frame.until) = (Doing::Valet(parked), until);
                     self.modify(uuid, |channel| channel.stack.push(frame));
                     return;
                 }
@@ -441,7 +443,7 @@ impl Switch {
             "bridge" => self.start_bridge(uuid, argument),
             "conference" => self.start_conference(uuid, argument),
             "fifo" => self.start_fifo(uuid, argument),
-            "valet_park" => self.start_valet(argument),
+            "valet_park" => self.start_valet(uuid, argument),
             "read" => self.start_read(uuid, argument),
             "att_xfer" => self.start_attended_transfer(uuid, argument),
             "intercept" => self.start_intercept(uuid, argument),

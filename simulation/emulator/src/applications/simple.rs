@@ -37,6 +37,8 @@ impl Switch {
                     _ => {}
                 }
             }),
+            "block_dtmf" => self.modify(uuid, |channel| channel.blocks_dtmf = true),
+            "unblock_dtmf" => self.modify(uuid, |channel| channel.blocks_dtmf = false),
             "export" => self.export(uuid, argument),
             "unset" => self.modify(uuid, |channel| channel.variables.unset(argument.trim())),
             "push" => {

@@ -1,0 +1,212 @@
+//! Parking, pickup, queues and conferences in the office, and the rules about them.
+//!
+//! Each feature draws a [`Plot`]: what several people do, and where each of them must be
+//! afterwards. An [`Episode`] plays it on one switch, and judges it.
+
+mod conference;
+mod episode;
+mod parking;
+mod party;
+mod pickup;
+mod plot;
+mod queue;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use fipple_determinism::Stream;
+use fipple_emulator::far_end::{Act, Step};
+use fipple_emulator::{Reply, Switch, Time, Uuid};
+use serde_json::{Value, json};
+
+use super::customers::did;
+use super::{device, device_of};
+use crate::cases;
+use crate::engine::{Place, World};
+use crate::scenario::Scenario;
+use episode::{Episode, Outcome};
+use plot::Plot;
+
+/// A feature has phones of its own, so that its episodes can overlap with those of the others.
+struct Feature {
+    rule: &'static str,
+    phones: &'static [&'static str],
+    documents: fn() -> Vec<(String, Value)>,
+    plot: fn(&mut Plot, &mut Stream),
+}
+
+const FEATURES: [Feature; 4] =
+    [parking::FEATURE, pickup::FEATURE, queue::FEATURE, conference::FEATURE];
+
+/// How often people react, and the rules are checked.
+const TICK: Duration = Duration::from_millis(100);
+
+/// Episodes still begin this long after the last fault. Later ones would add little but CPU time.
+const AFTERMATH_S: u64 = 10;
+
+/// How long people stay on a call that `sofia recover` has brought back: enough for a takeover.
+const RECOVERED_STAY: Duration = Duration::from_secs(10);
+
+/// How long phones ring, in seconds: longer than any episode, whatever it has to wait for.
+const RING_S: u64 = 600;
+
+pub(super) fn phones() -> impl Iterator<Item = &'static str> {
+    FEATURES.iter().flat_map(|feature| feature.phones).copied()
+}
+
+/// What the features add to the office's account, each with its ID.
+pub(super) fn documents() -> impl Iterator<Item = (String, Value)> {
+    phones().map(device).chain(FEATURES.iter().flat_map(|feature| (feature.documents)()))
+}
+
+/// The phones ring until a plot answers them.
+pub(super) fn habits() -> Vec<(String, Vec<Step>)> {
+    let rings = Step::new(Duration::from_millis(50), Act::Rings);
+    phones().map(|phone| (phone.to_owned(), vec![rings.clone()])).collect()
+}
+
+/// A callflow of one module, with an extension and a DID.
+fn extension(number: &str, module: &str, data: &Value) -> (String, Value) {
+    let (numbers, flow) = (json!([number, did(number)]), json!({ "module": module, "data": data }));
+    (format!("flow{number}"), json!({ "pvt_type": "callflow", "numbers": numbers, "flow": flow }))
+}
+
+/// The extension that rings a phone.
+fn extension_of(phone: &str) -> (String, Value) {
+    extension(phone, "device", &json!({ "id": device_of(phone), "timeout": RING_S }))
+}
+
+/// A callflow of one module, for a feature code and the digits after it.
+fn feature_code(code: &str, module: &str, data: &Value) -> (String, Value) {
+    let patterns = [format!(r"^{}(\d*)$", code.replace('*', r"\*"))];
+    let flow = json!({ "module": module, "data": data });
+    let id = format!("flow{}", code.replace('*', "star"));
+    (id, json!({ "pvt_type": "callflow", "patterns": patterns, "flow": flow }))
+}
+
+/// One feature at one switch.
+#[derive(Default)]
+struct Stage {
+    episode: Option<Episode>,
+    /// The legs that died with the switch, and since when each has been back.
+    crashed: BTreeMap<Uuid, Option<Time>>,
+}
+
+impl Stage {
+    /// Returns the outcome of the episode when it ends.
+    fn advance(&mut self, switch: &mut Switch, now: Time) -> Option<Outcome> {
+        let mut has_intruders = false;
+        for (leg, since) in &mut self.crashed {
+            *since = party::is_up(switch, leg).then(|| since.unwrap_or(now));
+            has_intruders |= since.is_some();
+            if since.is_some_and(|since| now >= since + RECOVERED_STAY) {
+                party::hang_up(switch, now, leg);
+            }
+        }
+        let episode = self.episode.as_mut()?;
+        if !episode.is_on(switch) {
+            self.crashed.extend(episode.legs().map(|leg| (leg.clone(), None)));
+            return Some(Outcome::Excused("switch crashed"));
+        }
+        if has_intruders {
+            // They return to the slots and queues that the plot takes for empty.
+            episode.abandon("calls recovered meanwhile");
+        }
+        episode.advance(switch, now)
+    }
+
+    fn is_free(&self) -> bool {
+        self.episode.is_none() && self.crashed.values().all(Option::is_none)
+    }
+}
+
+/// The episodes of one run.
+pub(crate) struct Features {
+    draw: Stream,
+    mean_interval_us: u64,
+    next_episode: Time,
+    last_episode: Time,
+    next_tick: Time,
+    /// By switch and index in [`FEATURES`].
+    stages: BTreeMap<(usize, usize), Stage>,
+    calls: u64,
+}
+
+impl Features {
+    /// None if the scenario has none.
+    pub(super) fn of(scenario: &Scenario, seed: u64) -> Option<Self> {
+        let mean_interval_us = 100_000_000_u64.checked_div(scenario.workload.features_per_100_s)?;
+        FEATURES.iter().for_each(|feature| cases::declare(feature.rule));
+        Some(Self {
+            draw: Stream::new(seed, "features"),
+            mean_interval_us,
+            next_episode: Time(0),
+            last_episode: Time(0) + Duration::from_secs(scenario.disturbed_s + AFTERMATH_S),
+            next_tick: Time(0),
+            stages: BTreeMap::new(),
+            calls: 0,
+        })
+    }
+
+    /// Begins an episode if one is due. `ready` are the switches with all phones registered.
+    pub(super) fn begin(&mut self, world: &World, ready: &[usize]) {
+        if !(self.next_episode..self.last_episode).contains(&world.now()) {
+            return;
+        }
+        // With copies, phones must be able to call and ring whichever nodes fail.
+        let has_copies = |switch: &Switch| phones().all(|phone| switch.has_copy_of(phone));
+        let ready = ready.iter().filter(|number| world.switch(**number).is_some_and(has_copies));
+        let all = ready.flat_map(|switch| (0..FEATURES.len()).map(|it| (*switch, it)));
+        let free: Vec<_> =
+            all.filter(|it| self.stages.get(it).is_none_or(Stage::is_free)).collect();
+        let Some(&(number, feature)) = self.draw.choose(&free) else { return };
+        let Some(switch) = world.switch(number) else { return };
+        let mut plot = Plot::default();
+        (FEATURES[feature].plot)(&mut plot, &mut self.draw);
+        self.stages.entry((number, feature)).or_default().episode =
+            Some(Episode::new(plot, switch));
+        let pause = Duration::from_micros(self.draw.in_range(0..=2 * self.mean_interval_us));
+        self.next_episode = world.now() + pause;
+    }
+
+    /// Takes note of what a switch has told a phone.
+    pub(super) fn hear(&mut self, switch: usize, reply: &Reply) {
+        for (_, stage) in self.stages.range_mut((switch, 0)..(switch + 1, 0)) {
+            stage.episode.iter_mut().for_each(|episode| episode.hear(reply));
+        }
+    }
+
+    /// Does what is due. The error is a broken rule, and what was seen.
+    pub(crate) fn act(&mut self, world: &mut World) -> Result<(), (&'static str, String)> {
+        if world.now() < self.next_tick {
+            return Ok(());
+        }
+        self.next_tick = world.now() + TICK;
+        for (&(number, feature), stage) in &mut self.stages {
+            let outcome = world.act(number, |switch, now| stage.advance(switch, now));
+            let Some(outcome) = outcome.flatten() else { continue };
+            self.calls += stage.episode.take().map_or(0, |episode| episode.calls);
+            let rule = FEATURES[feature].rule;
+            match outcome {
+                Outcome::Passed => cases::judged(rule),
+                Outcome::Excused(reason) => cases::excused(rule, reason),
+                Outcome::Failed(what) => {
+                    cases::judged(rule);
+                    return Err((rule, format!("on {}, {what}", Place::Switch(number))));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the run, and returns how many calls were made.
+    pub(crate) fn finish(mut self) -> u64 {
+        for ((_, feature), stage) in self.stages {
+            if let Some(episode) = stage.episode {
+                cases::excused(FEATURES[feature].rule, "run ended");
+                self.calls += episode.calls;
+            }
+        }
+        self.calls
+    }
+}
