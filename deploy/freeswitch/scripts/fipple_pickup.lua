@@ -13,10 +13,24 @@ local RINGING = { EARLY = true, RINGING = true }
 -- What records a conversation, when somebody answers.
 local RECORDING = "execute_on_pre_bridge_fipple"
 
+-- Longer than the switch takes to bridge a caller, and to stop listing the ringing leg.
+local CLAIM_SECONDS = 3
+
 local api = freeswitch.API()
 
--- The caller whose call rings at one of these phones, and the phone's leg. The list begins with the
--- oldest channel.
+-- Whether this call is the first to pick up the caller. Until the bridge stands, a second
+-- `intercept` would succeed too, and hang up on the first picker.
+local function claim(caller)
+  local key = "/fipplepickup/" .. caller
+  if api:execute("hash", "insert_ifempty" .. key .. "/1"):sub(1, 3) ~= "+OK" then
+    return false
+  end
+  api:execute("sched_api", "+" .. CLAIM_SECONDS .. " none hash delete" .. key)
+  return true
+end
+
+-- Claims a caller whose call rings at one of these phones, and returns it with the phone's leg. The
+-- list begins with the oldest channel.
 local function find(lamps)
   local list = api:execute("show", "channels as json")
   local start = '{"uuid":"'
@@ -26,7 +40,7 @@ local function find(lamps)
     end
     local caller, leg = value("call_uuid") or "", row:match('^[^"]+')
     if lamps[value("presence_id")] and value("direction") == "outbound"
-      and RINGING[value("callstate")] and caller ~= "" and caller ~= leg then
+      and RINGING[value("callstate")] and caller ~= "" and caller ~= leg and claim(caller) then
       return caller, leg
     end
   end
