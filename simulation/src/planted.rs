@@ -8,7 +8,7 @@ use fipple::planted::Planted;
 use crate::engine::{Place, World};
 use crate::error::Error;
 use crate::network::Rewrite;
-use crate::scenario::{PlantedBug, Scenario};
+use crate::scenario::PlantedBug;
 
 /// Plants a bug in a world whose nodes have not started.
 pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
@@ -261,27 +261,6 @@ pub(crate) fn make_older(scripts: &mut BTreeMap<String, String>) -> Result<(), E
         *text = text.replacen(present, older, 1);
     }
     Ok(())
-}
-
-/// The scenario in which a planted bug does harm in a few runs: the same one but for what would
-/// keep it rare, or hide it.
-pub(crate) fn provoked(scenario: &Scenario) -> Scenario {
-    let mut provoked = scenario.clone();
-    match scenario.planted {
-        // So much more can come between a raised epoch and the next step.
-        Some(PlantedBug::UncheckedEpoch) => provoked.script_pause_ms = 20,
-        // If the caller hangs up while the call is stuck, no checker looks at the call.
-        Some(PlantedBug::FinalAdoption | PlantedBug::ForgottenCallers) => {
-            provoked.workload.patience_s = 600;
-        }
-        // Money is on its way for longer, and scripts overlap.
-        Some(PlantedBug::LostInTransit) => {
-            (provoked.network.latency_min_ms, provoked.network.latency_max_ms) = (40, 60);
-        }
-        Some(PlantedBug::UnlockedPots) => provoked.script_pause_ms = 10,
-        _ => {}
-    }
-    provoked
 }
 
 /// What nodes hear of switches.

@@ -9,6 +9,7 @@ use fipple_emulator::Time;
 use serde::Deserialize;
 use serde_json::json;
 
+use crate::cases;
 use crate::copies::{Contents, Loss};
 use crate::engine::{NodeState, Pending, Place, World};
 use crate::error::Error;
@@ -63,6 +64,7 @@ pub(crate) struct Replacements {
 
 impl Replacements {
     pub(crate) fn begin(&mut self, node: usize, leaves: bool) {
+        cases::judged(RULE);
         self.ongoing.push(Replacement {
             node,
             leaves,

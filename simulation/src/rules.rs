@@ -7,6 +7,7 @@ use fipple_emulator::Time;
 use mlua::{Function, HookTriggers, IntoLuaMulti, Lua, LuaOptions, StdLib, Table, Value, VmState};
 use serde::{Deserialize, Serialize};
 
+use crate::cases;
 use crate::error::Error;
 use crate::history::{self, Event};
 
@@ -62,6 +63,8 @@ impl Rules {
     /// [`Error::Scenario`] if a rule has a mistake, here and in the other methods.
     pub(crate) fn new(rules: &[Rule]) -> Result<Self, Error> {
         let load = |rule: &Rule| Script::load(rule).map_err(|error| mistake(&rule.name, &error));
+        // Only the script knows what its cases are, so each run counts as one.
+        rules.iter().for_each(|rule| cases::judged(&rule.name));
         Ok(Self { scripts: rules.iter().map(load).collect::<Result<_, _>>()?, next_event: 0 })
     }
 

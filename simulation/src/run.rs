@@ -13,7 +13,8 @@ use fipple_emulator::{Binding, Config, Disorder, Time};
 use serde::{Deserialize, Serialize};
 
 use crate::agenda::Agenda;
-use crate::archive::{Archivist, Tally};
+use crate::archive::{self, Archivist, Tally};
+use crate::cases::{self, Cases};
 use crate::checkers::{Checks, Listed, Listing, Recorded, Rest, Sample, Violation};
 use crate::clock;
 use crate::engine::{API_PORT, EVENT_SOCKET_PORT, NodeState, Place, Purpose, RestRequest, World};
@@ -58,6 +59,9 @@ pub struct Report {
     /// The [`situations`](crate::situations()) that the run has reached.
     #[serde(default)]
     pub situations: Vec<String>,
+    /// How many cases each rule has judged and excused.
+    #[serde(default)]
+    pub rules: Cases,
     /// Faults that happened.
     pub faults: usize,
     /// Calls that came in.
@@ -74,6 +78,9 @@ pub struct Report {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub archive: Option<Tally>,
 }
+
+/// The rule that no task of a node panics. Each run is one case.
+const NO_PANICS: &str = "no panics";
 
 /// How long a prompt takes: shorter than real ones, so that more happens in a run.
 const PROMPT: Duration = Duration::from_millis(200);
@@ -120,11 +127,17 @@ fn play(
     scenario.check()?;
     let mut rules = Rules::new(&scenario.rules)?;
     log::subscribe(None);
-    let scenario = &planted::provoked(scenario);
+    let rules_of_actors = [texts::RULE, replacements::RULE, streams::RULE];
+    rules_of_actors
+        .into_iter()
+        .chain(prepaid::RULES)
+        .chain(archive::RULES)
+        .for_each(cases::declare);
+    cases::judged(NO_PANICS);
     panics::watch();
     let mut world = build(seed, scenario, trace)?;
     history::start(world.node_ids());
-    let (mut checks, mut beliefs) = (Checks::new(), Beliefs::default());
+    let (mut checks, mut beliefs) = (Checks::new(scenario), Beliefs::default());
     let mut workload = Workload::new(&scenario.workload, scenario.planted, seed);
     let mut outsiders = Outsiders::new(&scenario.workload, seed, &world);
     let mut played = Played::plan(scenario);
@@ -255,6 +268,7 @@ fn play(
     report.calls += feature_calls;
     report.calls += archivist.as_ref().map_or(0, Archivist::calls);
     report.archive = archivist.map(|archivist| archivist.tally(&played.faults));
+    report.rules = cases::take();
     beliefs.sample(&mut world);
     let (events, violation) = (history::finish(), report.violation.clone());
     let (node_ids, nodes) = (world.node_ids().clone(), world.node_count());
@@ -300,8 +314,6 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
     let xml_dialplan = flows::dialplan()?;
     let scripts: Vec<_> = flows::phones().into_iter().chain([answered]).collect();
     let destinations: Vec<_> = Destination::well_known().into_iter().chain([busy]).collect();
-    let full_members: Vec<usize> =
-        (1..=scenario.nodes).filter(|number| !scenario.edges.contains(number)).collect();
     for number in 0..scenario.switches {
         let (late_per_million, repeated_sequence_per_million) =
             (scenario.disorder_ppm, scenario.disorder_ppm);
@@ -314,7 +326,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             habits: [office::habits(), prepaid::habits(), streams::habits()].concat(),
             destinations: destinations.clone(),
             default_playback: PROMPT,
-            ..Config::with_phones(bindings(scenario, number, &full_members))
+            ..Config::with_phones(bindings(scenario, number))
         };
         if scenario.old_scripts.contains(&(number + 1)) {
             planted::make_older(&mut config.lua_scripts)?;
@@ -370,15 +382,13 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
     Ok(world)
 }
 
-/// The nodes that a switch asks about phones: one, and another for when it does not answer.
-fn bindings(scenario: &Scenario, switch: usize, full_members: &[usize]) -> Vec<Binding> {
+/// Where a switch asks about phones.
+fn bindings(scenario: &Scenario, switch: usize) -> Vec<Binding> {
     let name = Place::Switch(switch).to_string();
     let binding = |host: String| Binding::new(format!("{host}:{API_PORT}"), &name, "ClueCon");
-    if scenario.managed.contains(&(switch + 1)) {
-        return ["node", "keeper"].map(|host| binding(format!("{host}{}", switch + 1))).into();
-    }
-    let nodes = full_members.iter().cycle().skip(switch).take(full_members.len().min(2));
-    nodes.map(|node| binding(format!("node{node}"))).collect()
+    let nodes = scenario.directory_nodes(switch).into_iter().map(|it| Place::Node(it).to_string());
+    let keeper = scenario.managed.contains(&(switch + 1)).then(|| format!("keeper{}", switch + 1));
+    nodes.chain(keeper).map(binding).collect()
 }
 
 /// The faults of a scenario, as they come.
@@ -418,8 +428,7 @@ impl Played {
                 self.last_ended = world.now();
                 self.faults.end(world, &fault)?;
             }
-            checks.faulted(world.now(), &fault, begins);
-            checks.reached.faulted(world);
+            checks.faulted(world, &fault, begins);
         }
         self.faults.replacements.act(world, &self.faults.ongoing)
     }
@@ -439,7 +448,7 @@ fn event_of(fault: &Fault, begins: bool) -> Event {
 /// A panic of a node's task ends that task and nothing else, and would be seen by nobody.
 fn note_panics(world: &World, checks: &mut Checks) {
     if let Some(panic) = panics::take() {
-        checks.violated("no panics", world.now(), panic);
+        checks.violated(NO_PANICS, world.now(), panic);
     }
 }
 
@@ -558,6 +567,7 @@ fn report(
         violation: checks.violation().cloned(),
         story: Vec::new(),
         situations: checks.reached.names(),
+        rules: Cases::default(),
         faults,
         calls: workload.calls(),
         applications,

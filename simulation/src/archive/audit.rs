@@ -10,12 +10,13 @@ use super::reading::{Listing, Reading, Row};
 use super::tenant::START;
 use super::timeline::Timeline;
 use super::{Broken, REPAIR, SETTLED};
+use crate::cases;
 use crate::copies::{Contents, Loss};
 use crate::engine::{Place, World};
 use crate::replacements::REMOVED_AFTER;
 
 pub(super) const NOTHING_LOST: &str = "nothing acknowledged is lost";
-const WHOLE_SUMS: &str = "whole sums are whole";
+pub(super) const WHOLE_SUMS: &str = "whole sums are whole";
 const COPIES: &str = "records have copies";
 
 /// The facts by which a reading is judged.
@@ -130,6 +131,7 @@ impl Audit<'_> {
         let (disks, wanted) =
             (Contents::of_all(self.world), self.world.full_members().len().min(2));
         for (name, item) in items.0.iter().filter(|(_, it)| it.is_judged && !it.is_excused) {
+            cases::judged(COPIES);
             let holders = holders(&disks, name, item);
             if holders.len() < wanted {
                 let (kind, id) = (name.0.name(), &name.1);

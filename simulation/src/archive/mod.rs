@@ -18,10 +18,11 @@ use fipple_determinism::Stream;
 use fipple_emulator::Time;
 use serde::Deserialize;
 
+use crate::cases;
 use crate::engine::{NodeState, Pending, Purpose, RestAnswer, World};
 use crate::faults::Faults;
 use crate::scenario::Scenario;
-use audit::{Audit, NOTHING_LOST, whole_sum};
+use audit::{Audit, NOTHING_LOST, WHOLE_SUMS, whole_sum};
 use items::{Items, Kind};
 use reading::{Reading, Row, read};
 use stepping_back::{Probe, probe};
@@ -29,6 +30,8 @@ use tenant::{START, Tenant};
 use timeline::{Second, Timeline};
 
 pub use tally::Tally;
+
+pub(crate) const RULES: [&str; 3] = [NOTHING_LOST, WHOLE_SUMS, stepping_back::RULE];
 
 /// The name of a rule that was broken, and what was seen.
 type Broken = (&'static str, String);
@@ -141,7 +144,9 @@ impl Archivist {
 
     /// Whatever REST has shown once counts as acknowledged.
     fn learn(&mut self, reading: Reading, now: Time) {
-        match whole_sum(&reading.charges) {
+        let sum = whole_sum(&reading.charges);
+        cases::count(WHOLE_SUMS, sum.is_none().then_some("marked as partial"));
+        match sum {
             Some(_) => self.tally.whole_sums += 1,
             None => self.tally.partial_sums += 1,
         }
@@ -197,6 +202,7 @@ impl Archivist {
     pub(crate) fn tally(mut self, faults: &Faults) -> Tally {
         for ((kind, _), item) in self.items.0.iter().filter(|(_, item)| item.is_judged) {
             *self.tally.judged.entry(kind.name().to_owned()).or_default() += 1;
+            cases::count(NOTHING_LOST, item.is_excused.then_some("all copies destroyed"));
             self.tally.excused += u64::from(item.is_excused);
         }
         let losses = &faults.replacements.losses;

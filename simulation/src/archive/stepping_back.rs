@@ -9,6 +9,7 @@ use tokio::time::sleep;
 
 use super::tenant::{REALM, add_phone};
 use super::timeline::{Second, Timeline};
+use crate::cases;
 use crate::checkers::gate_holder;
 use crate::clock;
 use crate::engine::{Api, Place, World};
@@ -58,9 +59,12 @@ pub(super) fn judge(probe: &Probe, world: &World, timeline: &Timeline) -> Result
         return Err(format!("{place} has room, but is not ready"));
     }
     let is_full = |second: &Second| second.full.contains(&node);
-    if !timeline.held(STEPS_BACK, period, is_full)
-        || !world.full_members().into_iter().any(is_healthy)
-    {
+    if !timeline.held(STEPS_BACK, period, is_full) {
+        return Ok(false);
+    }
+    let has_successor = world.full_members().into_iter().any(is_healthy);
+    cases::count(RULE, (!has_successor).then_some("no healthy member"));
+    if !has_successor {
         return Ok(false);
     }
     let controls = |number: &usize| {

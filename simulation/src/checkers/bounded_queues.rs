@@ -5,6 +5,7 @@ use fipple::limits::PENDING_REQUESTS;
 use fipple_emulator::journal::Entry;
 
 use super::{Checker, Finding, Sample, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 
 pub(super) struct BoundedQueues;
@@ -28,6 +29,7 @@ impl Checker for BoundedQueues {
     }
 
     fn sampled(&mut self, sample: &Sample) -> Verdict {
+        cases::judged_many(self.invariant(), sample.requests_in_flight.iter().len());
         let waiting = sample.requests_in_flight.unwrap_or_default();
         let bound = (PENDING_REQUESTS * sample.peers) as u64;
         if waiting <= bound {

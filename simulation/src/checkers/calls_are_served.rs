@@ -1,30 +1,42 @@
 //! Each call goes through its whole flow: every step once and in order, whatever happens to nodes
 //! and links, and however late.
 //!
-//! This leaves out calls that cannot finish: the caller hung up, the switch crashed, or the call
-//! went to the fallback. Another checker allows the fallback only if no node could control the call
-//! for too long.
+//! A call that is cut short, because its caller hangs up, its switch crashes or it goes to the
+//! fallback, must have run the right steps until then. "No call is trapped" judges how long it had
+//! waited, and whether the fallback was justified.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 use fipple_emulator::ledger::{CallRecord, HungUpBy};
 use fipple_protocol::call::{parse_step_application, parse_step_uuid};
 
+use super::control::SharedControl;
+use super::outages::before;
 use super::{Checker, Finding, Rest, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 use crate::flows::{FALLBACK_REACHED, steps_by_number};
 use crate::office::EXTENSIONS;
 
-#[derive(Default)]
 pub(super) struct CallsAreServed {
+    control: SharedControl,
+    /// The applications of each number's flow.
+    flows: BTreeMap<String, Vec<String>>,
     /// Calls that were on a switch when it died. Some come back, and have forgotten how far they
     /// were.
-    crashed: BTreeSet<(usize, String)>,
+    crashed: BTreeSet<String>,
     /// Calls of phones that somebody has answered.
-    connected: BTreeSet<(usize, String)>,
+    connected: BTreeSet<String>,
+    /// Calls that rang a phone while an edge without the account had left the switch with no copy
+    /// of the directory, and when.
+    without_copy: BTreeMap<String, Time>,
 }
+
+/// How long a switch's directory lookups take to time out, and a node to start.
+const LOOKUP: Duration = Duration::from_secs(5);
 
 /// How long after the last fault every switch has a node, all nodes have met, and takeovers are
 /// over.
@@ -40,13 +52,24 @@ impl Checker for CallsAreServed {
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
         match entry {
-            Entry::HungUp { uuid, cause: "CRASH", .. } => {
-                self.crashed.insert((seen.switch, uuid.to_string()));
-            }
             Entry::Answered { uuid } => {
                 // The legs that a call dials name it.
                 let call = seen.state.channel_variable(uuid, "fipple_call");
-                self.connected.extend(call.map(|call| (seen.switch, call.to_owned())));
+                self.connected.extend(call.map(str::to_owned));
+            }
+            Entry::Started { uuid, application, .. }
+                if application == "bridge" && !seen.state.has_copies_of_phones() =>
+            {
+                let control = self.control.borrow();
+                let mut holders = control.holders(seen.switch, (Time(0), seen.at));
+                if holders.any(|node| control.edges_without_office.contains(&node)) {
+                    self.without_copy.insert(uuid.to_string(), seen.at);
+                }
+            }
+            Entry::Ended { uuid } => {
+                let Some(call) = seen.state.ledger().call(uuid) else { return Ok(()) };
+                self.judge(seen.switch, call, true, seen.at)?;
+                self.crashed.extend((call.cause == "CRASH").then(|| uuid.to_string()));
             }
             _ => {}
         }
@@ -54,36 +77,14 @@ impl Checker for CallsAreServed {
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
-        let now = rest.world.now();
-        let flows = steps_by_number();
-        let extensions = EXTENSIONS.iter().map(|extension| (extension.number, extension.steps));
-        let extensions: BTreeMap<_, _> = extensions.collect();
         for number in 0..rest.world.switch_count() {
             let Some(switch) = rest.world.switch(number) else { continue };
             let Some(started) = rest.world.switch_started(number) else { continue };
-            for call in switch.ledger().calls().filter(|call| !call.outbound) {
-                let flow = flows.get(&call.destination);
-                let flow = flow.map(|flow| flow.iter().map(|step| (step.as_str(), "")).collect());
-                let extension = extensions.get(call.destination.as_str());
-                let extension = extension.map(|steps| {
-                    let is_connected = self.connected.contains(&(number, call.uuid.to_string()));
-                    until_connected(steps, is_connected)
-                });
-                let Some(flow) = flow.or(extension) else { continue };
+            for call in switch.ledger().calls().filter(|call| call.ended.is_none()) {
                 // A switch's own time counts from its start.
-                let created = Time(started.0 + call.created.0);
-                let had_time =
-                    now.micros_since(created.max(rest.quiet_since)) >= SETTLED_US + FLOW_US;
-                let is_over = call.ended.is_some() || had_time;
-                if is_over && !self.is_excused(number, call) {
-                    check(&flow, call).map_err(|what| {
-                        Finding::new(format!(
-                            "call {} on {}: {what}",
-                            call.uuid,
-                            Place::Switch(number)
-                        ))
-                    })?;
-                }
+                let since = Time(started.0 + call.created.0).max(rest.quiet_since);
+                let had_time = rest.world.now().micros_since(since) >= SETTLED_US + FLOW_US;
+                self.judge(number, call, had_time, rest.world.now())?;
             }
         }
         Ok(())
@@ -91,11 +92,60 @@ impl Checker for CallsAreServed {
 }
 
 impl CallsAreServed {
-    fn is_excused(&self, switch: usize, call: &CallRecord) -> bool {
-        let gave_up = call.hung_up_by == Some(HungUpBy::Remote);
-        let fell_back =
-            call.executions.iter().any(|execution| execution.argument == FALLBACK_REACHED);
-        gave_up || fell_back || self.crashed.contains(&(switch, call.uuid.to_string()))
+    pub(super) fn new(control: SharedControl) -> Self {
+        let (crashed, connected, without_copy) = Default::default();
+        Self { control, flows: steps_by_number(), crashed, connected, without_copy }
+    }
+
+    fn judge(&self, switch: usize, call: &CallRecord, is_over: bool, now: Time) -> Verdict {
+        let flow = self.flows.get(&call.destination);
+        let flow = flow.map(|flow| flow.iter().map(|step| (step.as_str(), "")).collect());
+        let extension = EXTENSIONS.iter().find(|it| it.number == call.destination);
+        let is_connected = self.connected.contains(&*call.uuid);
+        let flow = flow.or(extension.map(|it| until_connected(it.steps, is_connected)));
+        let Some(flow) = flow.filter(|_| !call.outbound) else { return Ok(()) };
+        let Err(what) = check(&flow, call) else {
+            cases::judged(self.invariant());
+            return Ok(());
+        };
+        let excuse = if self.crashed.contains(&*call.uuid) {
+            Some("recovered")
+        } else if self.had_no_directory(switch, call) {
+            Some("no directory")
+        } else if let [ran @ .., (_, "hangup", "NORMAL_TEMPORARY_FAILURE")] = &steps_of(call)[..] {
+            // A feature code must not confirm a change that the owner cannot store.
+            let is_full = self.control.borrow().had_full_owner(&call.uuid, now);
+            (is_full && begins_with(&flow, ran)).then_some("disk full")
+        } else {
+            cut_short(call, is_over).filter(|_| begins_with(&flow, &steps_of(call)))
+        };
+        cases::count(self.invariant(), excuse);
+        let finding = || format!("call {} on {}: {what}", call.uuid, Place::Switch(switch));
+        excuse.map(drop).ok_or_else(|| Finding::new(finding()))
+    }
+
+    /// Whether the switch could not look up a phone for this call: it had no copy, and none of the
+    /// nodes that it asks was in reach.
+    fn had_no_directory(&self, switch: usize, call: &CallRecord) -> bool {
+        let (control, place) = (self.control.borrow(), Place::Switch(switch));
+        self.without_copy.get(&*call.uuid).is_some_and(|at| {
+            let period = (before(*at, LOOKUP), *at + LOOKUP);
+            let mut asked = control.directories[switch].iter().copied().map(Place::Node);
+            asked.all(|node| control.outages.any(period, |it| it.disturbs(node, place)))
+        })
+    }
+}
+
+/// Why a call need not have reached the end of its flow.
+fn cut_short(call: &CallRecord, is_over: bool) -> Option<&'static str> {
+    if call.executions.iter().any(|execution| execution.argument == FALLBACK_REACHED) {
+        Some("fallback")
+    } else if call.cause == "CRASH" {
+        Some("switch crashed")
+    } else if call.hung_up_by == Some(HungUpBy::Remote) {
+        Some("caller hung up")
+    } else {
+        (!is_over).then_some("run ended")
     }
 }
 
@@ -109,10 +159,10 @@ fn until_connected<'a>(
     steps.iter().take(length).copied().collect()
 }
 
-/// Compares the steps that ran with the flow: their applications, and what their arguments must
-/// contain. A call that came back to its extension started again.
-fn check(flow: &[(&str, &str)], call: &CallRecord) -> Result<(), String> {
-    let steps: Vec<(u32, &str, &str)> = call
+/// The number, application and argument of each step that ran. A call that came back to its
+/// extension started again.
+fn steps_of(call: &CallRecord) -> Vec<(u32, &str, &str)> {
+    let mut steps: Vec<(u32, &str, &str)> = call
         .executions
         .iter()
         .filter_map(|execution| {
@@ -126,13 +176,24 @@ fn check(flow: &[(&str, &str)], call: &CallRecord) -> Result<(), String> {
         })
         .collect();
     let last_flow = steps.iter().rposition(|(step, ..)| *step == 1).unwrap_or_default();
-    let ran = &steps[last_flow..];
-    let expected: Vec<_> = (1..).zip(flow).collect();
-    let mut pairs = ran.iter().zip(&expected);
+    steps.split_off(last_flow)
+}
+
+/// Whether these are the first steps of a flow, by their applications and what their arguments must
+/// contain.
+fn begins_with(flow: &[(&str, &str)], ran: &[(u32, &str, &str)]) -> bool {
+    let mut pairs = ran.iter().zip((1..).zip(flow));
     let fits = pairs.all(|((step, application, argument), (number, (expected, part)))| {
-        step == number && application == expected && argument.contains(part)
+        *step == number && application == expected && argument.contains(part)
     });
-    if ran.len() == expected.len() && fits {
+    // An extension that only transfers lists the steps of its target.
+    fits && ran.len() <= flow.len() || matches!(ran, [(1, "transfer", _)]) && flow.len() > 1
+}
+
+/// Checks that a call has run its whole flow.
+fn check(flow: &[(&str, &str)], call: &CallRecord) -> Result<(), String> {
+    let (ran, expected) = (steps_of(call), Vec::from_iter((1..).zip(flow)));
+    if ran.len() == flow.len() && begins_with(flow, &ran) {
         return Ok(());
     }
     let end = if call.ended.is_some() {

@@ -4,40 +4,39 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use fipple_emulator::Time;
-
+use super::control::SharedControl;
+use super::outages::before;
 use super::{Checker, Finding, Rest, Verdict};
-use crate::scenario::Fault;
+use crate::cases;
 
-/// How long an event can take in a run without faults.
+/// How long an event can take while no fault is in its way.
 const AT_ONCE: Duration = Duration::from_secs(5);
 
 /// How long it can take after the last fault: the server may have been paused for a minute.
 const AFTER_FAULTS: Duration = Duration::from_secs(90);
 
-#[derive(Default)]
-pub(super) struct ChangesAreAnnounced {
-    has_faults: bool,
-}
+pub(super) struct ChangesAreAnnounced(pub(super) SharedControl);
 
 impl Checker for ChangesAreAnnounced {
     fn invariant(&self) -> &'static str {
         "changes are announced"
     }
 
-    fn faulted(&mut self, _: Time, _: &Fault, _: bool) {
-        self.has_faults = true;
-    }
-
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
         let heard = rest.world.heard_by_web_server().into_iter().rev();
         let first: BTreeMap<_, _> = heard.map(|event| (event.subject, event.at)).collect();
+        let outages = &self.0.borrow().outages;
+        let repaired = outages.last_repair(|it| outages.affects_webhooks(it));
         for (document, written) in rest.changes {
-            let due = match self.has_faults {
-                true => rest.quiet_since.max(*written) + AFTER_FAULTS,
+            let period = (before(*written, AFTER_FAULTS), *written + AT_ONCE);
+            let due = match outages.any(period, |it| outages.affects_webhooks(it)) {
+                true => repaired.max(*written) + AFTER_FAULTS,
                 false => *written + AT_ONCE,
             };
-            if due <= rest.world.now() && first.get(document).is_none_or(|at| *at > due) {
+            let is_missing = first.get(document).is_none_or(|at| *at > due);
+            let is_early = is_missing && due > rest.world.now();
+            cases::count(self.invariant(), is_early.then_some("run ended"));
+            if is_missing && !is_early {
                 let (written_s, due_s) = (written.0 / 1_000_000, due.0 / 1_000_000);
                 return Err(Finding::new(format!(
                     "{document} was created in second {written_s}, and the web server of its \

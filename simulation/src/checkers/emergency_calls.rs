@@ -8,6 +8,7 @@ use fipple_emulator::journal::Entry;
 use fipple_emulator::ledger::{CallRecord, HungUpBy};
 
 use super::{Checker, Finding, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen, World};
 use crate::office::EMERGENCY;
 
@@ -37,11 +38,20 @@ impl Checker for EmergencyCalls {
             }
             // A bridge answers the caller when the gateway has answered.
             Entry::Answered { uuid } => {
-                self.waiting.remove(&(seen.switch, uuid.to_string()));
+                let waited = self.waiting.remove(&(seen.switch, uuid.to_string()));
+                cases::judged_many(self.invariant(), waited.iter().len());
             }
             Entry::HungUp { uuid, cause, by } => {
                 let is_waiting = self.waiting.remove(&(seen.switch, uuid.to_string())).is_some();
-                if is_waiting && *by == HungUpBy::Switch && *cause != "CRASH" {
+                let excuse = match by {
+                    _ if *cause == "CRASH" => Some("switch crashed"),
+                    HungUpBy::Remote => Some("caller hung up"),
+                    HungUpBy::Switch | HungUpBy::Controller(_) => None,
+                };
+                if is_waiting {
+                    cases::count(self.invariant(), excuse);
+                }
+                if is_waiting && excuse.is_none() {
                     let switch = Place::Switch(seen.switch);
                     return Err(Finding::new(format!(
                         "the emergency call {uuid} on {switch} ended with {cause}"

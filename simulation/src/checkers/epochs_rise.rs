@@ -9,6 +9,7 @@ use fipple_emulator::journal::Entry;
 use fipple_protocol::call::parse_step_uuid;
 
 use super::{Checker, Finding, Rest, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 
 #[derive(Default)]
@@ -40,6 +41,12 @@ impl Checker for EpochsRise {
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
+        if matches!(
+            entry,
+            Entry::StepRan { .. } | Entry::CommandRan { .. } | Entry::EpochSet { .. }
+        ) {
+            cases::judged(self.invariant());
+        }
         match entry {
             // What else happened at the same moment, others have seen by then.
             Entry::StepTold { uuid, .. } | Entry::EpochSet { uuid, .. } => {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use fipple_emulator::journal::Entry;
 
 use super::{Checker, Finding, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 use crate::office::CIRCLE;
 
@@ -40,6 +41,7 @@ impl Checker for ForwardsEnd {
                 else {
                     return Ok(());
                 };
+                cases::judged(self.invariant());
                 let count = self.forwards.entry((seen.switch, caller.clone())).or_default();
                 *count += 1;
                 if *count > FORWARDS_MAX {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Checker, Finding, Rest, Verdict};
+use crate::cases;
 use crate::engine::Place;
 
 pub(super) struct IndexesAreComplete;
@@ -14,6 +15,7 @@ impl Checker for IndexesAreComplete {
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
         for (node, legs) in &rest.recorded {
+            cases::judged_many(self.invariant(), legs.len());
             let place = Place::Node(*node);
             let Some(found) = rest.indexed.get(node) else {
                 return Err(Finding::new(format!("{place} cannot search its records")));

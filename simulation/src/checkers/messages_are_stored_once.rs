@@ -8,9 +8,12 @@ use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 use fipple_emulator::ledger::CallRecord;
 
+use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 use crate::office::MAILBOX_FOLDER;
+use crate::scenario::Fault;
 
 /// How long a message can take from the hangup to the mailbox: the switch writes the call's record,
 /// a node that has just attached fetches it and the recording, and another node stores a copy.
@@ -19,10 +22,45 @@ const DELIVERY: Duration = Duration::from_secs(30);
 /// A caller who hangs up earlier may have left no message.
 const SPOKEN: Duration = Duration::from_secs(1);
 
-#[derive(Default)]
 pub(super) struct MessagesAreStoredOnce {
     /// Calls that were on a switch when it died, which writes no record of them.
     crashed: BTreeSet<String>,
+    left: Vec<Message>,
+    control: SharedControl,
+}
+
+/// A message whose call has ended.
+struct Message {
+    name: String,
+    call: String,
+    switch: usize,
+    ended: Time,
+}
+
+impl MessagesAreStoredOnce {
+    pub(super) fn new(control: SharedControl) -> Self {
+        Self { crashed: BTreeSet::new(), left: Vec::new(), control }
+    }
+
+    /// Why a message may be missing from the mailbox.
+    fn excuse(&self, message: &Message, rest: &Rest<'_>) -> Option<&'static str> {
+        let (control, switch) = (self.control.borrow(), Place::Switch(message.switch));
+        let (outages, delivery) = (&control.outages, (message.ended, message.ended + DELIVERY));
+        let is_delayed = control.was_unattended(message.switch, delivery)
+            || control.slowness(message.switch, delivery) > 0
+            || outages.any(delivery, |it| outages.affects_storage(it));
+        let due = if is_delayed { delivery.1.max(rest.quiet_since + DELIVERY) } else { delivery.1 };
+        let wipes = |it: &Fault| {
+            it.stops(switch) && !matches!(it, Fault::Crash { .. } | Fault::PowerCut { .. })
+        };
+        if self.crashed.contains(&message.call) {
+            Some("switch crashed")
+        } else if outages.any((message.ended, due), wipes) {
+            Some("switch lost its disk")
+        } else {
+            (due > rest.world.now()).then_some("run ended")
+        }
+    }
 }
 
 /// The names of the messages that were left in a call: the switch's files have them too.
@@ -43,43 +81,43 @@ impl Checker for MessagesAreStoredOnce {
         "messages are stored once"
     }
 
-    fn happened(&mut self, _: &Seen<'_>, entry: &Entry) -> Verdict {
-        if let Entry::HungUp { uuid, cause: "CRASH", .. } = entry {
-            self.crashed.insert(uuid.to_string());
+    fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
+        match entry {
+            Entry::HungUp { uuid, cause: "CRASH", .. } => {
+                self.crashed.insert(uuid.to_string());
+            }
+            Entry::Ended { uuid } => {
+                for name in seen.state.ledger().call(uuid).into_iter().flat_map(messages) {
+                    let (call, switch, ended) = (uuid.to_string(), seen.switch, seen.at);
+                    self.left.push(Message { name, call, switch, ended });
+                }
+            }
+            _ => {}
         }
         Ok(())
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
-        for number in 0..rest.world.switch_count() {
-            let Some(switch) = rest.world.switch(number) else { continue };
-            let Some(started) = rest.world.switch_started(number) else { continue };
-            for call in switch.ledger().calls() {
-                let ended = call.ended.filter(|_| !self.crashed.contains(&*call.uuid));
-                // A switch's own time counts from its start.
-                let is_due = ended.map(|ended| Time(started.0 + ended.0)).is_some_and(|ended| {
-                    ended.max(rest.quiet_since) + DELIVERY <= rest.world.now()
+        for message @ Message { name, call, switch, .. } in &self.left {
+            let wrong = rest.office.iter().find_map(|(node, documents)| {
+                // A node could have stored it under another name that begins like this.
+                let stored = documents.as_ref()?.iter().filter(|entry| {
+                    let rest = entry.document.strip_prefix(name);
+                    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
                 });
-                for message in messages(call).filter(|_| is_due) {
-                    for (node, documents) in &rest.office {
-                        let Some(documents) = documents else { continue };
-                        // A node could have stored it under another name that begins like this.
-                        let stored = documents.iter().filter(|entry| {
-                            let rest = entry.document.strip_prefix(&message);
-                            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
-                        });
-                        let stored: Vec<_> = stored.map(|entry| entry.fields()).collect();
-                        let is_right = matches!(&stored[..], [one] if one.contains_key("sound"));
-                        if !is_right {
-                            return Err(Finding::new(format!(
-                                "call {} on {} left {message}, but {} has {stored:?}",
-                                call.uuid,
-                                Place::Switch(number),
-                                Place::Node(*node)
-                            )));
-                        }
-                    }
-                }
+                let stored: Vec<_> = stored.map(|entry| entry.fields()).collect();
+                let is_right = matches!(&stored[..], [one] if one.contains_key("sound"));
+                (!is_right).then_some((Place::Node(*node), stored))
+            });
+            // Nothing excuses a duplicate.
+            let missing = wrong.as_ref().filter(|(_, stored)| stored.len() < 2);
+            let excuse = missing.and_then(|_| self.excuse(message, rest));
+            cases::count(self.invariant(), excuse);
+            if let (Some((node, stored)), None) = (wrong, excuse) {
+                let switch = Place::Switch(*switch);
+                return Err(Finding::new(format!(
+                    "call {call} on {switch} left {name}, but {node} has {stored:?}"
+                )));
             }
         }
         Ok(())

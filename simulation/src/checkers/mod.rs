@@ -8,7 +8,7 @@ mod bounded_queues;
 mod calls_are_served;
 mod changes_are_announced;
 mod changes_count_once;
-mod disturbances;
+mod control;
 mod emergency_calls;
 mod epochs_rise;
 mod forwards_end;
@@ -22,10 +22,12 @@ mod no_step_twice;
 mod nobody_is_left;
 mod nodes_stay_up;
 mod one_controller;
+mod outages;
 mod programs_hear_of_calls;
 mod records_have_copies;
 mod replicas_converge;
 mod rest_answers;
+mod silences;
 mod somebody_pays;
 mod switches_get_answers;
 mod switches_return_home;
@@ -40,10 +42,13 @@ use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 use serde::{Deserialize, Serialize};
 
+use crate::cases;
 use crate::engine::{NodeIds, NodeState, Observer, Place, RestAnswer, Seen, World};
 use crate::history::{self, Event, Kind, Switches};
-use crate::scenario::Fault;
+use crate::scenario::{Fault, Scenario};
 use crate::situations::Reached;
+use control::{Control, SharedControl};
+use silences::Silences;
 
 pub(crate) use gates::gate_holder;
 
@@ -56,9 +61,6 @@ pub(crate) trait Checker {
     fn happened(&mut self, _seen: &Seen<'_>, _entry: &Entry) -> Verdict {
         Ok(())
     }
-
-    /// A fault begins or ends.
-    fn faulted(&mut self, _at: Time, _fault: &Fault, _begins: bool) {}
 
     /// A node answered a REST request, or failed to.
     fn answered(&mut self, _answer: &RestAnswer) -> Verdict {
@@ -82,32 +84,33 @@ pub(crate) trait Checker {
 }
 
 /// All checkers.
-fn all() -> Vec<Box<dyn Checker>> {
+fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
     vec![
         Box::new(one_controller::OneController::default()),
-        Box::new(no_step_twice::NoStepTwice::default()),
+        Box::new(no_step_twice::NoStepTwice::new(control.clone())),
         Box::new(epochs_rise::EpochsRise::default()),
         Box::new(takeover_in_order::TakeoverInOrder::default()),
-        Box::new(rest_answers::RestAnswers::default()),
+        Box::new(rest_answers::RestAnswers::new(control.clone())),
         Box::new(bounded_queues::BoundedQueues),
         Box::new(nodes_stay_up::NodesStayUp::default()),
         Box::new(members_are_genuine::MembersAreGenuine),
-        Box::new(no_call_is_trapped::NoCallIsTrapped::default()),
+        Box::new(no_call_is_trapped::NoCallIsTrapped::new(control.clone())),
+        Box::new(Silences::new(no_call_is_trapped::SILENCE, control.clone())),
         Box::new(no_ghost_calls::NoGhostCalls),
-        Box::new(calls_are_served::CallsAreServed::default()),
+        Box::new(calls_are_served::CallsAreServed::new(control.clone())),
         Box::new(replicas_converge::ReplicasConverge),
         Box::new(changes_count_once::ChangesCountOnce::default()),
-        Box::new(messages_are_stored_once::MessagesAreStoredOnce::default()),
+        Box::new(messages_are_stored_once::MessagesAreStoredOnce::new(control.clone())),
         Box::new(emergency_calls::EmergencyCalls::default()),
-        Box::new(programs_hear_of_calls::ProgramsHearOfCalls::default()),
+        Box::new(programs_hear_of_calls::ProgramsHearOfCalls::new(control.clone())),
         Box::new(somebody_pays::SomebodyPays),
         Box::new(forwards_end::ForwardsEnd::default()),
-        Box::new(nobody_is_left::NobodyIsLeft::default()),
-        Box::new(webhooks_hear_of_calls::WebhooksHearOfCalls),
-        Box::new(changes_are_announced::ChangesAreAnnounced::default()),
-        Box::new(records_have_copies::RecordsHaveCopies),
+        Box::new(Silences::new(nobody_is_left::RULE, control.clone())),
+        Box::new(webhooks_hear_of_calls::WebhooksHearOfCalls(control.clone())),
+        Box::new(changes_are_announced::ChangesAreAnnounced(control.clone())),
+        Box::new(records_have_copies::RecordsHaveCopies(control.clone())),
         Box::new(indexes_are_complete::IndexesAreComplete),
-        Box::new(switches_get_answers::SwitchesGetAnswers::default()),
+        Box::new(switches_get_answers::SwitchesGetAnswers(control.clone())),
         Box::new(switches_return_home::SwitchesReturnHome::default()),
     ]
 }
@@ -217,15 +220,19 @@ pub struct Violation {
 /// All checkers of a run.
 pub(crate) struct Checks {
     checkers: Vec<Box<dyn Checker>>,
+    control: SharedControl,
     violation: Option<Violation>,
     switches: Switches,
     pub(crate) reached: Reached,
 }
 
 impl Checks {
-    pub(crate) fn new() -> Self {
+    pub(crate) fn new(scenario: &Scenario) -> Self {
+        let control = SharedControl::new(Control::new(scenario).into());
+        let checkers = all(&control);
+        checkers.iter().for_each(|checker| cases::declare(checker.invariant()));
         let (switches, reached) = Default::default();
-        Self { checkers: all(), violation: None, switches, reached }
+        Self { checkers, control, violation: None, switches, reached }
     }
 
     /// The first rule that was broken.
@@ -242,8 +249,11 @@ impl Checks {
         }
     }
 
-    pub(crate) fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
-        self.checkers.iter_mut().for_each(|checker| checker.faulted(at, fault, begins));
+    pub(crate) fn faulted(&mut self, world: &World, fault: &Fault, begins: bool) {
+        let mut control = self.control.borrow_mut();
+        control.faulted(world.now(), fault, begins);
+        control.looked(world);
+        self.reached.faulted(world);
     }
 
     pub(crate) fn answered(&mut self, answer: &RestAnswer) {
@@ -255,6 +265,7 @@ impl Checks {
     }
 
     pub(crate) fn looked(&mut self, world: &World) {
+        self.control.borrow_mut().looked(world);
         self.each(world.now(), |checker| checker.looked(world));
     }
 
@@ -275,6 +286,7 @@ impl Observer for Checks {
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) {
         self.switches.happened(seen, entry);
         self.reached.happened(seen, entry);
+        self.control.borrow_mut().happened(seen, entry);
         self.each(seen.at, |checker| checker.happened(seen, entry));
     }
 }

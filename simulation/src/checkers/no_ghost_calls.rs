@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use fipple_emulator::Time;
 
 use super::{Checker, Finding, Listed, Listing, Rest, Verdict};
+use crate::cases;
 use crate::engine::{Place, World};
+
+const RULE: &str = "no ghost calls";
 
 pub(super) struct NoGhostCalls;
 
@@ -15,7 +18,7 @@ const UNKNOWN_US: u64 = 2_000_000;
 
 impl Checker for NoGhostCalls {
     fn invariant(&self) -> &'static str {
-        "no ghost calls"
+        RULE
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
@@ -43,6 +46,7 @@ fn check_listed(
         // Nodes cannot know whether a switch is destroyed or only cut off.
         let is_destroyed = number.is_some_and(|it| rest.world.switch(it.wrapping_sub(1)).is_none());
         if is_destroyed && listed.state == "unreachable" {
+            cases::excused(RULE, "switch destroyed");
             continue;
         }
         let life =
@@ -77,6 +81,7 @@ fn check_living(
             let Some(life) = Life::of(rest.world, number, &call.uuid) else { continue };
             let lived = listing.asked.micros_since(life.created) > UNKNOWN_US
                 && life.ended.is_none_or(|ended| ended > listing.at);
+            cases::judged(RULE);
             if lived && !channels.contains_key(&*call.uuid) {
                 return Err(format!("does not list {} on {}", call.uuid, Place::Switch(number)));
             }

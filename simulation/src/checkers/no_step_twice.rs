@@ -2,7 +2,7 @@
 //! of the channel when something begins, nor by the names of what runs there, whatever the channel
 //! says of it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
@@ -10,15 +10,15 @@ use fipple_emulator::journal::Entry;
 use fipple_emulator::{ConnectionId, Time};
 use fipple_protocol::call::{parse_step_application, parse_step_uuid};
 
-use super::disturbances::Disturbances;
+use super::control::SharedControl;
+use super::outages::before;
 use super::{Checker, Finding, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
-use crate::scenario::Fault;
 
 /// The switch, the call, and what ran there.
 type Key = (usize, String, What, Told);
 
-#[derive(Default)]
 pub(super) struct NoStepTwice {
     /// When each step or command of each call began, and by which node.
     begun: BTreeMap<Key, (Time, Option<usize>)>,
@@ -26,17 +26,17 @@ pub(super) struct NoStepTwice {
     done: BTreeMap<(usize, String, u32), Time>,
     /// When a call died with its switch. `sofia recover` may bring it back.
     crashed: BTreeMap<(usize, String), Time>,
-    /// The calls that it has brought back.
-    recovered: BTreeSet<(usize, String)>,
-    disturbances: Disturbances,
+    /// The calls that it has brought back, each with the time of its first crash.
+    recovered: BTreeMap<(usize, String), Time>,
+    control: SharedControl,
 }
 
 /// How long before a crash a step must have ended for its owner to know: longer than any event of
 /// the switch takes.
 const KNOWN_AFTER_US: u64 = 1_000_000;
 
-/// How long after a fault of nodes or links the owner of a call may still have been replaced.
-const SETTLED_AFTER: Duration = Duration::from_secs(60);
+/// How long before a crash the switch may have saved a call, with the owner that it had then.
+const SAVED_BEFORE: Duration = Duration::from_secs(60);
 
 /// How it is known that something began.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,6 +64,11 @@ impl fmt::Display for What {
 }
 
 impl NoStepTwice {
+    pub(super) fn new(control: SharedControl) -> Self {
+        let (begun, done, crashed, recovered) = Default::default();
+        Self { begun, done, crashed, recovered, control }
+    }
+
     fn ran(
         &mut self,
         seen: &Seen<'_>,
@@ -73,9 +78,15 @@ impl NoStepTwice {
     ) -> Verdict {
         let node = connection.and_then(|connection| seen.node_of(connection));
         let key = (seen.switch, uuid.to_owned(), what.clone(), told);
-        // After a fault of nodes or links, perhaps nobody knows how far a recovered call had come.
-        let is_forgotten = self.recovered.contains(&(seen.switch, uuid.to_owned()))
-            && !self.disturbances.quiet_for(SETTLED_AFTER, seen.at);
+        // Only its owner knows how far a recovered call had come.
+        let crashed = self.recovered.get(&(seen.switch, uuid.to_owned()));
+        let is_forgotten = self.begun.contains_key(&key)
+            && crashed.is_some_and(|at| {
+                self.control.borrow().was_path_hit(uuid, None, (before(*at, SAVED_BEFORE), seen.at))
+            });
+        if told == Told::ByName {
+            cases::count(self.invariant(), is_forgotten.then_some("recovered without its owner"));
+        }
         let first = self.begun.get(&key).copied().filter(|_| !is_forgotten);
         let Some((first, first_node)) = first else {
             self.begun.insert(key, (seen.at, node));
@@ -105,7 +116,7 @@ impl NoStepTwice {
             What::Step(step) => done.contains_key(&(*of, call.clone(), *step)),
             What::Command(_) => false,
         });
-        self.recovered.insert((switch, uuid.to_owned()));
+        self.recovered.entry((switch, uuid.to_owned())).or_insert(crashed_at);
     }
 
     fn forget(&mut self, switch: usize, uuid: &str, only_steps: bool) {
@@ -120,13 +131,6 @@ impl NoStepTwice {
 impl Checker for NoStepTwice {
     fn invariant(&self) -> &'static str {
         "no step twice"
-    }
-
-    fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
-        match fault {
-            Fault::Crash { .. } | Fault::PowerCut { .. } | Fault::Recover { .. } => {}
-            _ => self.disturbances.faulted(at, fault, begins),
-        }
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {

@@ -7,6 +7,7 @@ use fipple::limits::{DRAIN_TIMEOUT_MS, SHUTDOWN_TIMEOUT_MS};
 use fipple_emulator::Time;
 
 use super::{Checker, Finding, Sample, Verdict};
+use crate::cases;
 use crate::engine::{NodeState, Place};
 
 #[derive(Default)]
@@ -26,6 +27,7 @@ impl Checker for NodesStayUp {
 
     fn sampled(&mut self, sample: &Sample) -> Verdict {
         let node = Place::Node(sample.node);
+        cases::judged_many(self.invariant(), (sample.state != NodeState::Off).into());
         match &sample.state {
             NodeState::Ended(Some(error)) => {
                 return Err(Finding::new(format!("{node} stopped unexpectedly: {error}")));

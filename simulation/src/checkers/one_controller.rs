@@ -21,6 +21,7 @@ use fipple_emulator::{ConnectionId, Time};
 use super::gates::Gates;
 use super::words::{Deed, deeds};
 use super::{Checker, Finding, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 
 #[derive(Default)]
@@ -56,7 +57,9 @@ impl OneController {
         what: &str,
     ) -> Verdict {
         let holder = self.gates.holder(seen.switch);
-        if holder == Some(node) || self.gates.held_at(seen.switch, node, written_at) {
+        let is_late = holder != Some(node) && self.gates.held_at(seen.switch, node, written_at);
+        cases::count(self.invariant(), is_late.then_some("sent before the takeover"));
+        if holder == Some(node) || is_late {
             return Ok(());
         }
         let holder = holder.map_or("no node".to_owned(), |holder| Place::Node(holder).to_string());
@@ -95,8 +98,10 @@ impl OneController {
                 }
                 Deed::Change(call) if self.born.contains_key(&(seen.switch, call.to_owned())) => {
                     let was_taken = !self.gave_back.contains(&(seen.switch, node));
-                    if !was_taken || self.has_looked(seen.switch, call) {
+                    if holds || !was_taken || self.has_looked(seen.switch, call) {
                         self.judge(seen, node, call, written_at, line)?;
+                    } else {
+                        cases::excused(self.invariant(), "call not yet taken over");
                     }
                 }
                 Deed::List | Deed::Read(_) | Deed::Change(_) => {}

@@ -1,85 +1,168 @@
-//! A program that listens at any full member gets events for each leg, or a notice that events are
-//! missing.
+//! A client that listens at any full member hears each leg begin, answer and end.
+//!
+//! An event may be lost only in a takeover of its switch, or to a fault between the attached node
+//! and the client's. The client must then get a `missed` by the time that switch's events resume.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 
+use super::control::{Control, RECONNECTED, SharedControl};
+use super::outages::before;
 use super::{Checker, Finding, Rest, Sample, Verdict};
-use crate::engine::{Place, Seen};
+use crate::cases;
+use crate::engine::{NodeState, Place, Seen};
+
+const RULE: &str = "programs hear of calls";
 
 /// How long the other nodes need to learn that somebody listens.
 const BEGINNING: Duration = Duration::from_secs(10);
 
-/// How long an event can take, also if a node has to attach to the switch first.
+/// How long an event or a notice can take after the last fault.
 const DELIVERY: Duration = Duration::from_secs(30);
 
-/// A program may learn of a gap a little before the event that is missing, once a second.
+/// Clients are read once a second, and events can overtake each other.
 const SAMPLED: Duration = Duration::from_secs(2);
 
-#[derive(Default)]
+/// An event's name, and its leg.
+type Event = (String, String);
+
 pub(super) struct ProgramsHearOfCalls {
-    legs: BTreeMap<String, Time>,
-    programs: BTreeMap<usize, Program>,
+    control: SharedControl,
+    /// The switch and the time of each event.
+    events: BTreeMap<Event, (usize, Time)>,
+    clients: Vec<Client>,
 }
 
-/// A program, since it or its node was started last.
-struct Program {
+/// A client, from one start of its node to the next.
+#[derive(Default)]
+struct Client {
+    node: usize,
     since: Time,
-    legs: BTreeSet<String>,
-    /// When it was last told that events are missing.
-    missed: Option<Time>,
+    /// When its node was last seen working.
+    until: Time,
+    heard: BTreeMap<Event, Time>,
+    /// When it was told that events are missing.
+    notices: Vec<Time>,
+}
+
+/// Whether a switch may have had no node to read an event.
+fn is_in_takeover(control: &Control, switch: usize, at: Time) -> bool {
+    let step = control.step_limit(switch, (before(at, RECONNECTED), at));
+    let around = (before(at, step), at + step);
+    control.was_unattended(switch, around) || control.has_changed_hands(switch, around)
+}
+
+impl ProgramsHearOfCalls {
+    pub(super) fn new(control: SharedControl) -> Self {
+        Self { control, events: BTreeMap::new(), clients: Vec::new() }
+    }
+
+    /// Why a client may lack an event, or why it must not. `steady` has the switch, the time and
+    /// the arrival of the events that it has heard outside takeovers.
+    fn excuse(
+        &self,
+        client: &Client,
+        steady: &[(usize, Time, Time)],
+        (switch, at): (usize, Time),
+        quiet_since: Time,
+    ) -> Result<&'static str, &'static str> {
+        let control = self.control.borrow();
+        let arrival = at + control.step_limit(switch, (at, at));
+        if arrival > client.until {
+            return Ok("stopped listening");
+        }
+        let period = (before(at, RECONNECTED + BEGINNING), arrival);
+        let is_apart = control.holders(switch, (at, arrival)).any(|holder| {
+            control.outages.any(period, |it| control.outages.separates(it, holder, client.node))
+        });
+        let reason = match is_in_takeover(&control, switch, at) {
+            true => "takeover",
+            false if is_apart => "nodes cut off",
+            false => return Err("no fault was in its way"),
+        };
+        let later = steady.iter().filter(|(of, fired, _)| *of == switch && *fired > at + SAMPLED);
+        let resumed = later.map(|(.., heard)| *heard + SAMPLED).min();
+        let due = resumed.unwrap_or(at.max(quiet_since) + DELIVERY);
+        if client.notices.iter().any(|notice| (before(at, SAMPLED)..=due).contains(notice)) {
+            Ok(reason)
+        } else if due > client.until {
+            Ok("stopped listening")
+        } else {
+            Err("it was not told of the gap in time")
+        }
+    }
+
+    fn judge(&self, client: &Client, quiet_since: Time) -> Verdict {
+        let steady = client.heard.iter().filter_map(|(event, heard)| {
+            let (switch, at) = *self.events.get(event)?;
+            (!is_in_takeover(&self.control.borrow(), switch, at)).then_some((switch, at, *heard))
+        });
+        let steady: Vec<_> = steady.collect();
+        let listened = client.since + BEGINNING..=client.until;
+        for (event, &(switch, at)) in self.events.iter().filter(|it| listened.contains(&it.1.1)) {
+            let excuse = (!client.heard.contains_key(event))
+                .then(|| self.excuse(client, &steady, (switch, at), quiet_since));
+            cases::count(RULE, excuse.and_then(Result::ok));
+            if let (Some(Err(why)), (name, leg)) = (excuse, event) {
+                return Err(Finding::new(format!(
+                    "a client at {} did not get the {name} of leg {leg} on {} at {:.1} s: {why}",
+                    Place::Node(client.node),
+                    Place::Switch(switch),
+                    at.0 as f64 / 1e6
+                )));
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Checker for ProgramsHearOfCalls {
     fn invariant(&self) -> &'static str {
-        "programs hear of calls"
+        RULE
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
-        if let Entry::Created { uuid, .. } = entry {
-            self.legs.insert(uuid.to_string(), seen.at);
-        }
+        let (name, leg) = match entry {
+            Entry::Created { uuid, .. } => ("channel_create", uuid),
+            Entry::Answered { uuid } => ("channel_answer", uuid),
+            // A switch that dies sends nothing, so these legs need a notice.
+            Entry::HungUp { uuid, .. } => ("channel_destroy", uuid),
+            _ => return Ok(()),
+        };
+        // A leg that is recovered after a crash has its events a second time.
+        self.events.entry((name.to_owned(), leg.to_string())).or_insert((seen.switch, seen.at));
         Ok(())
     }
 
     fn sampled(&mut self, sample: &Sample) -> Verdict {
-        for (name, leg) in &sample.heard {
-            if name == "begins" {
-                let program = Program { since: sample.at, legs: BTreeSet::new(), missed: None };
-                self.programs.insert(sample.node, program);
-            }
-            let Some(program) = self.programs.get_mut(&sample.node) else { continue };
-            match name.as_str() {
-                "missed" => program.missed = Some(sample.at),
-                "channel_create" => drop(program.legs.insert(leg.clone())),
-                _ => {}
+        let Sample { node, at, .. } = *sample;
+        // An edge only hears of its own switches.
+        if !self.control.borrow().outages.full_members.contains(&node) {
+            return Ok(());
+        }
+        if sample.heard.iter().any(|(name, _)| name == "begins") {
+            self.clients.push(Client { node, since: at, ..Client::default() });
+        }
+        let Some(client) = self.clients.iter_mut().rfind(|it| it.node == node) else {
+            return Ok(());
+        };
+        if sample.state == NodeState::Up {
+            client.until = at;
+        }
+        for event in &sample.heard {
+            if event.0 == "missed" {
+                client.notices.push(at);
+            } else {
+                client.heard.entry(event.clone()).or_insert(at);
             }
         }
         Ok(())
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
-        // An edge only hears of its own switches.
-        let is_full = |node: usize| rest.office.iter().any(|(full, _)| *full == node);
-        for (node, program) in self.programs.iter().filter(|(node, _)| is_full(**node)) {
-            let is_told = |at: Time| program.missed.is_some_and(|missed| missed + SAMPLED >= at);
-            let missing = self.legs.iter().find(|(leg, at)| {
-                program.since + BEGINNING <= **at
-                    && **at + DELIVERY <= rest.world.now()
-                    && !program.legs.contains(*leg)
-                    && !is_told(**at)
-            });
-            if let Some((leg, at)) = missing {
-                return Err(Finding::new(format!(
-                    "a program at {} did not hear of leg {leg}, which began at {:.1} s",
-                    Place::Node(*node),
-                    at.0 as f64 / 1e6
-                )));
-            }
-        }
-        Ok(())
+        self.clients.iter().try_for_each(|client| self.judge(client, rest.quiet_since))
     }
 }

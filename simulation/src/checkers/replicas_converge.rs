@@ -5,6 +5,7 @@ use fipple_crdt::Entry;
 use serde_json::Value;
 
 use super::{Checker, Finding, Rest, Verdict};
+use crate::cases;
 use crate::engine::Place;
 use crate::workload::WRITTEN_FIELD;
 
@@ -16,6 +17,8 @@ impl Checker for ReplicasConverge {
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
+        let writes = rest.acknowledged.len() + rest.expected.len() + rest.listed.len();
+        cases::judged_many(self.invariant(), writes);
         let expected = equal(&rest.documents)?;
         for (node, number) in rest.acknowledged {
             let document = format!("member.{}", rest.world.node_id(*node));

@@ -1,23 +1,67 @@
-//! When nothing has been disturbed for a while, REST answers, and does not blame the server.
+//! REST answers without a server error, unless a fault affects a machine or a link that the request
+//! needs.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use fipple_emulator::Time;
+use fipple_emulator::journal::Entry;
 
-use super::disturbances::Disturbances;
+use super::control::{Control, RECONNECTED, SharedControl};
+use super::outages::before;
 use super::{Checker, Finding, Verdict};
-use crate::engine::{Place, Purpose, RestAnswer};
-use crate::scenario::Fault;
+use crate::cases;
+use crate::engine::{Place, Purpose, RestAnswer, Seen};
 
-/// How long after a disturbance everything may take to find its place again.
-const SETTLED: Duration = Duration::from_secs(30);
+/// How long a node that has started takes to meet the others.
+const STARTED: Duration = Duration::from_secs(5);
 
-#[derive(Default)]
 pub(super) struct RestAnswers {
-    disturbances: Disturbances,
-    /// The nodes whose disks have been full, and until when.
-    full_until: BTreeMap<Place, Time>,
+    control: SharedControl,
+    living: BTreeSet<String>,
+}
+
+/// Whether the node was down or starting, or the client could not reach it.
+pub(super) fn was_unreachable(control: &Control, answer: &RestAnswer) -> bool {
+    let period = (before(answer.asked, STARTED), answer.at);
+    period.0 <= control.starting[answer.node]
+        || control.outages.any(period, |it| it.disturbs(Place::Node(answer.node), Place::Client))
+}
+
+impl RestAnswers {
+    pub(super) fn new(control: SharedControl) -> Self {
+        Self { control, living: BTreeSet::new() }
+    }
+
+    /// Why a request may have failed.
+    fn excuse(&self, answer: &RestAnswer) -> Option<&'static str> {
+        let (control, node) = (self.control.borrow(), answer.node);
+        let (outages, period) = (&control.outages, (before(answer.asked, RECONNECTED), answer.at));
+        match &answer.purpose {
+            _ if was_unreachable(&control, answer) => Some("node unreachable"),
+            // It fails with the phone, or with a switch that is gone for good.
+            Purpose::Originate(_) | Purpose::Credit(_) => Some("originate or credit"),
+            Purpose::List | Purpose::Fetch => None,
+            Purpose::Command(uuid) => {
+                let switch = control.switch_of(uuid)?;
+                if control.was_unattended(switch, period)
+                    || control.slowness(switch, period) > 0
+                    || control.was_path_hit(uuid, Some(node), period)
+                {
+                    return Some("fault on the call's path");
+                }
+                // To say that a call is gone, a node has to hear from every switch.
+                let is_unsure = control.is_any_switch_hidden(node, period);
+                (is_unsure && !self.living.contains(uuid)).then_some("ended call")
+            }
+            Purpose::SetUp(_) | Purpose::Streams | Purpose::Text(_) => {
+                // A node must not accept what it cannot store.
+                if outages.any(period, |it| it.hampers_disk(node)) {
+                    return Some("disk full or slow");
+                }
+                outages.any(period, |it| outages.hides_member(it, node)).then_some("nodes cut off")
+            }
+        }
+    }
 }
 
 impl Checker for RestAnswers {
@@ -25,32 +69,28 @@ impl Checker for RestAnswers {
         "REST answers"
     }
 
-    fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
-        self.disturbances.faulted(at, fault, begins);
-        if let Fault::FullDisk { place } = fault {
-            self.full_until.insert(*place, if begins { Time(u64::MAX) } else { at });
+    fn happened(&mut self, _: &Seen<'_>, entry: &Entry) -> Verdict {
+        match entry {
+            Entry::Created { uuid, .. } => drop(self.living.insert(uuid.to_string())),
+            Entry::HungUp { uuid, .. } => drop(self.living.remove(&**uuid)),
+            _ => {}
         }
+        Ok(())
     }
 
     fn answered(&mut self, answer: &RestAnswer) -> Verdict {
-        if matches!(answer.purpose, Purpose::Originate(_) | Purpose::Credit(_)) {
-            // It fails with the phone, or with a switch that is gone for good.
-            return Ok(());
-        }
-        let node = Place::Node(answer.node);
-        let is_full = self.full_until.get(&node).is_some_and(|until| answer.asked <= *until);
         // A call may be over before a command comes, which is no server's fault.
         let blame = match &answer.outcome {
-            Ok((status, _)) if *status < 500 => return Ok(()),
-            // A node must not accept a message that it cannot store.
-            Ok((503, _)) if is_full && matches!(answer.purpose, Purpose::Text(_)) => return Ok(()),
-            Ok((status, body)) => format!("status {status}: {}", String::from_utf8_lossy(body)),
-            Err(why) => why.clone(),
+            Ok((status, _)) if *status < 500 => None,
+            Ok((status, body)) => {
+                Some(format!("status {status}: {}", String::from_utf8_lossy(body)))
+            }
+            Err(why) => Some(why.clone()),
         };
-        // Nodes that have only just started may not have attached yet.
-        if answer.asked < Time(0) + SETTLED || !self.disturbances.quiet_for(SETTLED, answer.asked) {
-            return Ok(());
-        }
+        let excuse = blame.as_ref().and_then(|_| self.excuse(answer));
+        cases::count(self.invariant(), excuse);
+        let (Some(blame), None) = (blame, excuse) else { return Ok(()) };
+        let node = Place::Node(answer.node);
         Err(Finding::new(format!("a request to {node} failed ({:?}): {blame}", answer.purpose)))
     }
 }

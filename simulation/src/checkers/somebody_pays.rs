@@ -5,6 +5,7 @@
 use fipple_emulator::journal::Entry;
 
 use super::{Checker, Finding, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 use crate::office::{ABROAD, GATEWAY};
 
@@ -21,6 +22,7 @@ impl Checker for SomebodyPays {
         if !of(uuid, "channel_name").ends_with(GATEWAY) {
             return Ok(());
         }
+        cases::judged(self.invariant());
         let number = seen.state.ledger().call(uuid).map_or("", |call| &call.destination);
         let caller = of(uuid, "originating_leg_uuid");
         let payer = of(uuid, "fipple_payer");

@@ -3,38 +3,29 @@
 
 use std::time::Duration;
 
-use fipple_emulator::Time;
-
-use super::disturbances::Disturbances;
+use super::control::SharedControl;
+use super::rest_answers::was_unreachable;
 use super::{Checker, Finding, Verdict};
+use crate::cases;
 use crate::engine::{Place, Purpose, RestAnswer};
-use crate::scenario::Fault;
 
 const AT_ONCE: Duration = Duration::from_secs(1);
 
-/// How long after a disturbance a node may still be starting.
-const SETTLED: Duration = Duration::from_secs(5);
-
-#[derive(Default)]
-pub(super) struct SwitchesGetAnswers {
-    disturbances: Disturbances,
-}
+pub(super) struct SwitchesGetAnswers(pub(super) SharedControl);
 
 impl Checker for SwitchesGetAnswers {
     fn invariant(&self) -> &'static str {
         "switches get answers"
     }
 
-    fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
-        self.disturbances.faulted(at, fault, begins);
-    }
-
     fn answered(&mut self, answer: &RestAnswer) -> Verdict {
+        if answer.purpose != Purpose::Fetch {
+            return Ok(());
+        }
         let is_good = matches!(answer.outcome, Ok((200, _))) && answer.at <= answer.asked + AT_ONCE;
-        if answer.purpose != Purpose::Fetch
-            || is_good
-            || !self.disturbances.quiet_for(SETTLED, answer.asked)
-        {
+        let is_excused = !is_good && was_unreachable(&self.0.borrow(), answer);
+        cases::count(self.invariant(), is_excused.then_some("node unreachable"));
+        if is_good || is_excused {
             return Ok(());
         }
         let (node, ms) = (Place::Node(answer.node), answer.at.micros_since(answer.asked) / 1_000);

@@ -6,6 +6,7 @@ use fipple_emulator::journal::Entry;
 
 use super::gates::Gates;
 use super::{Checker, Finding, Rest, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 
 /// That node reconnects and meets the others within 15 s, and then a standby waits 10 s.
@@ -28,17 +29,18 @@ impl Checker for SwitchesReturnHome {
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
         let world = rest.world;
-        let is_away = |number: &usize| {
-            world.is_managed(*number)
-                && world.switch(*number).is_some()
-                && self.0.holder(*number) != Some(*number)
-        };
-        match (0..world.switch_count()).find(is_away) {
-            Some(number) if world.now() >= rest.quiet_since + RETURNED_AFTER => {
+        let is_due = world.now() >= rest.quiet_since + RETURNED_AFTER;
+        let managed = (0..world.switch_count()).filter(|it| world.is_managed(*it));
+        for number in managed.filter(|it| world.switch(*it).is_some()) {
+            let is_away = self.0.holder(number) != Some(number);
+            cases::count(self.invariant(), (is_away && !is_due).then_some("run ended"));
+            if is_away && is_due {
                 let (node, switch) = (Place::Node(number), Place::Switch(number));
-                Err(Finding::new(format!("{node} does not hold the gate of its own {switch}")))
+                return Err(Finding::new(format!(
+                    "{node} does not hold the gate of its own {switch}"
+                )));
             }
-            _ => Ok(()),
         }
+        Ok(())
     }
 }

@@ -15,6 +15,7 @@ use fipple_emulator::journal::Entry;
 
 use super::words::{Deed, deeds};
 use super::{Checker, Finding, Verdict};
+use crate::cases;
 use crate::engine::{Place, Seen};
 
 /// A call of a switch.
@@ -81,6 +82,7 @@ impl TakeoverInOrder {
             return Ok(());
         };
         let Some(node) = seen.node_of(connection) else { return Ok(()) };
+        cases::judged(self.invariant());
         let problem = match self.stages.get(&(call.clone(), connection)) {
             Some(Stage::Known) => return Ok(()),
             Some(Stage::Asked) => "had not read it since it raised its epoch",

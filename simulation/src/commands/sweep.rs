@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::Args;
-use fipple_simulation::{Error, Report, Tally, situations};
+use fipple_simulation::{Cases, Error, Report, Tally, situations};
 
 use super::child::{JOBS_MAX, Seeds, default_jobs, for_each, play};
 use super::play::{PlayArguments, up_to};
@@ -13,7 +13,8 @@ use super::{UNUSABLE, VIOLATED, print, unusable};
 
 /// Play many seeds in parallel, and report the ones that fail.
 ///
-/// Also lists the situations that no seed has reached, such as a takeover during a transfer.
+/// Also lists how many cases each rule has judged and excused, and the situations that no seed has
+/// reached, such as a takeover during a transfer.
 ///
 /// Exit status: 0 if no rule was broken, 1 if one was, 2 if a seed could not be played.
 #[derive(Args)]
@@ -56,6 +57,7 @@ struct Summary {
     faults: usize,
     /// How many seeds have reached each situation.
     situations: BTreeMap<String, u64>,
+    rules: Cases,
     #[serde(skip_serializing_if = "Option::is_none")]
     archive: Option<Tally>,
     failures: Vec<Report>,
@@ -119,6 +121,7 @@ impl Summary {
         self.simulated_s += report.simulated_s;
         self.calls += report.calls;
         self.faults += report.faults;
+        self.rules += &report.rules;
         if let Some(tally) = &report.archive {
             *self.archive.get_or_insert_default() += tally;
         }
@@ -141,7 +144,7 @@ fn describe(summary: &Summary, json: bool) -> String {
     if json {
         return serde_json::to_string(summary).unwrap_or_default() + "\n";
     }
-    let Summary { passed, failed, unplayable, simulated_s, calls, faults, .. } = summary;
+    let Summary { passed, failed, unplayable, simulated_s, calls, faults, rules, .. } = summary;
     let unplayed = if *unplayable > 0 {
         format!("{unplayable} seeds could not be played\n")
     } else {
@@ -156,7 +159,7 @@ fn describe(summary: &Summary, json: bool) -> String {
         never.insert_str(0, "never happened:\n");
     }
     format!(
-        "{never}{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n\
+        "{rules}{never}{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n\
          {archive}{unplayed}{passed} passed, {} failed\n",
         failed + unplayable
     )

@@ -8,6 +8,7 @@ use fipple_emulator::Time;
 use serde_json::json;
 
 use super::{CALLERS, DESK, device_of};
+use crate::cases;
 use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
 use crate::history::{self, Event, Kind};
 use crate::scenario::Scenario;
@@ -102,6 +103,8 @@ impl Texts {
             let is_there = switch.stored_file(file).is_some();
             if !is_there && switch.core_uuid() == run {
                 self.accepted.insert(body.clone(), world.now());
+            } else if !is_there {
+                cases::excused(RULE, "switch lost its disk");
             }
             switch.core_uuid().clone_into(run);
             is_there
@@ -135,13 +138,15 @@ impl Texts {
     /// # Errors
     /// If a message has not arrived by the end of the run.
     pub(crate) fn at_rest(&self, now: Time) -> Result<(), String> {
-        let is_missing = |body: &&String| !self.delivered.contains_key(*body);
-        match self.accepted.keys().chain(self.spooled.keys()).find(is_missing) {
-            Some(body) if self.end + DELIVERY <= now => {
-                Err(format!("{body} was accepted, but has not reached phone {DESK}"))
+        for body in self.accepted.keys().chain(self.spooled.keys()) {
+            let is_missing = !self.delivered.contains_key(body);
+            let is_early = is_missing && now < self.end + DELIVERY;
+            cases::count(RULE, is_early.then_some("run ended"));
+            if is_missing && !is_early {
+                return Err(format!("{body} was accepted, but has not reached phone {DESK}"));
             }
-            _ => Ok(()),
         }
+        Ok(())
     }
 }
 

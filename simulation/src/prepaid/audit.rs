@@ -12,6 +12,7 @@ use super::bank::{Bank, millionths};
 use super::losses::{self, Loss, STEP, is_calm};
 use super::pots::{FILE, Pot};
 use super::shop::{DATABASE, Price};
+use crate::cases;
 use crate::clock::EPOCH;
 use crate::engine::{Place, World};
 use crate::scenario::{Scenario, TimedFault};
@@ -24,6 +25,9 @@ const REFUSED: &str = "calls get the credit within reach";
 const LOST: &str = "no credit is lost";
 const PRICES: &str = "records have the booked prices";
 const OUTLIVED: &str = "no leg outlives its credit";
+pub(crate) const RULES: [&str; 5] = [OVERSPENT, REFUSED, LOST, PRICES, OUTLIVED];
+
+const DISK_LOST: &str = "switch lost its disk";
 
 /// What a switch dials instead of a carrier if the money has not come.
 const REFUSAL: &str = "error/FACILITY_NOT_SUBSCRIBED";
@@ -99,7 +103,18 @@ pub(super) struct Audit {
 }
 
 fn check(holds: bool, rule: &'static str, what: impl FnOnce() -> String) -> Result<(), Broken> {
-    if holds { Ok(()) } else { Err((rule, what())) }
+    check_unless(None, holds, rule, what)
+}
+
+/// The same for a case that may have an excuse.
+fn check_unless(
+    excuse: Option<&'static str>,
+    holds: bool,
+    rule: &'static str,
+    what: impl FnOnce() -> String,
+) -> Result<(), Broken> {
+    cases::count(rule, excuse.filter(|_| !holds));
+    if holds || excuse.is_some() { Ok(()) } else { Err((rule, what())) }
 }
 
 impl Audit {
@@ -179,7 +194,8 @@ impl Audit {
             }
         }
         let (cost, debited) = (self.cost(), bank.debited());
-        check(cost + debited <= bank.paid + self.allowance, OVERSPENT, || {
+        let excuse = (cost + debited <= bank.paid + self.allowance).then_some(DISK_LOST);
+        check_unless(excuse, cost + debited <= bank.paid, OVERSPENT, || {
             format!(
                 "call charges of {cost} and debits of {debited} exceed payments of {} plus an \
                  allowance of {} for disk failures",
@@ -224,7 +240,8 @@ impl Audit {
         let back_s = leg.recovered.map(|since| now.micros_since(since) / 1_000_000);
         let is_excused =
             back_s.is_some_and(|it| it < SWEEP_S && leg.seconds + 3 >= leg.paid_seconds + it);
-        check(leg.seconds <= leg.paid_seconds || is_excused, OUTLIVED, || {
+        let excuse = is_excused.then_some("recovered");
+        check_unless(excuse, leg.seconds <= leg.paid_seconds, OUTLIVED, || {
             let (uuid, place) = (&call.uuid, Place::Switch(number));
             format!("leg {uuid} on {place} is in second {} of {}", leg.seconds, leg.paid_seconds)
         })
@@ -256,7 +273,9 @@ impl Audit {
         let window = Time(now.0.saturating_sub(ago + looks.as_micros() as u64))..Time(now.0 - ago);
         let free = self.free.iter().filter(|(at, _)| window.contains(at)).map(|(_, free)| *free);
         let least = free.min().unwrap_or(0);
-        check(least < need || !is_calm(&self.faults, &window), REFUSED, || {
+        // The money can be on any switch, and any two nodes can be needed to move it.
+        let excuse = (!is_calm(&self.faults, &window)).then_some("any fault");
+        check_unless(excuse, least < need, REFUSED, || {
             format!(
                 "call {} on {} needs {need}, and {least} was free",
                 call.uuid,
@@ -289,11 +308,13 @@ impl Audit {
         let came = sum(|pot| pot.paid + pot.taken) + lost.iter().map(Pot::used).sum::<u64>();
         let (has, paid) = (came as i64 - sum(|pot| pot.given) as i64, bank.paid);
         let is_excused = has > paid as i64 && has <= (paid + self.allowance) as i64;
-        check(has == paid as i64 || is_excused, LOST, || format!("the pots have {has} of {paid}"))?;
+        check_unless(is_excused.then_some(DISK_LOST), has == paid as i64, LOST, || {
+            format!("the pots have {has} of {paid}")
+        })?;
         let all = || living.iter().copied().chain(&lost);
         let (withdrawn, debited) = (all().map(|pot| pot.withdrawn).sum::<u64>(), bank.debited());
         let is_excused = withdrawn < debited && self.losses.iter().any(|loss| !loss.is_alone);
-        check(withdrawn == debited || is_excused, LOST, || {
+        check_unless(is_excused.then_some(DISK_LOST), withdrawn == debited, LOST, || {
             format!("the pots know of {withdrawn} in debits, and {debited} were paid out")
         })?;
         // A leg that dies with its switch pays what it has held.
@@ -326,17 +347,19 @@ impl Audit {
 
     fn compare_records(&self, bank: &Bank) -> Result<(), Broken> {
         let [ledger, records] = bank.ledger_and_records();
-        for (uuid, _) in self.legs.iter().filter(|(_, leg)| !self.is_near_fault(leg)) {
+        for (uuid, leg) in &self.legs {
             let entries = ledger.iter().filter(|entry| entry["id"] == **uuid);
             let booked: Vec<_> = entries.map(|entry| millionths(&entry["amount"])).collect();
             let record = records.iter().find(|record| record["uuid"] == **uuid);
             // A record can be lost with a switch's disk before a node has collected it.
             let price = record.and_then(|record| record.get("price")).map(millionths);
-            check(
-                match booked[..] {
-                    [amount] => price.is_none_or(|price| price == amount),
-                    _ => booked.is_empty() && bank.has_gaps,
-                },
+            let excuse = match self.is_near_fault(leg) {
+                true => Some("switch crashed"),
+                false => (booked.is_empty() && bank.has_gaps).then_some("ledger incomplete"),
+            };
+            check_unless(
+                excuse,
+                matches!(booked[..], [amount] if price.is_none_or(|price| price == amount)),
                 PRICES,
                 || format!("the record of leg {uuid} has {price:?}, and the ledger {booked:?}"),
             )?;

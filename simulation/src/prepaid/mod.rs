@@ -18,6 +18,7 @@ use crate::scenario::Scenario;
 use audit::{Audit, Broken};
 use bank::Bank;
 
+pub(crate) use audit::RULES;
 pub(crate) use bank::millionths;
 pub(crate) use shop::habits;
 

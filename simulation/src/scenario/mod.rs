@@ -371,6 +371,16 @@ impl Default for Workload {
 }
 
 impl Scenario {
+    /// The nodes that a switch asks about phones, from 0: one, and another for when it does not
+    /// answer. A managed switch asks its own node, and then its keeper.
+    pub(crate) fn directory_nodes(&self, switch: usize) -> Vec<usize> {
+        if self.managed.contains(&(switch + 1)) {
+            return vec![switch];
+        }
+        let full = (0..self.nodes).filter(|node| !self.edges.contains(&(node + 1)));
+        full.clone().cycle().skip(switch).take(full.count().min(2)).collect()
+    }
+
     /// The scenario that a seed draws. `nodes` and `switches` replace the numbers that it draws,
     /// and must not be 0.
     pub fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) -> Self {

@@ -85,8 +85,8 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
     Scenario {
         seed: Some(seed),
         nodes,
-        // As docs/phones.md requires: these faults can silence all nodes that a switch asks.
-        edges_keep_office: !edges.is_empty(),
+        edges_keep_office: !edges.is_empty()
+            && Stream::new(seed, "edge accounts").happens(EDGES_KEEP_OFFICE_PPM),
         edges,
         upgraded: Vec::new(),
         far: Vec::new(),
@@ -120,8 +120,8 @@ const FEATURES_PPM: u32 = 400_000;
 /// How long callers wait, in seconds.
 const PATIENCE_S: u64 = 40;
 
-/// How many of a million seeds have mostly callers who wait until the run ends. Nothing is checked
-/// for a caller who has hung up, which would hide a stalled call.
+/// How many of a million seeds have mostly callers who wait until the run ends. Their calls pile
+/// up, and live through several takeovers.
 const ENDLESS_PATIENCE_PPM: u32 = 300_000;
 
 /// How long those wait, in seconds: half of it is longer than a run.
@@ -159,6 +159,10 @@ fn blackout(draw: &mut Stream, nodes: usize, switches: usize) -> Vec<Fault> {
 
 /// Of a million seeds with enough nodes, how many have edges among them.
 const EDGES_PPM: u32 = 400_000;
+
+/// Of a million seeds with edges, in how many they keep the office's account, as docs/phones.md
+/// tells operators to.
+const EDGES_KEEP_OFFICE_PPM: u32 = 700_000;
 
 /// Draws which nodes are edges, and when their routers are started again. Two full members are
 /// left, through which the edges speak with each other. It has a stream of its own, so that it

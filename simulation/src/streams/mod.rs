@@ -16,6 +16,7 @@ use fipple_emulator::registrar::Phone;
 use fipple_emulator::{InboundCall, Time};
 use serde_json::{Value, json};
 
+use crate::cases;
 use crate::engine::{CLIENT_ADDRESS, Purpose, RestRequest, World};
 use crate::scenario::Scenario;
 use leg::Leg;
@@ -25,7 +26,7 @@ use program::{FRAMES, RELAY_PORT, Starts};
 pub(crate) const STREAM_PORT: u16 = 7402;
 
 /// The rule: a caller hears the program's whole speech once, and the program sees one call.
-const RULE: &str = "streams survive their nodes";
+pub(crate) const RULE: &str = "streams survive their nodes";
 
 const DATABASE: &str = "account.library";
 const REALM: &str = "library.example";
@@ -174,6 +175,7 @@ impl Callers {
                 return Err(format!("{call} hears nothing after frame {frame} of {FRAMES}"));
             }
         }
+        cases::judged_many(RULE, ended.len());
         self.finished += ended.len() as u64;
         self.heard.retain(|key, _| !ended.contains(key));
         Ok(())
