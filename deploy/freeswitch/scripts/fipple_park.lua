@@ -88,7 +88,7 @@ local function park(lot, place, ...)
   session:setVariable("valet_hold_music", music())
   if ... then
     local command = table.concat({ "lua fipple_park.lua watch", uuid, lot, ... }, " ")
-    api:execute("sched_api", "+1 none " .. command)
+    api:execute("sched_api", "+1 none " .. command .. "&")
   end
   -- A # would end valet_park, and the call.
   session:execute("block_dtmf")
@@ -133,6 +133,11 @@ end
 
 local function watch(uuid, lot, seconds, rings, phone, own)
   local _, places_of = places(lot)
+  if not places_of[uuid] then
+    -- The scheduler counts whole seconds, so this can run just before valet_park does.
+    freeswitch.msleep(500)
+    _, places_of = places(lot)
+  end
   local place = places_of[uuid]
   if not place then
     -- The call has taken somebody who was there.
