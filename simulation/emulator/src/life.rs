@@ -465,8 +465,10 @@ impl Switch {
     fn release_others(&mut self, uuid: &Uuid) {
         let Some(channel) = self.channels.get_mut(uuid) else { return };
         let Some(cause) = channel.hangup.map(|hangup| hangup.cause) else { return };
-        if let Some(Next::BridgeTo(other)) = channel.next.take() {
-            // It was to be bridged with one that waits for it now.
+        if let Some(Next::BridgeTo(other)) = channel.next.take()
+            && self.channel_variable(&other, "signal_bond").is_none_or(|bond| *bond == **uuid)
+        {
+            // It was to be bridged with one that waits for it now, unless another leg has taken it.
             self.hang_up(&other, cause, HungUpBy::Switch);
         }
         self.hang_up_other_half(uuid, cause);
