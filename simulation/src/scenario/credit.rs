@@ -51,7 +51,7 @@ impl Scenario {
             (draw.in_range(2..=4) as usize, draw.in_range(1..=3) as usize);
         self.edges =
             if self.nodes > 2 && draw.happens(300_000) { vec![self.nodes] } else { vec![] };
-        self.script_pause_ms += *draw.choose(&[0, 0, 1]).unwrap_or(&0);
+        self.script_pause_ms = *draw.choose(&[0, 0, 1]).unwrap_or(&0);
         if draw.happens(100_000) {
             return self.with_long_outage(draw.in_range(FIRST_FAULT_MS..=2 * FIRST_FAULT_MS));
         }
