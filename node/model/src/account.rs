@@ -1,7 +1,8 @@
 //! An account, and the documents that it has exactly one of.
 
-use crate::Settings;
-use crate::fields::{Fields, number, text, texts};
+use serde_json::Value;
+
+use crate::{Address, Entries, Fields, List, Settings, view, words};
 
 /// A tenant, a reseller or the provider.
 #[derive(Clone, Copy, Debug)]
@@ -23,59 +24,122 @@ impl<'a> Account<'a> {
         Settings { kind: "account", id: self.id, fields: self.fields }
     }
 
-    /// The IDs of the accounts above it, from the top.
-    pub fn ancestors(self) -> impl Iterator<Item = &'a str> {
-        texts(self.fields, "pvt_tree")
+    /// Its time zone, such as `America/Chicago`.
+    pub fn timezone(self) -> &'a str {
+        self.settings().timezone().unwrap_or("UTC")
     }
 
-    /// The gateway that the operator has chosen for its emergency calls.
-    pub fn emergency_gateway(self) -> Option<&'a str> {
-        Some(text(self.fields, "pvt_emergency_gateway")).filter(|name| !name.is_empty())
-    }
-
-    /// The expensive number classes that the operator has unblocked. Tenants cannot write these.
-    pub fn allowed_classes(self) -> impl Iterator<Item = &'a str> {
-        texts(self.fields, "pvt_allowed_classes")
+    /// What determines its numbering plan: its country, or else its time zone. May be empty.
+    pub fn place(self) -> &'a str {
+        self.country().or_else(|| self.settings().timezone()).unwrap_or_default()
     }
 }
 
-/// An account's limits.
-#[derive(Clone, Copy, Debug)]
-pub struct Limits<'a>(pub &'a Fields);
+view! {
+    impl Account {
+        /// Its name.
+        name: &'a str = "name";
+        /// Its phones' SIP realm.
+        realm: &'a str = "realm";
+        /// Its country, if it names one: see [`place`](Self::place).
+        country: Option<&'a str> = "country";
+        /// The IDs of the accounts above it, from the top.
+        ancestors: List<'a, &'a str> = "pvt_tree";
+        /// The gateway that the operator has chosen for its emergency calls.
+        emergency_gateway: Option<&'a str> = "pvt_emergency_gateway";
+        /// The expensive number classes that the operator has unblocked.
+        allowed_classes: List<'a, &'a str> = "pvt_allowed_classes";
+        /// The addresses of its other sites, by name.
+        emergency_sites: Entries<'a, Address<'a>> = "emergency_sites";
+        /// The users whom an emergency call alerts.
+        alerted_user_ids: List<'a, &'a str> = "emergency_alerts.users";
+        /// The other addresses that it alerts.
+        alerted_emails: List<'a, &'a str> = "emergency_alerts.emails";
+        /// The address for notices about the account.
+        notice_email: Option<&'a str> = "notice_email";
+        /// Its wording for voicemail emails.
+        voicemail_email: EmailTemplate<'a> = "voicemail_email";
+        /// Its wording for password resets.
+        recovery_email: EmailTemplate<'a> = "recovery_email";
+        /// The blacklists for its inbound calls.
+        blacklist_ids: List<'a, &'a str> = "blacklists";
+        /// After how many missed calls in a row an agent is logged out; 0 for never.
+        agent_misses_max: u64 = "max_connect_failures" or 3;
+        /// Where its phones fetch their configuration.
+        provisioning_url: Option<&'a str> = "provision.url";
+        /// Where they register instead of the primary switch.
+        registrar: Option<&'a str> = "provision.registrar";
+        /// The same for the backup switch.
+        backup_registrar: Option<&'a str> = "provision.backup_registrar";
+        /// The domain with SRV records for both.
+        srv_domain: Option<&'a str> = "provision.srv_domain";
+        /// The key for new phones, sealed.
+        provisioning_secret: Option<&'a Value> = "provision.secret";
+    }
+}
+
+view! {
+    /// Replaces the built-in wording of an email.
+    pub struct EmailTemplate {
+        /// The subject.
+        subject: Option<&'a str> = "subject";
+        /// The body.
+        text: Option<&'a str> = "text";
+    }
+}
+
+view! {
+    /// An account's limits.
+    pub struct Limits {
+        /// The maximum number of concurrent outbound calls; none if unlimited.
+        concurrent_calls: Option<u64> = "resource_consuming_calls";
+        /// How many documents it may have, by collection.
+        quantities: Entries<'a, u64> = "quantities";
+        /// The rate deck for its calls.
+        ratedeck_id: Option<&'a str> = "ratedeck_id";
+        /// The rate deck for its SMS.
+        sms_ratedeck_id: Option<&'a str> = "sms_ratedeck_id";
+        /// How many SMS it may send in 24 hours; negative if unlimited.
+        sms_per_day: Option<i64> = "sms_per_day";
+        /// Whether calls and SMS need credit.
+        is_prepaid: bool = "prepaid";
+        /// The percentage of its credit that each zone gets in advance.
+        credit_share: Entries<'a, u64> = "credit_share";
+        /// Where it is taxed.
+        billing_address: Address<'a> = "billing_address";
+        /// Its tax class.
+        customer_type: Option<&'a str> = "customer_type";
+    }
+}
 
 impl Limits<'_> {
     /// The document's ID.
     pub const ID: &'static str = "limits";
+}
 
-    /// The maximum number of concurrent outbound calls; none if unlimited.
-    pub fn concurrent_calls(self) -> Option<u64> {
-        number(self.0, "resource_consuming_calls")
+view! {
+    /// An account's fraud alarm.
+    pub struct FraudAlarm {
+        /// None if the alarm only warns, or has been cleared.
+        stops: Option<Stop> = "stops";
+        /// What has raised it.
+        reason: &'a str = "reason";
+        /// When, in Unix milliseconds.
+        since_ms: u64 = "since_ms";
     }
 }
 
-/// An account's fraud alarm.
-#[derive(Clone, Copy, Debug)]
-pub struct FraudAlarm<'a>(pub &'a Fields);
-
-/// The calls that a fraud alarm stops.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stop {
-    /// International, premium and satellite calls.
-    Abroad,
-    /// All chargeable calls.
-    All,
+words! {
+    /// The calls that a fraud alarm stops.
+    pub enum Stop {
+        /// International, premium and satellite calls.
+        Abroad = "abroad",
+        /// All chargeable calls.
+        All = "all",
+    }
 }
 
 impl FraudAlarm<'_> {
     /// The document's ID.
     pub const ID: &'static str = "fraud-alarm";
-
-    /// None if the alarm only warns, or has been cleared.
-    pub fn stops(self) -> Option<Stop> {
-        match text(self.0, "stops") {
-            "abroad" => Some(Stop::Abroad),
-            "all" => Some(Stop::All),
-            _ => None,
-        }
-    }
 }

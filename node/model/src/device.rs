@@ -1,7 +1,8 @@
-//! Phones and the people who use them.
+//! Phones and other SIP devices.
 
-use crate::Settings;
-use crate::fields::{Fields, nonempty, object};
+use serde_json::Value;
+
+use crate::{Entries, Fields, Settings, view, words};
 
 /// A desk phone, a softphone or a PBX that registers.
 #[derive(Clone, Copy, Debug)]
@@ -23,39 +24,66 @@ impl<'a> Device<'a> {
         Settings { kind: "device", id: self.id, fields: self.fields }
     }
 
-    /// Its SIP username.
-    pub fn sip_username(self) -> Option<&'a str> {
-        nonempty(object(self.fields, "sip")?, "username")
-    }
-
     /// The ID of the user who is hot desking there.
     pub fn guest_id(self) -> Option<&'a str> {
-        object(object(self.fields, "hotdesk")?, "users")?.keys().next().map(String::as_str)
+        self.guests().keys().next()
     }
 
     /// The ID of its current user: the guest, or else the owner.
     pub fn user_id(self) -> Option<&'a str> {
-        self.guest_id().or_else(|| nonempty(self.fields, "owner_id"))
+        self.guest_id().or_else(|| self.owner_id())
     }
 }
 
-/// A person in an account.
-#[derive(Clone, Copy, Debug)]
-pub struct User<'a> {
-    /// The document's ID.
-    pub id: &'a str,
-    /// The document.
-    pub fields: &'a Fields,
+view! {
+    impl Device {
+        /// Its name.
+        name: &'a str = "name";
+        /// The user that it belongs to.
+        owner_id: Option<&'a str> = "owner_id";
+        /// Who is hot desking there, by user ID.
+        guests: Entries<'a, &'a Value> = "hotdesk.users";
+        /// Such as `softphone`.
+        device_type: &'a str = "device_type";
+        /// Its MAC address, as it was entered.
+        mac_address: Option<&'a str> = "mac_address";
+        /// Its SIP username.
+        sip_username: Option<&'a str> = "sip.username";
+        /// Its SIP password, usually sealed.
+        sip_password: Option<&'a Value> = "sip.password";
+        /// How it authenticates. With any other word than the default, it cannot register.
+        sip_method: &'a str = "sip.method" or "password";
+        /// Its address, if it authenticates by IP.
+        sip_ip: Option<&'a str> = "sip.ip";
+        /// What it expects in the request URI.
+        invite_format: InviteFormat = "sip.invite_format" or InviteFormat::Contact;
+        /// How long its registrations last.
+        expire_seconds: Option<u64> = "sip.expire_seconds";
+        /// Whether its calls need SRTP.
+        requires_encryption: bool = "media.encryption.enforce_security";
+        /// Whether it gets MWI without a subscription.
+        wants_unsolicited_mwi: bool = "mwi_unsolicited_updates" or true;
+        /// Its make, for provisioning.
+        brand: Option<&'a str> = "provision.endpoint_brand";
+        /// Its model, for provisioning.
+        model: Option<&'a str> = "provision.endpoint_model";
+        /// Its programmable keys, by number.
+        combo_keys: Entries<'a, &'a Value> = "provision.combo_keys";
+        /// Its own provisioning key, sealed.
+        provisioning_secret: Option<&'a Value> = "provision.secret";
+        /// When it got that key, in Unix milliseconds.
+        provisioned_ms: Option<u64> = "provision.since_ms";
+    }
 }
 
-impl<'a> User<'a> {
-    /// Views a document.
-    pub fn new(id: &'a str, fields: &'a Fields) -> Self {
-        Self { id, fields }
-    }
-
-    /// The settings that devices, users and accounts have in common.
-    pub fn settings(self) -> Settings<'a> {
-        Settings { kind: "user", id: self.id, fields: self.fields }
+words! {
+    /// The user part of the request URI in calls to a device.
+    pub enum InviteFormat {
+        Contact = "contact",
+        Username = "username",
+        E164 = "e164",
+        Npan = "npan",
+        OneNpan = "1npan",
+        Route = "route",
     }
 }

@@ -2,8 +2,21 @@
 
 use serde_json::{Map, Value};
 
+use crate::Read;
+
 /// The fields of a document.
 pub type Fields = Map<String, Value>;
+
+/// The field at a path such as `sip.username`.
+pub fn at<'a, T: Read<'a>>(fields: &'a Fields, path: &str) -> Option<T> {
+    T::read(value_at(fields, path)?)
+}
+
+fn value_at<'a>(fields: &'a Fields, path: &str) -> Option<&'a Value> {
+    let mut names = path.split('.');
+    let first = fields.get(names.next()?)?;
+    names.try_fold(first, |value, name| value.get(name))
+}
 
 /// The text in a field; empty if there is none.
 pub fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
@@ -17,14 +30,12 @@ pub fn nonempty<'a>(fields: &'a Fields, name: &str) -> Option<&'a str> {
 
 /// The number in a field, also if it was written as text.
 pub fn number(fields: &Fields, name: &str) -> Option<u64> {
-    let value = fields.get(name)?;
-    value.as_u64().or_else(|| value.as_str()?.trim().parse().ok())
+    Read::read(fields.get(name)?)
 }
 
 /// The flag in a field, also if it was written as text.
 pub fn flag(fields: &Fields, name: &str) -> Option<bool> {
-    let value = fields.get(name)?;
-    value.as_bool().or_else(|| value.as_str()?.trim().parse().ok())
+    Read::read(fields.get(name)?)
 }
 
 /// The object in a field.

@@ -1,8 +1,10 @@
 //! Which setting applies: the device's, then its user's, then the account's.
 
-use crate::fields::{Fields, flag, is_enabled, nonempty, object, text};
-use crate::spelling::{class_meant, denied, privacy, privacy_meant};
-use crate::{Account, Device, User};
+use crate::spelling::{privacy, privacy_meant};
+use crate::{
+    Account, CallDirection, CallForward, CallerId, Device, Fields, List, RecordingRule, Settings,
+    User,
+};
 
 /// One side of a call.
 #[derive(Clone, Copy, Debug)]
@@ -15,20 +17,19 @@ pub struct Party<'a> {
     pub account: Account<'a>,
 }
 
-/// A name and a number. What is not set is empty.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct CallerId<'a> {
-    /// The display name.
-    pub name: &'a str,
-    /// The number, as it was entered.
-    pub number: &'a str,
-}
-
 impl<'a> Party<'a> {
+    /// The party of a device, where the IDs do not matter.
+    pub fn of(device: &'a Fields, user: Option<&'a Fields>, account: &'a Fields) -> Self {
+        Self {
+            device: Some(Device::new("", device)),
+            user: user.map(|user| User::new("", user)),
+            account: Account::new("", account),
+        }
+    }
+
     /// Its levels in order of precedence.
     pub fn levels(self) -> impl Iterator<Item = Settings<'a>> {
-        let (device, user) = (self.device.map(Device::settings), self.user.map(User::settings));
-        device.into_iter().chain(user).chain([self.account.settings()])
+        self.personal_levels().chain([self.account.settings()])
     }
 
     /// The same as documents, for settings that have no view.
@@ -43,17 +44,16 @@ impl<'a> Party<'a> {
 
     /// Whether any level has do not disturb on.
     pub fn is_on_dnd(self) -> bool {
-        self.sections("do_not_disturb").any(|dnd| flag(dnd, "enabled") == Some(true))
+        self.levels().any(Settings::is_on_dnd)
     }
 
     /// The `internal`, `external` or `emergency` caller ID. Name and number are inherited
     /// separately.
     pub fn caller_id(self, kind: &str) -> CallerId<'a> {
-        let part = |part| {
-            let mut ids = self.sections("caller_id");
-            ids.find_map(|ids| nonempty(object(ids, kind)?, part)).unwrap_or_default()
-        };
-        CallerId { name: part("name"), number: part("number") }
+        let first = |near: &'a str, far| if near.is_empty() { far } else { near };
+        self.levels().map(|level| level.caller_id(kind)).fold(CallerId::default(), |near, far| {
+            CallerId { name: first(near.name, far.name), number: first(near.number, far.number) }
+        })
     }
 
     /// What it withholds on outbound calls, such as `full`. An unknown mode must not reveal it.
@@ -63,77 +63,70 @@ impl<'a> Party<'a> {
 
     /// How it forwards calls, whether forwarding is on or not.
     pub fn forwarding(self) -> CallForward<'a> {
-        CallForward(self.sections("call_forward").next())
+        self.levels().find_map(Settings::forwarding).unwrap_or_default()
     }
 
     /// The forwarding that is on for a direct call, or for one to a ring group.
     pub fn active_forwarding(self, is_direct: bool) -> Option<CallForward<'a>> {
-        self.sections("call_forward").map(|fields| CallForward(Some(fields))).find(|forward| {
-            forward.flag("enabled", false)
+        self.levels().filter_map(Settings::forwarding).find(|forward| {
+            forward.is_enabled()
                 && !forward.number().is_empty()
-                && (is_direct || !forward.flag("direct_calls_only", false))
+                && (is_direct || !forward.is_for_direct_calls_only())
         })
     }
 
-    fn sections(self, name: &'static str) -> impl Iterator<Item = &'a Fields> {
-        self.settings().filter_map(move |fields| object(fields, name))
-    }
-}
-
-/// What devices, users and accounts have in common.
-#[derive(Clone, Copy, Debug)]
-pub struct Settings<'a> {
-    /// The document's type: `device`, `user` or `account`.
-    pub kind: &'static str,
-    /// The document's ID.
-    pub id: &'a str,
-    pub(crate) fields: &'a Fields,
-}
-
-impl Settings<'_> {
-    /// Whether it is in service.
-    pub fn is_enabled(self) -> bool {
-        is_enabled(self.fields)
+    /// Its time zone.
+    pub fn timezone(self) -> Option<&'a str> {
+        self.levels().find_map(Settings::timezone)
     }
 
-    /// Whether its `call_restriction` denies the number class with this name.
-    pub fn denies(self, class: &str) -> bool {
-        denied(self.fields).any(|key| key == class || class_meant(key) == Some(class))
-    }
-}
-
-/// Call forwarding settings, or their defaults.
-#[derive(Clone, Copy, Debug)]
-pub struct CallForward<'a>(Option<&'a Fields>);
-
-impl<'a> CallForward<'a> {
-    /// The target, as it was entered.
-    pub fn number(self) -> &'a str {
-        self.0.map_or("", |fields| text(fields, "number"))
+    /// The language of its prompts.
+    pub fn language(self) -> Option<&'a str> {
+        self.levels().find_map(Settings::language)
     }
 
-    /// Whether the target sees the original caller instead of the forwarding party.
-    pub fn keeps_caller_id(self) -> bool {
-        self.flag("keep_caller_id", true)
+    /// The zone whose switches it uses.
+    pub fn zone(self) -> Option<&'a str> {
+        self.personal_levels().find_map(Settings::zone)
     }
 
-    /// Whether the target must press 1 to accept the call.
-    pub fn requires_keypress(self) -> bool {
-        self.flag("require_keypress", true)
+    /// What BLF keys watch, without the realm that it may end with.
+    pub fn presence_id(self) -> Option<&'a str> {
+        self.personal_levels().find_map(Settings::presence_id)?.split('@').next()
     }
 
-    /// Whether the target rings instead of the phone, not along with it.
-    pub fn replaces_phone(self) -> bool {
-        self.flag("substitute", true)
+    /// The media with its music on hold. Kazoo's stream URLs are passed over.
+    pub fn music_id(self) -> Option<&'a str> {
+        self.levels().filter_map(Settings::music_id).find(|id| crate::is_media_id(id))
     }
 
-    /// Whether it applies only while the phone is unreachable.
-    pub fn is_failover(self) -> bool {
-        self.flag("failover", false)
+    /// The networks from which it may register, if they are limited. A device's list replaces the
+    /// account's; users have no say.
+    pub fn networks(self) -> Option<List<'a, &'a str>> {
+        Self { user: None, ..self }.levels().map(Settings::networks).find(|list| !list.is_blank())
     }
 
-    fn flag(self, name: &str, default: bool) -> bool {
-        self.0.and_then(|fields| flag(fields, name)).unwrap_or(default)
+    /// How its calls are recorded from the start, if they are. The nearest rule wins, even if it is
+    /// off.
+    pub fn recording(
+        self,
+        direction: CallDirection,
+        is_internal: bool,
+    ) -> Option<RecordingRule<'a>> {
+        let rule = self.levels().find_map(|level| level.recording(direction, is_internal));
+        rule.filter(|rule| rule.is_enabled())
+    }
+
+    /// The digit that starts and stops a recording, after `*`.
+    pub fn recording_key(self) -> Option<&'a str> {
+        self.levels().find_map(|level| {
+            let (key, _) = level.metaflows().find(|(_, step)| step.module() == "record_call")?;
+            matches!(key.as_bytes(), [b'0'..=b'9']).then_some(key)
+        })
+    }
+
+    fn personal_levels(self) -> impl Iterator<Item = Settings<'a>> {
+        self.device.map(Device::settings).into_iter().chain(self.user.map(User::settings))
     }
 }
 
@@ -165,6 +158,48 @@ mod tests {
         assert_eq!(party.caller_id("internal"), CallerId::default());
         assert_eq!(party.active_forwarding(true).map(CallForward::number), Some("102"));
         assert!(party.active_forwarding(false).is_none());
+    }
+
+    #[test]
+    fn blank_and_malformed_settings_are_inherited() {
+        let documents = json!([
+            { "timezone": "inherit", "language": "", "zone": 7, "presence_id": null,
+              "music_on_hold": { "media_id": "http://radio.example" } },
+            { "timezone": "Europe/Vienna", "presence_id": "101@old.example" },
+            { "timezone": "UTC", "language": "de-at", "zone": "west",
+              "music_on_hold": { "media_id": "waltz" } },
+        ]);
+        let party = party(&documents);
+        assert_eq!((party.timezone(), party.language()), (Some("Europe/Vienna"), Some("de-at")));
+        assert_eq!((party.zone(), party.presence_id()), (None, Some("101")));
+        assert_eq!(party.music_id(), Some("waltz"));
+    }
+
+    #[test]
+    fn only_a_device_replaces_the_accounts_access_list() {
+        let list = |cidrs| json!({ "access_lists": { "cidrs": cidrs } });
+        let networks = |own| {
+            let all = json!([list(own), list(json!(["::/0"])), list(json!(["192.0.2.0/24"]))]);
+            party(&all).networks().unwrap().collect::<String>()
+        };
+        assert_eq!(networks(json!([])), "192.0.2.0/24");
+        assert_eq!(networks(json!(["192.0.2.7"])), "192.0.2.7");
+    }
+
+    #[test]
+    fn a_user_can_opt_out_of_recording_but_not_out_of_the_accounts_dnd() {
+        let documents = json!([
+            {},
+            { "call_recording": { "inbound": { "onnet": { "enabled": false } } },
+              "do_not_disturb": { "enabled": false } },
+            { "call_recording": { "endpoint": { "any": { "any": { "enabled": true } } } },
+              "do_not_disturb": { "enabled": true } },
+        ]);
+        let party = party(&documents);
+        assert!(party.recording(CallDirection::Inbound, true).is_none());
+        assert!(party.recording(CallDirection::Inbound, false).is_some());
+        assert!(party.recording(CallDirection::Outbound, true).is_some());
+        assert!(party.is_on_dnd());
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::fields::{Fields, flag, is_enabled, list, nonempty, number, object, text, texts};
+use crate::{Entries, List, Read, view};
 
 /// A SIP trunk to a carrier or another PBX.
 #[derive(Clone, Copy, Debug)]
@@ -125,6 +126,15 @@ impl<'a> Trunk<'a> {
         }
     }
 
+    /// Its outbound rewrite rules under one name. Kazoo allows a list, or one rule alone.
+    pub fn outbound_formatters(self, name: &str) -> impl Iterator<Item = Formatter<'a>> + use<'a> {
+        let all = match self.formatters().get(name) {
+            Some(Value::Array(rules)) => &rules[..],
+            one => one.map(std::slice::from_ref).unwrap_or_default(),
+        };
+        all.iter().filter_map(Formatter::read).filter(|rule| rule.direction() != "inbound")
+    }
+
     /// Its gateways in order, including the disabled ones.
     pub fn gateways(self) -> impl Iterator<Item = Gateway<'a>> {
         let all = list(self.fields, "gateways").iter().map(Value::as_object).enumerate();
@@ -134,6 +144,55 @@ impl<'a> Trunk<'a> {
     /// Whether calls start at a random gateway instead of the first.
     pub fn balances_load(self) -> bool {
         text(self.fields, "gateway_strategy") == "random"
+    }
+}
+
+view! {
+    impl Trunk {
+        /// The rate deck with its costs.
+        ratedeck_id: Option<&'a str> = "ratedeck_id";
+        /// The switches that use it; all if there are none.
+        switches: List<'a, &'a str> = "switches";
+        /// Its rewrite rules, by what they rewrite.
+        formatters: Entries<'a, &'a Value> = "formatters";
+        /// Its settings by number class.
+        classifiers: Entries<'a, &'a Value> = "classifiers";
+        /// Its SMSC.
+        smpp: Option<Smpp<'a>> = "smpp";
+    }
+}
+
+view! {
+    /// A rule that rewrites a number.
+    pub struct Formatter {
+        /// The calls that it is for.
+        direction: &'a str = "direction";
+        /// The numbers that it applies to, and the part to keep.
+        regex: Option<&'a str> = "regex";
+        /// Replaces the whole number.
+        value: Option<&'a str> = "value";
+        /// Goes before the part that is kept.
+        prefix: &'a str = "prefix";
+        /// Goes after it.
+        suffix: &'a str = "suffix";
+    }
+}
+
+view! {
+    /// A carrier's SMSC.
+    pub struct Smpp {
+        /// Its host name or IP address.
+        server: &'a str = "server";
+        /// Its port.
+        port: Option<u64> = "port";
+        /// Whether the connection is encrypted.
+        uses_tls: bool = "tls";
+        /// The login.
+        system_id: &'a str = "system_id";
+        /// The password, sealed.
+        password: Option<&'a Value> = "password";
+        /// What the carrier wants in that field of a bind.
+        system_type: &'a str = "system_type";
     }
 }
 
@@ -180,6 +239,23 @@ pub struct Gateway<'a> {
     pub fields: &'a Fields,
 }
 
+view! {
+    impl Gateway {
+        /// Its host name or IP address.
+        server: &'a str = "server";
+        /// Its port.
+        port: Option<u64> = "port";
+        /// The login.
+        username: Option<&'a str> = "username";
+        /// The password, sealed.
+        password: Option<&'a Value> = "password";
+        /// Its SIP domain, if that is not the server.
+        realm: Option<&'a str> = "realm";
+        /// Whether the switch sends it OPTIONS pings.
+        is_pinged: bool = "ping" or true;
+    }
+}
+
 impl<'a> Gateway<'a> {
     /// Whether both it and its trunk are in service.
     pub fn is_enabled(self) -> bool {
@@ -220,6 +296,14 @@ impl<'a> Gateway<'a> {
     /// The codecs to offer; none for the switch's default.
     pub fn codecs(self) -> impl Iterator<Item = &'a str> {
         texts(self.fields, "codecs")
+    }
+
+    /// The headers that it adds to outbound calls. Kazoo has them in `out`, or directly.
+    pub fn headers(self) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let all = object(self.fields, "custom_sip_headers");
+        let lists = all.into_iter().chain(all.and_then(|all| object(all, "out")));
+        let headers = lists.flatten().filter(|(_, value)| !value.is_object());
+        headers.map(|(name, value)| (name.as_str(), value.as_str().unwrap_or_default()))
     }
 
     /// The domains for SIP URIs in headers, best first.

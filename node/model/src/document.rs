@@ -1,0 +1,29 @@
+//! What documents of all types have.
+
+use crate::{User, view};
+
+view! {
+    /// A document of any type.
+    pub struct Document {
+        /// Its type, such as `device`.
+        kind: &'a str = "pvt_type";
+        /// Its name. Users have none.
+        name: &'a str = "name";
+        /// The user that it belongs to.
+        owner_id: Option<&'a str> = "owner_id";
+        /// When it was created, in Gregorian seconds.
+        created: Option<u64> = "pvt_created";
+        /// When it was last changed, in Gregorian seconds.
+        modified: Option<u64> = "pvt_modified";
+    }
+}
+
+impl Document<'_> {
+    /// Its name, or a user's full name.
+    pub fn display_name(self) -> String {
+        match self.name() {
+            name if name.is_empty() || self.kind() == "user" => User::new("", self.0).full_name(),
+            name => name.to_owned(),
+        }
+    }
+}

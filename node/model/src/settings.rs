@@ -1,0 +1,131 @@
+//! The settings that devices, users and accounts have in common. [`Party`](crate::Party) decides
+//! whose apply.
+
+use crate::fields::{at, is_enabled, object};
+use crate::spelling::{class_meant, denied};
+use crate::{Entries, Fields, List, Step, view, words};
+
+/// What devices, users and accounts have in common.
+#[derive(Clone, Copy, Debug)]
+pub struct Settings<'a> {
+    /// The document's type: `device`, `user` or `account`.
+    pub kind: &'static str,
+    /// The document's ID.
+    pub id: &'a str,
+    pub(crate) fields: &'a Fields,
+}
+
+view! {
+    impl Settings {
+        /// The language of prompts, such as `en-us`.
+        language: Option<&'a str> = "language";
+        /// The zone whose switches its phones use.
+        zone: Option<&'a str> = "zone";
+        /// What BLF keys watch.
+        presence_id: Option<&'a str> = "presence_id";
+        /// Its music on hold.
+        music_id: Option<&'a str> = "music_on_hold.media_id";
+        /// Whether do not disturb is on.
+        is_on_dnd: bool = "do_not_disturb.enabled";
+        /// Its call forwarding, on or off.
+        forwarding: Option<CallForward<'a>> = "call_forward";
+        /// The networks from which phones may register.
+        networks: List<'a, &'a str> = "access_lists.cidrs";
+        /// What each digit does after `*` during a call.
+        metaflows: Entries<'a, Step<'a>> = "metaflows.numbers";
+    }
+}
+
+impl<'a> Settings<'a> {
+    /// Whether it is in service.
+    pub fn is_enabled(self) -> bool {
+        is_enabled(self.fields)
+    }
+
+    /// Its own time zone.
+    pub fn timezone(self) -> Option<&'a str> {
+        timezone(self.fields)
+    }
+
+    /// Its own `internal`, `external` or `emergency` caller ID.
+    pub fn caller_id(self, kind: &str) -> CallerId<'a> {
+        let id = object(self.fields, "caller_id").and_then(|ids| object(ids, kind));
+        let part = |part| id.and_then(|id| at(id, part)).unwrap_or_default();
+        CallerId { name: part("name"), number: part("number") }
+    }
+
+    /// Whether its `call_restriction` denies the number class with this name.
+    pub fn denies(self, class: &str) -> bool {
+        denied(self.fields).any(|key| key == class || class_meant(key) == Some(class))
+    }
+
+    /// In Kazoo, an account has one rule for itself and one for its phones.
+    pub(crate) fn recording(
+        self,
+        direction: CallDirection,
+        is_internal: bool,
+    ) -> Option<RecordingRule<'a>> {
+        let all = object(self.fields, "call_recording")?;
+        let network = if is_internal { "onnet" } else { "offnet" };
+        let scopes = [Some(all), object(all, "account"), object(all, "endpoint")];
+        let mut rules = scopes
+            .into_iter()
+            .flatten()
+            .flat_map(|one| [object(one, direction.word()), object(one, "any")]);
+        rules.find_map(|one| at(one?, network).or_else(|| at(one?, "any")))
+    }
+}
+
+/// Monster UI writes `inherit` for none.
+pub(crate) fn timezone(fields: &Fields) -> Option<&str> {
+    at(fields, "timezone").filter(|zone| *zone != "inherit")
+}
+
+/// A name and a number. What is not set is empty.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CallerId<'a> {
+    /// The display name.
+    pub name: &'a str,
+    /// The number, as it was entered.
+    pub number: &'a str,
+}
+
+view! {
+    /// Call forwarding settings.
+    pub struct CallForward {
+        /// Whether forwarding is on.
+        is_enabled: bool = "enabled";
+        /// The target, as it was entered.
+        number: &'a str = "number";
+        /// Whether the target sees the original caller instead of the forwarding party.
+        keeps_caller_id: bool = "keep_caller_id" or true;
+        /// Whether the target must press 1 to accept the call.
+        requires_keypress: bool = "require_keypress" or true;
+        /// Whether the target rings instead of the phone, not along with it.
+        replaces_phone: bool = "substitute" or true;
+        /// Whether it applies only while the phone is unreachable.
+        is_failover: bool = "failover";
+        /// Whether ring groups ignore it.
+        is_for_direct_calls_only: bool = "direct_calls_only";
+    }
+}
+
+view! {
+    /// How calls are recorded.
+    pub struct RecordingRule {
+        /// Whether they are.
+        is_enabled: bool = "enabled";
+        /// The maximum length; 0 if unlimited.
+        limit_seconds: u64 = "time_limit";
+        /// Whether both parties are told.
+        is_announced: bool = "announce";
+    }
+}
+
+words! {
+    /// Whether a party receives a call or makes it.
+    pub enum CallDirection {
+        Inbound = "inbound",
+        Outbound = "outbound",
+    }
+}
