@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 import pytest
 
-from faxes import PDF
+from fax_page import PDF
 from tenant import MOBILE, SPREADS_S, deny, step
 from waiting import wait_for
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from faxes import PDF
+from fax_page import PDF
 from lab.calls import call
 from lab.internet import Router
 from lab.office import Office

@@ -122,20 +122,4 @@ def delay(scene):
     return figures
 
 
-def cases(count):
-    """One for each kind of death, with so many trials, and the delay."""
-    titles = {
-        kill: "The node that carries a stream is killed",
-        freeze: "It is frozen, and wakes later",
-        kill_with_controllers: "It is killed together with the owner and the attached node",
-        restart: "It is restarted",
-    }
-
-    def case(strike):
-        def run(scene):
-            return trials(scene, count, strike)
-
-        run.__name__, run.__doc__ = strike.__name__, titles[strike]
-        return run
-
-    return [*map(case, titles), delay]
+STRIKES = [kill, freeze, kill_with_controllers, restart]

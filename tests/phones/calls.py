@@ -8,6 +8,9 @@ from waiting import wait_for
 # How long a phone must hear something, in seconds, to count as having heard it.
 HEARD = 1.5
 
+# How long that may take after the answer, in seconds.
+AUDIO = 4
+
 # How long a takeover may last, in seconds, before the phones do the next thing.
 TAKEOVER = 8
 
@@ -40,6 +43,12 @@ def hears(phone, tone, seconds=HEARD):
     """Checks what a phone has heard."""
     found = phone.heard(tone)
     assert found >= seconds, f"{phone.name} heard {tone} Hz for {found:.1f} s, not {seconds} s"
+
+
+def hear_each_other(one, other):
+    """Waits until there is audio in both directions."""
+    wait_for(f"{one.name} hears {other.name}", lambda: one.heard(other.tone) >= HEARD, AUDIO)
+    wait_for(f"{other.name} hears {one.name}", lambda: other.heard(one.tone) >= HEARD, AUDIO)
 
 
 @contextmanager
@@ -107,11 +116,9 @@ def transfer_between(cluster, phones, talking, victim):
         kill(cluster, owner, victim)
         called.command("transfer", "103")
         wait_for("the third phone talks", third.is_talking)
-        time.sleep(3)
+        hear_each_other(caller, third)
         assert caller.is_talking(), "the caller is gone"
-        assert not called.is_talking(), "the phone that transferred the call is still in it"
-    hears(caller, third.tone)
-    hears(third, caller.tone)
+        wait_for("the transferring phone leaves", lambda: not called.is_talking(), 2)
 
 
 def attended_transfer(cluster, phones, victim):
@@ -125,11 +132,9 @@ def attended_transfer(cluster, phones, victim):
         wait_for("the third phone talks", third.is_talking)
         kill(cluster, owner, victim)
         desk.connect(first, second)
-        time.sleep(4)
+        hear_each_other(caller, third)
         assert caller.is_talking() and third.is_talking(), "the call has ended"
-        assert not desk.is_talking(), "the phone that transferred the call is still in it"
-    hears(caller, third.tone)
-    hears(third, caller.tone)
+        wait_for("the transferring phone leaves", lambda: not desk.is_talking(), 2)
 
 
 def conference(cluster, phones, victim):
@@ -158,10 +163,8 @@ def park(cluster, phones, victim):
         kill(cluster, owner, victim)
         third.command("dial", "*35")
         wait_for("the third phone talks", third.is_talking)
-        time.sleep(3)
+        hear_each_other(caller, third)
         assert caller.is_talking() and third.is_talking(), "the call has ended"
-    hears(caller, third.tone)
-    hears(third, caller.tone)
 
 
 def page(cluster, phones, victim):

@@ -2,6 +2,7 @@
 
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from account import MOBILE, RINGS_S
 from company import accept, hears, talk
@@ -108,33 +109,20 @@ SITUATIONS = [
 ]
 
 
-def interrupted(cluster, companies, check):
-    """Every company is in another situation when the nodes die. Returns how many lost a call."""
-    failed = []
-    for victim in ["nobody", "owner", "attached", "both"]:
-        cluster.settle()
-        attached = cluster.attached()
-        owner = next(name for name in cluster.nodes if name != attached)
-        names = {"nobody": [], "owner": [owner], "attached": [attached], "both": [owner, attached]}
-        barrier = threading.Barrier(len(companies), lambda dead=names[victim]: cluster.kill(*dead))
-
-        def work(company, situation, victim=victim, barrier=barrier):
-            title = f"{situation.__doc__.removesuffix('.')}, killed: {victim}"
-            if not check(title, attempt, company, situation, barrier.wait):
-                failed.append(title)
-
-        for company in companies:
-            company.victim = owner if victim in ["owner", "both"] else None
-        threads = [
-            threading.Thread(target=work, args=pair)
-            for pair in zip(companies, SITUATIONS, strict=True)
-        ]
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
+def interrupted(cluster, companies, victim):
+    """Every company is in another situation when the nodes die. Returns a future for each."""
     cluster.settle()
-    return len(failed)
+    attached = cluster.attached()
+    owner = next(name for name in cluster.nodes if name != attached)
+    names = {"nobody": [], "owner": [owner], "attached": [attached], "both": [owner, attached]}
+    barrier = threading.Barrier(len(companies), lambda: cluster.kill(*names[victim]))
+    outcomes = {}
+    with ThreadPoolExecutor(len(companies)) as pool:
+        for company, situation in zip(companies, SITUATIONS, strict=True):
+            company.victim = owner if victim in ["owner", "both"] else None
+            outcomes[situation] = pool.submit(attempt, company, situation, barrier.wait)
+    cluster.settle()
+    return outcomes
 
 
 def attempt(company, situation, wait):

@@ -7,7 +7,6 @@ import secrets
 import shutil
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 from cluster import NODES
@@ -54,7 +53,7 @@ def switches(fipple, folder, count=1, kind=None, **options):
         yield list(map(Switch, named, RTP_PORTS))
         return
     # FreeSWITCH would outlive a test that ends without unwinding.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     nodes = [free_address() for _ in NODES]
     kind, started = kind or ManagedSwitch, []
     with contextlib.ExitStack() as stack:

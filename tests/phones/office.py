@@ -1,8 +1,6 @@
 """What people in an office do together, while somebody kills nodes."""
 
-import time
-
-from calls import calling, dial, hears, kill
+from calls import calling, dial, hear_each_other, kill
 from waiting import wait_for
 
 
@@ -18,12 +16,10 @@ def pickup(cluster, phones, victim):
             third.command("dial", "**104")
             wait_for("the third phone talks", third.is_talking)
             wait_for("the phone stops ringing", lambda: not desk.ringing)
-            time.sleep(3)
+            hear_each_other(caller, third)
             assert caller.is_talking() and third.is_talking(), "the call has ended"
     finally:
         desk.answers_itself = True
-    hears(caller, third.tone)
-    hears(third, caller.tone)
 
 
 def lamp(cluster, phones, victim):
@@ -83,9 +79,7 @@ def queue(cluster, phones, victim):
         wait_for("the agent comes", lambda: has_agent(cluster))
         wait_for("the agent's own call ends", lambda: not cluster.owner("701"))
         wait_for("the agent gets the caller", agent.is_talking, 30)
-        time.sleep(3)
-    hears(caller, agent.tone)
-    hears(agent, caller.tone)
+        hear_each_other(caller, agent)
     with calling(cluster, phones):
         agent.command("dial", "702")
         wait_for("the agent leaves", lambda: not has_agent(cluster))

@@ -2,9 +2,8 @@
 
 import json
 import subprocess
-import time
 
-from calls import calling, hears
+from calls import calling, hear_each_other
 from load import sipp
 from office import has_agent
 from phone import free_port
@@ -34,9 +33,7 @@ def programs(cluster, phones, account):
                 f"the phones talk after {request}",
                 lambda: caller.is_talking() and called.is_talking(),
             )
-            time.sleep(3)
-        hears(caller, called.tone)
-        hears(called, caller.tone)
+            hear_each_other(caller, called)
 
     desk = phones["104"]
     ask("PATCH", f"devices/{device('104')}", {"sip": {"invite_format": "e164"}})

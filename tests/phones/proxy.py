@@ -61,6 +61,11 @@ class Proxy:
         end(self.process)
         self.start()
 
+    def stop(self):
+        """Ends the proxy, and the script that updates its list."""
+        end(self.follower)
+        end(self.process)
+
     def phone(self, name, realm, password="", host="127.0.65.1"):
         """A phone behind a NAT: nothing reaches it at the address that it names."""
         phone = Peer(name, name, host, self.address, realm=realm, password=password)

@@ -51,8 +51,8 @@ def parked_caller(company):
     company.phone("101").script = answers(after=1)
     desk.transfer("800")
     wait_for("101 has parked the customer", lambda: desk.has_ended)
-    time.sleep(1)
-    slot = company.account.ask("GET", "parked_calls")["slots"]["8"]
+    ask = company.account.ask
+    slot = wait_for("slot 8 is taken", lambda: ask("GET", "parked_calls")["slots"].get("8"), 3)
     assert slot["cid_number"] == "+491701111111", slot
     customer.sound.press("#")
     talk(customer, company.phone("101").gets_call(within=PARKED_S + 5))

@@ -2,7 +2,7 @@
 
 import array
 import math
-import wave
+import struct
 
 # How long the pieces are that are looked at, in seconds.
 PIECE = 0.1
@@ -13,15 +13,17 @@ SHARE = 0.5
 # The lowest amplitude that counts as sound.
 LOUD = 300
 
+# The channels and the sample rate in a WAV header. Its lengths are zero until the call ends.
+HEADER = struct.Struct("<22xHI16x")
+
 
 def heard(path, tone):
-    """For how many seconds a recording contains a tone."""
-    try:
-        with wave.open(str(path)) as file:
-            rate, channels = file.getframerate(), file.getnchannels()
-            samples = array.array("h", file.readframes(file.getnframes()))[::channels]
-    except (wave.Error, EOFError):
+    """For how many seconds a recording contains a tone, so far."""
+    data = path.read_bytes()
+    if len(data) < HEADER.size:
         return 0.0
+    channels, rate = HEADER.unpack_from(data)
+    samples = array.array("h", data[HEADER.size : len(data) // 2 * 2])[::channels]
     length = int(rate * PIECE)
     pieces = range(0, len(samples) - length, length)
     return PIECE * sum(has_tone(samples[i : i + length], rate, tone) for i in pieces)

@@ -9,12 +9,17 @@ import urllib.error
 import urllib.request
 from contextlib import suppress
 
+import pytest
+
 import agent_trials
 from agent import Program, Relay
 from company import Company, hears, talk
 from media import STUDIO
 from peer import RINGS, answers
+from rig import running_cluster
 from waiting import wait_for
+
+pytestmark = pytest.mark.group("agents")
 
 # What the program says.
 VOICE = "announcement"
@@ -68,25 +73,30 @@ class Scene:
         return self.cluster.carrier_of(self.switch.ask("show channels"))
 
 
-def agents(cluster, check, only, trials):
-    """Tries all cases, and returns how many failed."""
-    scene, failed = Scene(cluster), 0
-    try:
-        for case in CASES + agent_trials.cases(trials):
-            if only and case.__name__ not in only:
-                continue
-            cluster.settle()
-            scene.program.streams, scene.program.reacts = [], None
-            failed += not check(case.__doc__.removesuffix("."), case, scene)
-            scene.company.forget()
-    finally:
-        scene.relay.stop()
-        cluster.settle()
-        scene.account.remove_carriers()
-    return failed
+@pytest.fixture(scope="module")
+def cluster(request):
+    with running_cluster(request, has_streams=True) as running:
+        yield running
 
 
-def conversation(scene):
+@pytest.fixture(scope="module")
+def scene(cluster):
+    scene = Scene(cluster)
+    yield scene
+    scene.relay.stop()
+    cluster.settle()
+    scene.account.remove_carriers()
+
+
+@pytest.fixture(autouse=True)
+def _reset(scene):
+    scene.cluster.settle()
+    scene.program.streams, scene.program.reacts = [], None
+    yield
+    scene.company.forget()
+
+
+def test_conversation(scene):
     """Sound in both directions, keys, marks, clear, and a goodbye that is played to its end."""
     for number in ["300", "301"]:
         call, stream = scene.call(number)
@@ -112,7 +122,7 @@ def conversation(scene):
         scene.company.forget()
 
 
-def signature(scene):
+def test_signature(scene):
     """The request is signed with an API key, which also ends the call as at Twilio."""
     call, stream = scene.call("300")
     key = scene.key["api_key"]
@@ -138,7 +148,7 @@ def signature(scene):
     wait_for("the call is unknown", lambda: end(key) == 20404)
 
 
-def hold(scene):
+def test_hold(scene):
     """A caller holds the call for 20 s: the program gets silence, and the stream goes on."""
     call, stream = scene.call("300")
     wait_for("the program hears the caller", lambda: stream.hears() == "101")
@@ -152,7 +162,7 @@ def hold(scene):
     assert not scene.program.streams and not stream.has_ended
 
 
-def unreachable(scene):
+def test_unreachable(scene):
     """A program that is down, or at an address that is not allowed, leads to the child `failed`."""
     scene.talks_to(scene.company.phone("101").call("302"), "103")
     scene.program.crash()
@@ -166,7 +176,7 @@ def unreachable(scene):
         scene.program.start()
 
 
-def program_restarts(scene):
+def test_program_restarts(scene):
     """A program that is back within seconds gets the stream again."""
     for number in ["300", "301"]:
         call, stream = scene.call(number)
@@ -182,7 +192,7 @@ def program_restarts(scene):
         scene.company.forget()
 
 
-def hand_over(scene):
+def test_hand_over(scene):
     """The caller hears music while a colleague hears the summary. Then both talk."""
     call, stream = scene.call("301")
     assert stream.parameters["hand_over_to"] == "sales"
@@ -202,7 +212,7 @@ def hand_over(scene):
     wait_for("the call ends", lambda: call.has_ended)
 
 
-def nobody_takes_over(scene):
+def test_nobody_takes_over(scene):
     """The callflow goes on if the colleague does not answer, or hangs up during the summary."""
     for script in [[RINGS], answers()]:
         scene.company.phone("104").script = script
@@ -219,7 +229,7 @@ def nobody_takes_over(scene):
         scene.company.forget()
 
 
-def listening(scene):
+def test_listening(scene):
     """A program hears both sides apart, also after its node was killed."""
     call, stream = scene.call("303")
     scene.talks_to(call, "102")
@@ -239,7 +249,7 @@ def listening(scene):
     assert not call.sound.seconds(VOICE) and not scene.program.streams
 
 
-def over_rest(scene):
+def test_over_rest(scene):
     """Over REST, a program listens to a call, and another one takes the caller."""
     call = scene.company.phone("101").call("102")
     called = scene.company.phone("102").gets_call()
@@ -275,7 +285,7 @@ def over_rest(scene):
     wait_for("the call ends", lambda: call.has_ended)
 
 
-def voicemail(scene):
+def test_voicemail(scene):
     """A message gets the transcript that a program makes of its sound."""
 
     def transcribe(stream, message):
@@ -301,7 +311,7 @@ def voicemail(scene):
     wait_for("it is stored", lambda: stored() == {stream.parameters["message_id"]: expected})
 
 
-def story(scene):
+def test_story(scene):
     """The story of a call says that a node has died, and not that the call was cut off."""
     call, stream = scene.call("301")
     wait_for("the program hears the caller", lambda: stream.hears() == "101")
@@ -323,7 +333,7 @@ def story(scene):
     assert "hangs up" in summary, summary
 
 
-def switch_crashes(scene):
+def test_switch_crashes(scene):
     """The program learns that the call is over when the switch has crashed."""
     call, stream = scene.call("301")
     wait_for("the program hears the caller", lambda: stream.hears() == "101")
@@ -335,5 +345,13 @@ def switch_crashes(scene):
         phone.register()
 
 
-CASES = [conversation, signature, hold, unreachable, program_restarts, hand_over]
-CASES += [nobody_takes_over, listening, over_rest, voicemail, story, switch_crashes]
+@pytest.mark.parametrize(
+    "strike",
+    [pytest.param(one, marks=pytest.mark.case(one.__name__)) for one in agent_trials.STRIKES],
+)
+def test_a_stream_survives_its_node(scene, options, measured, strike):
+    measured(agent_trials.trials(scene, options.trials, strike))
+
+
+def test_delay(scene, measured):
+    measured(agent_trials.delay(scene))

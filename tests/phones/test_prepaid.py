@@ -5,9 +5,13 @@ import math
 import time
 from decimal import Decimal
 
+import pytest
+
 from account import ABROAD, MOBILE
 from company import Company, hears, talk
 from waiting import wait_for
+
+pytestmark = pytest.mark.group("prepaid")
 
 # A second costs a cent, so the credit is so many seconds.
 CENTS = 150
@@ -16,24 +20,23 @@ CENTS = 150
 EARLY_S = 3
 
 
-def prepaid(cluster, check):
-    """Tries all cases, and returns how many failed."""
+@pytest.fixture(scope="module")
+def company(cluster):
     company = Company(cluster, 1)
     own, file = company.account.id, cluster.folder / "prices.csv"
     file.write_text("Prefix,Rate USD,Increment\n1312,0.60,1/1\n53,0.60,1/1\n")
     user = ["--account", own, "--for", own]
     cluster.run("rates", "import", str(file), "--deck", "retail", "--yes", *user)
     cluster.run("credit", "enable", own)
-    failed = 0
-    try:
-        for case in [no_credit, last_money, after_crash, fraud]:
-            company.forget()
-            cluster.settle()
-            failed += not check(case.__doc__.removesuffix("."), case, company)
-    finally:
-        cluster.settle()
-        company.account.remove_carriers()
-    return failed
+    yield company
+    cluster.settle()
+    company.account.remove_carriers()
+
+
+@pytest.fixture(autouse=True)
+def _reset(company):
+    company.forget()
+    company.cluster.settle()
 
 
 def balance(company):
@@ -71,7 +74,7 @@ def booked_cents(company, count):
     return {one["id"]: round(-100 * one["amount"]) for one in entries[:count]}
 
 
-def no_credit(company):
+def test_no_credit(company):
     """Without credit, an outside call is refused, and one to an extension is not."""
     caller = company.phone("101").call(MOBILE)
     wait_for("the call is refused", lambda: caller.has_ended)
@@ -81,7 +84,7 @@ def no_credit(company):
     talk(company.phone("101").call("102"), other.gets_call())
 
 
-def last_money(company):
+def test_last_money(company, measured):
     """Two calls share the last money while their node is killed, and end within it."""
     fill_up(company, CENTS)
     callers, mobiles = two_calls(company)
@@ -102,10 +105,10 @@ def last_money(company):
         return {one["uuid"]: Decimal(one["price"]) * 100 for one in records}
 
     wait_for("the records have the booked prices", lambda: prices() == booked)
-    return f"{seconds} s of {CENTS}"
+    measured(f"{seconds} s of {CENTS}")
 
 
-def after_crash(company):
+def test_after_crash(company, measured):
     """The same after `kill -9` of the switch and `sofia recover`, with no node running."""
     cluster, switch = company.cluster, company.switch
     fill_up(company, CENTS)
@@ -123,10 +126,10 @@ def after_crash(company):
     assert held - 2 * EARLY_S <= sum(seconds) <= held <= CENTS, (seconds, held)
     cluster.settle()
     wait_for("both are booked", lambda: abs(CENTS - sum(seconds) - balance(company)) <= 2)
-    return f"{seconds} s of the {held:.0f} that they held"
+    measured(f"{seconds} s of the {held:.0f} that they held")
 
 
-def fraud(company):
+def test_fraud(company):
     """Too many calls abroad raise an alarm, which stops such calls until it is cleared."""
     account, cluster = company.account, company.cluster
     fill_up(company, 10 * CENTS)

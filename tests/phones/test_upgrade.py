@@ -1,33 +1,37 @@
 """Upgrades the switch's files and the nodes in both orders, during calls."""
 
-from cluster import Cluster
+import pytest
+
 from company import Company, talk
 from peer import RINGS, Answer
-from stock_switch import install
+from rig import FIPPLE, running_nodes, running_switches
+from stock_switch import StockSwitch, install
 from waiting import wait_for
 
+pytestmark = pytest.mark.group("upgrade")
 
-def upgrade(program, previous, folder, switch, check):
-    """Tries both orders, and returns in how many of the four upgrades a call was lost."""
-    failed = 0
-    for order in [["switch", "nodes"], ["nodes", "switch"]]:
-        place = folder / order[0]
-        place.mkdir()
-        cluster = Cluster(previous, place, switch)
-        prepare(cluster, previous)
+
+@pytest.fixture
+def cluster(request, options):
+    """Nodes and a stock switch, both of the previous release."""
+    previous = options.previous or pytest.skip("--previous names no binary")
+    with running_switches(request, fipple=previous, kind=StockSwitch) as (folder, [switch]):
+        prepare(switch, folder, previous)
         try:
-            cluster.start()
-            # It stays for both upgrades, like its phones.
-            company = Company(cluster, 1)
-            for part, other in [(order[0], "old"), (order[1], "new")]:
-                title = f"the {part} are upgraded during calls, everything else is {other}"
-                title = title.replace("switch are", "switch's files are")
-                failed += not check(title, upgraded, company, part, program)
-            company.account.remove_carriers()
+            with running_nodes(folder, [switch], previous) as running:
+                yield running
         finally:
-            cluster.stop()
-            prepare(cluster, program)
-    return failed
+            prepare(switch, folder, FIPPLE)
+
+
+@pytest.mark.parametrize("order", [["switch", "nodes"], ["nodes", "switch"]], ids="-then-".join)
+def test_no_call_is_lost(cluster, order):
+    # It stays for both upgrades, like its phones.
+    company = Company(cluster, 1)
+    for part in order:
+        print(f"upgrading the {part}")
+        upgraded(company, part, FIPPLE)
+    company.account.remove_carriers()
 
 
 def upgraded(company, part, program):
@@ -46,7 +50,7 @@ def upgraded(company, part, program):
         colleagues = [company.phone(name) for name in ["102", "104", "106"]]
 
         if part == "switch":
-            prepare(cluster, program)
+            prepare(cluster.switch, cluster.folder, program)
         else:
             cluster.fipple = program
             for name in list(cluster.nodes):
@@ -69,9 +73,9 @@ def upgraded(company, part, program):
         company.forget()
 
 
-def prepare(cluster, program):
+def prepare(switch, folder, program):
     """Writes the switch's files of a release, and loads them."""
-    conf, scripts = (cluster.switch.ask(f"global_getvar {name}_dir") for name in ["conf", "script"])
-    install(program, cluster.folder, conf, scripts, cluster.switch.asked())
+    conf, scripts = (switch.ask(f"global_getvar {name}_dir") for name in ["conf", "script"])
+    install(program, folder, conf, scripts, switch.asked())
     for reload in ["reloadxml", "sofia profile internal rescan"]:
-        cluster.switch.ask(reload)
+        switch.ask(reload)

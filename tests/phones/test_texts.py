@@ -2,31 +2,39 @@
 
 import time
 
+import pytest
+
 from company import Company
 from phone import Phone
 from waiting import wait_for
+
+pytestmark = [pytest.mark.group("texts"), pytest.mark.needs("baresip")]
 
 # How many messages each phone writes, and after how many a node is killed.
 COUNT, BETWEEN_KILLS = 30, 10
 
 
-def texts(cluster, check):
-    """Tries all cases, and returns how many failed."""
+@pytest.fixture(scope="module")
+def company(cluster):
     company = Company(cluster, 1)
+    yield company
+    cluster.settle()
+    company.account.remove_carriers()
+
+
+@pytest.fixture(scope="module")
+def softphone(cluster, company):
     account = company.account
     login = {"username": "102", "realm": account.realm, "password": account.passwords["102"]}
     softphone = Phone(cluster.folder / "softphone", login, cluster.switch, 1000, contact="101")
-    failed = 0
-    try:
-        for case in [both_ways, switched_off, under_another_name, to_nobody, no_node, kills]:
-            cluster.settle()
-            company.phone("101").texts.clear()
-            failed += not check(case.__doc__.removesuffix("."), case, company, softphone)
-    finally:
-        softphone.stop()
-        cluster.settle()
-        account.remove_carriers()
-    return failed
+    yield softphone
+    softphone.stop()
+
+
+@pytest.fixture(autouse=True)
+def _reset(company):
+    company.cluster.settle()
+    company.phone("101").texts.clear()
 
 
 def gets(phone, sender, text, seconds=10):
@@ -39,7 +47,7 @@ def states(company):
     return {one["body"]: one["state"] for one in company.account.ask("GET", "sms?page_size=500")}
 
 
-def both_ways(company, softphone):
+def test_both_ways(company, softphone):
     """Two kinds of phones write to each other, and a program to both."""
     desk, text = company.phone("101"), "Grüße: 5 € ${domain} 'x' 😀"
     assert desk.write("102", text) == 202
@@ -53,7 +61,7 @@ def both_ways(company, softphone):
     wait_for("all are delivered", lambda: set(states(company).values()) == {"delivered"})
 
 
-def switched_off(company, _):
+def test_switched_off(company):
     """Messages for a phone that is off arrive when it registers, in their order."""
     for text in ["First", "Second"]:
         company.phone("101").write("104", text)
@@ -64,7 +72,7 @@ def switched_off(company, _):
     assert late.texts == [("101", "First"), ("101", "Second")], late.texts
 
 
-def under_another_name(company, softphone):
+def test_under_another_name(company, softphone):
     """Nobody writes under the name of another phone."""
     company.phone("103").write("102", "Forged", sender="101")
     company.phone("103").write("102", "Honest")
@@ -72,7 +80,7 @@ def under_another_name(company, softphone):
     assert "Forged" not in [text for _, text in softphone.texts] + list(states(company))
 
 
-def to_nobody(company, _):
+def test_to_nobody(company):
     """A phone is told when its message cannot be delivered."""
     desk = company.phone("101")
     desk.write("999", "Anybody?")
@@ -81,7 +89,7 @@ def to_nobody(company, _):
     assert states(company)["Anybody?"] == "failed"
 
 
-def no_node(company, softphone):
+def test_no_node(company, softphone):
     """A message that is written while no node is running arrives later."""
     company.cluster.kill(*list(company.cluster.nodes))
     assert company.phone("101").write("102", "In the dark") == 202
@@ -89,7 +97,7 @@ def no_node(company, softphone):
     gets(softphone, "101", "In the dark", 60)
 
 
-def kills(company, softphone):
+def test_kills(company, softphone, measured):
     """Every message arrives once and in order while each node is killed in turn."""
     cluster, desk = company.cluster, company.phone("101")
     victims, wanted = iter(sorted(cluster.nodes)), [f"Number {one}" for one in range(COUNT)]
@@ -106,4 +114,4 @@ def kills(company, softphone):
             gets(phone, sender, text, 90)
         got = [text for _, text in phone.texts if text in wanted]
         assert got == wanted, f"{phone.name} got {got}"
-    return f"{2 * COUNT} messages"
+    measured(f"{2 * COUNT} messages")

@@ -1,7 +1,10 @@
 """Phones behind a real proxy, in front of two real switches."""
 
 import time
+from contextlib import ExitStack
 from types import SimpleNamespace
+
+import pytest
 
 from account import Account
 from company import hears, talk
@@ -10,7 +13,13 @@ from media import SOUNDS
 from peer import Peer
 from phone import Phone
 from proxy import HOST, Proxy
+from rig import running_cluster
 from waiting import wait_for
+
+PROXIES = [
+    pytest.param(name, marks=[pytest.mark.group(name), pytest.mark.needs(name, "baresip")])
+    for name in ["kamailio", "opensips"]
+]
 
 
 class Office:
@@ -49,13 +58,24 @@ class Office:
         return both
 
 
+@pytest.fixture(scope="module", params=PROXIES)
+def office(request):
+    with running_cluster(request, 2) as cluster, ExitStack() as stack:
+        for switch in cluster.switches:
+            switch.trust_proxy(cluster, HOST)
+            stack.callback(switch.trust_proxy, cluster, None)
+        office = Office(cluster, request.param)
+        stack.callback(office.proxy.stop)
+        yield office
+
+
 def hang_up(one, other):
     """One party hangs up, and the other one notices."""
     one.hang_up()
     wait_for("the call ends", lambda: other.has_ended, 5)
 
 
-def calls(office):
+def test_calls(office):
     """Phones behind a NAT register and call, and either one can hang up or give up."""
     office.register()
     hang_up(*office.call())
@@ -68,14 +88,14 @@ def calls(office):
     called.forget()
 
 
-def pings(office):
+def test_pings(office):
     """The proxy pings a phone, which keeps its NAT open."""
     wait_for("a ping comes", lambda: all("OPTIONS" in one.requests for one in office.phones), 40)
     time.sleep(1)
     hang_up(*office.call())
 
 
-def over_tcp(office):
+def test_over_tcp(office):
     """baresip registers over TCP, is called, and hangs up."""
     login = {"username": "107", "realm": office.account.realm}
     login["password"] = office.account.passwords["107"]
@@ -95,7 +115,7 @@ def over_tcp(office):
         phone.stop()
 
 
-def lamps(office):
+def test_lamps(office):
     """A lamp shows a call."""
     login = {"username": "104", "realm": office.account.realm}
     login["password"] = office.account.passwords["104"]
@@ -107,7 +127,7 @@ def lamps(office):
     wait_for("the lamp is off", lambda: watcher.shows(lamp, "terminated"), 8)
 
 
-def access_lists(office):
+def test_access_lists(office):
     """An access list applies to the phone's address, which the phone cannot forge."""
     allowed, path = "127.0.65.7", f"devices/{office.account.devices['103']}"
     lists = {"order": "allow,deny", "cidrs": [f"{allowed}/32"]}
@@ -125,7 +145,7 @@ def access_lists(office):
     assert wait_for("the switch answers", lambda: call.status) == 403
 
 
-def texts(office):
+def test_texts(office):
     """A text message arrives, and nobody writes under another name."""
     writer, reader = office.phones
     assert writer.write("102", "forged", sender="104") == 403
@@ -134,7 +154,7 @@ def texts(office):
     assert reader.texts == [("101", "hello")], reader.texts
 
 
-def telephone_system(office):
+def test_telephone_system(office):
     """A telephone system gets the number that was called, also from the other switch."""
     account, home = office.account, office.register()
     account.ask("PATCH", f"devices/{account.devices['109']}", {"sip": {"invite_format": "e164"}})
@@ -151,7 +171,7 @@ def telephone_system(office):
         hang_up(*both)
 
 
-def draining(office):
+def test_draining(office):
     """Phones leave a drained switch, whose calls go on, and come back."""
     home, both = office.register(), office.call()
     left = office.cluster.run("switch", "drain", home.name)
@@ -164,7 +184,7 @@ def draining(office):
     wait_for("the phones come back", lambda: office.register() == home, 30)
 
 
-def dead_switch(office):
+def test_dead_switch(office, measured):
     """When their switch dies, phones register and call at the other one."""
     home = office.register()
     with home.dead():
@@ -173,10 +193,10 @@ def dead_switch(office):
         moved = time.monotonic() - died - 1
         hang_up(*office.call())
     wait_for("the phones come back", lambda: office.register() == home, 60)
-    return f"they were registered there after {moved:.0f} s"
+    measured(f"they were registered there after {moved:.0f} s")
 
 
-def no_node(office):
+def test_no_node(office):
     """While all nodes are down, the proxy can start, and phones register."""
     office.cluster.kill(*list(office.cluster.nodes))
     try:
@@ -184,31 +204,3 @@ def no_node(office):
         office.phones[0].register()
     finally:
         office.cluster.settle()
-
-
-def trust(cluster, proxy):
-    """Names the proxy on each switch, or none."""
-    for switch in cluster.switches:
-        switch.trust_proxy(cluster, proxy)
-
-
-def behind_proxy(cluster, kind, check):
-    """Tries all cases, and returns how many failed."""
-    cases = [
-        calls,
-        pings,
-        over_tcp,
-        lamps,
-        access_lists,
-        texts,
-        telephone_system,
-        draining,
-        dead_switch,
-        no_node,
-    ]
-    trust(cluster, HOST)
-    try:
-        office = Office(cluster, kind)
-        return sum(not check(case.__doc__.removesuffix("."), case, office) for case in cases)
-    finally:
-        trust(cluster, None)

@@ -2,33 +2,22 @@
 
 import contextlib
 import email
-import itertools
 import json
-import math
 import socketserver
-import subprocess
 import threading
 from pathlib import Path
 
+import pytest
+
 from account import Account
 from eight_steps import extension
+from fax_page import PDF, check_page
+from rig import running_nodes, running_switches
 from waiting import wait_for
 
-MACHINE = "+13125550188"
+pytestmark = [pytest.mark.group("faxes"), pytest.mark.needs("pdftoppm")]
 
-# A letter with a line of text and three bars of different lengths.
-DRAWING = "BT /F 48 Tf 60 700 Td (Prescription 4711) Tj ET"
-DRAWING += " 60 560 480 40 re 60 400 300 40 re 60 240 120 40 re f"
-PDF = f"""%PDF-1.4
-1 0 obj <</Type /Catalog /Pages 2 0 R>> endobj
-2 0 obj <</Type /Pages /Count 1 /Kids [3 0 R]>> endobj
-3 0 obj <</Type /Page /Parent 2 0 R /MediaBox [0 0 612 792] /Contents 4 0 R /Resources
-<</Font <</F <</Type /Font /Subtype /Type1 /BaseFont /Helvetica-Bold>> >> >> >> endobj
-4 0 obj <</Length {len(DRAWING)}>> stream
-{DRAWING}
-endstream endobj
-trailer <</Root 1 0 R>>
-""".encode()
+MACHINE = "+13125550188"
 
 EMAILS = []
 
@@ -44,27 +33,6 @@ class MailServer(socketserver.StreamRequestHandler):
                 text = b"".join(iter(self.rfile.readline, b".\r\n"))
                 EMAILS.append(email.message_from_bytes(text))
             self.wfile.write(b"250 ok\r\n")
-
-
-def shapes(pdf):
-    """The size of each bar in points, and the ink of the text, as poppler draws them."""
-    command = ["pdftoppm", "-gray", "-r", "72", "-"]
-    image = subprocess.run(command, input=pdf, capture_output=True, check=True).stdout
-    _, size, _, pixels = image.split(b"\n", 3)
-    width = int(size.split()[0])
-    rows = [pixels[start : start + width] for start in range(0, len(pixels), width)]
-    dark = [sum(grey < 128 for grey in row) for row in rows]
-    runs = [(length, len(list(same))) for length, same in itertools.groupby(dark) if length]
-    # Each sender prints a line at the top, which moves the page down a little.
-    return [run for run in runs if run[1] > 30], sum(dark[45:160])
-
-
-def check_page(pdf):
-    """The page looks like the one that was sent."""
-    (sent, text), (bars, ink) = shapes(PDF), shapes(pdf)
-    assert len(bars) == len(sent) == 3, bars
-    assert all(math.dist(*pair) < 5 for pair in zip(sent, bars, strict=True)), bars
-    assert 0.8 < ink / text < 1.25, f"the text has {ink} dark pixels instead of {text}"
 
 
 @contextlib.contextmanager
@@ -101,7 +69,8 @@ def kill_during_fax(cluster, far, victims):
     return "true" in seen
 
 
-def there_and_back(cluster, account, far, has_t38):
+@pytest.mark.parametrize("has_t38", [True, False], ids=["t38", "audio"])
+def test_there_and_back(cluster, account, far, has_t38):
     """Sends the page, and has the other switch send back what it has received."""
     number, file = account.number("fax"), cluster.folder / f"fax-{has_t38}.tif"
     path = f"/v2/accounts/{account.id}/faxes"
@@ -135,8 +104,28 @@ def there_and_back(cluster, account, far, has_t38):
     check_page(pdf.get_payload(decode=True))
 
 
-def faxes(cluster, far, check):
-    """Tries both kinds of carriers, and returns how many failed."""
+@pytest.fixture(scope="module")
+def site(request):
+    with running_switches(request, 2) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def far(site):
+    """The second switch, which no node controls."""
+    _, switches = site
+    return switches[1]
+
+
+@pytest.fixture(scope="module")
+def cluster(site):
+    folder, switches = site
+    with running_nodes(folder, switches[:1]) as running:
+        yield running
+
+
+@pytest.fixture(scope="module")
+def account(cluster, far):
     account = Account(cluster, 1)
     account.add_carrier("telco", far.external, "--address", far.host)
     account.ask("PUT", f"phone_numbers/{account.number('fax')}", {})
@@ -147,10 +136,6 @@ def faxes(cluster, far, check):
     mail = {"server": "{}:{}".format(*server.server_address), "encryption": "none"}
     cluster.run("docs", "put", "cluster", "email", json.dumps({**mail, "from": "pbx@pbx.example"}))
     wait_for("the gateway is there", lambda: account.id in cluster.switch.ask("sofia status"))
-    titles = {True: "a fax there and back as T.38", False: "the same as sound"}
-    try:
-        case = there_and_back, cluster, account, far
-        return sum(not check(title, *case, has_t38) for has_t38, title in titles.items())
-    finally:
-        cluster.settle()
-        cluster.run("carrier", "remove", account.id, "telco")
+    yield account
+    cluster.settle()
+    cluster.run("carrier", "remove", account.id, "telco")

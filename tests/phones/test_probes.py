@@ -6,10 +6,17 @@ import time
 from collections import deque
 from select import select
 
+import pytest
+
 from account import MOBILE, Account
+from launcher import missing
 from media import STUDIO
 from peer import Peer, answers, refuses
 from waiting import wait_for
+
+pytestmark = pytest.mark.group("probes")
+
+SWITCHES = 1 if missing(needs_second=True) else 2
 
 HOST = "127.0.63.1"
 
@@ -96,7 +103,15 @@ class Lab:
         return any(one["key"].startswith(f"probe/{about}") for one in self.cluster.run("notices"))
 
 
-def delays(lab):
+@pytest.fixture(scope="module")
+def lab(cluster):
+    lab = Lab(cluster)
+    yield lab
+    cluster.settle()
+    lab.account.remove_carriers()
+
+
+def test_delays(lab, measured):
     """A far end that adds 0, 50, 100, 200 and 1,200 ms is measured within 20 ms."""
     found = {added: lab.echo(added / 1000) for added in [1200, 0, 50, 100, 200]}
     for added, result in found.items():
@@ -106,18 +121,18 @@ def delays(lab):
         # It rings after 100 ms, and the switch's clock has steps of 20.
         assert 80 <= result["ring_ms"] < result["answer_ms"], result
     assert not lab.backup.received, "a probe has left its carrier"
-    return ", ".join(f"{added}: {result['delay_ms']}" for added, result in found.items())
+    measured(", ".join(f"{added}: {result['delay_ms']}" for added, result in found.items()))
 
 
-def loss(lab):
+def test_loss(lab, measured):
     """A path that loses every tenth packet fails."""
     result = lab.echo(loses_every=10)
     assert 7 <= result["lost_percent"] <= 13 and result["verdict"] == "failed", result
     assert lab.echo()["verdict"] == "good" and lab.state()["state"] == "up"
-    return result["reason"]
+    measured(result["reason"])
 
 
-def own_number(lab):
+def test_own_number(lab, measured):
     """An own number goes out through one carrier, and comes back through the other to `echo`."""
     number = lab.account.number("fax")
     lab.account.add_flow(["fax"], "echo", {}, {})
@@ -129,10 +144,10 @@ def own_number(lab):
 
     result = lab.call(loop, to=number)
     assert result["verdict"] == "good" and 80 <= result["delay_ms"] <= 200, result
-    return f"{result['delay_ms']} ms, of which the carriers add 80"
+    measured(f"{result['delay_ms']} ms, of which the carriers add 80")
 
 
-def killed(lab):
+def test_killed(lab):
     """Nodes that die during a call cause no failure, and no second call."""
     for victims in [lambda: [lab.cluster.attached()], lambda: list(lab.cluster.nodes)]:
 
@@ -147,7 +162,7 @@ def killed(lab):
     assert not lab.has_notice("")
 
 
-def bad_carriers(lab):
+def test_bad_carriers(lab):
     """A carrier that refuses calls, plays music or sends no sound is found, and makes a notice."""
     lab.carrier.script = refuses(503)
     assert lab.call(lambda _: None)["cause"] == "NORMAL_TEMPORARY_FAILURE"
@@ -163,8 +178,10 @@ def bad_carriers(lab):
     wait_for("the notice is cleared", lambda: not lab.has_notice(lab.account.id), 120)
 
 
-def between_switches(lab):
+def test_between_switches(lab, measured):
     """A new cluster probes its pair of switches, and finds that one has died."""
+    if reason := missing(needs_second=True):
+        pytest.skip(reason)
 
     def path():
         probes = lab.cluster.run("probes")["probes"]
@@ -176,16 +193,4 @@ def between_switches(lab):
     assert "fipple~echo" not in lab.cluster.text("records")
     with lab.cluster.switches[1].dead():
         wait_for("the pair is down", lambda: path()["state"] == "down", 160)
-    return f"{[call['delay_ms'] for call in calls]} ms; then: {path()['last']['reason']}"
-
-
-def probes(cluster, check):
-    """Tries all cases, and returns how many failed."""
-    lab = Lab(cluster)
-    cases = [delays, loss, own_number, killed, bad_carriers]
-    cases += [between_switches] if cluster.switches[1:] else []
-    try:
-        return sum(not check(case.__doc__.removesuffix("."), case, lab) for case in cases)
-    finally:
-        cluster.settle()
-        lab.account.remove_carriers()
+    measured(f"{[call['delay_ms'] for call in calls]} ms; then: {path()['last']['reason']}")
