@@ -7,7 +7,6 @@
 
 mod support;
 
-use std::io::Write;
 use std::path::Path;
 
 use fipple_protocol::esl::{EventFormat, FrameKind};
@@ -109,13 +108,9 @@ fn committed_transcripts_are_read_to_the_last_byte() {
 }
 
 #[test]
+#[ignore = "needs a directory in FIPPLE_TEST_TRANSCRIPTS"]
 fn further_transcripts_are_read_to_the_last_byte() {
-    let Ok(directory) = std::env::var("FIPPLE_TEST_TRANSCRIPTS") else {
-        // Not println!, which a passing test keeps to itself.
-        let why = b"skipped: FIPPLE_TEST_TRANSCRIPTS names no directory of further transcripts\n";
-        std::io::stderr().write_all(why).unwrap();
-        return;
-    };
+    let directory = std::env::var("FIPPLE_TEST_TRANSCRIPTS").expect("FIPPLE_TEST_TRANSCRIPTS");
     let transcripts = load(Path::new(&directory));
     let frames: usize = transcripts.iter().map(|transcript| check(transcript).frames.len()).sum();
     let bytes: usize = transcripts.iter().map(|transcript| transcript.bytes.len()).sum();

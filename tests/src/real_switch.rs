@@ -1,6 +1,5 @@
 //! A real FreeSWITCH, where there is one to test against.
 
-use std::io::Write;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Names the Event Socket of a real FreeSWITCH: `HOST:PORT:PASSWORD`, or `HOST:PORT` where the
@@ -20,19 +19,16 @@ pub struct RealSwitch {
 }
 
 impl RealSwitch {
-    /// The one that `FIPPLE_TEST_FREESWITCH` names, once no other test uses it. Without that
-    /// variable the test is reported as skipped.
-    pub fn from_environment() -> Option<Self> {
-        let Ok(text) = std::env::var(VARIABLE) else {
-            // Not println!, which a passing test keeps to itself.
-            let _unheard =
-                std::io::stderr().write_all(format!("skipped: {VARIABLE} is not set\n").as_bytes());
-            return None;
-        };
+    /// The one that `FIPPLE_TEST_FREESWITCH` names, once no other test uses it.
+    ///
+    /// # Panics
+    /// Without that variable. Tests that call this are `#[ignore]`d.
+    pub fn from_environment() -> Self {
+        let text = std::env::var(VARIABLE).expect("FIPPLE_TEST_FREESWITCH names a switch");
         let (address, password) =
             parse(&text).expect("FIPPLE_TEST_FREESWITCH is HOST:PORT or HOST:PORT:PASSWORD");
         let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-        Some(Self { address, password, _turn: turn })
+        Self { address, password, _turn: turn }
     }
 }
 

@@ -1,6 +1,5 @@
 //! Sites behind routers of their own, in network namespaces of Linux.
 
-use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Output};
 
@@ -28,17 +27,14 @@ pub struct Sites {
 }
 
 impl Sites {
-    /// Makes them. Where that cannot be done this says that the test is skipped, and yields none.
-    pub fn build(homes: usize) -> Option<Self> {
+    /// Makes them.
+    ///
+    /// # Panics
+    /// Without root, `ip` or `nft`. Tests that call this are `#[ignore]`d.
+    pub fn build(homes: usize) -> Self {
         let sites = Self { name: format!("fipple-{}", std::process::id()), homes };
-        match sites.try_build() {
-            Ok(()) => Some(sites),
-            Err(why) => {
-                // Not println!, which a passing test keeps to itself.
-                let _unheard = std::io::stderr().write_all(format!("skipped: {why}\n").as_bytes());
-                None
-            }
-        }
+        sites.try_build().expect("this test needs root, ip and nft");
+        sites
     }
 
     fn try_build(&self) -> Result<(), String> {

@@ -49,6 +49,7 @@ async fn call(leg: AudioLeg, began: Instant, minute: Arc<Mutex<Minute>>) {
     let (mut buffer, mut sent, mut heard) = ([0; 256], 0, Instant::now());
     loop {
         tokio::select! {
+            biased;
             _ = ticks.tick() => {
                 sent += 1;
                 let is_stamped = sent % STAMPS_EACH == 0;

@@ -3,9 +3,6 @@
 //! other have one owner, as every node tells it, and commands reach each of them from every node:
 //! also when that owner is killed, and the attached node after it. What the former owner sends late
 //! is refused.
-//!
-//! The switch is an emulated one, and where `FIPPLE_TEST_FREESWITCH=HOST:PORT:PASSWORD` names a
-//! real FreeSWITCH that as well.
 
 use fipple_tests::{NodeProcess, RealSwitch, TestCluster, TestSwitch, eventually};
 use serde_json::{Value, json};
@@ -26,14 +23,10 @@ struct Call {
     epoch: u64,
 }
 
-/// Runs a test against the emulated switch, and against a real one if there is one.
-fn on_each_switch(test: impl Fn(&mut Bench)) {
+fn on_emulated_switch(test: fn(&mut Bench)) {
     let emulated = TestSwitch::start(1);
     let (address, password) = (emulated.address.to_string(), "ClueCon".to_owned());
     test(&mut Bench::new(&address, &password, Some(emulated)));
-    if let Some(real) = RealSwitch::from_environment() {
-        test(&mut Bench::new(&real.address, &real.password, None));
-    }
 }
 
 impl Bench {
@@ -224,45 +217,60 @@ impl Bench {
     }
 }
 
+fn intercept(bench: &mut Bench) {
+    let (first, second) = bench.two_calls();
+    let partner = bench.dials(&second, "partner");
+    bench.command(2, &first.uuid, json!({"action": "intercept", "of": second.uuid}));
+    bench.ends(&partner);
+    bench.are_controlled(&first, &second.uuid, &second);
+}
+
 #[test]
 fn a_call_that_is_intercepted_gets_the_owner_of_the_one_that_took_it() {
-    on_each_switch(|bench| {
-        let (first, second) = bench.two_calls();
-        let partner = bench.dials(&second, "partner");
-        bench.command(2, &first.uuid, json!({"action": "intercept", "of": second.uuid}));
-        bench.ends(&partner);
-        bench.are_controlled(&first, &second.uuid, &second);
-    });
+    on_emulated_switch(intercept);
+}
+
+fn bridge(bench: &mut Bench) {
+    let (first, second) = bench.two_calls();
+    bench.command(2, &first.uuid, json!({"action": "bridge", "to": second.uuid}));
+    bench.are_controlled(&first, &second.uuid, &second);
 }
 
 #[test]
 fn calls_that_are_bridged_get_the_owner_of_the_one_that_was_commanded() {
-    on_each_switch(|bench| {
-        let (first, second) = bench.two_calls();
-        bench.command(2, &first.uuid, json!({"action": "bridge", "to": second.uuid}));
-        bench.are_controlled(&first, &second.uuid, &second);
+    on_emulated_switch(bridge);
+}
+
+fn attended_transfer(bench: &mut Bench) {
+    // Somebody with two lines talks to the caller on one and has dialled a colleague on the
+    // other.
+    let (caller, consultation) = bench.two_calls();
+    let line = bench.dials(&caller, "line");
+    let colleague = bench.dials(&consultation, "colleague");
+    // What a switch does when the phone connects the two by REFER, and then hangs up both
+    // lines.
+    let reply = bench.api(&format!("uuid_bridge {} {colleague}", caller.uuid));
+    assert!(reply.starts_with("+OK"), "{reply}");
+    bench.ends(&line);
+    bench.api(&format!("uuid_kill {}", consultation.uuid));
+    bench.ends(&consultation.uuid);
+    eventually("the switch itself says whose leg it is", || {
+        let call = bench.api(&format!("uuid_getvar {colleague} fipple_call"));
+        if call == caller.uuid { Ok(()) } else { Err(call) }
     });
+    bench.are_controlled(&caller, &colleague, &consultation);
 }
 
 #[test]
 fn a_leg_that_an_attended_transfer_connects_with_another_call_belongs_to_that() {
-    on_each_switch(|bench| {
-        // Somebody with two lines talks to the caller on one and has dialled a colleague on the
-        // other.
-        let (caller, consultation) = bench.two_calls();
-        let line = bench.dials(&caller, "line");
-        let colleague = bench.dials(&consultation, "colleague");
-        // What a switch does when the phone connects the two by REFER, and then hangs up both
-        // lines.
-        let reply = bench.api(&format!("uuid_bridge {} {colleague}", caller.uuid));
-        assert!(reply.starts_with("+OK"), "{reply}");
-        bench.ends(&line);
-        bench.api(&format!("uuid_kill {}", consultation.uuid));
-        bench.ends(&consultation.uuid);
-        eventually("the switch itself says whose leg it is", || {
-            let call = bench.api(&format!("uuid_getvar {colleague} fipple_call"));
-            if call == caller.uuid { Ok(()) } else { Err(call) }
-        });
-        bench.are_controlled(&caller, &colleague, &consultation);
-    });
+    on_emulated_switch(attended_transfer);
+}
+
+#[test]
+#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
+fn real_freeswitch_gives_joined_calls_one_owner() {
+    let real = RealSwitch::from_environment();
+    for test in [intercept, bridge, attended_transfer] {
+        test(&mut Bench::new(&real.address, &real.password, None));
+    }
 }

@@ -1,5 +1,5 @@
 //! Four machines on a real network that breaks in two: each a network namespace, on a bridge that
-//! becomes two. It needs root and `ip`, and says so where they are missing.
+//! becomes two.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -16,13 +16,10 @@ struct Network {
 }
 
 impl Network {
-    /// None where this machine has no namespaces for us.
-    fn new(machines: usize) -> Option<Self> {
+    fn new(machines: usize) -> Self {
         let network = Self { name: format!("fipple{}", std::process::id()), machines };
         let core = network.core();
-        if !ip(&["netns", "add", &core]) {
-            return None;
-        }
+        assert!(ip(&["netns", "add", &core]), "this test needs root and ip");
         for bridge in ["west", "east"] {
             assert!(
                 ip(&["-n", &core, "link", "add", bridge, "type", "bridge"]),
@@ -43,7 +40,7 @@ impl Network {
             ip(&["-n", &core, "link", "set", &port, "up"]);
             network.plug(number, "west");
         }
-        Some(network)
+        network
     }
 
     fn core(&self) -> String {
@@ -155,11 +152,9 @@ impl Drop for Machine {
 }
 
 #[test]
+#[ignore = "needs root and ip"]
 fn what_one_half_decides_holds_in_the_other_once_they_meet() {
-    let Some(network) = Network::new(5) else {
-        println!("skipped: no network namespaces (this needs root and `ip`)");
-        return;
-    };
+    let network = Network::new(5);
     let directory = std::env::temp_dir().join(format!("fipple-test-halves-{}", std::process::id()));
     let mut machines: Vec<_> =
         (1..=5).map(|number| Machine::new(&network, number, &directory)).collect();

@@ -1,6 +1,5 @@
 //! Real processes behind real routers: two homes with the same private addresses, and address
-//! translation that lets only answers in. It needs Linux, root, `ip` and `nft`, and says that it is
-//! skipped where it lacks them.
+//! translation that lets only answers in.
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -102,8 +101,9 @@ impl Machine {
 }
 
 #[test]
+#[ignore = "needs root, ip and nft"]
 fn edges_work_behind_home_routers() {
-    let Some(sites) = Sites::build(2) else { return };
+    let sites = Sites::build(2);
     let directory = std::env::temp_dir().join(format!("fipple-homes-{}", std::process::id()));
     let machine = |namespace: String, name: &str| Machine::new(namespace, &directory, name);
     let first = machine(sites.internet(), "first");

@@ -3,7 +3,6 @@
 //! with `;` between them.
 
 use std::fs::File;
-use std::io::Write;
 use std::path::Path;
 
 use fipple::Node;
@@ -16,13 +15,9 @@ use tokio::runtime::Builder;
 /// The steps of the flow `welcome`.
 const WELCOME: [&str; 3] = ["answer", "playback", "hangup"];
 
-/// What runs each foreign build; none where nobody names one.
+/// What runs each foreign build.
 fn foreign_builds() -> Vec<Vec<String>> {
-    let Ok(named) = std::env::var("FIPPLE_TEST_FOREIGN") else {
-        // Not println!, which a passing test keeps to itself.
-        let _unheard = std::io::stderr().write_all(b"skipped: FIPPLE_TEST_FOREIGN is not set\n");
-        return Vec::new();
-    };
+    let named = std::env::var("FIPPLE_TEST_FOREIGN").expect("FIPPLE_TEST_FOREIGN names builds");
     named.split(';').map(|words| words.split_whitespace().map(str::to_owned).collect()).collect()
 }
 
@@ -95,11 +90,9 @@ fn wait_for_survivors(cluster: &TestCluster, alive: &[usize]) {
 }
 
 #[test]
+#[ignore = "needs cross builds: use deploy/cross/check"]
 fn they_own_calls_take_them_over_and_outlive_the_others() {
     let foreign = foreign_builds();
-    if foreign.is_empty() {
-        return;
-    }
     let switch = TestSwitch::start(21);
     let mut cluster = TestCluster::start(2, &[&switch]);
     foreign.iter().for_each(|words| cluster.start_foreign_node(words));
@@ -205,6 +198,7 @@ fn secret_in(data_directory: &Path) -> Option<Value> {
 const SECRET: &str = "s3cret";
 
 #[test]
+#[ignore = "needs cross builds: use deploy/cross/check"]
 fn documents_pass_both_ways_and_a_backup_of_either_is_restored_on_the_other() {
     let switch = TestSwitch::start(22);
     for words in foreign_builds() {

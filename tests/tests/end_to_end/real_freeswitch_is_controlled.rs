@@ -1,7 +1,6 @@
 //! One node and a real FreeSWITCH, whose Event Socket `FIPPLE_TEST_FREESWITCH=HOST:PORT:PASSWORD`
-//! names. Without the variable nothing is tested. The switch needs mod_commands, mod_dptools,
-//! mod_hash, mod_loopback (for `null/` endpoints) and mod_tone_stream; its other calls are left
-//! alone.
+//! names. The switch needs mod_commands, mod_dptools, mod_hash, mod_loopback (for `null/`
+//! endpoints) and mod_tone_stream; its other calls are left alone.
 
 use fipple_tests::{NodeProcess, RealSwitch, eventually};
 use serde_json::{Value, json};
@@ -90,8 +89,9 @@ impl Bench {
 }
 
 #[test]
+#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
 fn real_freeswitch_is_controlled() {
-    let Some(real) = RealSwitch::from_environment() else { return };
+    let real = RealSwitch::from_environment();
     let bench = Bench::new(&real.address, &real.password);
     commands_do_what_they_say(&bench);
     what_would_end_the_call_is_refused(&bench);

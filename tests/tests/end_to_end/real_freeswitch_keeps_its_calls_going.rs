@@ -2,7 +2,6 @@
 //! `FIPPLE_TEST_FREESWITCH=HOST:PORT:PASSWORD` names, with fipple's scripts installed. Calls follow
 //! a flow of seven steps; the owner of a call, the attached node, or both are killed at every
 //! moment of every step. Each step runs once, in order, and each call ends as its flow says.
-//! Without the variable nothing is tested.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, ToSocketAddrs};
@@ -241,8 +240,9 @@ impl Drop for Stop<'_> {
 }
 
 #[test]
+#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
 fn real_freeswitch_keeps_its_calls_going() {
-    let Some(real) = RealSwitch::from_environment() else { return };
+    let real = RealSwitch::from_environment();
     let password = real.password.clone();
     let address =
         real.address.to_socket_addrs().expect("HOST:PORT").next().expect("the host has an address");

@@ -438,30 +438,24 @@ mod tests {
     #[cfg(unix)]
     #[test]
     #[expect(clippy::disallowed_methods, reason = "what another user does")]
+    #[ignore = "needs root"]
     fn what_root_writes_belongs_to_the_owner_of_the_directory() {
         use std::os::unix::fs::{MetadataExt, chown, symlink};
 
         let path = std::env::temp_dir().join(format!("fipple-disk-owner-{}", std::process::id()));
         let disk = DataDirectory::open(&path).unwrap();
-        if chown(&path, Some(7_400), Some(7_401)).is_ok() {
-            disk.replace("tokens", b"one").unwrap();
-            disk.open_storage("documents.redb").unwrap();
-            for name in ["tokens", "documents.redb"] {
-                let file = fs::metadata(path.join(name)).unwrap();
-                assert_eq!((file.uid(), file.gid()), (7_400, 7_401), "{name}");
-            }
-            let roots = path.join("roots");
-            fs::write(&roots, "").unwrap();
-            symlink(&roots, path.join("link.redb")).unwrap();
-            drop(disk.open_storage("link.redb"));
-            assert_eq!(
-                fs::metadata(roots).unwrap().uid(),
-                0,
-                "the target of a link keeps its owner"
-            );
-        } else {
-            eprintln!("skipped: this needs root");
+        chown(&path, Some(7_400), Some(7_401)).expect("this test needs root");
+        disk.replace("tokens", b"one").unwrap();
+        disk.open_storage("documents.redb").unwrap();
+        for name in ["tokens", "documents.redb"] {
+            let file = fs::metadata(path.join(name)).unwrap();
+            assert_eq!((file.uid(), file.gid()), (7_400, 7_401), "{name}");
         }
+        let roots = path.join("roots");
+        fs::write(&roots, "").unwrap();
+        symlink(&roots, path.join("link.redb")).unwrap();
+        drop(disk.open_storage("link.redb"));
+        assert_eq!(fs::metadata(roots).unwrap().uid(), 0, "the target of a link keeps its owner");
         fs::remove_dir_all(path).unwrap();
     }
 
