@@ -1,50 +1,110 @@
 # shellcheck shell=bash
-# Names and times the steps of a check script: source it, then call `step` before each step and
-# `table` at the end.
+# Runs and times the stages of a check script. The script defines a function `stage_NAME` for each,
+# including `stage_all`, and ends with `main "$@"`.
 
-step_names=()
-step_starts=()
-beside_names=()
-beside_processes=()
-beside_outputs=()
+PATH=$PATH:/usr/sbin:/sbin
 
-step() {
-    step_names+=("$*")
-    step_starts+=("$SECONDS")
-    printf '\n=== %s (after %d s)\n' "$*" "$SECONDS"
+# step TITLE COMMAND...: a failed step fails the script, but the remaining steps still run.
+step() (
+    printf '\n=== %s (after %d s)\n' "$1" "$SECONDS"
+    local TIMEFORMAT='%0R %0U %0S' times=$scratch/times.$BASHPID status wall user system failed=
+    # Not `COMMAND || ...`, which would turn off `set -e` inside a function.
+    set +e
+    { time { (set -e; "${@:2}") 2>&1; }; } 2>"$times"
+    status=$?
+    [ $status = 0 ] || { failed="FAILED: " && touch "$scratch/failed" && echo "$failed$1"; }
+    read -r wall user system < <(tail -n 1 "$times")
+    printf '%7d %7d  %s\n' "$wall" $((user + system)) "$failed$1" >>"$scratch/table"
+)
+
+# once TITLE COMMAND...: a step that several stages need. If it fails, the script ends.
+once() {
+    local done=$scratch/done.${1//[^a-zA-Z]/}
+    [ -e "$done" ] || step "$1" and_touch "$done" "${@:2}"
+    [ -e "$done" ] || exit 1
 }
 
-# beside NAME COMMAND...: runs a command beside the next steps.
+and_touch() {
+    "${@:2}"
+    touch "$1"
+}
+
+# beside COMMAND...: runs steps in the background. `join_all` prints their output.
 beside() {
-    beside_names+=("$1")
-    beside_outputs+=("$(mktemp)")
-    shift
-    "$@" >"${beside_outputs[-1]}" 2>&1 &
-    beside_processes+=("$!")
-    trap 'kill "${beside_processes[@]}" 2>/dev/null' EXIT
+    "$@" >"$scratch/output.${#background[@]}" 2>&1 &
+    background+=("$!")
 }
 
-# Waits for all commands that run beside, prints what they printed, and fails if one of them failed.
+# in_spare_time STAGE...: for `beside`. Uses only the CPU time that other steps leave.
+in_spare_time() {
+    renice -n 19 -p "$BASHPID" >/dev/null
+    stages "$@"
+}
+
 join_all() {
-    local number failed=()
-    for number in "${!beside_names[@]}"; do
-        step "the rest of: ${beside_names[number]}"
-        wait "${beside_processes[number]}" || failed+=("${beside_names[number]}")
-        cat "${beside_outputs[number]}"
-        rm "${beside_outputs[number]}"
+    local number
+    for number in "${!background[@]}"; do
+        wait "${background[number]}" || touch "$scratch/failed"
+        cat "$scratch/output.$number"
     done
-    beside_names=() beside_processes=() beside_outputs=()
-    trap - EXIT
-    [ ${#failed[@]} -eq 0 ] || { printf 'FAILED: %s\n' "${failed[@]}" >&2 && return 1; }
+    background=()
 }
 
-table() {
-    local number end
-    step_starts+=("$SECONDS")
-    printf '\n%7s  %s\n' seconds step
-    for number in "${!step_names[@]}"; do
-        end=${step_starts[number + 1]}
-        printf '%7d  %s\n' $((end - step_starts[number])) "${step_names[number]}"
+# Installs the missing ones, as root on Debian. Elsewhere, the tests say what they lack.
+install_packages() {
+    local package missing=()
+    { [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; } || return 0
+    for package; do
+        [ "$(dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] ||
+            missing+=("$package")
     done
-    printf '%7d  in all\n' "$SECONDS"
+    [ ${#missing[@]} -gt 0 ] || return 0
+    apt-get update -qq
+    # RUNLEVEL keeps servers from starting: the tests start their own.
+    DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 \
+        apt-get install -qq -y --no-install-recommends "${missing[@]}" >/dev/null
+}
+
+# check_package CHECK FIPPLE: builds the Debian package, and runs a script of deploy/debian on it.
+check_package() {
+    local package
+    command -v dpkg-deb >/dev/null || { echo "skipped: $1: this is not Debian" && return; }
+    # At the usual level, xz takes a minute for a debug build.
+    package=$(DPKG_DEB_COMPRESSOR_LEVEL=0 bash deploy/debian/build "$2")
+    bash "$1" "$package"
+}
+
+stages() {
+    local name
+    for name; do "stage_$name"; done
+}
+
+kill_trees() {
+    local process children
+    for process; do
+        mapfile -t children < <(pgrep -P "$process")
+        kill "$process" 2>/dev/null || true
+        kill_trees "${children[@]}"
+    done
+}
+
+main() {
+    local name script=${0##*/}
+    if [ "${1-}" != --unchecked ]; then
+        for name; do
+            declare -F "stage_$name" >/dev/null && continue
+            echo "usage: .ci/$script [STAGE...]" >&2
+            echo "stages: $(compgen -A function stage_ | sed s/stage_// | xargs)" >&2
+            exit 2
+        done
+        exec python3 .ci/check-skips "$script" bash ".ci/$script" --unchecked "${@:-all}"
+    fi
+    scratch=$(mktemp -d) background=()
+    trap 'kill_trees "${background[@]}"; rm -rf "$scratch"' EXIT
+    stages "${@:2}"
+    join_all
+    printf '\n%7s %7s  %s\n' seconds CPU step
+    cat "$scratch/table"
+    printf '%7d %7s  in all\n' "$SECONDS" ''
+    [ ! -e "$scratch/failed" ]
 }

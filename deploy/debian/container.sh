@@ -5,7 +5,7 @@
 cgroup=$(findmnt --first-only --noheadings --types cgroup2 --output TARGET) || true
 cgroup=${cgroup:+$cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/fipple-check-$$}
 if [ ! -x /lib/systemd/systemd ] || ! mkdir "$cgroup"; then
-    echo "skipped: this needs systemd's binaries, and permission to create a version 2 cgroup"
+    echo "skipped: $0: needs systemd's binaries, and permission to create a version 2 cgroup"
     exit 0
 fi
 init=

@@ -10,13 +10,13 @@ remove_overlay() {
 }
 trap remove_overlay EXIT
 if ! mount -t tmpfs tmpfs "$layer"; then
-    echo "skipped: this needs root, with permission to mount"
+    echo "skipped: $0: this needs root, with permission to mount"
     exit 0
 fi
 mkdir -m 755 "$layer"/{upper,work,root}
 if ! mount -t overlay overlay -o "lowerdir=/,upperdir=$layer/upper,workdir=$layer/work" \
     "$root"; then
-    echo "skipped: this machine does not support overlay mounts"
+    echo "skipped: $0: this machine does not support overlay mounts"
     exit 0
 fi
 

@@ -44,9 +44,9 @@ async function stranger({ origin, login, number, method, body }) {
   });
 }
 
-browserTest("phones in the browser", async ({ lab, open, step }) => {
+browserTest("phones in the browser", async ({ lab, open, step, context }) => {
   const real = await lab.takeRealSwitch();
-  if (!real) return console.log("skipped: use tests/phones/run --only browsers");
+  if (!real) return context.skip("needs a real switch");
   const { peers } = real;
   const voice = join(lab.folder, "voice.wav");
   execFileSync("espeak-ng", [

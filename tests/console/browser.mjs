@@ -43,7 +43,7 @@ export function browserTest(title, body) {
       context.diagnostic(`${name} (${Math.round((Date.now() - start) / 1000)} s)`);
     }
     try {
-      await body({ lab, open, step });
+      await body({ lab, open, step, context });
       assert.deepEqual(errors, []);
       hasPassed = true;
     } finally {

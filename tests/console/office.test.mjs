@@ -8,7 +8,7 @@ import { runOffice } from "./office-running.mjs";
 
 const MICROPHONE = ["--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream"];
 
-browserTest("an office", async ({ lab, open, step }) => {
+browserTest("an office", async ({ lab, open, step, context }) => {
   const real = await lab.takeRealSwitch();
   await lab.start(["alpha"]);
   const page = await open({ launch: { args: MICROPHONE }, timezoneId: "Europe/Berlin" });
@@ -16,5 +16,6 @@ browserTest("an office", async ({ lab, open, step }) => {
   await buildPeople(office);
   await buildNumbers(office);
   if (real) await callEveryPart(office);
+  else await context.test("calls through the office", { skip: "needs a real switch" });
   await runOffice(office);
 });
