@@ -328,11 +328,9 @@ async fn a_carrier_delivers_calls_to_its_own_account() {
 /// Set `FIPPLE_TEST_FREESWITCH=HOST:PORT:PASSWORD` to a switch on which `fipple switch install` has
 /// run.
 #[tokio::test]
+#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
 async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
-    let Ok(switch) = std::env::var("FIPPLE_TEST_FREESWITCH") else {
-        println!("skipped: FIPPLE_TEST_FREESWITCH is not set");
-        return;
-    };
+    let switch = std::env::var("FIPPLE_TEST_FREESWITCH").expect("FIPPLE_TEST_FREESWITCH");
     let lab = Lab::new("carriers-real").await;
     let host = lab._data.host();
     let run = |command: String| {
@@ -340,10 +338,8 @@ async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
         async move { api(&host, &switch, &command).await }
     };
     let ask = async |command: &str| run(command.to_owned()).await.unwrap();
-    if !ask("lua fipple_carriers.lua version").await.starts_with("+OK") {
-        println!("skipped: the switch lacks fipple_carriers.lua");
-        return;
-    }
+    let version = ask("lua fipple_carriers.lua version").await;
+    assert!(version.starts_with("+OK"), "the switch lacks fipple_carriers.lua: {version}");
     // Nobody listens there.
     let gateway = json!({
         "server": "127.0.0.1", "port": 9, "username": "x", "register": false, "ping": false,

@@ -282,11 +282,9 @@ mod tests {
 
     /// `FIPPLE_TEST_S3=http://127.0.0.1:9000 BUCKET ACCESS_KEY SECRET`, with an empty bucket.
     #[tokio::test]
+    #[ignore = "needs an empty bucket in FIPPLE_TEST_S3"]
     async fn a_real_store_keeps_recordings() {
-        let Ok(store) = std::env::var("FIPPLE_TEST_S3") else {
-            println!("skipped: FIPPLE_TEST_S3 is not set");
-            return;
-        };
+        let store = std::env::var("FIPPLE_TEST_S3").expect("FIPPLE_TEST_S3");
         let parts: Vec<&str> = store.split(' ').collect();
         let settings =
             settings(json!({ "endpoint": parts[0], "bucket": parts[1], "access_key": parts[2] }));

@@ -105,11 +105,9 @@ async fn a_node_that_lacks_a_message_does_not_confirm_its_recording() {
 /// Needs `FIPPLE_TEST_S3`, as in `bucket`.
 #[cfg(feature = "s3")]
 #[tokio::test]
+#[ignore = "needs an empty bucket in FIPPLE_TEST_S3"]
 async fn recordings_move_to_the_store_that_the_operator_names() {
-    let Ok(store) = std::env::var("FIPPLE_TEST_S3") else {
-        println!("skipped: FIPPLE_TEST_S3 is not set");
-        return;
-    };
+    let store = std::env::var("FIPPLE_TEST_S3").expect("FIPPLE_TEST_S3");
     let directory = TestDirectory::new("sounds-moved");
     let host = directory.host();
     let identity = found(&host, "lab", "one").unwrap();

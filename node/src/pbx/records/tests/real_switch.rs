@@ -7,11 +7,9 @@ use crate::base::testing::api;
 const CALLS: usize = 100;
 
 #[tokio::test]
+#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
 async fn a_real_switch_gives_one_record_for_each_leg() {
-    let Ok(switch) = std::env::var("FIPPLE_TEST_FREESWITCH") else {
-        println!("skipped: FIPPLE_TEST_FREESWITCH is not set");
-        return;
-    };
+    let switch = std::env::var("FIPPLE_TEST_FREESWITCH").expect("FIPPLE_TEST_FREESWITCH");
     let directory = TestDirectory::new("records-real");
     let host = directory.host();
     let run = |command: String| {
@@ -19,10 +17,7 @@ async fn a_real_switch_gives_one_record_for_each_leg() {
         async move { api(&host, &switch, &command).await }
     };
     let files = run(script::list()).await.unwrap();
-    if let Err(problem) = script::lines(&files).map(drop) {
-        println!("skipped: {problem}");
-        return;
-    }
+    script::lines(&files).map(drop).expect("the switch keeps call records");
     // No node is there while these calls begin and end.
     let mut callers = BTreeSet::new();
     for _ in 0..CALLS {
