@@ -121,10 +121,13 @@ async fn whoever_is_disabled_or_changed_is_so_at_once() {
     let is_known = async || lab.who("101", "acme.example").await.is_some();
     assert!(is_known().await);
     for document in ["a0", "ada", "phone101"] {
-        lab.patch("a0", document, json!({ "enabled": false })).await;
-        assert!(!is_known().await, "{document}");
-        lab.patch("a0", document, json!({ "enabled": true })).await;
-        assert!(is_known().await, "{document}");
+        // `fipple docs put` stores text as it is given.
+        for disabled in [json!(false), json!("false")] {
+            lab.patch("a0", document, json!({ "enabled": disabled })).await;
+            assert!(!is_known().await, "{document}: {disabled}");
+            lab.patch("a0", document, json!({ "enabled": true })).await;
+            assert!(is_known().await, "{document}");
+        }
     }
     lab.patch("a0", "phone101", json!({ "sip": { "username": "201" } })).await;
     assert!(!is_known().await);
