@@ -79,6 +79,7 @@ pub(super) struct Options {
 pub(super) async fn run(client: &Client, data_dir: &Path, wanted: Options) -> Result<(), Error> {
     let waiting = Waiting::new(data_dir.join(POSITION));
     tokio::select! {
+        // Unbiased: a busy first branch would use up the task's cooperative budget.
         () = hear(client, &wanted, &waiting) => {}
         () = serve(client, &wanted, &waiting) => {}
     }
@@ -258,6 +259,7 @@ async fn exchange(client: &Client, wanted: &Options, waiting: &Waiting) -> Resul
     let mut later: BTreeMap<String, VecDeque<Delivery>> = BTreeMap::new();
     loop {
         tokio::select! {
+            // Unbiased: a backlog of events must not starve commands, nor the reverse.
             Some(confirmed) = unconfirmed.next(), if !unconfirmed.is_empty() => {
                 let confirmed: lapin::Result<lapin::Confirmation> = confirmed;
                 if !confirmed?.is_ack() {

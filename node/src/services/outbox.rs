@@ -163,6 +163,7 @@ impl Outbox {
             }
             let due = waiting.values().min().copied();
             tokio::select! {
+                biased;
                 changed = changed.changed() => {
                     if changed.is_err() {
                         return;

@@ -138,8 +138,9 @@ pub(crate) fn group_of(account: Option<&str>, group: &str) -> String {
 impl Client {
     async fn next(mut self) -> Result<Option<(Bytes, Self)>, Error> {
         let heard = tokio::select! {
-            heard = timeout(HEARTBEAT, self.listening.next()) => heard,
+            biased;
             _ = self.leaving.wait_for(|leaving| *leaving) => return Ok(None),
+            heard = timeout(HEARTBEAT, self.listening.next()) => heard,
         };
         if self.checked_at.elapsed() >= HEARTBEAT {
             if !self.recheck.is_allowed().await {

@@ -130,6 +130,7 @@ async fn serve(state: Arc<ApiState>, mut socket: WebSocket, place: Share, is_for
     let mut heartbeat = interval_at(Instant::now() + HEARTBEAT, HEARTBEAT);
     loop {
         let answers = tokio::select! {
+            // Unbiased: a flood of requests must not starve events, nor the reverse.
             said = socket.recv() => match said {
                 Some(Ok(Message::Text(text))) => vec![client.answer(text.as_str()).await],
                 Some(Ok(Message::Close(_)) | Err(_)) | None => return,

@@ -56,6 +56,7 @@ pub(in crate::api) async fn run(state: Arc<ApiState>, mut router: Router) {
     }
     let mut leaving = state.leaving.clone();
     tokio::select! {
+        biased;
         _ = leaving.wait_for(|leaving| *leaving) => {}
         () = keep_serving(&state, router) => {}
     }

@@ -99,6 +99,7 @@ impl Inventory {
         loop {
             let silence = Duration::from_millis(INVENTORY_SILENT_MS);
             tokio::select! {
+                biased;
                 answer = &mut script => {
                     let answer = answer?;
                     if is_refused_by_gate(&answer) {

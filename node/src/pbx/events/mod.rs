@@ -205,6 +205,7 @@ impl Events {
                 }
                 is_renewed = true;
                 tokio::select! {
+                    biased;
                     () = sleep(ASK_INTERVAL) => {}
                     () = self.inner.asks.notified() => {}
                 }

@@ -116,6 +116,7 @@ impl Sounds {
                 }
             }
             tokio::select! {
+                biased;
                 changed = changed.changed() => {
                     if changed.is_err() {
                         // The node stops.

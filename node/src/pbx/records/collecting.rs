@@ -115,6 +115,7 @@ impl Records {
                 }
             };
             tokio::select! {
+                biased;
                 () = sleep(pause) => {}
                 // Somebody may want to hear the message at once.
                 Ok(()) = recorded.changed(), if pause == COLLECT_INTERVAL => {}

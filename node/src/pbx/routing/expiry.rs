@@ -73,6 +73,7 @@ impl SwitchService for Expiry {
         let mut sweeping = interval_at(Instant::now() + SWEEP_INTERVAL, SWEEP_INTERVAL);
         loop {
             let deleted = tokio::select! {
+                biased;
                 _ = looking.tick() => expire(&api, self.0.expiry_ms() / 1_000).await,
                 _ = sweeping.tick() => sweep(&api).await,
             };

@@ -117,6 +117,7 @@ impl SwitchService for Lamps {
                 }
             }
             tokio::select! {
+                biased;
                 changed = changed.changed() => {
                     if changed.is_err() {
                         // The node stops.
