@@ -1,6 +1,6 @@
 //! Calls that start on a web page.
 
-use crate::{List, view, words};
+use crate::{Fields, List, view, words};
 
 view! {
     /// A button that connects a visitor's phone with an extension.
@@ -20,7 +20,9 @@ view! {
         /// The pause between two calls.
         throttle_seconds: u64 = "throttle";
         /// How long the first phone rings.
-        ring_seconds: Option<u64> = "timeout";
+        ring_seconds: u64 = "timeout" or 30;
+        /// Calls that a release without a log has stored, as REST shows them.
+        legacy_history: List<'a, &'a Fields> = "pvt_history";
     }
 }
 

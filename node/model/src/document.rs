@@ -7,10 +7,14 @@ view! {
     pub struct Document {
         /// Its type, such as `device`.
         kind: &'a str = "pvt_type";
+        /// Its ID. Only a document in a REST body has this field.
+        id: &'a str = "id";
         /// Its name. Users have none.
         name: &'a str = "name";
         /// The user that it belongs to.
         owner_id: Option<&'a str> = "owner_id";
+        /// The PBX trunks from which a device or callflow was generated.
+        connectivity_id: Option<&'a str> = "pvt_connectivity";
         /// When it was created, in Gregorian seconds.
         created: Option<u64> = "pvt_created";
         /// When it was last changed, in Gregorian seconds.

@@ -41,5 +41,9 @@ view! {
         path: &'a str = "path";
         /// Its SHA-256, once the nodes have it.
         hash: Option<&'a str> = "sound.hash";
+        /// The size of the stored file; 0 until a node has it.
+        bytes: u64 = "sound.bytes";
+        /// The switch that holds the file until enough nodes have a copy.
+        uncollected_on: Option<&'a str> = "uncollected";
     }
 }

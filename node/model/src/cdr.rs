@@ -1,0 +1,146 @@
+//! A leg's CDR as FreeSWITCH writes it.
+
+use crate::fields::{at, text};
+use crate::{Entries, List, view};
+
+view! {
+    /// The file that mod_json_cdr writes for a leg.
+    pub struct SwitchCdr {
+        /// The channel variables at hangup.
+        variables: CdrVariables<'a> = "variables";
+        /// The dialplan applications that ran, in order.
+        applications: List<'a, CdrApplication<'a>> = "app_log.applications";
+    }
+
+    /// Channel variables. Times are in Unix microseconds, and 0 if the moment never came.
+    pub struct CdrVariables {
+        /// `inbound` or `outbound`, as the switch sees the leg.
+        direction: &'a str = "direction";
+        /// The leg's account.
+        account_id: &'a str = "fipple_account";
+        /// The leg's phone.
+        device_id: &'a str = "fipple_device";
+        /// The SIP username that was called.
+        dialed_user: Option<&'a str> = "dialed_user";
+        /// The name that this leg's phone presents.
+        own_name: Option<&'a str> = "effective_caller_id_name";
+        /// The called party's name.
+        callee_name: Option<&'a str> = "effective_callee_id_name";
+        /// The address in the From header.
+        sip_from: &'a str = "sip_from_uri";
+        /// The address in the To header.
+        sip_to: &'a str = "sip_to_uri";
+        /// The Request-URI.
+        sip_request: &'a str = "sip_req_uri";
+        /// When the leg was created.
+        created_us: u64 = "start_uepoch";
+        /// When it was answered.
+        answered_us: u64 = "answer_uepoch";
+        /// When it ended; none if the file is damaged.
+        ended_us: Option<u64> = "end_uepoch";
+        /// Its duration by the switch's count.
+        duration_seconds: Option<u64> = "duration";
+        /// Its talk time by the switch's count.
+        billing_seconds: Option<u64> = "billsec";
+        /// Such as `NORMAL_CLEARING`.
+        hangup_cause: &'a str = "hangup_cause";
+        /// The SIP message that ended it, such as `recv_bye`.
+        hangup_disposition: &'a str = "sip_hangup_disposition";
+        /// The Q.850 cause that mod_sofia reports.
+        term_cause: u64 = "sip_term_cause";
+        /// The SIP status that ended it.
+        term_status: Option<&'a str> = "sip_term_status";
+        /// The leg that it was last bridged to.
+        last_bridged_leg: Option<&'a str> = "last_bridge_to";
+        /// When a queue's agent took the call, in Unix seconds.
+        agent_answered_s: Option<u64> = "fifo_epoch_start_bridge";
+        /// `ACCOUNT/CALLS`, if a limit on concurrent calls refused it.
+        limit_reached: &'a str = "fipple_limit_reached";
+        /// The length of its last recording.
+        recorded_ms: u64 = "record_ms";
+        /// How many fax pages were transferred.
+        fax_pages: u64 = "fax_document_transferred_pages";
+        /// How spandsp describes the fax's result.
+        fax_result: &'a str = "fax_result_text";
+    }
+
+    /// Who called which number.
+    pub struct CallerProfile {
+        /// The caller ID name.
+        caller_name: &'a str = "caller_id_name";
+        /// The caller ID number.
+        caller_number: &'a str = "caller_id_number";
+        /// The called number.
+        destination: Option<&'a str> = "destination_number";
+        /// The profiles of the leg that originated this one.
+        originators: List<'a, CallerProfile<'a>> = "originator.originator_caller_profiles";
+    }
+
+    /// One run of a dialplan application.
+    pub struct CdrApplication {
+        /// The application.
+        name: &'a str = "app_name";
+        /// Its argument.
+        data: &'a str = "app_data";
+        /// When it started, in Unix microseconds.
+        started_us: u64 = "app_stamp";
+    }
+}
+
+impl<'a> SwitchCdr<'a> {
+    /// The profile that the leg started with. Each transfer prepends a new one.
+    pub fn first_profile(self) -> CallerProfile<'a> {
+        let hops: List<'_, _> = at(self.0, "callflow").unwrap_or_default();
+        hops.last().and_then(|hop| at(hop, "caller_profile")).unwrap_or_default()
+    }
+
+    /// The variables whose name is `prefix` and a number, sorted by that number.
+    pub fn numbered_variables(self, prefix: &str) -> Vec<(u64, &'a str)> {
+        let all: Entries<'_, &str> = at(self.0, "variables").unwrap_or_default();
+        let number = |name: &str| name.strip_prefix(prefix)?.parse().ok();
+        let mut found: Vec<_> = all.filter_map(|(name, it)| Some((number(name)?, it))).collect();
+        found.sort_unstable();
+        found
+    }
+}
+
+impl<'a> CdrVariables<'a> {
+    /// A variable whose name is computed, or defined by the code that sets it. Empty if unset.
+    pub fn named(self, name: &str) -> &'a str {
+        text(self.0, name)
+    }
+
+    /// The gateway or address of the leg's carrier.
+    pub fn carrier(self) -> Option<&'a str> {
+        self.first_of(&["fipple_carrier", "sip_gateway_name"])
+    }
+
+    /// The call's first leg. The switch changes `call_uuid` when the caller hangs up first.
+    pub fn call_id(self) -> Option<&'a str> {
+        self.first_of(&["fipple_call", "originator", "call_uuid"])
+    }
+
+    /// The leg that it last talked to, or was meant to.
+    pub fn other_leg(self) -> Option<&'a str> {
+        self.first_of(&["last_bridge_to", "bridge_uuid", "originator"])
+    }
+
+    /// Whether it was bridged or joined a conference.
+    pub fn was_connected(self) -> bool {
+        self.first_of(&["last_bridge_to", "bridge_uuid", "conference_name"]).is_some()
+    }
+
+    /// Whether its fax arrived in full.
+    pub fn is_fax_complete(self) -> bool {
+        self.named("fax_success") == "1"
+    }
+
+    /// A statistic of inbound RTP audio, such as `mos`.
+    pub fn inbound_rtp(self, name: &str) -> Option<f32> {
+        self.named(&format!("rtp_audio_in_{name}")).parse().ok()
+    }
+
+    fn first_of(self, names: &[&str]) -> Option<&'a str> {
+        names.iter().find_map(|name| at(self.0, name))
+    }
+}
