@@ -11,8 +11,10 @@ pub(crate) mod error;
 pub(crate) mod external;
 pub(crate) mod fair_share;
 pub(crate) mod hex;
+pub(crate) mod http_client;
 pub(crate) mod passwords;
 pub(crate) mod peer_requests;
+pub(crate) mod percent;
 pub(crate) mod problems;
 pub(crate) mod rejection;
 #[cfg(feature = "s3")]

@@ -6,12 +6,9 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
-use hyper::client::conn::http1;
 use hyper::header::{CONTENT_LENGTH, CONTENT_RANGE, HOST, RANGE};
 use hyper::{Method, Request, Response, StatusCode};
-use hyper_util::rt::TokioIo;
 use jiff::Timestamp;
 use rusty_s3::actions::ListObjectsV2;
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
@@ -19,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use crate::base::external::encrypt;
+use crate::base::http_client::{Body, send_once};
 use crate::net::{BoxStream, Host};
 
 /// How long each of the server's addresses has to accept a connection.
@@ -200,31 +198,18 @@ impl Client {
         if let Some(Range { start, end }) = range {
             request = request.header(RANGE, format!("bytes={start}-{}", end - 1));
         }
-        let request = request.body(Full::new(body)).map_err(io::Error::other)?;
+        let request = request.body(body.into()).map_err(io::Error::other)?;
         let exchanged = timeout(self.request_timeout, self.exchange(request)).await;
         exchanged.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
     }
 
-    async fn exchange(&self, request: Request<Full<Bytes>>) -> io::Result<Response<Bytes>> {
+    async fn exchange(&self, request: Request<Body>) -> io::Result<Response<Bytes>> {
         let mut stream = self.connect().await?;
         if let Some(name) = &self.tls_name {
             stream = encrypt(stream, name).await?;
         }
-        let (mut sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
-        let receive = async {
-            let response = sender.send_request(request).await.map_err(io::Error::other)?;
-            let (head, body) = response.into_parts();
-            let body = Limited::new(body, RESPONSE_MAX_BYTES).collect().await;
-            Ok(Response::from_parts(head, body.map_err(io::Error::other)?.to_bytes()))
-        };
-        tokio::pin!(receive);
-        tokio::select! {
-            biased;
-            received = &mut receive => received,
-            // The connection may end with the response already read from it.
-            _ended = connection => receive.await,
-        }
+        let (head, body) = send_once(stream, request).await?.into_parts();
+        Ok(Response::from_parts(head, body.read(RESPONSE_MAX_BYTES).await?))
     }
 
     async fn connect(&self) -> io::Result<BoxStream> {

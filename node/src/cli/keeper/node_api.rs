@@ -4,13 +4,11 @@ use std::error::Error;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::client::conn::http1;
 use hyper::header::HOST;
 use hyper::http::request::Builder;
-use hyper_util::rt::TokioIo;
 use tokio::time::timeout;
 
+use crate::base::http_client::send_once;
 use crate::cli::terminal::client::reachable;
 use crate::cli::terminal::pinned;
 use crate::net::Host;
@@ -52,15 +50,10 @@ async fn exchange(
     if let Some(certificate) = &node.certificate_pem {
         stream = pinned::connect(stream, certificate, address.ip()).await?;
     }
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    let request = request.header(HOST, address.to_string()).body(Full::<Bytes>::from(body))?;
-    // Dropping the sender ends the connection.
-    let response = async move {
-        let response = sender.send_request(request).await?;
-        if !response.status().is_success() {
-            return Err(response.status().to_string().into());
-        }
-        Ok(Limited::new(response.into_body(), RESPONSE_MAX_BYTES).collect().await?.to_bytes())
-    };
-    tokio::join!(response, connection).0
+    let request = request.header(HOST, address.to_string()).body(body.into())?;
+    let response = send_once(stream, request).await?;
+    if !response.status().is_success() {
+        return Err(response.status().to_string().into());
+    }
+    Ok(response.into_body().read(RESPONSE_MAX_BYTES).await?)
 }

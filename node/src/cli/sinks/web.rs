@@ -2,14 +2,13 @@
 
 use async_trait::async_trait;
 use hyper::Uri;
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
 use serde_json::{Map, json};
 
 use super::ledger::{Batch, Receiver};
 use super::{Problem, at_server, connect};
 use crate::Error;
 use crate::base::external::encrypt;
+use crate::base::http_client::send_once;
 use crate::net::Host;
 use crate::services::webhooks::request::{Secrets, Target, request, target};
 
@@ -41,10 +40,7 @@ impl Web {
         if let Some(name) = &self.target.tls_name {
             stream = encrypt(stream, name).await?;
         }
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-        // It ends when the server or `sender` does.
-        crate::spawn(connection);
-        match sender.send_request(request).await?.status() {
+        match send_once(stream, request).await?.status() {
             status if status.is_success() => Ok(()),
             status => Err(format!("it answers {status}").into()),
         }

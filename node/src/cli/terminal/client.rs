@@ -6,12 +6,9 @@ use std::time::Duration;
 
 use axum::body::Bytes;
 use fipple_protocol::peer::IdempotencyKey;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::client::conn::http1;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderName, IF_MATCH};
 use hyper::http::request;
 use hyper::{Method, Request};
-use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use tokio::time::timeout;
 
@@ -22,6 +19,8 @@ use crate::api::http::body::API_BODY_MAX_BYTES;
 use crate::api::{
     CHALLENGE_HEADER, IDEMPOTENCY_KEY, KeyDigest, PROOF, PublishedApi, TOKEN_HEADER, read_admin_key,
 };
+use crate::base::http_client::{Body, Connection, ResponseBody};
+pub(crate) use crate::base::percent::encoded as segment;
 use crate::net::{BoxStream, Host};
 
 /// How long the command line waits for a connection to the node of its data directory, mostly on
@@ -55,13 +54,12 @@ pub struct Reply {
 }
 
 /// An answer that is still arriving.
-pub(crate) struct Download(hyper::body::Incoming);
+pub(crate) struct Download(ResponseBody);
 
 impl Download {
     /// The next bytes; none at the end.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
-        let frame = self.0.frame().await.transpose().map_err(broken)?;
-        Ok(frame.map(|frame| frame.into_data().unwrap_or_default()))
+        self.0.next().await.map_err(broken)
     }
 }
 
@@ -219,19 +217,18 @@ impl Client {
 
     /// Sends a GET whose answer the caller reads at its own pace.
     pub(crate) async fn begin_download(&self, path: &str) -> Result<Download, Error> {
-        let stream = TokioIo::new(self.reach().await?);
-        let (mut sender, connection) = http1::handshake(stream).await.map_err(broken)?;
-        // It ends with the answer, which also reports its errors.
-        crate::spawn(async move { drop(connection.await) });
-        self.check_node(&mut sender).await.map_err(|error| self.not_running(&error.to_string()))?;
-        let request = self.head(Method::GET, path, None).body(Full::default()).map_err(broken)?;
-        let response = sender.send_request(request).await.map_err(broken)?;
+        let mut connection = Connection::open(self.reach().await?).await.map_err(broken)?;
+        self.check_node(&mut connection)
+            .await
+            .map_err(|error| self.not_running(&error.to_string()))?;
+        let request = self.head(Method::GET, path, None).body(Body::empty()).map_err(broken)?;
+        let response = connection.send(request).await.map_err(broken)?;
         let (status, body) = (response.status().as_u16(), response.into_body());
         if status == 200 {
             return Ok(Download(body));
         }
-        let body = Limited::new(body, CLIENT_ANSWER_MAX_BYTES).collect().await.map_err(broken)?;
-        envelope(&Reply { status, body: body.to_bytes() }).and(Err(broken(status)))
+        let body = body.read(CLIENT_ANSWER_MAX_BYTES).await.map_err(broken)?;
+        envelope(&Reply { status, body }).and(Err(broken(status)))
     }
 
     /// Any request, with any answer.
@@ -332,7 +329,7 @@ impl Client {
     /// anyone on the machine can listen on its port.
     async fn check_node(
         &self,
-        sender: &mut http1::SendRequest<Full<Bytes>>,
+        connection: &mut Connection,
     ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
         if !self.proves_key {
             return Ok(());
@@ -343,15 +340,15 @@ impl Client {
         let request = Request::get("/health")
             .header(HOST, self.api.address.to_string())
             .header(CHALLENGE_HEADER, &challenge)
-            .body(Full::default())?;
-        let response = sender.send_request(request).await?;
-        let body = Limited::new(response.into_body(), CLIENT_ANSWER_MAX_BYTES).collect().await?;
-        let answer: Value = serde_json::from_slice(&body.to_bytes()).unwrap_or_default();
+            .body(Body::empty())?;
+        let response = connection.send(request).await?;
+        let body = response.into_body().read(CLIENT_ANSWER_MAX_BYTES).await?;
+        let answer: Value = serde_json::from_slice(&body).unwrap_or_default();
         let proof = KeyDigest::of(self.admin_key.as_bytes()).proof(challenge.as_bytes());
         if answer[PROOF] != proof {
             return Err("another program is using this port, so the admin key was not sent".into());
         }
-        Ok(sender.ready().await?)
+        Ok(connection.ready().await?)
     }
 
     async fn exchange(
@@ -362,25 +359,11 @@ impl Client {
         body: Bytes,
         header: Option<(HeaderName, String)>,
     ) -> Result<Reply, Box<dyn std::error::Error + Send + Sync>> {
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-        let request = self.head(method, path, header).body(Full::new(body))?;
-        let exchange = async {
-            self.check_node(&mut sender).await?;
-            let response = sender.send_request(request).await?;
-            let status = response.status().as_u16();
-            let body = Limited::new(response.into_body(), CLIENT_ANSWER_MAX_BYTES)
-                .collect()
-                .await?
-                .to_bytes();
-            Ok(Reply { status, body })
-        };
-        tokio::pin!(exchange);
-        tokio::select! {
-            biased;
-            reply = &mut exchange => reply,
-            // The connection may end with the answer already read into it.
-            _ended = connection => exchange.await,
-        }
+        let mut connection = Connection::open(stream).await?;
+        let request = self.head(method, path, header).body(body.into())?;
+        self.check_node(&mut connection).await?;
+        let (head, body) = connection.send(request).await?.into_parts();
+        Ok(Reply { status: head.status.as_u16(), body: body.read(CLIENT_ANSWER_MAX_BYTES).await? })
     }
 }
 
@@ -429,25 +412,9 @@ pub(crate) fn reachable(address: SocketAddr) -> SocketAddr {
     SocketAddr::new(ip, address.port())
 }
 
-/// `text` as one segment of a path.
-pub(crate) fn segment(text: &str) -> String {
-    let encode = |byte: u8| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => {
-            char::from(byte).to_string()
-        }
-        _ => format!("%{byte:02X}"),
-    };
-    text.bytes().map(encode).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_segment_stays_one_segment() {
-        assert_eq!(segment("a/../b c?"), "a%2F..%2Fb%20c%3F");
-    }
 
     #[test]
     fn each_invalid_field_is_named() {

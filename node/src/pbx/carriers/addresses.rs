@@ -4,6 +4,8 @@ use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
+use ipnet::IpNet;
+
 /// The most networks of a carrier: the switch reads no more than 100 from a list. Most carriers
 /// have five.
 pub(super) const NETWORKS_MAX: usize = 90;
@@ -22,10 +24,7 @@ const UNKNOWN: &str = "WARNING fipple: a carrier at ${sip_network_ip} calls $1 a
 
 /// An address such as `192.0.2.10`, or all that begin with the same bits: `198.51.100.0/24`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Network {
-    address: IpAddr,
-    bits: u32,
-}
+pub(crate) struct Network(IpNet);
 
 /// The text is not an address or a network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,23 +33,7 @@ pub(crate) struct NotANetwork;
 impl Network {
     /// Whether an address belongs to it.
     pub(crate) fn contains(&self, address: IpAddr) -> bool {
-        beginning(address.to_canonical(), self.bits) == Some(self.address)
-    }
-}
-
-/// An address with all bits after the first few set to 0; none if it has fewer bits.
-fn beginning(address: IpAddr, bits: u32) -> Option<IpAddr> {
-    match address {
-        IpAddr::V4(address) => {
-            let rest = 32_u32.checked_sub(bits)?;
-            let mask = u32::MAX.checked_shl(rest).unwrap_or_default();
-            Some(IpAddr::from((u32::from(address) & mask).to_be_bytes()))
-        }
-        IpAddr::V6(address) => {
-            let rest = 128_u32.checked_sub(bits)?;
-            let mask = u128::MAX.checked_shl(rest).unwrap_or_default();
-            Some(IpAddr::from((u128::from(address) & mask).to_be_bytes()))
-        }
+        self.0.contains(&address.to_canonical())
     }
 }
 
@@ -70,14 +53,14 @@ impl FromStr for Network {
             None => all,
         };
         // A whole internet is nobody's address.
-        let address = beginning(address, bits).filter(|_| bits > 0).ok_or(NotANetwork)?;
-        Ok(Self { address, bits })
+        let network = IpNet::new(address, bits).ok().filter(|_| bits > 0).ok_or(NotANetwork)?;
+        Ok(Self(network.trunc()))
     }
 }
 
 impl fmt::Display for Network {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.address, self.bits)
+        self.0.fmt(f)
     }
 }
 

@@ -8,11 +8,13 @@ use std::net::IpAddr;
 
 use fipple_callflow::gateway_name;
 use fipple_model::is_enabled;
+use percent_encoding::{AsciiSet, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
 
 use super::addresses::Network;
 use crate::base::hex::to_hex;
+use crate::base::percent;
 use crate::control::switch::{LIFELINE, PROBE};
 
 /// The most gateways of a carrier. The text of each has up to 4 KB.
@@ -136,14 +138,8 @@ fn host(text: &str) -> Option<String> {
 
 /// A username as the user part of a SIP URI.
 fn user_part(username: &str) -> String {
-    username.bytes().fold(String::new(), |mut user, byte| {
-        // Writing to a string cannot fail.
-        let _ = match byte.is_ascii_alphanumeric() || b"+-_.".contains(&byte) {
-            true => write!(user, "{}", char::from(byte)),
-            false => write!(user, "%{byte:02X}"),
-        };
-        user
-    })
+    const ESCAPED: &AsciiSet = &percent::ESCAPED.remove(b'+').add(b'~');
+    utf8_percent_encode(username, ESCAPED).collect()
 }
 
 /// A value of an XML attribute. FreeSWITCH also looks for its own commands and variables in the

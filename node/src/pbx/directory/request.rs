@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use super::guessing::Attempt;
+use crate::base::percent::decoded;
 
 /// The largest form that is read, in bytes. A registration takes about 1,200 bytes and the phone's
 /// own `X-` headers. A call to a phone also takes the variables of the call.
@@ -46,28 +47,6 @@ impl<'a> Request<'a> {
         let user = last("user").filter(|_| last("key").is_none_or(|key| key == "id"));
         Some(Self { realm, user, profile: field("sip_profile"), attempt: Attempt::read(form) })
     }
-}
-
-/// Undoes the URL encoding. The switch encodes a space as `%20`, and leaves `+` alone.
-pub(super) fn decoded(value: &str) -> Cow<'_, str> {
-    if !value.contains('%') {
-        return Cow::Borrowed(value);
-    }
-    let (mut bytes, mut rest) = (Vec::with_capacity(value.len()), value.as_bytes());
-    while let Some((first, after)) = rest.split_first() {
-        let digit = |place: usize| after.get(place).and_then(|byte| char::from(*byte).to_digit(16));
-        match (first, digit(0), digit(1)) {
-            (b'%', Some(high), Some(low)) => {
-                bytes.push((high * 16 + low) as u8);
-                rest = &after[2..];
-            }
-            _ => {
-                bytes.push(*first);
-                rest = after;
-            }
-        }
-    }
-    Cow::Owned(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(test)]
@@ -127,13 +106,5 @@ mod tests {
         );
         assert_eq!(read(&long), None);
         assert_eq!(read(&format!("action=sip_auth&{long}&user=101")), Some(("a".into(), None)));
-    }
-
-    #[test]
-    fn encoded_values_are_decoded_and_damaged_ones_stay() {
-        assert_eq!(decoded("a%40b+c%20%C3%A4"), "a@b+c ä");
-        assert_eq!(decoded("100%&%4&%zz"), "100%&%4&%zz");
-        assert_eq!(decoded("%+1%"), "%+1%");
-        assert_eq!(decoded("%FF"), "\u{fffd}");
     }
 }

@@ -1,5 +1,7 @@
 //! The commands and answers of `fipple_records.lua`, which hands over the switch's files.
 
+use crate::base::percent;
+
 /// How many names a node asks for at once: what the script returns at most.
 pub(super) const LISTED_FILES: usize = 1_000;
 
@@ -77,26 +79,11 @@ pub(super) fn file(line: &str) -> Option<(&str, Content<'_>)> {
 
 /// The UUID of the leg that a file is about. The script writes unusual characters as `%XX`.
 pub(super) fn uuid_of(name: &str) -> String {
-    percent_decoded(stem(name).unwrap_or(name))
+    percent::decoded(stem(name).unwrap_or(name)).into_owned()
 }
 
 fn stem(name: &str) -> Option<&str> {
     SUFFIXES.iter().find_map(|suffix| name.strip_suffix(suffix))
-}
-
-pub(super) fn percent_decoded(text: &str) -> String {
-    let mut parts = text.split('%');
-    let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
-    for part in parts {
-        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => {
-                bytes.push(byte);
-                bytes.extend_from_slice(&part.as_bytes()[2..]);
-            }
-            None => bytes.extend_from_slice(part.as_bytes()),
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 #[cfg(test)]
@@ -133,7 +120,7 @@ mod tests {
             assert!(!is_name(name), "{name}");
         }
         assert_eq!(uuid_of("a%20b%C3%A9.cdr.json"), "a b\u{e9}");
-        assert_eq!(uuid_of("100%.cdr.json"), "100");
-        assert_eq!(uuid_of("%\u{e9}x.cdr.json"), "\u{e9}x");
+        assert_eq!(uuid_of("100%.cdr.json"), "100%");
+        assert_eq!(uuid_of("%\u{e9}x.cdr.json"), "%\u{e9}x");
     }
 }

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::cdr::Parsed;
 use super::record::source;
-use super::script::percent_decoded;
+use crate::base::percent;
 
 /// Deeper than anything that FreeSWITCH writes.
 const DEPTH_MAX: usize = 16;
@@ -34,7 +34,9 @@ pub(super) fn parse(content: &str) -> Parsed {
             }
         } else if let Some((text, _)) = rest.rsplit_once("</") {
             let (fields, value) = match path.get(1..).unwrap_or_default() {
-                ["variables"] if !has_variables => (&mut variables, percent_decoded(text)),
+                ["variables"] if !has_variables => {
+                    (&mut variables, percent::decoded(text).into_owned())
+                }
                 ["callflow", "caller_profile"] => (&mut profile, unescape(text)),
                 ["callflow", "caller_profile", "originator", _] => {
                     (&mut originator, unescape(text))

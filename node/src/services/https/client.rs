@@ -7,12 +7,11 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use http_body_util::Limited;
 use hyper::Request;
-use hyper::client::conn::http1;
 use hyper::header::{HOST, USER_AGENT};
-use hyper_util::rt::TokioIo;
 use instant_acme::{BodyWrapper, BytesResponse, HttpClient};
 
 use crate::base::external::encrypt;
+use crate::base::http_client::{Body, send_once};
 use crate::net::Network;
 
 /// The longest answer, in bytes. A chain of certificates has a few thousand.
@@ -45,14 +44,11 @@ async fn send(
         }
     }
     let stream = encrypt(stream?, server.host().trim_matches(['[', ']'])).await?;
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    // It ends when the answer has been read.
-    crate::spawn(connection);
     *request.uri_mut() = uri.path_and_query().map_or("/", |path| path.as_str()).parse()?;
     request.headers_mut().insert(HOST, server.as_str().parse()?);
     request
         .headers_mut()
         .insert(USER_AGENT, concat!("fipple/", env!("CARGO_PKG_VERSION")).parse()?);
-    let response = sender.send_request(request).await?;
+    let response = send_once(stream, request.map(Body::new)).await?;
     Ok(response.map(|body| Limited::new(body, ANSWER_MAX_BYTES)).into())
 }

@@ -1,23 +1,20 @@
 //! Sends events to webhooks.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::{Bytes, Incoming};
-use hyper::client::conn::http1::{self, SendRequest};
+use hyper::StatusCode;
+use hyper::body::Bytes;
 use hyper::header::RETRY_AFTER;
-use hyper::{Request, Response, StatusCode};
-use hyper_util::rt::TokioIo;
 use tokio::time::{Instant, timeout};
 
 use super::address::{Purpose, connect};
 use super::request::{Secrets, Target, request, target};
 use super::tax_answer;
 use crate::base::external::{Problem, encrypt};
+use crate::base::http_client::{Connection, Request, Response};
 use crate::net::Locked;
 use crate::pbx::accounts::webhook_login::URL_PASSWORD;
 use crate::pbx::routing::pivot::PivotClient;
@@ -36,8 +33,6 @@ const KEPT_MAX: usize = 256;
 
 /// How much of other responses is read so that their connections can be kept.
 const READ_MAX_BYTES: usize = 64 * 1024;
-
-type Connection = SendRequest<Full<Bytes>>;
 
 /// An account and its server. Another account may not be allowed to use the same connection.
 type Server = (String, Target);
@@ -110,21 +105,18 @@ impl WebClient {
     async fn exchange(
         &self,
         server: Server,
-        mut request: Request<Full<Bytes>>,
+        mut request: Request,
         max_bytes: usize,
     ) -> Result<ServerResponse, Problem> {
         if let Some(mut connection) = self.take(&server) {
-            match connection.try_send_request(request).await {
+            match connection.try_send(request).await? {
                 Ok(answer) => return Ok(self.read(server, connection, answer, max_bytes).await),
                 // The server has closed it meanwhile, and got nothing.
-                Err(mut failed) => match failed.take_message() {
-                    Some(unsent) => request = unsent,
-                    None => return Err(io::Error::other(failed.into_error()).into()),
-                },
+                Err(unsent) => request = unsent,
             }
         }
         let mut connection = self.connect(&server).await?;
-        let answer = connection.send_request(request).await.map_err(io::Error::other)?;
+        let answer = connection.send(request).await?;
         Ok(self.read(server, connection, answer, max_bytes).await)
     }
 
@@ -133,7 +125,7 @@ impl WebClient {
         &self,
         server: Server,
         connection: Connection,
-        answer: Response<Incoming>,
+        answer: Response,
         max_bytes: usize,
     ) -> ServerResponse {
         let status = answer.status();
@@ -141,11 +133,10 @@ impl WebClient {
             matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
         let pause = answer.headers().get(RETRY_AFTER).filter(|_| asks_to_wait);
         let pause = pause.and_then(|pause| pause.to_str().ok()?.parse().ok());
-        let body = Limited::new(answer.into_body(), max_bytes).collect().await;
-        if body.is_ok() {
+        let body = answer.into_body().read(max_bytes).await.ok();
+        if body.is_some() {
             self.keep(server, connection);
         }
-        let body = body.ok().map(|body| body.to_bytes());
         ServerResponse { status, pause: pause.map(Duration::from_secs), body }
     }
 
@@ -154,11 +145,7 @@ impl WebClient {
         if let Some(name) = &target.tls_name {
             stream = encrypt(stream, name).await?;
         }
-        let (sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
-        // It ends when the server or `sender` does.
-        crate::spawn(connection);
-        Ok(sender)
+        Ok(Connection::open(stream).await?)
     }
 
     fn idle(&self) -> MutexGuard<'_, BTreeMap<Server, Vec<(Instant, Connection)>>> {

@@ -1,11 +1,7 @@
 //! The request that a webhook gets.
 
-use std::fmt::Write;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use http_body_util::Full;
-use hyper::body::Bytes;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, USER_AGENT};
 use hyper::{Method, Request, Uri};
 use percent_encoding::percent_decode_str;
@@ -14,6 +10,8 @@ use serde_json::{Map, Value};
 
 use crate::base::external::Problem;
 use crate::base::hex::to_hex;
+use crate::base::http_client::Body;
+use crate::base::percent::encoded;
 use crate::pbx::webhook_events::TAX;
 use crate::services::outbox::{Fields, text};
 
@@ -68,7 +66,7 @@ pub(crate) fn request(
     uri: &Uri,
     id: &str,
     event: &Fields,
-) -> Result<Request<Full<Bytes>>, Problem> {
+) -> Result<Request<Body>, Problem> {
     let custom = webhook.get("custom_data").and_then(Value::as_object);
     let mut content = event.clone();
     // In Kazoo, these two choose the events, and are often `all`.
@@ -114,7 +112,7 @@ pub(crate) fn request(
         let signature = sign(&Key::new(HMAC_SHA256, secret.as_bytes()), body.as_bytes());
         request = request.header(SIGNATURE, format!("sha256={}", to_hex(signature.as_ref())));
     }
-    request.body(Full::from(body)).map_err(|error| Problem::Final(error.to_string()))
+    request.body(Body::from(body)).map_err(|error| Problem::Final(error.to_string()))
 }
 
 /// Fields as a web form.
@@ -124,20 +122,6 @@ fn form(fields: &Map<String, Value>) -> String {
         format!("{}={}", encoded(name), encoded(&value))
     });
     pairs.collect::<Vec<_>>().join("&")
-}
-
-fn encoded(text: &str) -> String {
-    let mut encoded = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' => {
-                encoded.push(char::from(byte));
-            }
-            // Writing to a string cannot fail.
-            _ => drop(write!(encoded, "%{byte:02X}")),
-        }
-    }
-    encoded
 }
 
 #[cfg(test)]

@@ -5,14 +5,13 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use crate::base::http_client::send_once;
 use crate::cli::demo::nodes::{NodeState, NodeStatus};
 use crate::cli::terminal::client::CLIENT_ANSWER_TIMEOUT;
-use crate::net::{BoxStream, Host};
+use crate::net::Host;
 
 #[derive(Clone)]
 pub(super) struct Proxy {
@@ -30,8 +29,8 @@ impl Proxy {
         for node in nodes {
             let Ok(stream) = self.host.network.connect_tcp(node.api).await else { continue };
             let request = Request::from_parts(head.clone(), std::mem::take(&mut body));
-            match timeout(CLIENT_ANSWER_TIMEOUT, exchange(stream, request)).await {
-                Ok(Ok(response)) => return response,
+            match timeout(CLIENT_ANSWER_TIMEOUT, send_once(stream, request)).await {
+                Ok(Ok(response)) => return response.map(Body::new),
                 _ if head.method == Method::GET => {}
                 // The node may have made the change before it died.
                 _ => break,
@@ -39,11 +38,4 @@ impl Proxy {
         }
         (StatusCode::BAD_GATEWAY, "No node of the demo has answered.\n").into_response()
     }
-}
-
-async fn exchange(stream: BoxStream, request: Request) -> hyper::Result<Response> {
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    // It ends with the response's body, which can be a stream of events.
-    tokio::spawn(connection);
-    Ok(sender.send_request(request).await?.map(Body::new))
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
 
 use super::LoginSettings;
-use crate::pbx::directory::request::decoded;
+use crate::base::percent::decoded;
 
 /// Characters of dialed numbers that some phones escape. The switch leaves existing escapes alone
 /// when it encodes the form, so the form does not show which spelling the phone has signed.
