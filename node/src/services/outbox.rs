@@ -10,16 +10,16 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_callflow::GREGORIAN_1970_S;
-pub(crate) use fipple_callflow::engine::text;
 use fipple_crdt::{Edit, Write};
+use fipple_model::{Audio, Fields, SendRequest};
 use ring::digest::{SHA256, digest};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 
 use crate::Error;
 use crate::cluster::{Cluster, MemberState, Role};
 use crate::net::Host;
-use crate::store::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX, UNCOLLECTED_INDEX};
+use crate::store::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX};
 use crate::store::journal::{Entry, Kind, Log};
 
 /// How often a node looks again at documents that are not ready, or that are another node's turn.
@@ -31,8 +31,6 @@ const TURN_S: u64 = 600;
 
 /// A database and one of its documents.
 pub(crate) type DocumentId = (String, String);
-
-pub(crate) type Fields = Map<String, Value>;
 
 /// What `notify` can say, what the IDs of such documents begin with, and what becomes of them.
 const REQUESTS: [(&str, &str, Kind); 4] = [
@@ -116,7 +114,7 @@ impl Outbox {
         able.sort_by_cached_key(|node| {
             digest(&SHA256, &[document.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
         });
-        let left_s = fields.get("timestamp").and_then(Value::as_u64).unwrap_or_default();
+        let left_s = SendRequest(fields).timestamp();
         let now_s = self.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
         let turn = (now_s.saturating_sub(left_s) / TURN_S) as usize;
         let first = turn % able.len().max(1);
@@ -191,11 +189,12 @@ impl Outbox {
     ) -> Result<bool, Error> {
         let (database, document) = place;
         let Some(fields) = self.fields(database, document).await? else { return Ok(true) };
-        let notify = text(&fields, NOTIFY_INDEX);
+        let asked = SendRequest(&fields);
+        let notify = asked.pending();
         let request =
             REQUESTS.iter().find(|(own, prefix, _)| *own == notify && document.starts_with(prefix));
         let Some((_, _, kind)) = request else { return Ok(true) };
-        if fields.contains_key(UNCOLLECTED_INDEX) || !self.is_mine(place, &fields) {
+        if Audio(&fields).uncollected_on().is_some() || !self.is_mine(place, &fields) {
             return Ok(false);
         }
         for preparation in preparations {
@@ -206,7 +205,7 @@ impl Outbox {
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let content = match kind {
             Kind::Event => {
-                json!({ "only": fields.get("webhook_id"), "event": fields.get("event") })
+                json!({ "only": asked.webhook_id(), "event": asked.event().map(|event| event.0) })
             }
             _ => json!({ "document": document }),
         };

@@ -1,6 +1,7 @@
 //! What clients of a WebSocket can subscribe to, and the events in the form of Kazoo's Blackhole.
 
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::{CallDirection, Event};
 use serde_json::{Value, json};
 
 use crate::pbx::webhook_events::add_parties;
@@ -33,20 +34,21 @@ impl<'a> Binding<'a> {
     /// The message about an event, unless the client does not want it. `own` is the event as fipple
     /// names its fields, and `data` what the client gets.
     pub(crate) fn message(self, account: &str, own: &Value, data: &Value) -> Option<Value> {
-        let text = |name: &str| own[name].as_str().unwrap_or_default();
+        let own = Event::of(own);
         let fits = |wanted: &str, found: &str| wanted == "*" || wanted == found;
         let (name, subscription, routing) = match self {
             Self::Call { event, call } => {
-                let name = text("event").to_ascii_uppercase();
-                let leg = data["call_id"].as_str().unwrap_or_default();
-                if !fits(event, &name) || !fits(call, text("call_id")) && call != leg {
+                let name = own.name().unwrap_or_default().to_ascii_uppercase();
+                let leg = Event::of(data).call_id();
+                if !fits(event, &name) || !fits(call, own.call_id()) && call != leg {
                     return None;
                 }
                 let routing = format!("call.{account}.{name}.{leg}");
                 (name, format!("call.{account}.{event}.{call}"), routing)
             }
             Self::Document { action, kind, id } => {
-                let found = [text("event"), text("type"), text("document_id")];
+                let found =
+                    [own.name().unwrap_or_default(), own.document_type(), own.document_id()];
                 let is_wanted = [action, kind, id].iter().zip(found).all(|(a, b)| fits(a, b));
                 if !is_wanted || !CHANGES.contains(&found[0]) {
                     return None;
@@ -71,40 +73,39 @@ pub(crate) async fn as_in_kazoo(
     account: &str,
     own: &Value,
 ) -> Option<Value> {
-    let name = own["event"].as_str()?;
-    let timestamp = own["time_ms"].as_u64().unwrap_or_default() / 1_000 + GREGORIAN_1970_S;
+    let own = Event::of(own);
+    let name = own.name()?;
+    let timestamp = own.time_ms() / 1_000 + GREGORIAN_1970_S;
     if CHANGES.contains(&name) {
         return Some(json!({
             "event_category": "configuration",
             "event_name": name,
             "account_id": account,
-            "id": own["document_id"],
-            "type": own["type"],
+            "id": own.document_id(),
+            "type": own.document_type(),
             "timestamp": timestamp,
         }));
     }
-    let text = |name: &str| own[name].as_str().unwrap_or_default();
     let mut event = json!({
         "event_category": "call_event",
         "event_name": name.to_ascii_uppercase(),
-        "msg_id": own["id"],
-        "call_id": own.get("leg_id")?,
-        "call_direction": own["direction"],
-        "other_leg_call_id": own["other_leg_id"],
-        "caller_id_name": text("from_name"),
-        "caller_id_number": text("from"),
-        "callee_id_name": text("callee_id_name"),
-        // Nodes of the last release report no such field.
-        "callee_id_number": own.get("callee_id_number").unwrap_or(&own["to"]),
-        "authorizing_id": text("device_id"),
-        "hangup_cause": own["cause"],
-        "dtmf_digit": own["digit"],
-        "switch_hostname": own["switch"],
+        "msg_id": own.id(),
+        "call_id": own.leg_id()?,
+        "call_direction": own.direction().map(CallDirection::word),
+        "other_leg_call_id": own.other_leg_id(),
+        "caller_id_name": own.caller_name(),
+        "caller_id_number": own.caller_number(),
+        "callee_id_name": own.callee_name(),
+        "callee_id_number": own.callee_number().unwrap_or(own.destination()),
+        "authorizing_id": own.device_id(),
+        "hangup_cause": own.cause(),
+        "dtmf_digit": own.digit(),
+        "switch_hostname": own.switch(),
         "timestamp": timestamp,
     });
     add_parties(documents, account, &mut event).await;
     let fields = event.as_object_mut()?;
-    let mut variables = json!({ "account_id": account, "bridge_id": own["call_id"] });
+    let mut variables = json!({ "account_id": account, "bridge_id": own.call_id() });
     for name in ["authorizing_id", "owner_id"] {
         if let Some(value) = fields.remove(name).filter(|value| *value != "") {
             variables[name] = value;

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{GREGORIAN_1970_S, agent_change, queue_name};
+use fipple_model::{Account, Fields, Queue, User};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::registrations::{Devices, devices};
-use super::{below, kind, text};
+use super::registrations::{Devices, devices, owned_by};
+use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountAdmin;
@@ -72,12 +73,11 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-type Users = BTreeMap<String, Map<String, Value>>;
+type Users = BTreeMap<String, Fields>;
 
 /// The queues in which a user is an agent.
-pub(in crate::api) fn queues_of(user: &Map<String, Value>) -> Vec<&str> {
-    let queues = user.get("queues").and_then(Value::as_array);
-    queues.into_iter().flatten().filter_map(Value::as_str).collect()
+fn queues_of(user: &Fields) -> Vec<&str> {
+    User::new("", user).queue_ids().collect()
 }
 
 async fn agents(request: &AccountRequest) -> Result<Users, Failure> {
@@ -88,7 +88,7 @@ async fn agents(request: &AccountRequest) -> Result<Users, Failure> {
 }
 
 /// The agent that the path names, after `agents` or `agents/status`.
-async fn agent(request: &AccountRequest) -> Result<(String, Map<String, Value>), Failure> {
+async fn agent(request: &AccountRequest) -> Result<(String, Fields), Failure> {
     let id = request.path.iter().skip(3).find(|part| *part != "status").cloned();
     let id = id.unwrap_or_default();
     let found = agents(request).await?.remove(&id);
@@ -96,12 +96,13 @@ async fn agent(request: &AccountRequest) -> Result<(String, Map<String, Value>),
     Ok((id.clone(), found.ok_or_else(unknown)?))
 }
 
-fn shown(id: &str, user: &Map<String, Value>) -> Value {
+fn shown(id: &str, user: &Fields) -> Value {
+    let user = User::new(id, user);
     json!({
         "id": id,
-        "first_name": text(user, "first_name"),
-        "last_name": text(user, "last_name"),
-        "queues": queues_of(user),
+        "first_name": user.first_name(),
+        "last_name": user.last_name(),
+        "queues": user.queue_ids().collect::<Vec<_>>(),
     })
 }
 
@@ -136,13 +137,9 @@ pub(in crate::api) fn phones_in(answer: &str) -> Vec<String> {
     phones.filter_map(|(_, phone)| Some(phone.split_once('@')?.0.to_owned())).collect()
 }
 
-pub(in crate::api) fn username(device: &Map<String, Value>) -> &str {
-    device.get("sip").and_then(|sip| sip.get("username")?.as_str()).unwrap_or_default()
-}
-
 fn state(user: &str, devices: &Devices, members: &BTreeSet<String>) -> Value {
-    let mut own = devices.values().filter(|device| text(device, "owner_id") == user);
-    let is_there = own.any(|device| members.contains(username(device)));
+    let mut logins = owned_by(devices, user).filter_map(|device| device.sip_username());
+    let is_there = logins.any(|login| members.contains(login));
     json!({ "agent_id": user, "status": if is_there { "ready" } else { "logged_out" } })
 }
 
@@ -186,10 +183,11 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
     let own = queues_of(&user).into_iter().filter(is_wanted);
     let own: Vec<_> = own.filter_map(|queue| Some((queue, queues.get(queue)?))).collect();
     let fields = accounts.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
-    let (place, devices) = ((account, text(&fields, "realm")), devices(&request).await?);
-    let phones = devices.values().filter(|device| text(device, "owner_id") == id);
+    let place = (account, Account::new(account, &fields).realm());
+    let devices = devices(&request).await?;
+    let phones = owned_by(&devices, &id).filter_map(|device| device.sip_username());
     let changes: Vec<_> =
-        phones.filter_map(|phone| agent_change(place, username(phone), &own, is_there)).collect();
+        phones.filter_map(|phone| agent_change(place, phone, &own, is_there)).collect();
     if changes.is_empty() {
         let message = "the agent has no phone, or is in no such queue";
         return Err(Rejection::Invalid(Problems::one("status", "invalid", message)).into());
@@ -212,7 +210,7 @@ async fn stats(request: AccountRequest) -> Result<Response, Failure> {
         let counts = answers.iter().filter_map(|(_, answer)| counts_in(answer));
         let (waiting, agents) = counts.fold((0, 0), |(a, b), (c, d)| (a + c, b + d));
         stats.push(json!({
-            "queue_id": id, "name": text(queue, "name"), "waiting": waiting, "agents": agents,
+            "queue_id": id, "name": Queue(queue).name(), "waiting": waiting, "agents": agents,
         }));
     }
     let now_s = request.state.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
@@ -232,7 +230,7 @@ async fn roster(request: AccountRequest) -> Result<Response, Failure> {
     let queue = request.path.get(3).map_or("", String::as_str);
     accounts.read(&Rights::All, Place { account, kind: kind("queues")?, id: queue }).await?;
     let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
-    let is_agent = |user: &Map<String, Value>| queues_of(user).contains(&queue);
+    let is_agent = |user: &Fields| queues_of(user).contains(&queue);
     let present = || users.iter().filter(|(_, user)| is_agent(user)).map(|(id, _)| id.clone());
     let wanted: BTreeSet<String> = match request.method {
         GET => present().collect(),

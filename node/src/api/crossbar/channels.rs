@@ -3,11 +3,12 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::{Account, Device, Fields, view};
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, OriginateCommand, PhoneDials};
 use serde_json::{Map, Value, json};
 
+use super::below;
 use super::registrations::{Devices, devices};
-use super::{below, text};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::calls::dry_run::{authorize_call, authorize_transfer};
 #[cfg(feature = "streams")]
@@ -96,9 +97,19 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
+view! {
+    /// A command for a channel, or the object nested in its `data`.
+    struct Control {
+        action: &'a str = "action";
+        module: Option<&'a str> = "module";
+        data: Option<Control<'a>> = "data";
+        target: &'a str = "target";
+        leg: &'a str = "leg";
+    }
+}
+
 fn owner<'a>(devices: &'a Devices, device: Option<&str>) -> &'a str {
-    let device = device.and_then(|device| devices.get(device));
-    device.and_then(|device| device.get("owner_id")?.as_str()).unwrap_or_default()
+    device.and_then(|id| Device::new("", devices.get(id)?).owner_id()).unwrap_or_default()
 }
 
 fn shown(request: &AccountRequest, channel: &ChannelInfo, devices: &Devices) -> Value {
@@ -167,7 +178,7 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 async fn parked(request: AccountRequest) -> Result<Response, Failure> {
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let command = format!("valet_info park@{}", text(&account, "realm"));
+    let command = format!("valet_info park@{}", Account::new("", &account).realm());
     let answers = ask_attached(&request.state, &command).await?;
     let places = answers.iter().flat_map(|(_, answer)| places_in(answer));
     let mut slots = Map::new();
@@ -217,29 +228,23 @@ pub(in crate::api) async fn control_channel(
     state: &ApiState,
     account: &str,
     uuid: &str,
-    fields: &Map<String, Value>,
+    fields: &Fields,
 ) -> Result<(), Failure> {
-    let inner = fields.get("data").and_then(Value::as_object);
-    let inner = inner.filter(|inner| inner.contains_key("module")).unwrap_or(fields);
-    let settings = inner.get("data").and_then(Value::as_object).unwrap_or(inner);
-    let text = |fields: &Map<String, Value>, name: &str| {
-        fields.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
-    };
-    let action = match text(inner, "module") {
-        module if module.is_empty() => text(inner, "action"),
-        module => module,
-    };
+    let outer = Control(fields);
+    let inner = outer.data().filter(|inner| inner.module().is_some()).unwrap_or(outer);
+    let (action, settings) =
+        (inner.module().unwrap_or(inner.action()), inner.data().unwrap_or(inner));
     #[cfg(feature = "streams")]
-    if streams::is_action(&action) {
+    if streams::is_action(action) {
         let channel = channel(state, account, uuid).await?;
-        let started = streams::start(state, channel, (&action, settings), None, Afterwards::Ends);
+        let started = streams::start(state, channel, (action, settings.0), None, Afterwards::Ends);
         return started.await.map(drop);
     }
-    let command = match action.as_str() {
+    let command = match action {
         "hangup" => ChannelCommand::Hangup { cause: None },
         "break" => ChannelCommand::Break,
         "transfer" => ChannelCommand::Transfer {
-            extension: text(settings, "target"),
+            extension: settings.target().to_owned(),
             dialplan: None,
             context: Some(PHONE_CONTEXT.to_owned()),
         },
@@ -249,7 +254,7 @@ pub(in crate::api) async fn control_channel(
         }
     };
     let own = channel(state, account, uuid).await?;
-    let is_other = text(settings, "leg") == "bleg";
+    let is_other = settings.leg() == "bleg";
     let uuid = own.bridged_to.filter(|_| is_other).unwrap_or(own.uuid);
     if let ChannelCommand::Transfer { extension, .. } = &command {
         word("extension", extension)?;
@@ -269,14 +274,12 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
     let [collection, id, number] =
         [2, 3, 5].map(|place| request.path.get(place).cloned().unwrap_or_default());
     let devices = devices(&request).await?;
-    let own = devices.iter().filter(|(device, fields)| match collection.as_str() {
-        "users" => fields.get("owner_id").is_some_and(|owner| *owner == id),
-        _ => **device == id,
+    let all = devices.iter().map(|(id, fields)| Device::new(id, fields));
+    let own = all.filter(|device| match collection.as_str() {
+        "users" => device.owner_id() == Some(&id),
+        _ => device.id == id,
     });
-    let login = |device: &Map<String, Value>| {
-        device.get("sip").and_then(|sip| sip.get("username")?.as_str()).map(str::to_owned)
-    };
-    let own = own.filter_map(|(device, fields)| Some((device.clone(), login(fields)?)));
+    let own = own.filter_map(|it| Some((it.id.to_owned(), it.sip_username()?.to_owned())));
     // A browser is closed most of the time.
     let found = own.min_by_key(|(device, _)| device.starts_with(BROWSER_DEVICE));
     let unknown = || Rejection::Unknown(format!("phone of {collection} {id:?}"));
@@ -290,7 +293,7 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
     authorize_call(&request.state, call).await?;
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let realm = account.get("realm").and_then(Value::as_str).unwrap_or_default();
+    let realm = Account::new(request.account(), &account).realm();
     let name = request.parameter("cid-name").unwrap_or("Quick call").to_owned();
     let timeout = request.parameter("timeout").and_then(|seconds| seconds.parse().ok());
     let originate = OriginateCommand {

@@ -4,11 +4,12 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::normalized;
 use fipple_callflow::{GREGORIAN_1970_S, pattern};
+use fipple_model::{ClickToCall, DialFirst, Fields, view};
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::channels::{PHONE_CONTEXT, start_call};
-use super::{below, kind, text};
+use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::calls::dry_run::authorize_call;
 use crate::api::http::outcome::{Failure, Success};
@@ -22,14 +23,8 @@ use crate::pbx::emergency_numbers::{is_emergency, may_be_emergency, ranges};
 use crate::pbx::routing::Trial;
 use crate::store::journal::{Entry, Kind, Search, Term};
 
-/// The private field in which releases without a log have put the last calls of a button.
-const HISTORY: &str = "pvt_history";
-
 /// How many calls the history of a button shows.
 const HISTORY_MAX: u32 = 50;
-
-/// How long the first phone rings, in seconds, as in Kazoo.
-const RINGS_S: u32 = 30;
 
 /// The least time between two calls that somebody without a token starts, in seconds. Otherwise
 /// anybody could run up the account's bill.
@@ -37,6 +32,13 @@ const OPEN_THROTTLE_S: u64 = 10;
 
 const GET: Method = Method::GET;
 const POST: Method = Method::POST;
+
+view! {
+    /// The body of a request to connect.
+    struct Connect {
+        contact: &'a str = "contact";
+    }
+}
 
 pub(super) fn routes() -> Vec<Route> {
     let connect_route = |method: Method| {
@@ -75,7 +77,7 @@ async fn history(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind(CLICK_TO_CALL)?);
     let button = request.state.accounts.stored(request.rights()?, place).await?;
     let mut calls = calls(&request, place.id, 0).await?;
-    calls.extend(button.get(HISTORY).and_then(Value::as_array).into_iter().flatten().cloned());
+    calls.extend(ClickToCall(&button).legacy_history().cloned().map(Value::Object));
     calls.truncate(HISTORY_MAX as usize);
     Ok(Success::ok(&calls)?.into_response())
 }
@@ -100,7 +102,7 @@ async fn calls(
 /// Notes a call of a button, unless its last one was too recent.
 async fn note_call(
     request: &AccountRequest,
-    (id, button): (&str, &Map<String, Value>),
+    (id, button): (&str, ClickToCall<'_>),
     contact: &str,
 ) -> Result<(), Failure> {
     let (log, pause_ms) = (&request.state.log, pause_s(button).saturating_mul(1_000));
@@ -118,10 +120,6 @@ async fn note_call(
 
 const NO_EMERGENCY: &str = "no button calls emergency numbers";
 
-fn is_open(button: &Map<String, Value>) -> bool {
-    button.get("auth_required") == Some(&Value::Bool(false))
-}
-
 /// Whether a pattern of a button's list fits a number. It has to fit all of it, or the button would
 /// call numbers that merely contain an allowed one. As in Kazoo, a pattern such as `^\+1` means all
 /// numbers that begin so.
@@ -134,26 +132,26 @@ fn fits(written: &str, number: &str) -> bool {
 
 /// Checks whether the button may call this number. `is_extension` says whether the account has it.
 fn check_number(
-    button: &Map<String, Value>,
+    button: ClickToCall<'_>,
     (contact, country): (&str, &str),
     is_extension: bool,
 ) -> Result<(), Rejection> {
     let invalid = |why: &str| Err(Rejection::Invalid(Problems::one("contact", "invalid", why)));
     // Nobody would be there who knows what has happened, and where.
-    if [contact, text(button, "extension")].iter().any(|one| is_emergency(one, country)) {
+    if [contact, button.extension()].iter().any(|one| is_emergency(one, country)) {
         return invalid(NO_EMERGENCY);
     }
     let digits = contact.strip_prefix('+').unwrap_or(contact);
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-    let allowed = button.get("whitelist").and_then(Value::as_array).filter(|all| !all.is_empty());
+    let allowed = Some(button.whitelist()).filter(|all| !all.is_blank());
     match allowed {
-        _ if is_open(button) && !is_number => invalid("must be a phone number or an extension"),
-        Some(allowed)
-            if !allowed.iter().filter_map(Value::as_str).any(|one| fits(one, contact)) =>
-        {
+        _ if !button.requires_token() && !is_number => {
+            invalid("must be a phone number or an extension")
+        }
+        Some(allowed) if !allowed.clone().any(|one| fits(one, contact)) => {
             invalid("this button cannot call this number: it is not in the button's `whitelist`")
         }
-        None if is_open(button) && !is_extension => invalid(
+        None if !button.requires_token() && !is_extension => invalid(
             "this button calls extensions of the account only. To allow more, name the numbers in \
              its `whitelist`",
         ),
@@ -162,9 +160,9 @@ fn check_number(
 }
 
 /// The least time between two calls of a button, in seconds.
-fn pause_s(button: &Map<String, Value>) -> u64 {
-    let least = if is_open(button) { OPEN_THROTTLE_S } else { 0 };
-    button.get("throttle").and_then(Value::as_u64).unwrap_or_default().max(least)
+fn pause_s(button: ClickToCall<'_>) -> u64 {
+    let least = if button.requires_token() { 0 } else { OPEN_THROTTLE_S };
+    button.throttle_seconds().max(least)
 }
 
 /// `GET` and `POST` on `connect`.
@@ -173,17 +171,18 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind(CLICK_TO_CALL)?);
     let found = request.state.accounts.stored(&Rights::All, place).await;
     let button = found.map_err(|_| unknown())?;
-    if !is_open(&button) {
+    let button = ClickToCall(&button);
+    if button.requires_token() {
         request.authenticate().await?;
         request.authorize().await?;
     }
     let fields = request.optional_fields()?;
-    let written = request.parameter("contact").unwrap_or_else(|| text(&fields, "contact"));
+    let written = request.parameter("contact").unwrap_or_else(|| Connect(&fields).contact());
     let (accounts, account) = (&request.state.accounts, request.account());
     let country = accounts.country(account).await?;
     let contact = normalized(written, &country);
     let is_extension = accounts.has_callflow(account, &contact).await?;
-    check_number(&button, (&contact, &country), is_extension)?;
+    check_number(button, (&contact, &country), is_extension)?;
     if !is_extension
         && may_be_emergency(&contact, &country)
         && !ranges(&request.state.documents, account, &country).await?.takes_alias(&contact)
@@ -191,9 +190,9 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
         return Err(Rejection::Invalid(Problems::one("contact", "invalid", NO_EMERGENCY)).into());
     }
     let place = request.place(kind(CLICK_TO_CALL)?);
-    note_call(&request, (place.id, &button), &contact).await?;
-    let extension = text(&button, "extension").to_owned();
-    let is_contact_first = text(&button, "dial_first") == "contact";
+    note_call(&request, (place.id, button), &contact).await?;
+    let extension = button.extension().to_owned();
+    let is_contact_first = button.dials_first() == DialFirst::Contact;
     let (first, second) =
         if is_contact_first { (contact.clone(), extension) } else { (extension, contact.clone()) };
     let is_plain = |number: &str| {
@@ -202,27 +201,26 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     if !is_plain(&first) {
         return Err(Rejection::Invalid(Problems::one("contact", "invalid", "is no number")).into());
     }
-    let caller_id = match text(&button, "caller_id_number") {
-        "" => contact,
-        number => number.to_owned(),
-    };
+    let caller_id = button.caller_id_number().map_or(contact, str::to_owned);
     for number in [&first, &second] {
         let call = Trial { account, device: Some(place.id), caller_number: &caller_id, number };
-        authorize_call(&request.state, call).await.map_err(|failure| match is_open(&button) {
-            // A visitor must not learn that the account is suspended or out of credit.
-            true => Failure::new(failure.status, failure.code, "This call cannot be placed."),
-            false => failure,
+        authorize_call(&request.state, call).await.map_err(|failure| {
+            match button.requires_token() {
+                // A visitor must not learn that the account is suspended or out of credit.
+                false => Failure::new(failure.status, failure.code, "This call cannot be placed."),
+                true => failure,
+            }
         })?;
     }
-    let timeout = button.get("timeout").and_then(Value::as_u64);
+    let timeout = u32::try_from(button.ring_seconds()).ok();
     let originate = OriginateCommand {
         switch: None,
         // The dialplan reaches the first party like any call of the account.
         endpoint: format!("loopback/{first}/{PHONE_CONTEXT}"),
         flow: None,
-        caller_id_name: Some(text(&button, "name").to_owned()),
+        caller_id_name: Some(button.name().to_owned()),
         caller_id_number: Some(caller_id),
-        timeout_seconds: Some(timeout.and_then(|s| u32::try_from(s).ok()).unwrap_or(RINGS_S)),
+        timeout_seconds: timeout,
         dials: Some(PhoneDials {
             account: account.to_owned(),
             device: place.id.to_owned(),
@@ -236,7 +234,7 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
 mod tests {
     use super::*;
 
-    fn button(whitelist: Value) -> Map<String, Value> {
+    fn button(whitelist: Value) -> Fields {
         let button = json!({ "extension": "101", "whitelist": whitelist, "auth_required": false });
         button.as_object().unwrap().clone()
     }
@@ -244,7 +242,7 @@ mod tests {
     #[test]
     fn a_button_on_a_web_site_calls_extensions_or_the_numbers_on_its_list() {
         let can_call = |whitelist: Value, contact: &str, is_extension: bool| {
-            check_number(&button(whitelist), (contact, "US"), is_extension).is_ok()
+            check_number(ClickToCall(&button(whitelist)), (contact, "US"), is_extension).is_ok()
         };
         assert!(can_call(json!([]), "102", true));
         assert!(can_call(json!(null), "+13125550100", true));
@@ -277,12 +275,15 @@ mod tests {
             for open in [true, false] {
                 let mut button = button(json!([".*"]));
                 button.insert("auth_required".to_owned(), (!open).into());
-                assert!(check_number(&button, (contact, "US"), true).is_err(), "{contact}");
+                assert!(
+                    check_number(ClickToCall(&button), (contact, "US"), true).is_err(),
+                    "{contact}"
+                );
             }
         }
         let mut button = button(json!([".*"]));
         button.insert("extension".to_owned(), "110".into());
-        assert!(check_number(&button, ("+4930123456", "DE"), false).is_err());
-        assert!(check_number(&button, ("+4930123456", "US"), false).is_ok());
+        assert!(check_number(ClickToCall(&button), ("+4930123456", "DE"), false).is_err());
+        assert!(check_number(ClickToCall(&button), ("+4930123456", "US"), false).is_ok());
     }
 }

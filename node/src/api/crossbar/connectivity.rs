@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::normalized;
-use fipple_model::is_enabled;
+use fipple_model::{Callflow, Connectivity, Device, Document, Fields, Pbx, PbxCallerId};
 use serde_json::{Map, Value, json};
 
 use super::secrets::reveal;
-use super::{below, kind, text};
+use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountAdmin;
@@ -72,7 +72,7 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     if method == Method::PUT {
         let fields = request.fields()?;
         let shown = all.create(&requester, &rights, &account, kind, None, fields).await?;
-        let id = shown.data["id"].as_str().unwrap_or_default().to_owned();
+        let id = Document::of(&shown.data).id().to_owned();
         if let Err(failure) = trunks.write(&id, Limits::Checked).await {
             let place = Place { account: &account, kind, id: &id };
             all.delete(&requester, &rights, place, None).await?;
@@ -119,7 +119,7 @@ struct Trunks<'a> {
 }
 
 /// The documents of some servers, by their IDs.
-type Documents = BTreeMap<String, (&'static Type, Map<String, Value>)>;
+type Documents = BTreeMap<String, (&'static Type, Fields)>;
 
 impl Trunks<'_> {
     /// Writes the devices and call flows of all servers, and deletes those of servers that are
@@ -130,7 +130,8 @@ impl Trunks<'_> {
         for collection in ["callflows", "devices"] {
             let kind = kind(collection)?;
             let present = all.all_of(&Rights::All, self.account, kind).await?;
-            let own = present.iter().filter(|(_, fields)| text(fields, OWNER) == id);
+            let own =
+                present.iter().filter(|(_, fields)| Document(fields).connectivity_id() == Some(id));
             for (id, fields) in own {
                 let place = Place { account: self.account, kind, id };
                 let kept = wanted.get(id).map(|(_, wanted)| kept_numbers(fields, wanted));
@@ -164,15 +165,14 @@ impl Trunks<'_> {
         let place = Place { account: self.account, kind: kind(CONNECTIVITY)?, id };
         let fields = all.stored(&Rights::All, place).await.unwrap_or_default();
         let country = all.country(self.account).await?;
-        let servers = fields.get("servers").and_then(Value::as_array).into_iter().flatten();
+        let servers = Connectivity(&fields).servers();
         let mut documents = Documents::new();
         let mut present = all.all_of(&Rights::All, self.account, kind("devices")?).await?;
-        present.retain(|_, device| text(device, OWNER) == id);
+        present.retain(|_, device| Document(device).connectivity_id() == Some(id));
         let numbered = present.keys().filter_map(|device| device.rsplit_once('-')?.1.parse().ok());
         let mut next = numbered.max().map_or(0, |last: u32| u64::from(last) + 1);
-        for (place, server) in servers.filter_map(Value::as_object).enumerate() {
-            let password = server.get("auth").and_then(|auth| auth.get("auth_password"));
-            let password = match password {
+        for (place, server) in servers.enumerate() {
+            let password = match server.password() {
                 Some(sealed) => {
                     let database = database_of(self.account);
                     self.request.state.documents.open_secret(&database, sealed).await?
@@ -186,8 +186,8 @@ impl Trunks<'_> {
                 format!("{id}-{}", next - 1)
             });
             present.remove(&device);
-            let numbers = server.get("DIDs").and_then(Value::as_object).into_iter().flatten();
-            let numbers: Vec<_> = numbers.map(|(number, _)| normalized(number, &country)).collect();
+            let numbers = server.dids().keys();
+            let numbers: Vec<_> = numbers.map(|number| normalized(number, &country)).collect();
             if !numbers.is_empty() {
                 let callflow = callflow(server, &device, &numbers);
                 documents.insert(format!("{device}-numbers"), (kind("callflows")?, callflow));
@@ -199,60 +199,35 @@ impl Trunks<'_> {
 }
 
 /// The username or the address by which the switch knows a device.
-fn login(device: &Map<String, Value>) -> Option<&str> {
-    let sip = device.get("sip")?;
-    sip["username"].as_str().or(sip["ip"].as_str())
+fn login(device: &Fields) -> Option<&str> {
+    let device = Device::new("", device);
+    device.sip_username().or(device.sip_ip())
 }
 
 /// The change that leaves a call flow only the numbers that it keeps; none if it loses none.
-fn kept_numbers(
-    present: &Map<String, Value>,
-    wanted: &Map<String, Value>,
-) -> Option<Map<String, Value>> {
-    let (had, wanted) = (present.get("numbers")?.as_array()?, wanted.get("numbers")?.as_array()?);
-    let kept: Vec<_> = had.iter().filter(|number| wanted.contains(number)).cloned().collect();
-    (kept.len() < had.len()).then(|| Map::from_iter([("numbers".to_owned(), kept.into())]))
-}
-
-fn part<'a>(server: &'a Map<String, Value>, name: &str) -> Option<&'a Map<String, Value>> {
-    server.get(name)?.as_object()
+fn kept_numbers(present: &Fields, wanted: &Fields) -> Option<Fields> {
+    let had = Callflow(present).numbers();
+    let kept: Vec<_> = had.clone().filter(|number| Callflow(wanted).has_number(number)).collect();
+    (kept.len() < had.count()).then(|| Map::from_iter([("numbers".to_owned(), kept.into())]))
 }
 
 /// The device with which a server registers.
-fn device_of(
-    server: &Map<String, Value>,
-    place: usize,
-    password: Option<Value>,
-) -> Map<String, Value> {
-    let empty = Map::new();
-    let auth = part(server, "auth").unwrap_or(&empty);
-    let options = part(server, "options").unwrap_or(&empty);
-    let name = [text(server, "server_name"), text(server, "name")];
-    let name = name.into_iter().find(|name| !name.is_empty());
-    let has_address = text(auth, "auth_method").eq_ignore_ascii_case("ip");
-    let format = match text(options, "inbound_format") {
-        "strip_plus" | "1npan" => "1npan",
-        "npan" => "npan",
-        "username" => "username",
-        _ => "e164",
-    };
-    let caller = |name: &str| {
-        let caller = part(options, name)?;
-        Some(json!({ "name": caller.get("cid_name"), "number": caller.get("cid_number") }))
-    };
+fn device_of(server: Pbx<'_>, place: usize, password: Option<Value>) -> Fields {
+    let (name, has_address) = (server.display_name(), server.authenticates_by_ip());
+    let caller = |id: PbxCallerId<'_>| json!({ "name": id.name(), "number": id.number() });
     let device = json!({
         "name": name.map_or_else(|| format!("PBX {}", place + 1), str::to_owned),
-        "enabled": is_enabled(options),
+        "enabled": server.is_enabled(),
         "sip": {
             "method": if has_address { "ip" } else { "password" },
-            "ip": auth.get("ip").filter(|_| has_address),
-            "username": auth.get("auth_user").filter(|_| !has_address),
+            "ip": Some(server.ip()).filter(|ip| has_address && !ip.is_empty()),
+            "username": Some(server.username()).filter(|name| !has_address && !name.is_empty()),
             "password": password.filter(|_| !has_address),
-            "invite_format": format,
+            "invite_format": server.invite_format().word(),
         },
         "caller_id": {
-            "external": caller("caller_id"),
-            "emergency": caller("emergency_caller_id"),
+            "external": server.caller_id().map(caller),
+            "emergency": server.emergency_caller_id().map(caller),
         },
     });
     device.as_object().cloned().unwrap_or_default()
@@ -260,11 +235,9 @@ fn device_of(
 
 /// The call flow that sends a server the calls to its numbers, and those that it does not take to
 /// another number.
-fn callflow(server: &Map<String, Value>, device: &str, numbers: &[String]) -> Map<String, Value> {
-    let options = part(server, "options");
-    let failover = options.and_then(|options| options.get("failover")?.get("e164")?.as_str());
+fn callflow(server: Pbx<'_>, device: &str, numbers: &[String]) -> Fields {
     let mut flow = json!({ "module": "device", "data": { "id": device }, "children": {} });
-    if let Some(number) = failover.filter(|number| !number.is_empty()) {
+    if let Some(number) = server.failover_number() {
         flow["children"]["_"] = json!({ "module": "transfer", "data": { "target": number } });
     }
     let callflow = json!({ "numbers": numbers, "flow": flow });
@@ -287,7 +260,7 @@ mod tests {
                 "failover": { "e164": "+13125550199" },
             },
         });
-        let server = server.as_object().unwrap();
+        let server = Pbx::of(&server);
         let device = Value::Object(device_of(server, 0, Some("secret".into())));
         assert_eq!((&device["name"], &device["enabled"]), (&json!("Asterisk"), &json!(true)));
         let login = (&device["sip"]["username"], &device["sip"]["password"]);

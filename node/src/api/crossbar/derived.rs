@@ -3,18 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Map, Value, json};
+use fipple_model::{Document, Fields, Folder, Message, User};
+use serde_json::{Value, json};
 
+use super::kind;
 use super::secrets::reveal;
-use super::{kind, text};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::Failure;
 use crate::pbx::accounts::types::Type;
 use crate::pbx::accounts::{Place, Rights};
-use crate::store::documents::voicemail::Folder;
 use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
-
-type Fields = Map<String, Value>;
 
 /// The length of the IDs that fipple and Kazoo make.
 const ID_BYTES: usize = 32;
@@ -28,7 +26,7 @@ pub(in crate::api) async fn add(
     of: &'static Type,
     document: &mut Value,
 ) -> Result<(), Failure> {
-    let id = document["id"].as_str().unwrap_or_default().to_owned();
+    let id = Document::of(document).id().to_owned();
     reveal(request, Place { account: request.account(), kind: of, id: &id }, document).await?;
     let Some(fields) = document.as_object_mut() else { return Ok(()) };
     let has = |name: &str| fields.get(name).is_some_and(|own| *own != json!([]));
@@ -53,10 +51,10 @@ pub(in crate::api) async fn count_messages(
     mailbox: &mut Value,
 ) -> Result<(), Failure> {
     let database = database_of(request.account());
-    let id = mailbox["id"].as_str().unwrap_or_default();
+    let id = Document::of(mailbox).id();
     let messages = request.state.documents.find_all(&database, MAILBOX_INDEX, id).await?;
     let [new, saved] = [Folder::New, Folder::Saved].map(|folder| {
-        messages.iter().filter(|message| Folder::of(&message.fields()) == folder).count()
+        messages.iter().filter(|message| Message(&message.fields()).folder() == folder).count()
     });
     mailbox["messages"] = (new + saved).into();
     mailbox["folders"] = json!({ "new": new, "saved": saved });
@@ -104,11 +102,9 @@ async fn names_in(request: &AccountRequest, flow: &Value) -> Result<Fields, Fail
         // A tone or a URL is no ID.
         let Ok(Some(entry)) = request.state.documents.get(&database, id).await else { continue };
         let fields = entry.fields();
-        let name = match text(&fields, TYPE_INDEX) {
-            "user" => format!("{} {}", text(&fields, "first_name"), text(&fields, "last_name")),
-            _ => text(&fields, "name").to_owned(),
-        };
-        let mut about = json!({ "name": name.trim(), TYPE_INDEX: text(&fields, TYPE_INDEX) });
+        let document = Document(&fields);
+        let mut about =
+            json!({ "name": document.display_name().trim(), TYPE_INDEX: document.kind() });
         if let Some(numbers) = fields.get("numbers") {
             about["numbers"] = numbers.clone();
         }
@@ -122,7 +118,7 @@ async fn users_in(request: &AccountRequest, directory: &str) -> Result<Vec<Value
     let (accounts, account) = (&request.state.accounts, request.account());
     let users = accounts.all_of(request.rights()?, account, kind("users")?).await?;
     let listed = users.iter().filter_map(|(id, user)| {
-        let callflow = user.get("directories")?.get(directory)?;
+        let callflow = User::new(id, user).directories().get(directory)?;
         Some(json!({ "user_id": id, "callflow_id": callflow }))
     });
     Ok(listed.collect())

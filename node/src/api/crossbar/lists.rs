@@ -4,10 +4,11 @@ use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::LIST_ENTRIES;
+use fipple_model::ListedCaller;
 use serde_json::{Map, Value, json};
 
 use super::people::vcard;
-use super::{below, kind, text};
+use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountAdmin;
@@ -145,8 +146,8 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET` on the vCard of an entry.
 async fn card(request: AccountRequest) -> Result<Response, Failure> {
     let (_, entry) = entry(&request).await?;
-    let names = (text(&entry, "firstname"), text(&entry, "lastname"));
-    let shown = text(&entry, "displayname");
-    let card = vcard(names, shown, "", &[text(&entry, "number")]);
+    let entry = ListedCaller(&entry);
+    let names = (entry.first_name(), entry.last_name());
+    let card = vcard(names, &entry.display_name(), "", entry.number().as_slice());
     Ok(([(CONTENT_TYPE, "text/vcard; charset=utf-8")], card).into_response())
 }

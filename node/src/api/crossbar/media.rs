@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_model::Media;
 use serde_json::json;
 
-use super::{below, kind, text};
+use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountUser;
@@ -39,9 +40,9 @@ async fn grouped(request: &AccountRequest) -> Result<BTreeMap<String, Vec<String
     let mut groups: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (id, fields) in sounds {
         let group = if is_language {
-            Some(text(&fields, "language")).filter(|one| !one.is_empty()).or(Some(MISSING))
+            Media(&fields).language().or(Some(MISSING))
         } else {
-            Some(text(&fields, "prompt_id")).filter(|one| !one.is_empty())
+            Media(&fields).prompt_id()
         };
         if let Some(group) = group {
             groups.entry(group.to_lowercase()).or_default().push(id);

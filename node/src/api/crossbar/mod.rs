@@ -31,8 +31,6 @@ pub(super) mod speech;
 mod tasks;
 mod webhooks;
 
-use fipple_callflow::engine::text;
-
 use super::http::outcome::Failure;
 use super::http::route::Route;
 use crate::pbx::accounts::Rejection;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_model::{Account, Document, MonsterUi};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -100,8 +101,7 @@ fn shown((name, label): (&str, &str)) -> Value {
 async fn all_apps(request: &AccountRequest) -> Result<Vec<Value>, Failure> {
     let others = request.state.documents.get(CLUSTER_DATABASE, OTHER_APPS).await?;
     let others = others.map(|entry| entry.fields()).unwrap_or_default();
-    let others = others.get("apps").and_then(Value::as_object).into_iter().flatten();
-    let others = others.filter_map(|(name, label)| Some((name.as_str(), label.as_str()?)));
+    let others = MonsterUi(&others).apps();
     let all: BTreeMap<_, _> = APPS.into_iter().chain(others).collect();
     Ok(all.into_iter().map(shown).collect())
 }
@@ -109,9 +109,9 @@ async fn all_apps(request: &AccountRequest) -> Result<Vec<Value>, Failure> {
 /// The ID of the app whose ID or name is in the path.
 pub(super) async fn app_named(request: &AccountRequest) -> Result<String, Failure> {
     let id = request.path.get(3).map_or("", String::as_str);
-    let found =
-        all_apps(request).await?.into_iter().find(|app| app["id"] == id || app["name"] == id);
-    let found = found.and_then(|app| app["id"].as_str().map(str::to_owned));
+    let apps = all_apps(request).await?;
+    let found = apps.iter().map(Document::of).find(|app| app.id() == id || app.name() == id);
+    let found = found.map(|app| app.id().to_owned());
     Ok(found.ok_or_else(|| Rejection::Unknown(format!("app {id:?}")))?)
 }
 
@@ -119,17 +119,17 @@ pub(super) async fn app_named(request: &AccountRequest) -> Result<String, Failur
 async fn shown_to(request: &AccountRequest) -> Result<Vec<Value>, Failure> {
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let mut hidden = Vec::new();
-    for above in account.get("pvt_tree").and_then(Value::as_array).into_iter().flatten() {
-        let above = request.state.accounts.account(above.as_str().unwrap_or_default()).await?;
-        let fields = above.map(|entry| entry.fields()).unwrap_or_default();
-        hidden
-            .extend(fields.get(HIDDEN_APPS).and_then(Value::as_array).cloned().unwrap_or_default());
+    let account = Account::new(request.account(), &account);
+    let mut visible = all_apps(request).await?;
+    for id in account.ancestors() {
+        let above = request.state.accounts.account(id).await?;
+        let above = above.map(|entry| entry.fields()).unwrap_or_default();
+        for hidden in Account::new(id, &above).hidden_app_ids() {
+            visible.retain(|app| Document::of(app).id() != hidden);
+        }
     }
-    let permissions = account.get("apps").and_then(Value::as_object);
-    let visible = all_apps(request).await?.into_iter().filter(|app| !hidden.contains(&app["id"]));
-    let shown = visible.map(|mut app| {
-        let permission = permissions.and_then(|all| all.get(app["id"].as_str()?)?.as_object());
+    let shown = visible.into_iter().map(|mut app| {
+        let permission = account.app_permissions().get(Document::of(&app).id());
         for (name, value) in permission.into_iter().flatten() {
             app[name] = value.clone();
         }
@@ -146,7 +146,7 @@ async fn apps(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/accounts/{account_id}/apps_store/{id}`
 async fn app(request: AccountRequest) -> Result<Response, Failure> {
     let id = app_named(&request).await?;
-    let found = shown_to(&request).await?.into_iter().find(|app| app["id"] == *id);
+    let found = shown_to(&request).await?.into_iter().find(|app| Document::of(app).id() == id);
     Ok(Success::ok(&found)?.into_response())
 }
 

@@ -3,9 +3,11 @@
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_model::fields::at;
+use fipple_model::{Document, EmailTemplate, Fields};
 use serde_json::{Map, Value, json};
 
-use super::{below, text};
+use super::below;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::{AccountAdmin, LoggedIn};
@@ -21,6 +23,13 @@ struct Notification {
     field: &'static str,
     /// What can be in braces.
     words: &'static [&'static str],
+}
+
+impl Notification {
+    /// None if the account has not overridden the wording.
+    fn template<'a>(&self, account: &'a Fields) -> Option<EmailTemplate<'a>> {
+        at(account, self.field)
+    }
 }
 
 const NOTIFICATIONS: [Notification; 2] = [
@@ -92,7 +101,7 @@ fn named(id: &str) -> Result<&'static Notification, Rejection> {
 }
 
 /// The account that the path names, if it does.
-async fn account(request: &AccountRequest) -> Result<Map<String, Value>, Failure> {
+async fn account(request: &AccountRequest) -> Result<Fields, Failure> {
     if request.path.first().is_none_or(|first| first != "accounts") {
         return Ok(Map::new());
     }
@@ -100,9 +109,8 @@ async fn account(request: &AccountRequest) -> Result<Map<String, Value>, Failure
     Ok(account.map(|entry| entry.fields()).unwrap_or_default())
 }
 
-fn shown(notification: &Notification, account: &Map<String, Value>) -> Value {
-    let own = account.get(notification.field).and_then(Value::as_object);
-    let own_text = |name: &str| own.map(|own| text(own, name)).filter(|text| !text.is_empty());
+fn shown(notification: &Notification, account: &Fields) -> Value {
+    let own = notification.template(account);
     let words = notification.words.iter();
     let words: Map<_, _> =
         words.map(|word| ((*word).to_owned(), json!({ "friendly_name": word }))).collect();
@@ -112,8 +120,8 @@ fn shown(notification: &Notification, account: &Map<String, Value>) -> Value {
         "category": "user",
         "enabled": true,
         "account_overridden": own.is_some(),
-        "subject": own_text("subject"),
-        "plain": own_text("text"),
+        "subject": own.and_then(EmailTemplate::subject),
+        "plain": own.and_then(EmailTemplate::text),
         "macros": words,
     })
 }
@@ -128,19 +136,20 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/accounts/{account_id}/notifications/{id}`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let notification = named(request.path.last().map_or("", String::as_str))?;
-    let shown = shown(notification, &account(&request).await?);
+    let account = account(&request).await?;
     let accepted = request.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
     if accepted.is_some_and(|accepted| accepted.starts_with("text/plain")) {
-        let text = shown["plain"].as_str().unwrap_or_default().to_owned();
+        let text = notification.template(&account).and_then(EmailTemplate::text);
+        let text = text.unwrap_or_default().to_owned();
         return Ok(([(CONTENT_TYPE, "text/plain; charset=utf-8")], text).into_response());
     }
-    Ok(Success::ok(&shown)?.into_response())
+    Ok(Success::ok(&shown(notification, &account))?.into_response())
 }
 
 /// `PUT` and `POST` on the words of an email.
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let fields = request.fields()?;
-    let id = request.path.get(3).map_or_else(|| text(&fields, "id"), String::as_str);
+    let id = request.path.get(3).map_or_else(|| Document(&fields).id(), String::as_str);
     let notification = named(id)?;
     let new = [("subject", "subject"), ("plain", "text")];
     let words = new.iter().filter_map(|(sent, own)| {

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
-use serde_json::{Map, Value, json};
+use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
+use serde_json::json;
 
-use super::registrations::devices;
-use super::{below, kind, text};
+use super::registrations::{devices, owned_by};
+use super::{below, kind};
 use crate::api::accounts::handlers::logged_in;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
@@ -75,7 +76,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 /// The user that the path names, if the caller may see him.
-async fn user(request: &AccountRequest) -> Result<(&str, Map<String, Value>), Failure> {
+async fn user(request: &AccountRequest) -> Result<(&str, Fields), Failure> {
     let place = request.place(kind("users")?);
     let fields = request.state.accounts.stored(request.rights()?, place).await?;
     Ok((request.path.get(3).map_or("", String::as_str), fields))
@@ -87,16 +88,12 @@ async fn groups(request: AccountRequest) -> Result<Response, Failure> {
     let devices = devices(&request).await?;
     let (accounts, account) = (&request.state.accounts, request.account());
     let groups = accounts.all_of(&Rights::All, account, kind("groups")?).await?;
-    let is_own = |member: &String| {
-        member == id || devices.get(member).is_some_and(|device| text(device, "owner_id") == id)
-    };
-    let has_user = |group: &Map<String, Value>| {
-        let members = group.get("endpoints").and_then(Value::as_object);
-        members.is_some_and(|members| members.keys().any(is_own))
-    };
+    let phones: Vec<_> = owned_by(&devices, id).map(|device| device.id).collect();
+    let is_own = |member: &str| member == id || phones.contains(&member);
+    let has_user = |group: &Fields| Group(group).members().keys().any(is_own);
     let own = groups.iter().filter(|(_, group)| has_user(group));
     let own: Vec<_> =
-        own.map(|(id, group)| json!({ "id": id, "name": text(group, "name") })).collect();
+        own.map(|(id, group)| json!({ "id": id, "name": Document(group).name() })).collect();
     Ok(Success::ok(&own)?.with("page_size", own.len()).into_response())
 }
 
@@ -105,15 +102,9 @@ async fn numbers(request: &AccountRequest) -> Result<BTreeMap<String, Vec<String
     let (accounts, account) = (&request.state.accounts, request.account());
     let callflows = accounts.all_of(&Rights::All, account, kind("callflows")?).await?;
     let mut numbers: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for callflow in callflows.values() {
-        let flow = callflow.get("flow").and_then(Value::as_object).cloned().unwrap_or_default();
-        let of_step = flow.get("data").and_then(|data| data.get("id")?.as_str());
-        let owner = match text(callflow, "owner_id") {
-            "" if text(&flow, "module") == "user" => of_step.unwrap_or_default(),
-            owner => owner,
-        };
-        let own = callflow.get("numbers").and_then(Value::as_array).into_iter().flatten();
-        let own = own.filter_map(Value::as_str).map(str::to_owned);
+    for callflow in callflows.values().map(Callflow) {
+        let Some(owner) = callflow.user_id() else { continue };
+        let own = callflow.numbers().map(str::to_owned);
         numbers.entry(owner.to_owned()).or_default().extend(own);
     }
     for own in numbers.values_mut() {
@@ -127,14 +118,10 @@ async fn recordings(request: AccountRequest) -> Result<Response, Failure> {
     let (id, _) = user(&request).await?;
     let mut own = numbers(&request).await?.remove(id).unwrap_or_default();
     let devices = devices(&request).await?;
-    let phones = devices.values().filter(|device| text(device, "owner_id") == id);
-    own.extend(
-        phones.filter_map(|phone| Some(phone.get("sip")?.get("username")?.as_str()?.into())),
-    );
-    let is_own = |recording: &Map<String, Value>| {
-        ["caller_number", "dialled_number"]
-            .iter()
-            .any(|name| own.iter().any(|number| number == text(recording, name)))
+    own.extend(owned_by(&devices, id).filter_map(Device::sip_username).map(str::to_owned));
+    let is_own = |recording: &Fields| {
+        let recording = Recording(recording);
+        own.iter().any(|it| it == recording.caller_number() || it == recording.dialed_number())
     };
     let (accounts, place) = (&request.state.accounts, (request.account(), kind("recordings")?));
     let (rights, mut query) = (request.rights()?, request.query()?);
@@ -155,8 +142,9 @@ async fn card(request: AccountRequest) -> Result<Response, Failure> {
     let (id, user) = user(&request).await?;
     let numbers = numbers(&request).await?.remove(id).unwrap_or_default();
     let numbers: Vec<_> = numbers.iter().map(String::as_str).collect();
-    let names = (text(&user, "first_name"), text(&user, "last_name"));
-    let card = vcard(names, "", text(&user, "email"), &numbers);
+    let user = User::new(id, &user);
+    let names = (user.first_name(), user.last_name());
+    let card = vcard(names, &user.full_name(), user.email().unwrap_or_default(), &numbers);
     Ok(([(CONTENT_TYPE, "text/vcard; charset=utf-8")], card).into_response())
 }
 
@@ -171,8 +159,6 @@ pub(super) fn vcard(
         let text = text.replace('\\', "\\\\").replace(';', "\\;").replace(',', "\\,");
         text.replace(['\r', '\n'], " ")
     };
-    let whole = format!("{first} {last}");
-    let shown = if shown.is_empty() { whole.trim() } else { shown };
     let mut lines = vec![
         "BEGIN:VCARD".to_owned(),
         "VERSION:3.0".to_owned(),
@@ -199,12 +185,11 @@ async fn contacts(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
     let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
     let numbers = numbers(&request).await?;
-    let contact = |(id, user): (&String, &Map<String, Value>)| {
+    let contact = |(id, user): (&String, &Fields)| {
         let own = numbers.get(id)?;
         let first = |is_outside| own.iter().find(|number| number.starts_with('+') == is_outside);
-        let name = format!("{} {}", text(user, "first_name"), text(user, "last_name"));
         Some(json!({
-            "name": name.trim(),
+            "name": User::new(id, user).full_name(),
             "internal_number": first(false),
             "external_number": first(true),
         }))
@@ -218,10 +203,10 @@ async fn hotdesks(request: AccountRequest) -> Result<Response, Failure> {
     let only = if request.path.len() > 4 { Some(user(&request).await?.0) } else { None };
     let devices = devices(&request).await?;
     let guests = devices.iter().flat_map(|(id, device)| {
-        let users = device.get("hotdesk").and_then(|hotdesk| hotdesk.get("users")?.as_object());
-        let guests = users.into_iter().flat_map(|users| users.keys());
+        let device = Device::new(id, device);
+        let guests = device.guests().keys();
         let guests = guests.filter(|user| only.is_none_or(|only| only == *user));
-        let name = text(device, "name");
+        let name = device.name();
         guests.map(move |user| json!({ "id": user, "device_id": id, "device_name": name }))
     });
     let guests: Vec<_> = guests.collect();
@@ -234,7 +219,8 @@ mod tests {
 
     #[test]
     fn a_name_cannot_add_a_line_to_a_vcard() {
-        let card = vcard(("Ann", "O'Brien; Lee\r\nTEL:1"), "", "ann@acme.example", &["100"]);
+        let last = "O'Brien; Lee\r\nTEL:1";
+        let card = vcard(("Ann", last), &format!("Ann {last}"), "ann@acme.example", &["100"]);
         let expected = "BEGIN:VCARD\r\nVERSION:3.0\r\nN:O'Brien\\; Lee  TEL:1;Ann;;;\r\n\
                         FN:Ann O'Brien\\; Lee  TEL:1\r\nEMAIL:ann@acme.example\r\n\
                         TEL;TYPE=WORK:100\r\nEND:VCARD\r\n";

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::{self, Class, Dialed};
+use fipple_model::{Callflow, Document, PhoneNumber};
 use serde_json::{Map, Value, json};
 
 use super::{below, kind};
@@ -110,24 +111,24 @@ pub(in crate::api) async fn list(
     let page =
         accounts.list(request.rights()?, account, kind_of_numbers, &request.query()?).await?;
     let callflows = accounts.all_of(&Rights::All, account, kind("callflows")?).await?;
-    let lists = callflows.values().filter_map(|callflow| callflow.get("numbers")?.as_array());
-    let called: BTreeSet<&str> = lists.flatten().filter_map(Value::as_str).collect();
+    let called: BTreeSet<_> = callflows.values().flat_map(|it| Callflow(it).numbers()).collect();
     let shown = |entry: &Value| {
-        let id = entry["id"].as_str()?;
+        let (document, did) = (Document::of(entry), PhoneNumber::of(entry));
+        let id = document.id();
         let used_by = Some("callflow").filter(|_| called.contains(id));
         let mut number = json!({
             "assigned_to": account,
-            "created": entry["pvt_created"],
-            "updated": entry["pvt_modified"],
+            "created": document.created(),
+            "updated": document.modified(),
             "features": [],
-            "state": entry["state"].as_str().unwrap_or("in_service"),
+            "state": did.state(),
         });
-        if let Some(used_by) = used_by.or(entry["used_by"].as_str()) {
+        if let Some(used_by) = used_by.or(did.used_by()) {
             number["used_by"] = used_by.into();
         }
-        Some((id.to_owned(), number))
+        (id.to_owned(), number)
     };
-    let numbers: Map<String, Value> = page.entries.iter().filter_map(shown).collect();
+    let numbers: Map<String, Value> = page.entries.iter().map(shown).collect();
     request.page_with(&page, &json!({ "cascade_quantity": 0, "numbers": numbers }))
 }
 

@@ -3,10 +3,11 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{lamp, user_of};
+use fipple_model::{Account, view};
 use serde_json::{Map, Value, json};
 
-use super::registrations::devices;
-use super::{below, kind, text};
+use super::registrations::{devices, owned_by};
+use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountAdmin;
@@ -44,7 +45,8 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn realm(request: &AccountRequest) -> Result<String, Failure> {
     let account = request.state.accounts.account(request.account()).await?;
-    Ok(account.map(|entry| text(&entry.fields(), "realm").to_owned()).unwrap_or_default())
+    let account = account.map(|entry| entry.fields()).unwrap_or_default();
+    Ok(Account::new(request.account(), &account).realm().to_owned())
 }
 
 /// Runs the script for lamps on all switches.
@@ -105,7 +107,7 @@ async fn watched(request: &AccountRequest) -> Result<Vec<String>, Failure> {
         return Ok(lamp(&fields, owner.as_ref(), &realm).into_iter().collect());
     }
     let devices = devices(request).await?;
-    let own = devices.values().filter(|device| text(device, "owner_id") == id);
+    let own = owned_by(&devices, id).map(|device| device.fields);
     let mut lamps: Vec<_> = own.filter_map(|device| lamp(device, Some(&fields), &realm)).collect();
     lamps.sort();
     lamps.dedup();
@@ -121,12 +123,21 @@ async fn show(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&json!({}))?.into_response())
 }
 
-fn state(action: &Map<String, Value>) -> Result<&'static str, Rejection> {
+view! {
+    /// A request to change a BLF state.
+    struct Change {
+        action: &'a str = "action";
+        state: &'a str = "state";
+    }
+}
+
+fn state(fields: &Map<String, Value>) -> Result<&'static str, Rejection> {
     let wrong = |field, why: &str| Rejection::Invalid(Problems::one(field, "enum", why));
-    match text(action, "action") {
+    let change = Change(fields);
+    match change.action() {
         "reset" => Ok("terminated"),
         "set" => {
-            let state = STATES.into_iter().find(|state| *state == text(action, "state"));
+            let state = STATES.into_iter().find(|state| *state == change.state());
             state.ok_or_else(|| wrong("state", "must be early, confirmed or terminated"))
         }
         _ => Err(wrong("action", "must be set or reset")),

@@ -3,10 +3,10 @@
 use axum::http::header::ORIGIN;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_model::{Document, User};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::text;
 use crate::api::accounts::handlers::logged_in;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
@@ -86,14 +86,15 @@ impl Welcome {
         user: &mut Map<String, Value>,
     ) -> Result<Option<Self>, Failure> {
         const FIELD: &str = "send_email_on_creation";
-        if kind.name != USER || user.get(FIELD) != Some(&Value::Bool(true)) {
+        let new = User::new("", user);
+        if kind.name != USER || !new.wants_welcome_email() {
             return Ok(None);
         }
         let origin = request.headers.get(ORIGIN).and_then(|origin| origin.to_str().ok());
         let mut known = request.state.cors.iter().filter(|known| *known != "*");
         let why = match known.find(|known| origin.is_none_or(|origin| origin == *known)) {
             _ if !has_mail_server(request).await? => "the operator has set up no server for emails",
-            _ if text(user, "email").is_empty() || text(user, "username").is_empty() => {
+            _ if new.email().is_none() || new.username().is_none() => {
                 "the user needs a username and an email address"
             }
             None => "the operator has not named this web interface in api_cors",
@@ -113,7 +114,7 @@ impl Welcome {
         request: &AccountRequest,
         user: &Value,
     ) -> Result<(), Failure> {
-        let user = user["id"].as_str().unwrap_or_default();
+        let user = Document::of(user).id();
         Ok(request.state.accounts.welcome(request.account(), user, &self.ui_url).await?)
     }
 }

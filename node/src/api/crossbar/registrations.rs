@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
-use serde_json::{Map, Value, json};
+use fipple_model::{Account, Device, Fields};
+use serde_json::json;
 
-use super::{below, kind, text};
+use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::{AccountAdmin, AccountUser};
@@ -19,7 +20,7 @@ use crate::api::switches::broadcast::ask_attached;
 use crate::pbx::accounts::Rejection;
 use crate::pbx::directory::{log_out, read_configuration};
 
-pub(in crate::api) type Devices = BTreeMap<String, Map<String, Value>>;
+pub(in crate::api) type Devices = BTreeMap<String, Fields>;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -87,8 +88,13 @@ pub(in crate::api) async fn devices(request: &AccountRequest) -> Result<Devices,
     Ok(accounts.all_of(request.rights()?, request.account(), kind("devices")?).await?)
 }
 
-fn username(device: &Map<String, Value>) -> &str {
-    device.get("sip").and_then(|sip| sip.get("username")?.as_str()).unwrap_or_default()
+/// A user's own devices, whoever is hot desking there.
+pub(super) fn owned_by<'a>(
+    devices: &'a Devices,
+    user: &'a str,
+) -> impl Iterator<Item = Device<'a>> {
+    let all = devices.iter().map(|(id, fields)| Device::new(id, fields));
+    all.filter(move |device| device.owner_id() == Some(user))
 }
 
 /// `GET /v2/accounts/{account_id}/registrations`
@@ -97,14 +103,15 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
     let account = accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let realm = text(&account, "realm");
+    let account = Account::new(request.account(), &account);
+    let realm = account.realm();
     let now_s = request.state.host.clock.unix_ms() / 1_000;
     let shown = |(id, row): &(String, Row)| {
-        let device = devices.get(id)?;
-        let user = username(device);
+        let device = Device::new(id, devices.get(id)?);
+        let user = device.sip_username().unwrap_or_default();
         let expires_s = row.expires.parse::<u64>().unwrap_or_default();
         Some(json!({
-            "account_name": text(&account, "name"),
+            "account_name": account.name(),
             "account_realm": realm,
             "authorizing_id": id,
             "authorizing_type": "device",
@@ -118,7 +125,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
             "from_user": user,
             "network_ip": row.network_ip,
             "network_port": row.network_port,
-            "owner_id": text(device, "owner_id"),
+            "owner_id": device.owner_id().unwrap_or_default(),
             "realm": realm,
             "to_host": realm,
             "to_user": user,
@@ -141,7 +148,8 @@ async fn remove(request: AccountRequest) -> Result<Response, Failure> {
     let wanted = request.path.get(3);
     let is_wanted = |id: &String| match wanted {
         Some(wanted) => {
-            devices.get(id).is_some_and(|device| username(device).eq_ignore_ascii_case(wanted))
+            let login = devices.get(id).and_then(|device| Device::new(id, device).sip_username());
+            login.is_some_and(|login| login.eq_ignore_ascii_case(wanted))
         }
         None => true,
     };

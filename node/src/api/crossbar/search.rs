@@ -2,9 +2,11 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_model::fields::nonempty;
+use fipple_model::{Callflow, Document, User};
 use serde_json::{Map, Value, json};
 
-use super::{below, text};
+use super::below;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::{AccountAdmin, LoggedIn};
@@ -124,22 +126,20 @@ fn fits(fields: &Map<String, Value>, field: &str, value: &str) -> bool {
     let wanted = value.to_lowercase();
     let begins = |text: &str| text.to_lowercase().starts_with(&wanted);
     let has_name = || {
-        let person = format!("{} {}", text(fields, "first_name"), text(fields, "last_name"));
-        let names = [text(fields, "name"), person.trim(), text(fields, "username")];
+        let user = User::new("", fields);
+        let person = user.full_name();
+        let names = [Document(fields).name(), &person, user.username().unwrap_or_default()];
         names.iter().any(|name| !name.is_empty() && begins(name))
     };
     let has_number = || {
-        let numbers = fields.get("numbers").and_then(Value::as_array).into_iter().flatten();
         let digits = wanted.trim_start_matches('+');
-        { numbers }
-            .filter_map(Value::as_str)
-            .any(|number| number.trim_start_matches('+').starts_with(digits))
+        Callflow(fields).numbers().any(|number| number.trim_start_matches('+').starts_with(digits))
     };
     match field {
         "name" => has_name(),
         "number" => has_number(),
         "name_and_number" => has_name() || has_number(),
-        other => !text(fields, other).is_empty() && begins(text(fields, other)),
+        other => nonempty(fields, other).is_some_and(begins),
     }
 }
 

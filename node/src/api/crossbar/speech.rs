@@ -1,7 +1,8 @@
 //! Media that have a text instead of a recording.
 
 use axum::http::StatusCode;
-use serde_json::{Map, Value};
+use fipple_model::{Fields, Media};
+use serde_json::Value;
 
 use crate::api::http::outcome::Failure;
 use crate::api::state::ApiState;
@@ -11,14 +12,10 @@ use crate::api::switches::broadcast::ask_all;
 /// a new one.
 pub(in crate::api) async fn take_text(
     state: &ApiState,
-    before: &Map<String, Value>,
-    sent: &mut Map<String, Value>,
+    before: &Fields,
+    sent: &mut Fields,
 ) -> Result<(), Failure> {
-    let text = |media: &Map<String, Value>| media.get("tts")?.get("text").cloned();
-    let is_text = |media: &Map<String, Value>| Some(media.get("media_source")? == "tts");
-    let was_text = is_text(before) == Some(true);
-    let is_new = !was_text || text(sent).is_some_and(|text_sent| Some(text_sent) != text(before));
-    if is_new && is_text(sent).unwrap_or(was_text) {
+    if Media(before).gets_new_text(Media(sent)) {
         check_switches(state).await?;
         sent.extend(["sound", "path"].map(|name| (name.to_owned(), Value::Null)));
     }

@@ -3,8 +3,8 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::is_enabled;
-use serde_json::{Map, Value, json};
+use fipple_model::{Document, FailedDelivery, Fields, Webhook, is_enabled, view};
+use serde_json::{Value, json};
 
 use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
@@ -16,10 +16,19 @@ use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::filters::UNPAGED_ROWS_MAX;
 use crate::pbx::accounts::types::TYPES;
 use crate::pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
-use crate::pbx::webhook_events::{ANSWERS, FAILURES, HOOKS, OBJECT, failures_of, sample};
+use crate::pbx::webhook_events::{ANSWERS, HOOKS, OBJECT, failures_of, sample};
 use crate::store::journal::{Entry, Kind, MAIL, Search, receiver_of};
 
 const GET: Method = Method::GET;
+
+view! {
+    /// A failed delivery in Crossbar's form, which releases without a log have also stored.
+    struct Attempt {
+        webhook_id: &'a str = "hook_id";
+        timestamp: u64 = "timestamp";
+        reason: &'a str = "reason";
+    }
+}
 
 pub(super) fn routes() -> Vec<Route> {
     let attempts_route = |path: &str, summary: &str| {
@@ -126,7 +135,7 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
         let mut query = Query::first(UNPAGED_ROWS_MAX);
         loop {
             let page = accounts.accounts(below, &query).await?;
-            all.extend(page.entries.iter().filter_map(|one| Some(one["id"].as_str()?.to_owned())));
+            all.extend(page.entries.iter().map(|one| Document::of(one).id().to_owned()));
             query.start_key = page.next_start_key;
             if query.start_key.is_none() {
                 break;
@@ -138,9 +147,9 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
     for account in &all {
         let webhooks = accounts.all_of(&Rights::All, account, kind).await?;
         // Those that somebody has disabled on purpose have no problem.
-        let broken = webhooks
-            .iter()
-            .filter(|(_, webhook)| !is_enabled(webhook) && webhook.contains_key("last_problem"));
+        let broken = webhooks.iter().filter(|(_, webhook)| {
+            !is_enabled(webhook) && Webhook(webhook).last_problem().is_some()
+        });
         for (id, _) in broken {
             let change = json!({ "enabled": true, "last_problem": null, "lost_events": 0 });
             let change = change.as_object().cloned().unwrap_or_default();
@@ -172,26 +181,26 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
     let is_listed = |id: &String| page.next.is_none() && wanted.is_none_or(|wanted| wanted == id);
     for (id, fields) in webhooks.iter().filter(|(id, _)| is_listed(id)) {
         // What a release without a log has noted is older, so it is on the last page.
-        let failures = fields.get(FAILURES).and_then(Value::as_array).into_iter().flatten();
-        all.extend(failures.cloned().map(|mut failure| {
+        let failures = Webhook(fields).legacy_failures().cloned().map(Value::Object);
+        all.extend(failures.map(|mut failure| {
             failure["hook_id"] = id.as_str().into();
             failure
         }));
     }
     for failure in &mut all {
-        let webhook = failure["hook_id"].as_str().and_then(|id| webhooks.get(id));
+        let webhook = webhooks.get(Attempt::of(failure).webhook_id());
         add_request(failure, webhook);
     }
-    all.sort_by_key(|failure| std::cmp::Reverse(failure["timestamp"].as_u64()));
+    all.sort_by_key(|failure| std::cmp::Reverse(Attempt::of(failure).timestamp()));
     log_page(&request, &all, page.next, &page.unanswered)
 }
 
 /// Adds what Monster UI shows of a failed request. The webhook may have been deleted.
-fn add_request(failure: &mut Value, webhook: Option<&Map<String, Value>>) {
-    let setting = |name: &str| webhook.and_then(|webhook| webhook.get(name)).cloned();
-    failure["method"] = setting("http_verb").unwrap_or_else(|| "post".into());
-    failure["uri"] = setting("uri").unwrap_or_else(|| "".into());
-    let status = failure["reason"].as_str().and_then(|reason| reason.strip_prefix(ANSWERS));
+fn add_request(failure: &mut Value, webhook: Option<&Fields>) {
+    let webhook = webhook.map(Webhook).unwrap_or_default();
+    failure["method"] = webhook.method().word().into();
+    failure["uri"] = webhook.uri().into();
+    let status = Attempt::of(failure).reason().strip_prefix(ANSWERS);
     if let Some(code) = status.and_then(|status| status.split(' ').next()) {
         failure["resp_status_code"] = code.into();
     }
@@ -199,15 +208,15 @@ fn add_request(failure: &mut Value, webhook: Option<&Map<String, Value>>) {
 
 /// A failure that the log has, as Crossbar shows it. None if it is not about a webhook.
 fn shown(attempt: &Entry) -> Option<Value> {
-    let of = |name: &str| attempt.content.get(name).cloned().unwrap_or_default();
+    let failed = FailedDelivery(&attempt.content);
     Some(json!({
-        "hook_id": attempt.content.get("receiver").filter(|receiver| *receiver != MAIL)?,
+        "hook_id": failed.receiver().filter(|receiver| *receiver != MAIL)?,
         "timestamp": attempt.at_ms / 1_000 + GREGORIAN_1970_S,
-        "hook_event": of("hook_event"),
-        "event_id": of("event_id"),
+        "hook_event": failed.hook(),
+        "event_id": failed.event_id(),
         "result": "failure",
-        "reason": of("reason"),
-        "given_up": of("given_up"),
+        "reason": failed.reason(),
+        "given_up": failed.is_given_up(),
     }))
 }
 

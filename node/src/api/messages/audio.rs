@@ -5,7 +5,8 @@ use std::ops::Range;
 use axum::http::header::{ACCEPT_RANGES, CONTENT_DISPOSITION, CONTENT_RANGE, CONTENT_TYPE, RANGE};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use serde_json::{Map, Value};
+use fipple_model::Audio;
+use serde_json::Map;
 
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::Failure;
@@ -54,15 +55,14 @@ pub(crate) fn routes() -> Vec<Route> {
 /// 17 of MP3.
 const UPLOAD_MAX_BYTES: usize = 32 * 1024 * 1024;
 
-/// Responds with the recording that the field `sound` of this document names.
+/// Responds with a document's audio.
 pub(crate) async fn download(
     request: &AccountRequest,
     document: &str,
-    sound: Option<&Value>,
+    audio: Audio<'_>,
 ) -> Result<Response, Failure> {
     let database = database_of(request.account());
-    let hash = sound.and_then(|sound| sound.get("hash")).and_then(Value::as_str);
-    let sound = match hash.and_then(|hash| SoundId::new(&database, hash)) {
+    let sound = match audio.hash().and_then(|hash| SoundId::new(&database, hash)) {
         Some(sound) => request.state.sounds.read(&sound).await?,
         None => None,
     };
@@ -96,7 +96,7 @@ async fn download_recording(request: AccountRequest) -> Result<Response, Failure
 async fn download_of(request: &AccountRequest, collection: &str) -> Result<Response, Failure> {
     let place = request.place(kind(collection)?);
     let shown = request.state.accounts.read(request.rights()?, place).await?;
-    download(request, place.id, shown.data.get("sound")).await
+    download(request, place.id, Audio::of(&shown.data)).await
 }
 
 /// `POST /v2/accounts/{account_id}/media/{id}/raw`

@@ -5,7 +5,8 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::{country_of, normalized};
 use fipple_crdt::{Edit, Write};
-use serde_json::{Map, Value, json};
+use fipple_model::{Account, Document, Fax, FaxStatus, Fields};
+use serde_json::{Value, json};
 
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
@@ -16,7 +17,6 @@ use crate::api::http::route::Content::{Data, List, Other};
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::{Problems, Rejection};
 use crate::services::faxes::{FAX, Order, Rejected};
-use crate::services::outbox::text;
 use crate::store::documents::{TYPE_INDEX, database_of};
 use crate::store::journal::Key;
 
@@ -68,16 +68,9 @@ fn database(request: &AccountRequest) -> String {
     database_of(request.account())
 }
 
-fn folder_of(fax: &Map<String, Value>) -> &'static str {
-    match (text(fax, "direction"), text(fax, "status")) {
-        ("inbound", _) => "inbox",
-        (_, "pending" | "processing") => "outgoing",
-        _ => "outbox",
-    }
-}
-
-fn shown(id: &str, fax: &Map<String, Value>) -> Value {
-    let mut shown = json!({ "id": id, "folder": folder_of(fax), "created": fax.get("timestamp") });
+fn shown(id: &str, fax: &Fields) -> Value {
+    let mut shown =
+        json!({ "id": id, "folder": Fax(fax).folder(), "created": Fax(fax).timestamp() });
     let names = ["status", "error", "pages", "attempts", "retries", "owner_id"];
     for name in names.into_iter().chain(["from_number", "from_name", "to_number"]) {
         shown[name] = fax.get(name).cloned().unwrap_or_default();
@@ -90,9 +83,10 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let all = request.state.documents.find_all(&database(&request), TYPE_INDEX, FAX).await?;
     let faxes = all.iter().filter_map(|entry| {
         let fax = entry.fields();
-        let at_s = fax.get("timestamp").and_then(Value::as_u64).unwrap_or_default();
+        let at_s = Fax(&fax).timestamp();
         let key = Key { at_ms: at_s, id: entry.document.clone() };
-        let is_wanted = key < before && request.path.get(3).is_some_and(|it| it == folder_of(&fax));
+        let is_wanted =
+            key < before && request.path.get(3).is_some_and(|it| it == Fax(&fax).folder());
         is_wanted.then(|| (key, shown(&entry.document, &fax)))
     });
     let mut faxes: Vec<_> = faxes.collect();
@@ -103,9 +97,9 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 /// A fax, in whichever folder it is by now.
-async fn fax(request: &AccountRequest, id: &str) -> Result<Map<String, Value>, Failure> {
+async fn fax(request: &AccountRequest, id: &str) -> Result<Fields, Failure> {
     let found = request.state.documents.get(&database(request), id).await?;
-    let fax = found.map(|entry| entry.fields()).filter(|fax| text(fax, TYPE_INDEX) == FAX);
+    let fax = found.map(|entry| entry.fields()).filter(|fax| Document(fax).kind() == FAX);
     Ok(fax.ok_or_else(|| Rejection::Unknown(format!("fax {id:?}")))?)
 }
 
@@ -133,7 +127,7 @@ async fn download(request: AccountRequest) -> Result<Response, Failure> {
 async fn delete(request: AccountRequest) -> Result<Response, Failure> {
     let id = id_in(&request);
     let fax = fax(&request, id).await?;
-    if text(&fax, "status") == "processing" {
+    if Fax(&fax).status() == Some(FaxStatus::Processing) {
         let message = "The fax is being sent: delete it when this attempt is over.";
         return Err(conflict("fax_in_progress", message.to_owned()));
     }
@@ -146,17 +140,15 @@ async fn delete(request: AccountRequest) -> Result<Response, Failure> {
 async fn send(request: AccountRequest) -> Result<Response, Failure> {
     let (state, account) = (&request.state, request.account());
     let own = state.documents.get(&database(&request), account).await?;
-    let own = Value::Object(own.map(|entry| entry.fields()).unwrap_or_default());
-    let place = ["country", "timezone"]
-        .into_iter()
-        .find_map(|name| own[name].as_str().filter(|it| !it.is_empty()));
-    let phone_number = |name: &str, usual: &Value| {
+    let own = own.map(|entry| entry.fields()).unwrap_or_default();
+    let own = Account::new(account, &own);
+    let phone_number = |name: &str, usual: &str| {
         // A + that is not escaped arrives as a space.
         let given = request
             .parameter(name)
             .map(|it| it.strip_prefix(' ').map_or(it.into(), |it| format!("+{it}")));
-        let given = given.filter(|it| !it.is_empty()).or(usual.as_str().map(str::to_owned));
-        let number = normalized(&given.unwrap_or_default(), &country_of(place.unwrap_or_default()));
+        let given = given.filter(|it| !it.is_empty());
+        let number = normalized(given.as_deref().unwrap_or(usual), &country_of(own.place()));
         let digits = number.strip_prefix('+').filter(|digits| (7..=15).contains(&digits.len()));
         let is_public =
             digits.is_some_and(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()));
@@ -167,8 +159,8 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
         return Err(invalid("retries", "must be 0 to 5"));
     }
     let order = Order {
-        to_number: phone_number("to_number", &Value::Null)?,
-        from_number: phone_number("from_number", &own["caller_id"]["external"]["number"])?,
+        to_number: phone_number("to_number", "")?,
+        from_number: phone_number("from_number", own.settings().caller_id("external").number)?,
         retries,
         requester: request.requester()?.describe(),
     };

@@ -3,6 +3,7 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_crdt::{Edit, Write};
+use fipple_model::{Account, Audio, Fields, Folder, Message};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -14,7 +15,6 @@ use crate::api::http::route::Content::{Data, List, Other};
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::types::type_of_collection;
 use crate::pbx::accounts::{Place, Problems, Rejection};
-use crate::store::documents::voicemail::Folder;
 use crate::store::documents::{MAILBOX_INDEX, database_of};
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -90,7 +90,24 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-type Fields = Map<String, Value>;
+/// A folder in a request. Unlike in a stored message, an unknown one is an error.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Destination {
+    New,
+    Saved,
+    Deleted,
+}
+
+impl From<Destination> for Folder {
+    fn from(destination: Destination) -> Self {
+        match destination {
+            Destination::New => Self::New,
+            Destination::Saved => Self::Saved,
+            Destination::Deleted => Self::Deleted,
+        }
+    }
+}
 
 fn database(request: &AccountRequest) -> String {
     database_of(request.account())
@@ -109,14 +126,15 @@ async fn mailbox(request: &AccountRequest) -> Result<Mailbox<'_>, Failure> {
     let kind = type_of_collection("vmboxes").ok_or_else(unknown)?;
     let place = Place { account: request.account(), kind, id };
     let shown = request.state.accounts.read(request.rights()?, place).await?;
-    let number = shown.data["mailbox"].as_str().unwrap_or_default();
+    let fields = shown.data.as_object().ok_or_else(unknown)?;
+    let number = fipple_model::Mailbox::new(id, fields).number();
     Ok(Mailbox { id, address: format!("{number}@{}", realm(request).await?) })
 }
 
 async fn realm(request: &AccountRequest) -> Result<String, Failure> {
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    Ok(account.get("realm").and_then(Value::as_str).unwrap_or_default().to_owned())
+    Ok(Account::new(request.account(), &account).realm().to_owned())
 }
 
 /// The message that the path names.
@@ -129,32 +147,31 @@ async fn message(request: &AccountRequest) -> Result<(&str, Fields, Mailbox<'_>)
 async fn message_in(request: &AccountRequest, mailbox: &str, id: &str) -> Result<Fields, Failure> {
     let found = request.state.documents.get(&database(request), id).await?;
     let fields = found.map(|entry| entry.fields());
-    let fields =
-        fields.filter(|fields| fields.get(MAILBOX_INDEX).is_some_and(|found| found == mailbox));
+    let fields = fields.filter(|fields| Message(fields).mailbox_id() == mailbox);
     Ok(fields.ok_or_else(|| Rejection::Unknown(format!("message {id:?}")))?)
 }
 
 /// The length of a recording: 8,000 samples of two bytes in a second, after a header.
-fn length_ms(sound: &Value) -> u64 {
-    sound["bytes"].as_u64().unwrap_or_default().saturating_sub(44) / 16
+fn length_ms(audio: Audio<'_>) -> u64 {
+    audio.bytes().saturating_sub(44) / 16
 }
 
 fn shown(id: &str, fields: &Fields, mailbox: &str) -> Value {
     let realm = mailbox.split_once('@').map_or("", |(_, realm)| realm);
-    let caller = fields.get("caller_number").and_then(Value::as_str).unwrap_or_default();
-    let field = |name: &str| fields.get(name).cloned().unwrap_or_default();
+    let message = Message(fields);
+    let caller = message.caller_number();
     let mut shown = json!({
         "media_id": id,
-        "folder": field("folder"),
-        "timestamp": field("timestamp"),
-        "caller_id_name": field("caller_name"),
-        "caller_id_number": field("caller_number"),
-        "call_id": field("call"),
+        "folder": message.folder().word(),
+        "timestamp": message.timestamp(),
+        "caller_id_name": message.caller_name(),
+        "caller_id_number": caller,
+        "call_id": message.call_id(),
         "from": format!("{caller}@{realm}"),
         "to": mailbox,
-        "length": fields.get("sound").map_or(0, length_ms),
+        "length": length_ms(Audio(fields)),
     });
-    if let Some(transcription) = fields.get("transcription") {
+    if let Some(transcription) = message.transcription() {
         shown["transcription"] = transcription.clone();
     }
     shown
@@ -187,7 +204,7 @@ async fn list_all(request: AccountRequest) -> Result<Response, Failure> {
     let realm = realm(&request).await?;
     let mut all = Map::new();
     for (id, mailbox) in mailboxes {
-        let number = mailbox.get("mailbox").and_then(Value::as_str).unwrap_or_default();
+        let number = fipple_model::Mailbox::new(&id, &mailbox).number();
         let messages = messages_in(&request, &id, &format!("{number}@{realm}")).await?;
         all.insert(id, messages.into());
     }
@@ -204,10 +221,10 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 async fn file(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Deserialize)]
     struct Filed {
-        folder: Folder,
+        folder: Destination,
     }
     let Filed { folder } = request.data()?;
-    file_in(&request, folder).await
+    file_in(&request, folder.into()).await
 }
 
 /// `DELETE /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}`
@@ -221,9 +238,10 @@ async fn file_many(request: AccountRequest) -> Result<Response, Failure> {
     #[serde(default)]
     struct Filed {
         messages: Vec<String>,
-        folder: Option<Folder>,
+        folder: Option<Destination>,
     }
     let Filed { messages, folder } = request.data()?;
+    let folder = folder.map(Folder::from);
     let folder = if request.method == Method::DELETE { Some(Folder::Deleted) } else { folder };
     let missing = || Rejection::Invalid(Problems::one("folder", "required", "is missing"));
     let folder = folder.ok_or_else(missing)?;
@@ -255,7 +273,7 @@ async fn file_message(
     mut fields: Fields,
     folder: Folder,
 ) -> Result<Fields, Failure> {
-    let change = folder.change();
+    let change = folder.patch();
     fields.extend(change.clone());
     let write = Write::new(database(request), id.to_owned(), Edit::Patch(change));
     let write = Write { requester: Some(request.requester()?.describe()), ..write };
@@ -266,5 +284,5 @@ async fn file_message(
 /// `GET /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}/raw`
 async fn sound(request: AccountRequest) -> Result<Response, Failure> {
     let (id, fields, _) = message(&request).await?;
-    download(&request, id, fields.get("sound")).await
+    download(&request, id, Audio(&fields)).await
 }

@@ -1,6 +1,7 @@
 //! Sends each batch to a web server, in the manner of a webhook.
 
 use async_trait::async_trait;
+use fipple_model::Webhook;
 use hyper::Uri;
 use serde_json::{Map, json};
 
@@ -35,7 +36,7 @@ impl Web {
         let manner = Map::from_iter([("format".to_owned(), json!("json"))]);
         let body =
             Map::from_iter([("batch".into(), json!(name)), ("records".into(), json!(records))]);
-        let request = request(&manner, &self.secrets, &self.uri, name, &body)?;
+        let request = request(Webhook(&manner), &self.secrets, &self.uri, name, &body)?;
         let (mut stream, _) = connect(&self.host, &self.target.address).await?;
         if let Some(name) = &self.target.tls_name {
             stream = encrypt(stream, name).await?;

@@ -119,8 +119,8 @@ impl LiveEvent {
     /// than the one whose programs get it.
     pub(super) fn switch(&self) -> Option<String> {
         let text: Value = serde_json::from_str(&self.text).ok()?;
-        let field = |name: &str| text[name].as_str().unwrap_or_default();
-        (field("account_id") == self.account).then(|| field("switch").to_owned())
+        let event = fipple_model::Event::of(&text);
+        (event.account_id() == self.account).then(|| event.switch().unwrap_or_default().to_owned())
     }
 
     /// Adds the switch's own headers.

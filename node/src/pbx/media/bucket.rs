@@ -6,6 +6,7 @@
 use std::io;
 use std::time::Duration;
 
+use fipple_model::MediaStore;
 use serde_json::{Map, Value};
 
 use super::disk::PIECE_BYTES;
@@ -114,7 +115,7 @@ impl Sounds {
         let documents = &self.inner.documents;
         let Some(entry) = documents.get("cluster", SETTINGS).await? else { return Ok(None) };
         let settings = entry.fields();
-        let secret = match settings.get("secret") {
+        let secret = match MediaStore(&settings).secret() {
             Some(Value::String(secret)) => secret.clone(),
             Some(sealed) => {
                 let opened = documents.open_secret("cluster", sealed).await?;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_crdt::{Edit, Write};
+use fipple_model::Audio;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
@@ -146,15 +147,15 @@ impl Sounds {
             Err(error) => return Err(error.to_string()),
         };
         let fields = fields.unwrap_or_default();
-        if fields.get(UNCOLLECTED_INDEX).and_then(Value::as_str) != Some(switch) {
+        let audio = Audio(&fields);
+        if audio.uncollected_on() != Some(switch) {
             return Ok(true);
         }
         if !self.reaches_full_member() {
             return Ok(false);
         }
-        let path = fields.get("path").and_then(Value::as_str).unwrap_or_default();
-        let hash = fields.get("sound").and_then(|sound| sound.get("hash")?.as_str());
-        let is_safe = match hash.and_then(|hash| SoundId::new(database, hash)) {
+        let path = audio.path();
+        let is_safe = match audio.hash().and_then(|hash| SoundId::new(database, hash)) {
             // One node has it.
             Some(sound) => self.keep_another(&sound).await.map_err(|error| error.to_string())?,
             None => None,
@@ -193,8 +194,7 @@ impl Sounds {
         };
         let is_over = change.get(UNCOLLECTED_INDEX).is_some();
         let leaves = change.get("path").is_some();
-        let hash = change.get("sound").unwrap_or(&Value::Null).get("hash").and_then(Value::as_str);
-        let copy = hash.or_else(|| fields.get("sound")?.get("hash")?.as_str());
+        let copy = Audio::of(&change).hash().or(audio.hash());
         let copy = copy.filter(|_| leaves).map(script::copy_of);
         let Value::Object(change) = change else { return Ok(true) };
         let write = Write::new(database.clone(), document.clone(), Edit::Patch(change));

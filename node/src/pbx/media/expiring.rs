@@ -1,14 +1,13 @@
 //! Finds the recordings that nobody needs any more.
 
 use fipple_crdt::{Edit, Write};
-use serde_json::{Map, Value};
+use fipple_model::{Account, Fields, Folder, Message};
+use serde_json::Map;
 
 use super::{SoundId, Sounds};
 use crate::Error;
 use crate::cluster::{Cluster, is_dated};
 use crate::store::documents::SOUND_INDEX;
-use crate::store::documents::voicemail::Folder;
-use crate::store::retention::periods::RECORDING_DAYS;
 use crate::store::retention::{Category, Media, Retention, Rules};
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
@@ -112,16 +111,12 @@ impl Sounds {
 }
 
 /// How many days an account keeps a document; none if that is not limited.
-fn days(
-    rules: &Rules,
-    (account, settings): (&str, &Map<String, Value>),
-    fields: &Map<String, Value>,
-) -> Option<u64> {
+fn days(rules: &Rules, (account, settings): (&str, &Fields), fields: &Fields) -> Option<u64> {
     let category = Media::read(fields).category()?;
     let period = rules.periods.days(account, category, None).map(u64::from);
-    match (category, settings.get(RECORDING_DAYS)) {
-        (Category::Recordings, Some(days)) => days.as_u64().filter(|days| *days > 0),
-        (Category::Voicemail, _) if Folder::of(fields) == Folder::Deleted => {
+    match category {
+        Category::Recordings => Account::new(account, settings).recording_retention_days(period),
+        Category::Voicemail if Message(fields).folder() == Folder::Deleted => {
             Some(period.map_or(DELETED_DAYS, |days| days.min(DELETED_DAYS)))
         }
         _ => period,

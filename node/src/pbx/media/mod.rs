@@ -73,10 +73,6 @@ pub(crate) const SOUND_MAX_BYTES: usize = 32 * 1024 * 1024;
 /// Questions of other nodes that are answered at a time. Each holds a piece of a recording.
 const ANSWERING_MAX: usize = 16;
 
-/// What an account can keep unless the operator has set `pvt_sounds_max_mb` in its document, in
-/// megabytes: nine hours in the best quality.
-const ACCOUNT_MAX_MB: u64 = 1_024;
-
 /// The recordings of the cluster. Cloning is cheap: clones are the same recordings.
 #[derive(Clone)]
 pub(crate) struct Sounds {

@@ -7,9 +7,7 @@ use std::convert::Infallible;
 use std::mem::take;
 use std::time::Duration;
 
-use fipple_callflow::engine::{Fields, text};
-use fipple_callflow::user_of;
-use serde_json::Value;
+use fipple_model::{Audio, Device, Document, Fields, Folder, Mailbox, Message};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::placing::{PAUSE_FACTOR, Pace};
@@ -17,8 +15,7 @@ use super::{SOUND_MAX_BYTES, SoundId, Sounds, script};
 use crate::Error;
 use crate::control::switch::service::SwitchApi;
 use crate::net::Locked;
-use crate::store::documents::voicemail::Folder;
-use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
+use crate::store::documents::{TYPE_INDEX, database_of};
 
 const IS_ROUTER: bool = !cfg!(feature = "server");
 
@@ -53,11 +50,11 @@ struct File {
 
 impl File {
     fn of(database: &str, document: &Fields) -> Option<Self> {
-        let sound = document.get("sound")?;
+        let audio = Audio(document);
         Some(Self {
-            sound: SoundId::new(database, sound["hash"].as_str()?)?,
-            bytes: sound["bytes"].as_u64().unwrap_or_default().max(FILE_MIN_BYTES),
-            is_message: text(document, TYPE_INDEX) == "message",
+            sound: SoundId::new(database, audio.hash()?)?,
+            bytes: audio.bytes().max(FILE_MIN_BYTES),
+            is_message: Document(document).kind() == "message",
         })
     }
 
@@ -155,12 +152,13 @@ impl Sounds {
             .await?;
         files.sort_by_key(|file| file.bytes);
         let remote = self.remote_mailboxes(switch, database).await?;
-        self.for_each(database, "message", |_, message| {
-            if Folder::of(message) != Folder::Deleted
-                && !remote.contains(text(message, MAILBOX_INDEX))
-                && let Some(file) = File::of(database, message)
+        self.for_each(database, "message", |_, fields| {
+            let message = Message(fields);
+            if message.folder() != Folder::Deleted
+                && !remote.contains(message.mailbox_id())
+                && let Some(file) = File::of(database, fields)
             {
-                messages.insert((Reverse(message.get("timestamp").and_then(Value::as_u64)), file));
+                messages.insert((Reverse(message.timestamp()), file));
                 if messages.len() > MESSAGES_MAX {
                     messages.pop_last();
                 }
@@ -183,15 +181,17 @@ impl Sounds {
             return Ok(remote);
         }
         let mut is_here = BTreeMap::<String, bool>::new();
-        self.for_each(database, "device", |_, device| {
-            let (user, zone) = (user_of(device), zone_of(text(device, "pvt_switch")));
-            if zone.is_some() && !user.is_empty() {
+        self.for_each(database, "device", |id, device| {
+            let device = Device::new(id, device);
+            let zone = device.last_switch().and_then(zone_of);
+            if let Some(user) = device.user_id().filter(|_| zone.is_some()) {
                 *is_here.entry(user.to_owned()).or_default() |= zone == zone_of(switch);
             }
         })
         .await?;
         self.for_each(database, "vmbox", |id, mailbox| {
-            if is_here.get(text(mailbox, "owner_id")) == Some(&false) {
+            let owner = Mailbox::new(id, mailbox).owner_id();
+            if owner.and_then(|owner| is_here.get(owner)) == Some(&false) {
                 remote.insert(id.to_owned());
             }
         })

@@ -4,13 +4,14 @@
 //! wideband and very long voicemail messages end up here.
 
 use fipple_crdt::{Edit, Write};
-use serde_json::{Map, Value, json};
+use fipple_model::{Document, Fields};
+use serde_json::{Value, json};
 
 use super::collecting::{CollectError, read_file};
 use super::wav::Layout;
 use super::{Sounds, script};
 use crate::control::switch::service::SwitchApi;
-use crate::store::documents::{SOUND_INDEX, TYPE_INDEX, UNCOLLECTED_INDEX};
+use crate::store::documents::{SOUND_INDEX, UNCOLLECTED_INDEX};
 
 /// The samples of one part, in bytes. With its header, it stays below the longest file.
 const PART_BYTES: usize = 30 << 20;
@@ -26,10 +27,10 @@ impl Sounds {
         api: &SwitchApi,
         (database, document): &(String, String),
         path: &str,
-        mut fields: Map<String, Value>,
+        mut fields: Fields,
     ) -> Result<Value, CollectError> {
-        let kind = fields.get(TYPE_INDEX).and_then(Value::as_str);
-        let name = script::name_of(path).filter(|_| matches!(kind, Some("recording" | "message")));
+        let kind = Document(&fields).kind();
+        let name = script::name_of(path).filter(|_| matches!(kind, "recording" | "message"));
         let name = name.ok_or(CollectError::TooLong)?;
         let (head, length) = read_file(api, &name, 0..HEADER_MAX_BYTES).await?;
         let layout = Layout::read(&head).ok_or(CollectError::TooLong)?;

@@ -1,10 +1,11 @@
 //! Takes the sound files that people upload.
 
+use fipple_model::{Account, Audio};
 use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
-use super::{ACCOUNT_MAX_MB, Sounds};
+use super::Sounds;
 use crate::Error;
 use crate::base::fair_share::Who;
 use crate::base::hex::to_hex;
@@ -61,9 +62,8 @@ impl Sounds {
     ) -> Result<Value, Refused> {
         let database = database_of(account);
         let documents = &self.inner.documents;
-        let limit = documents.get(&database, account).await?.map(|entry| entry.fields());
-        let limit = limit.and_then(|fields| fields.get("pvt_sounds_max_mb")?.as_u64());
-        let limit = limit.unwrap_or(ACCOUNT_MAX_MB);
+        let fields = documents.get(&database, account).await?.map(|entry| entry.fields());
+        let limit = Account::new(account, &fields.unwrap_or_default()).media_quota_mb();
         let used = self.used_bytes(&database).await?.saturating_add(file.len() as u64);
         if used > limit.saturating_mul(BYTES_IN_MB) {
             return Err(Refused::Full(limit));
@@ -87,7 +87,7 @@ impl Sounds {
         let mut used = 0;
         for kind in KINDS {
             self.for_each(database, kind, |_, fields| {
-                used += fields.get("sound").and_then(|sound| sound["bytes"].as_u64()).unwrap_or(0);
+                used += Audio(fields).bytes();
             })
             .await?;
         }

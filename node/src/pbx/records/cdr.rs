@@ -1,5 +1,6 @@
 //! Reads the files that mod_json_cdr writes.
 
+use fipple_model::{CdrVariables, SwitchCdr};
 use serde_json::Value;
 
 use super::record::{Record, source};
@@ -16,96 +17,83 @@ pub(super) type Parsed = (Value, &'static str);
 /// Makes a record of the content of a leg's file. If the file is damaged, the record has what is
 /// left in it.
 pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64) -> Record {
-    let variables = &cdr["variables"];
-    let text = |name: &str| variables[name].as_str().unwrap_or_default().to_owned();
-    let first_of =
-        |names: &[&str]| names.iter().map(|name| text(name)).find(|text| !text.is_empty());
-    let number = |name: &str| variables[name].as_str().and_then(|text| text.parse::<u64>().ok());
-    let time_ms = |name: &str| number(name).map(|us| us / 1_000).filter(|ms| *ms > 0);
+    let cdr = SwitchCdr::of(cdr);
+    let (variables, profile) = (cdr.variables(), cdr.first_profile());
+    let time_ms = |us: u64| Some(us / 1_000).filter(|ms| *ms > 0);
 
-    // A transfer puts a new profile before the old ones.
-    let profiles = cdr["callflow"].as_array().and_then(|profiles| profiles.last());
-    let profile = profiles.map_or(&Value::Null, |profile| &profile["caller_profile"]);
-    let caller = &profile["originator"]["originator_caller_profiles"][0];
-    let of = |profile: &Value, name: &str| profile[name].as_str().unwrap_or_default().to_owned();
-    let is_outbound = text("direction") == "outbound";
+    let is_outbound = variables.direction() == "outbound";
+    let destination = profile.destination().unwrap_or_default();
     // The switch calls a phone by the name in its registration, which tells people nothing.
-    let called = first_of(&["dialed_user"]).filter(|_| is_outbound);
-    let called = called.unwrap_or_else(|| of(profile, "destination_number"));
-    let dialed = Some(of(caller, "destination_number")).filter(|number| !number.is_empty());
+    let called = variables.dialed_user().filter(|_| is_outbound).unwrap_or(destination);
+    let dialed = profile.originators().next().and_then(|caller| caller.destination());
     // The leg of a called phone has the name with which that phone would call others.
-    let is_called_phone = is_outbound && !text("fipple_device").is_empty();
-    let own_name = first_of(&["effective_caller_id_name"]).filter(|_| is_called_phone);
+    let is_called_phone = is_outbound && !variables.device_id().is_empty();
+    let own_name = variables.own_name().filter(|_| is_called_phone);
 
     // A carrier calls the name under which the switch has registered there.
-    let address = |name: &str| match text(name).split_once('@') {
-        Some((user, host)) if user.starts_with("gw+") => {
-            format!("{}@{host}", of(profile, "destination_number"))
-        }
-        _ => text(name),
+    let address = |uri: &str| match uri.split_once('@') {
+        Some((user, host)) if user.starts_with("gw+") => format!("{destination}@{host}"),
+        _ => uri.to_owned(),
     };
 
     // `fipple_privacy.lua` has taken a withheld caller ID out of the profile.
-    let caller_id = |part: &str| {
+    let caller_id = |part: &str, shown: &str| {
         let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
-        let withheld = Some(text(&format!("fipple_withheld_{part}_{end}")));
-        let withheld = withheld.filter(|real| !real.is_empty());
-        withheld.unwrap_or_else(|| of(profile, &format!("caller_id_{part}")))
+        let withheld = variables.named(&format!("fipple_withheld_{part}_{end}"));
+        if withheld.is_empty() { shown } else { withheld }.to_owned()
     };
 
-    let ended_at_ms = time_ms("end_uepoch").unwrap_or(now_ms);
+    let ended_at_ms = variables.ended_us().and_then(time_ms).unwrap_or(now_ms);
     let mut record = Record {
         ended_at_ms,
         uuid: uuid.to_owned(),
-        account: text("fipple_account"),
-        device: text("fipple_device"),
-        carrier: first_of(&["fipple_carrier", "sip_gateway_name"]).unwrap_or_default(),
-        // When a caller hangs up first, the switch changes `call_uuid` of the other leg.
-        call: first_of(&["fipple_call", "originator", "call_uuid"])
-            .unwrap_or_else(|| uuid.to_owned()),
-        other_leg: first_of(&["last_bridge_to", "bridge_uuid", "originator"]).unwrap_or_default(),
+        account: variables.account_id().to_owned(),
+        device: variables.device_id().to_owned(),
+        carrier: variables.carrier().unwrap_or_default().to_owned(),
+        call: variables.call_id().unwrap_or(uuid).to_owned(),
+        other_leg: variables.other_leg().unwrap_or_default().to_owned(),
         switch: switch.to_owned(),
-        direction: text("direction"),
-        caller_id_name: caller_id("name"),
-        caller_id_number: caller_id("number"),
-        callee_id_name: first_of(&["effective_callee_id_name"]).or(own_name).unwrap_or_default(),
-        destination_number: dialed.unwrap_or_else(|| called.clone()),
-        callee_id_number: called,
-        from: text("sip_from_uri"),
-        to: address("sip_to_uri"),
-        request: address("sip_req_uri"),
-        created_at_ms: time_ms("start_uepoch").unwrap_or(ended_at_ms),
-        answered_at_ms: time_ms("answer_uepoch"),
-        hangup_cause: text("hangup_cause"),
-        hung_up_by: hung_up_by(text, is_outbound).to_owned(),
+        direction: variables.direction().to_owned(),
+        caller_id_name: caller_id("name", profile.caller_name()),
+        caller_id_number: caller_id("number", profile.caller_number()),
+        callee_id_name: variables.callee_name().or(own_name).unwrap_or_default().to_owned(),
+        destination_number: dialed.unwrap_or(called).to_owned(),
+        callee_id_number: called.to_owned(),
+        from: variables.sip_from().to_owned(),
+        to: address(variables.sip_to()),
+        request: address(variables.sip_request()),
+        created_at_ms: time_ms(variables.created_us()).unwrap_or(ended_at_ms),
+        answered_at_ms: time_ms(variables.answered_us()),
+        hangup_cause: variables.hangup_cause().to_owned(),
+        hung_up_by: hung_up_by(variables, is_outbound).to_owned(),
         source: (*source).to_owned(),
         ..Record::default()
     };
-    record.ack_timeout = record.answered_at_ms.is_some() && is_ack_timeout(text);
+    record.ack_timeout = record.answered_at_ms.is_some() && is_ack_timeout(variables);
     if record.ack_timeout {
         record.hung_up_by = "system".to_owned();
     }
     record.unattended = record.answered_at_ms.is_some()
         && !is_outbound
         && !record.carrier.is_empty()
-        && first_of(&["last_bridge_to", "bridge_uuid", "conference_name"]).is_none();
-    if let Some((queue, since_s)) = text(fipple_callflow::QUEUE).split_once(':') {
-        let times = text("fifo_epoch_start_bridge").parse::<u64>().ok().zip(since_s.parse().ok());
+        && !variables.was_connected();
+    if let Some((queue, since_s)) = variables.named(fipple_callflow::QUEUE).split_once(':') {
+        let times = variables.agent_answered_s().zip(since_s.parse().ok());
         record.queue = queue.to_owned();
         record.queue_wait_seconds = times.map(|(taken_s, since_s)| taken_s.saturating_sub(since_s));
     }
-    read_quality(&mut record, text);
+    read_quality(&mut record, variables);
     if is_outbound {
         // `billsec` counts the seconds that the clock has shown, so 0.2 s can be one.
-        let times_us = number("answer_uepoch").filter(|us| *us > 0).zip(number("end_uepoch"));
+        let times_us = Some(variables.answered_us()).filter(|us| *us > 0).zip(variables.ended_us());
         let talk_ms = times_us.map_or(0, |(from, to)| to.saturating_sub(from) / 1_000);
-        charges::read(&mut record, talk_ms.div_ceil(1_000), text);
+        charges::read(&mut record, talk_ms.div_ceil(1_000), variables);
     }
     record.compute();
     // Other programs that read the switch's records get these numbers too. They count the seconds
     // that the clock has shown, not full seconds.
-    record.duration_seconds = number("duration").unwrap_or(record.duration_seconds);
-    record.billing_seconds = number("billsec").unwrap_or(record.billing_seconds);
+    record.duration_seconds = variables.duration_seconds().unwrap_or(record.duration_seconds);
+    record.billing_seconds = variables.billing_seconds().unwrap_or(record.billing_seconds);
     correct_clock(&mut record, now_ms);
     record.clean()
 }
@@ -123,14 +111,14 @@ const OWN_CAUSES: [&str; 8] = [
 ];
 
 /// Who ended a call, by what its leg has sent or received last.
-fn hung_up_by(text: impl Fn(&str) -> String, is_outbound: bool) -> &'static str {
-    let disposition = text("sip_hangup_disposition");
+fn hung_up_by(variables: CdrVariables<'_>, is_outbound: bool) -> &'static str {
+    let disposition = variables.hangup_disposition();
     let (own, other) = if is_outbound { ("callee", "caller") } else { ("caller", "callee") };
     match disposition.split('_').next() {
         Some("recv") => own,
-        _ if OWN_CAUSES.contains(&&*text("hangup_cause")) => "system",
+        _ if OWN_CAUSES.contains(&variables.hangup_cause()) => "system",
         // The switch ends a leg because the other one has ended, or by itself.
-        Some("send") if !text("last_bridge_to").is_empty() || is_outbound => other,
+        Some("send") if variables.last_bridged_leg().is_some() || is_outbound => other,
         Some("send") => "system",
         _ => "",
     }
@@ -138,32 +126,32 @@ fn hung_up_by(text: impl Fn(&str) -> String, is_outbound: bool) -> &'static str 
 
 /// No variable names an ACK timeout. The SIP stack sends the BYE by itself, and so mod_sofia ends
 /// the leg with cause 31, without a SIP status, and without having sent or received a BYE.
-fn is_ack_timeout(text: impl Fn(&str) -> String) -> bool {
-    text("sip_term_cause") == "31"
-        && text("sip_term_status").is_empty()
-        && text("sip_hangup_disposition").is_empty()
+fn is_ack_timeout(variables: CdrVariables<'_>) -> bool {
+    variables.term_cause() == 31
+        && variables.term_status().is_none()
+        && variables.hangup_disposition().is_empty()
 }
 
 /// How many packets of sound are enough to judge a leg: those of a second.
 const JUDGED_PACKETS: f32 = 50.0;
 
 /// Notes how well the sound arrived that this leg's phone or carrier has sent.
-fn read_quality(record: &mut Record, text: impl Fn(&str) -> String) {
-    let number = |name: &str| text(&format!("rtp_audio_in_{name}")).parse::<f32>().ok();
-    let Some(packets) = number("media_packet_count").filter(|count| *count >= JUDGED_PACKETS)
-    else {
+fn read_quality(record: &mut Record, variables: CdrVariables<'_>) {
+    let packets = variables.inbound_rtp("media_packet_count");
+    let Some(packets) = packets.filter(|count| *count >= JUDGED_PACKETS) else {
         return;
     };
     let tenths = |value: f32| (value * 10.0).round() / 10.0;
     // Both count too much: flaws include a penalty for losses in a row, and the switch also skips
     // while a phone sends nothing on purpose. A switch without an RTP timer never skips.
-    let flaws = number("flaw_total").unwrap_or_default();
-    let skipped = number("skip_packet_count").filter(|count| *count > 0.0);
+    let flaws = variables.inbound_rtp("flaw_total").unwrap_or_default();
+    let skipped = variables.inbound_rtp("skip_packet_count").filter(|count| *count > 0.0);
     let lost = skipped.map_or(flaws, |skipped| skipped.min(flaws));
     record.lost_percent = Some(tenths(100.0 * lost / (packets + lost)));
     // The switch notes the variance, in square milliseconds.
-    record.jitter_ms = number("jitter_max_variance").map(|variance| variance.sqrt() as u32);
-    record.mos = number("mos").map(tenths);
+    record.jitter_ms =
+        variables.inbound_rtp("jitter_max_variance").map(|variance| variance.sqrt() as u32);
+    record.mos = variables.inbound_rtp("mos").map(tenths);
 }
 
 /// Parses the content of a leg's file, or what is left of it, and says which it was.

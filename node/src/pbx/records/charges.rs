@@ -1,20 +1,21 @@
 //! The price and the cost of a leg to a carrier. Their rates were fixed when it was dialled.
 
 use fipple_callflow::{COST, PRICE, RATED_NUMBER};
+use fipple_model::CdrVariables;
 use fipple_rates::Tariff;
 
 use super::Record;
 use super::closed::{Amounts, Item};
 
 /// Fills them in for a leg that was answered for so many seconds.
-pub(super) fn read(record: &mut Record, seconds: u64, variable: impl Fn(&str) -> String) {
-    if let Ok(Tariff { rate, currency, account, .. }) = variable(COST).parse() {
+pub(super) fn read(record: &mut Record, seconds: u64, variables: CdrVariables<'_>) {
+    if let Ok(Tariff { rate, currency, account, .. }) = variables.named(COST).parse() {
         record.cost = Some(rate.price(seconds));
         (record.cost_currency, record.seller) = (currency, account);
     }
-    if let Ok(Tariff { rate, currency, account, source, name }) = variable(PRICE).parse() {
+    if let Ok(Tariff { rate, currency, account, source, name }) = variables.named(PRICE).parse() {
         // A prepaid leg that the switch has ended too late pays only what it had reserved.
-        let paid = variable(&format!("fipple_paid_{}", record.account));
+        let paid = variables.named(&format!("fipple_paid_{}", record.account));
         let seconds = seconds.min(paid.parse().unwrap_or(u64::MAX));
         record.price = Some(rate.price(seconds));
         record.rate = Some(rate.per_minute);
@@ -23,7 +24,7 @@ pub(super) fn read(record: &mut Record, seconds: u64, variable: impl Fn(&str) ->
         (record.ratedeck, record.rate_name) = (source, name);
     }
     if !record.seller.is_empty() {
-        record.rated_number = variable(RATED_NUMBER);
+        record.rated_number = variables.named(RATED_NUMBER).to_owned();
     }
 }
 

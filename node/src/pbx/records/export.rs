@@ -1,9 +1,9 @@
 //! Records as the command line and sinks write them.
 
-use fipple_rates::Money;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::csv;
+use super::{Record, csv};
 use crate::store::journal::time_text;
 
 /// The columns of the CSV.
@@ -48,10 +48,9 @@ pub(crate) const COLUMNS: [&str; 36] = [
 
 /// The line of the CSV for a record that a node has listed.
 pub(crate) fn csv_line(record: &Value) -> String {
+    let tax = Record::deserialize(record).ok().and_then(|record| record.tax());
     let mut record = with_times(record);
-    let amount = |tax: &Value| tax["amount"].as_str()?.parse::<Money>().ok();
-    let taxes = record["taxes"].as_array();
-    record["tax"] = json!(taxes.map(|taxes| taxes.iter().filter_map(amount).sum::<Money>()));
+    record["tax"] = json!(tax);
     csv::line(&record, &COLUMNS)
 }
 

@@ -2,6 +2,7 @@
 
 use fipple_callflow::{FAX, GREGORIAN_1970_S};
 use fipple_crdt::{Edit, Write};
+use fipple_model::SwitchCdr;
 use serde_json::{Value, json};
 
 use super::record::Record;
@@ -9,17 +10,16 @@ use crate::store::documents::{NOTIFY_INDEX, UNCOLLECTED_INDEX, database_of};
 
 /// The document for the fax of a leg; none if not even one page has arrived.
 pub(super) fn read(cdr: &Value, record: &Record) -> Option<Write> {
-    let variable = |name: &str| cdr["variables"][name].as_str().unwrap_or_default();
-    let mut words = variable(FAX).split(' ');
+    let variables = SwitchCdr::of(cdr).variables();
+    let mut words = variables.named(FAX).split(' ');
     let (path, owner) = (words.next()?, words.next()?);
-    let pages: u32 =
-        variable("fax_document_transferred_pages").parse().ok().filter(|it| *it > 0)?;
-    let is_whole = variable("fax_success") == "1";
+    let pages = Some(variables.fax_pages()).filter(|it| *it > 0)?;
+    let is_whole = variables.is_fax_complete();
     let mut fields = json!({
         "pvt_type": "fax",
         "direction": "inbound",
         "status": if is_whole { "completed" } else { "failed" },
-        "error": if is_whole { "" } else { variable("fax_result_text") },
+        "error": if is_whole { "" } else { variables.fax_result() },
         "pages": pages,
         "from_number": record.caller_id_number,
         "from_name": record.caller_id_name,

@@ -6,13 +6,14 @@
 
 use fipple_callflow::{GREGORIAN_1970_S, MESSAGE, Privacy, RECORDING};
 use fipple_crdt::{Edit, Write};
-use serde_json::{Value, json};
+use fipple_model::{Folder, SwitchCdr};
+use serde_json::json;
 
 use super::record::Record;
 use super::{Records, cdr};
 use crate::Error;
 use crate::pbx::media::Length;
-use crate::store::documents::voicemail::{Folder, NewMessage, Notification};
+use crate::store::documents::voicemail::{NewMessage, Notification};
 use crate::store::documents::{UNCOLLECTED_INDEX, database_of};
 
 /// A caller who hangs up at the beep leaves no message, but is still recorded for a second or two.
@@ -51,29 +52,21 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
         return Vec::new();
     }
     let (cdr, _) = cdr::parse(content);
-    let Some(variables) = cdr["variables"].as_object() else { return Vec::new() };
-    let named = |prefix: &str| {
-        let named = variables.iter().filter_map(|(name, path)| {
-            Some((name.strip_prefix(prefix)?.parse::<u64>().ok()?, path.as_str()?))
-        });
-        let mut named: Vec<_> = named.collect();
-        named.sort_unstable();
-        named
-    };
-    let last_ms = variables.get("record_ms").and_then(Value::as_str);
-    let last_ms = last_ms.and_then(|length| length.parse::<u64>().ok()).unwrap_or(0);
-    let privacy = Privacy::of_channel(|name| variables.get(name)?.as_str());
+    let cdr = SwitchCdr::of(&cdr);
+    let variables = cdr.variables();
+    let last_ms = variables.recorded_ms();
+    let privacy = Privacy::of_channel(|name| Some(variables.named(name)));
     let (caller_id_name, caller_id_number) =
         privacy.shown(record.caller_id_name.clone(), record.caller_id_number.clone());
     let shown = &Record { caller_id_name, caller_id_number, ..record.clone() };
-    let messages = named(MESSAGE);
+    let messages = cdr.numbered_variables(MESSAGE);
     let last = messages.last().map(|(step, _)| *step);
     let messages = messages.into_iter().filter_map(|(step, path)| {
         let told_ms = if Some(step) == last { last_ms } else { TOLD_MIN_MS };
         let message = Some(path.to_owned());
         Some(Recorded { write: message_document(shown, step, path)?, message, told_ms })
     });
-    let calls = named(RECORDING).into_iter().filter_map(|(step, path)| {
+    let calls = cdr.numbered_variables(RECORDING).into_iter().filter_map(|(step, path)| {
         Some(Recorded { write: call(record, step, path)?, message: None, told_ms: 0 })
     });
     messages.chain(calls).collect()
@@ -104,7 +97,7 @@ fn message_document(record: &Record, step: u64, path: &str) -> Option<Write> {
     let (mailbox, account) = (folders.next()?, folders.next()?);
     let fields = json!(NewMessage {
         mailbox_id: mailbox,
-        folder: Folder::New,
+        folder: Folder::New.word(),
         timestamp: record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
         caller_name: &record.caller_id_name,
         caller_number: &record.caller_id_number,
@@ -134,6 +127,8 @@ impl Records {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
+
     use super::*;
 
     const PATH: &str = "/var/lib/freeswitch/recordings/fipple/acme/ann-box/6f0e-4.wav";

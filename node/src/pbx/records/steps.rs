@@ -9,6 +9,7 @@ use std::iter::once;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use fipple_model::SwitchCdr;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -122,7 +123,7 @@ pub(super) fn entry(cdr: &Value, record: &Record) -> Option<Entry> {
         steps.splice(middle, [gap]);
     }
     // The record has been moved if the switch's clock is wrong.
-    let ended_ms = number(&cdr["variables"]["end_uepoch"]).map(|us| us / 1_000);
+    let ended_ms = SwitchCdr::of(cdr).variables().ended_us().map(|us| us / 1_000);
     let moved_ms = record.ended_at_ms.wrapping_sub(ended_ms.unwrap_or(record.ended_at_ms));
     steps.iter_mut().for_each(|(at_ms, _)| *at_ms = at_ms.wrapping_add(moved_ms));
     let content = Map::from_iter([
@@ -133,11 +134,8 @@ pub(super) fn entry(cdr: &Value, record: &Record) -> Option<Entry> {
     (!steps.is_empty()).then(|| Entry::new(&record.account, Kind::Story, id, at_ms, content))
 }
 
-fn number(value: &Value) -> Option<u64> {
-    value.as_str()?.parse().ok()
-}
-
 fn read(cdr: &Value, uuid: &str) -> Steps {
+    let cdr = SwitchCdr::of(cdr);
     let mut ran = listed(cdr);
     ran.extend(noted(cdr, uuid));
     ran.sort_by_key(|(at_ms, _)| *at_ms);
@@ -171,35 +169,35 @@ fn read(cdr: &Value, uuid: &str) -> Steps {
 }
 
 /// What `fipple_outside.lua` has noted.
-fn limit_reached(cdr: &Value) -> Option<Step> {
-    let variables = &cdr["variables"];
-    let (account, calls) = variables["fipple_limit_reached"].as_str()?.split_once('/')?;
-    Some(Step::Limit { calls: calls.parse().ok()?, is_own: variables["fipple_account"] == account })
+fn limit_reached(cdr: SwitchCdr<'_>) -> Option<Step> {
+    let variables = cdr.variables();
+    let (account, calls) = variables.limit_reached().split_once('/')?;
+    Some(Step::Limit { calls: calls.parse().ok()?, is_own: variables.account_id() == account })
 }
 
 /// The steps that were arguments of the script and have run, with their times.
-fn listed(cdr: &Value) -> Vec<(u64, Sent<'_>)> {
-    let applications = cdr["app_log"]["applications"].as_array().map_or(&[][..], Vec::as_slice);
-    let at_ms = |application: &Value| number(&application["app_stamp"]).unwrap_or_default() / 1_000;
+fn listed(cdr: SwitchCdr<'_>) -> Vec<(u64, Sent<'_>)> {
+    let applications: Vec<_> = cdr.applications().collect();
     let mut ran = Vec::new();
     for (index, script) in applications.iter().enumerate() {
-        let all = Sent::read(script["app_data"].as_str().unwrap_or_default()).unwrap_or_default();
+        let all = Sent::read(script.data()).unwrap_or_default();
         for (position, (sent, next)) in all.into_iter().zip(&applications[index + 1..]).enumerate()
         {
             // The script refuses a step of a former owner, and one that has run already.
-            if next["app_name"] != sent.application {
+            if next.name() != sent.application {
                 break;
             }
-            ran.push((at_ms(if position == 0 { script } else { next }), sent));
+            let started = if position == 0 { script } else { next };
+            ran.push((started.started_us() / 1_000, sent));
         }
     }
     ran
 }
 
 /// The further steps of callflows, with their times.
-fn noted<'a>(cdr: &'a Value, uuid: &str) -> impl Iterator<Item = (u64, Sent<'a>)> + use<'a> {
+fn noted<'a>(cdr: SwitchCdr<'a>, uuid: &str) -> impl Iterator<Item = (u64, Sent<'a>)> + use<'a> {
     let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
-    let notes = cdr["variables"][format!("{NOTES_VARIABLE}{end}")].as_str().unwrap_or_default();
+    let notes = cdr.variables().named(&format!("{NOTES_VARIABLE}{end}"));
     notes.split(' ').filter_map(|text| {
         let (epoch, rest) = text.split_once(':')?;
         let (at_ms, note) = rest.split_once(':').filter(|(_, note)| !note.is_empty())?;
@@ -210,11 +208,9 @@ fn noted<'a>(cdr: &'a Value, uuid: &str) -> impl Iterator<Item = (u64, Sent<'a>)
 }
 
 /// The changes of the owner. `epochs` has the epoch and the time of each step.
-fn takeovers(cdr: &Value, uuid: &str, epochs: &[(u64, u64)]) -> Steps {
-    let variables = cdr["variables"].as_object().into_iter().flatten();
-    let owners = variables.filter_map(|(name, value)| {
-        let epoch: u64 = name.strip_prefix(TAKEN_VARIABLE)?.parse().ok()?;
-        let [node, at_s, call] = value.as_str()?.split(':').collect::<Vec<_>>()[..] else {
+fn takeovers(cdr: SwitchCdr<'_>, uuid: &str, epochs: &[(u64, u64)]) -> Steps {
+    let owners = cdr.numbered_variables(TAKEN_VARIABLE).into_iter().filter_map(|(epoch, value)| {
+        let [node, at_s, call] = value.split(':').collect::<Vec<_>>()[..] else {
             return None;
         };
         // An attended transfer copies variables from another call.

@@ -11,6 +11,7 @@ mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_model::Document;
 use fipple_protocol::NodeId;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -127,11 +128,8 @@ impl Stories<'_> {
         for id in documents.chain(devices).filter(|id| !id.is_empty()).collect::<BTreeSet<_>>() {
             // What was deleted since has no name.
             let Ok(Some(entry)) = self.documents.get(&database, id).await else { continue };
-            let fields = entry.fields();
-            let text = |name: &str| fields.get(name).and_then(Value::as_str).unwrap_or_default();
-            let person = format!("{} {}", text("first_name"), text("last_name"));
-            let name = [text("name"), person.trim()].into_iter().find(|name| !name.is_empty());
-            names.extend(name.map(|name| (id.clone(), name.to_owned())));
+            let name = Document(&entry.fields()).display_name();
+            names.extend((!name.is_empty()).then(|| (id.clone(), name)));
         }
         names
     }

@@ -10,7 +10,8 @@ mod taxes;
 use std::sync::Arc;
 
 use fipple_callflow::GREGORIAN_1970_S;
-use serde_json::{Map, Value, json};
+use fipple_model::{HookEvent, Webhook};
+use serde_json::{Value, json};
 
 use crate::Error;
 use crate::pbx::records::{Record, ended};
@@ -21,7 +22,7 @@ pub(crate) use live_calls::LiveCalls;
 pub(crate) use parties::add_parties;
 
 /// The hook for changed documents.
-pub(crate) const OBJECT: &str = "object";
+pub(crate) const OBJECT: &str = Webhook::OBJECT;
 
 /// The hook for ended legs.
 const ENDED: &str = "channel_destroy";
@@ -37,10 +38,10 @@ pub(crate) const INBOUND_SMS: &str = "inbound_sms";
 pub(crate) const SMS_STATE: &str = "sms_state";
 
 /// The hook that asks a tax engine.
-pub(crate) const TAX: &str = "tax";
+pub(crate) const TAX: &str = Webhook::TAX;
 
 /// The hook for everything but taxes.
-const ALL: &str = "all";
+const ALL: &str = Webhook::ALL;
 
 /// The events that webhooks can subscribe to: the name in `hook`, the label and the description.
 pub(crate) const HOOKS: [(&str, &str, &str); 11] = [
@@ -56,9 +57,6 @@ pub(crate) const HOOKS: [(&str, &str, &str); 11] = [
     (TAX, "Tax", "Rated calls are ready to be taxed"),
     (ALL, "All", "Everything but taxes"),
 ];
-
-/// The private field in which older releases have put the last failures of a webhook.
-pub(crate) const FAILURES: &str = "pvt_failures";
 
 /// How the reason for a failure begins if the server has answered. The status follows.
 pub(crate) const ANSWERS: &str = "the server answers ";
@@ -99,23 +97,6 @@ pub(crate) struct Announcer {
     hooks: Arc<PerAccount<Arc<[String]>>>,
 }
 
-/// Whether a webhook with the hook `own` gets the events of a hook.
-fn covers(own: &str, hook: &str) -> bool {
-    own == hook || own == ALL && hook != TAX
-}
-
-/// Whether a webhook wants an event. With the hook `object`, its `custom_data` can name the type of
-/// documents, and the action.
-#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender asks"))]
-pub(crate) fn wants(webhook: &Map<String, Value>, hook: &str, event: &Value) -> bool {
-    let is_hook = webhook.get("hook").and_then(Value::as_str).is_some_and(|own| covers(own, hook));
-    let fits = |name: &str| {
-        let wanted = webhook.get("custom_data").and_then(|custom| custom.get(name)?.as_str());
-        hook != OBJECT || wanted.is_none_or(|wanted| wanted == ALL || event[name] == wanted)
-    };
-    is_hook && fits("type") && fits("action")
-}
-
 impl Announcer {
     pub(crate) fn new(documents: Documents, log: Log) -> Self {
         Self { documents, log, hooks: Arc::new(PerAccount::new(KNOWN_MAX)) }
@@ -129,7 +110,7 @@ impl Announcer {
         let mut entries = Vec::new();
         let now_ms = self.log.now_ms();
         for Announcement { account, id, group, switch, mut event } in all {
-            let hook = event["hook_event"].as_str().unwrap_or_default();
+            let hook = HookEvent::of(&event).hook();
             let is_about_leg = hook.starts_with("channel_");
             if self.has_hook(&account, hook).await? {
                 if is_about_leg {
@@ -152,13 +133,11 @@ impl Announcer {
         }
         let read = async {
             let webhooks = self.documents.find_all(&database, TYPE_INDEX, "webhook").await?;
-            let hooks = webhooks.iter().filter_map(|webhook| {
-                webhook.fields().get("hook").and_then(Value::as_str).map(str::to_owned)
-            });
+            let hooks = webhooks.iter().map(|webhook| Webhook(&webhook.fields()).hook().to_owned());
             Ok(hooks.collect())
         };
         let hooks = self.hooks.get(&self.documents, account, read).await?;
-        Ok(hooks.iter().any(|own| covers(own, hook)))
+        Ok(hooks.iter().any(|own| Webhook::covers(own, hook)))
     }
 }
 
@@ -247,20 +226,5 @@ mod tests {
     #[test]
     fn accounts_can_choose_each_hook() {
         assert_eq!(HOOKS.map(|(hook, ..)| hook), crate::pbx::accounts::types::HOOK_NAMES);
-    }
-
-    #[test]
-    fn a_webhook_gets_what_it_asks_for() {
-        let wants = |webhook: Value, hook: &str| {
-            let event = json!({ "type": "device", "action": "doc_created" });
-            wants(webhook.as_object().unwrap(), hook, &event)
-        };
-        assert!(wants(json!({ "hook": "channel_answer" }), "channel_answer"));
-        assert!(wants(json!({ "hook": "all" }), "channel_answer"));
-        assert!(!wants(json!({ "hook": "channel_create" }), "channel_answer"));
-        let devices =
-            json!({ "hook": "object", "custom_data": { "type": "device", "action": "all" } });
-        assert!(wants(devices, OBJECT));
-        assert!(!wants(json!({ "hook": "object", "custom_data": { "type": "user" } }), OBJECT));
     }
 }

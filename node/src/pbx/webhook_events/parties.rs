@@ -1,5 +1,6 @@
 //! Completes an event about a leg with what only the account's documents know.
 
+use fipple_model::{Account, CallDirection, Device, HookEvent};
 use serde_json::Value;
 
 use crate::store::documents::{Documents, database_of};
@@ -8,25 +9,34 @@ use crate::store::documents::{Documents, database_of};
 /// that lacks the documents leaves them out: the event itself matters more.
 pub(crate) async fn add_parties(documents: &Documents, account: &str, event: &mut Value) {
     let database = database_of(account);
-    let field = async |document: &str, name: &str| {
-        let entry = documents.get(&database, document).await.ok()??;
-        entry.fields().get(name)?.as_str().map(str::to_owned)
+    let fields = async |id: &str| {
+        let entry = documents.get(&database, id).await.ok().flatten();
+        entry.map(|entry| entry.fields()).unwrap_or_default()
     };
-    let device = event["authorizing_id"].as_str().filter(|id| !id.is_empty()).map(str::to_owned);
-    if let Some(device) = &device
-        && let Some(user) = field(device, "owner_id").await
-    {
-        event["owner_id"] = user.into();
-    }
-    let Some(realm) = field(account, "realm").await else { return };
-    // The switch calls a phone by the name in its registration, which tells people nothing.
-    let is_called_phone = event["call_direction"] == "outbound" && device.is_some();
-    for (address, number) in
-        [("from", "caller_id_number"), ("to", "callee_id_number"), ("request", "callee_id_number")]
-    {
-        if is_called_phone || event[address].as_str().is_none_or(str::is_empty) {
-            let number = event[number].as_str().unwrap_or_default();
-            event[address] = format!("{number}@{realm}").into();
+    if let Some(id) = HookEvent::of(event).device_id() {
+        let owner = Device::new(id, &fields(id).await).owner_id().map(Value::from);
+        if let Some(owner) = owner {
+            event["owner_id"] = owner;
         }
+    }
+    let settings = fields(account).await;
+    let (realm, leg) = (Account::new(account, &settings).realm(), HookEvent::of(event));
+    if realm.is_empty() {
+        return;
+    }
+    // The switch calls a phone by the name in its registration, which tells people nothing.
+    let is_called_phone =
+        leg.direction() == Some(CallDirection::Outbound) && leg.device_id().is_some();
+    let address = |reported: Option<&str>, number: &str| match reported {
+        Some(address) if !is_called_phone => address.to_owned(),
+        _ => format!("{number}@{realm}"),
+    };
+    let addresses = [
+        ("from", address(leg.sip_from(), leg.caller_number())),
+        ("to", address(leg.sip_to(), leg.callee_number())),
+        ("request", address(leg.sip_request(), leg.callee_number())),
+    ];
+    for (name, address) in addresses {
+        event[name] = address.into();
     }
 }

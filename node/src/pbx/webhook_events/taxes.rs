@@ -3,16 +3,15 @@
 use std::collections::BTreeMap;
 
 use fipple_callflow::number::{Class, country_code, country_of, normalized};
+use fipple_model::{Account, Address, Fields, Limits, TaxBatch};
 use fipple_rates::Money;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::{Announcement, Announcer, TAX};
 use crate::Error;
 use crate::pbx::records::Record;
 use crate::store::documents::database_of;
 use crate::store::journal::time_text;
-
-type Fields = Map<String, Value>;
 
 /// How many records one request has. An entry of the log has room for 64 KB, and the longest record
 /// takes 1 KB here.
@@ -35,10 +34,10 @@ impl Announcer {
                 continue;
             }
             let account = self.fields(customer, customer).await?;
-            let limits = self.fields(customer, "limits").await?;
+            let limits = self.fields(customer, Limits::ID).await?;
             batches.extend(records.chunks(BATCH_RECORDS).map(|records| {
-                let event = batch(customer, &account, &limits, records);
-                let id = event["batch"].as_str().unwrap_or_default().to_owned();
+                let event = batch(Account::new(customer, &account), Limits(&limits), records);
+                let id = TaxBatch::of(&event).id().to_owned();
                 let (account, switch) = (seller.to_owned(), records[0].switch.clone());
                 Announcement { account, group: id.clone(), id, switch, event }
             }));
@@ -56,9 +55,8 @@ impl Announcer {
 }
 
 /// The request about some records of one customer.
-fn batch(customer: &str, account: &Fields, limits: &Fields, records: &[&Record]) -> Value {
-    let places = ["country", "timezone"].into_iter().filter_map(|name| account.get(name)?.as_str());
-    let country = places.map(country_of).find(|country| !country.is_empty()).unwrap_or_default();
+fn batch(customer: Account<'_>, limits: Limits<'_>, records: &[&Record]) -> Value {
+    let country = country_of(customer.place());
     let uuids: String = records.iter().map(|record| record.uuid.as_str()).collect();
     let records = records.iter().map(|record| {
         let (from, to) = (normalized(&record.caller_id_number, &country), &record.rated_number);
@@ -80,20 +78,21 @@ fn batch(customer: &str, account: &Fields, limits: &Fields, records: &[&Record])
         "hook_event": TAX,
         "batch": format!("tax-{:x}", md5::compute(uuids)),
         "account": {
-            "id": customer,
-            "name": account.get("name"),
+            "id": customer.id,
+            "name": Some(customer.name()).filter(|name| !name.is_empty()),
             "country": country,
-            "address": limits.get("billing_address").map(known_lines),
-            "customer_type": limits.get("customer_type"),
+            "address": known_lines(limits.billing_address()),
+            "customer_type": limits.customer_type(),
         },
         "records": records.collect::<Vec<_>>(),
     })
 }
 
 /// An address without the fields that clients have added, which may have any length.
-fn known_lines(address: &Value) -> Value {
+fn known_lines(Address(address): Address<'_>) -> Option<Value> {
     let lines = ["street_address", "locality", "region", "postal_code", "country"];
-    lines.into_iter().map(|name| (name, address[name].clone())).collect()
+    let lines = lines.into_iter().map(|name| (name, address.get(name).cloned()));
+    (!address.is_empty()).then(|| lines.collect())
 }
 
 /// An example of a request.
@@ -111,5 +110,5 @@ pub(super) fn sample(now_ms: u64) -> Value {
     };
     let account = [("name", "Office"), ("country", "US")];
     let account = account.into_iter().map(|(name, value)| (name.to_owned(), value.into()));
-    batch("", &account.collect(), &Fields::new(), &[&record])
+    batch(Account::new("", &account.collect()), Limits::default(), &[&record])
 }

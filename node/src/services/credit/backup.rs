@@ -1,14 +1,15 @@
 //! Balances in backups. They travel as checkpoints, from which a new switch opens its pots.
 
+use fipple_model::Document;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::books::{AboutSwitch, CHECKPOINT};
-use crate::store::documents::{PAYMENT_DOCUMENT, SavedDocument, TYPE_INDEX};
+use crate::store::documents::{PAYMENT_DOCUMENT, SavedDocument};
 
 fn checkpoint(saved: &SavedDocument) -> Option<AboutSwitch> {
-    let is_checkpoint =
-        saved.document.starts_with(PAYMENT_DOCUMENT) && saved.fields.get(TYPE_INDEX)? == CHECKPOINT;
+    let is_checkpoint = saved.document.starts_with(PAYMENT_DOCUMENT)
+        && Document(&saved.fields).kind() == CHECKPOINT;
     is_checkpoint.then(|| AboutSwitch::deserialize(&saved.fields).ok())?
 }
 

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_crdt::{Edit, Write};
+use fipple_model::Limits;
 use fipple_rates::Money;
 use ring::digest::{SHA256, digest};
 use serde::de::DeserializeOwned;
@@ -139,13 +140,14 @@ impl Credit {
         let mut write_offs: Vec<AboutSwitch> = self.all(account, WRITE_OFF).await?;
         write_offs.sort_by_key(|lost| lost.at_ms);
         let limits = self.documents.get(&database_of(account), "limits").await?;
-        let shares = limits.and_then(|limits| limits.fields().remove("credit_share"));
+        let limits = limits.map(|limits| limits.fields()).unwrap_or_default();
+        let shares = Limits(&limits).credit_share();
         Ok(Books {
             home: home.into_iter().next().map(|home| home.switch),
             payments: self.all(account, PAYMENT).await?,
             checkpoints: checkpoints.into_iter().map(|one| (one.switch.clone(), one)).collect(),
             write_offs,
-            shares: shares.and_then(|all| serde_json::from_value(all).ok()).unwrap_or_default(),
+            shares: shares.map(|(name, share)| (name.to_owned(), share)).collect(),
         })
     }
 

@@ -1,5 +1,6 @@
 //! The copies of pots and their bookings, in the log.
 
+use fipple_model::CreditEntry;
 use fipple_rates::Money;
 use serde_json::{Map, Value, json};
 
@@ -86,7 +87,7 @@ impl Credit {
         };
         let page = self.log.page(search).await?;
         let copies = page.entries().filter_map(|entry| {
-            Some((Pot::read(entry.content.get("pot")?.as_str()?)?, entry.at_ms))
+            Some((Pot::read(CreditEntry(&entry.content).balance()?)?, entry.at_ms))
         });
         let all = checkpoint.map(|it| (it.pot(), it.at_ms)).into_iter().chain(copies);
         let (pot, at_ms) = all.max_by_key(|(pot, _)| pot.version).unwrap_or_default();

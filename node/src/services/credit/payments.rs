@@ -1,6 +1,7 @@
 //! What people do with credit: payments, debits, charges for messages, and write-offs.
 
 use fipple_crdt::{Edit, Write};
+use fipple_model::CreditEntry;
 use fipple_rates::Money;
 use serde_json::{Map, Value};
 
@@ -159,7 +160,7 @@ impl Credit {
     /// What the ledger has under an ID.
     pub(crate) async fn booked(&self, account: &str, id: &str) -> Result<Option<Money>, Error> {
         let entry = self.log.get(account, Kind::Booking, id).await?;
-        Ok(entry.and_then(|entry| entry.content.get("amount")?.as_str()?.parse().ok()))
+        Ok(entry.and_then(|entry| CreditEntry(&entry.content).amount()?.parse().ok()))
     }
 
     /// Gathers an amount in one pot and charges it there. The pot says whether that has worked.

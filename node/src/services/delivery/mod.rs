@@ -13,6 +13,7 @@ mod servers;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use fipple_model::QueuedEvent;
 use futures_util::StreamExt;
 use futures_util::future::{BoxFuture, OptionFuture};
 use futures_util::stream::FuturesUnordered;
@@ -340,7 +341,7 @@ fn attempt(
 ) -> Entry {
     let content = json!({
         "receiver": receiver,
-        "hook_event": entry.content.get("event").and_then(|event| event.get("hook_event")),
+        "hook_event": QueuedEvent(&entry.content).event().map(|event| event.hook()),
         "event_id": entry.id,
         "reason": problem,
         "given_up": is_given_up,

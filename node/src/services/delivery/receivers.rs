@@ -5,8 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::is_enabled;
-use serde_json::Value;
+use fipple_model::{Document, Fields, QueuedEvent, Webhook, is_enabled};
 use tokio::time::Instant;
 
 use super::line::Line;
@@ -14,10 +13,9 @@ use super::servers::{Permission, Server, Servers, mail_server};
 use crate::Error;
 use crate::base::external::Problem;
 use crate::cluster::is_dated;
-use crate::pbx::webhook_events::wants;
 #[cfg(feature = "email")]
 use crate::services::notifications::Mailer;
-use crate::services::outbox::{Fields, Outbox, text};
+use crate::services::outbox::Outbox;
 use crate::services::webhooks::WebClient;
 use crate::store::documents::{TYPE_INDEX, database_of};
 use crate::store::journal::{Entry, Kind, MAIL, Position, Progress, receiver_of};
@@ -43,9 +41,9 @@ impl Couriers {
             #[cfg(not(feature = "email"))]
             return Err(Problem::Final("this program cannot send emails".to_owned()));
         };
-        let event = entry.content.get("event").and_then(Value::as_object);
+        let event = QueuedEvent(&entry.content).event();
         let event = event.ok_or_else(|| Problem::Final("it has no content".to_owned()))?;
-        self.web.send(account, (&to.id, webhook), &entry.id, event).await
+        self.web.send(account, (&to.id, webhook), &entry.id, event.0).await
     }
 }
 
@@ -63,15 +61,15 @@ impl Addressee {
         let Some(webhook) = &self.webhook else {
             return (entry.kind == Kind::Mail).then(|| entry.id.clone());
         };
-        let text = |name: &str| text(&entry.content, name);
-        let only = text("only");
-        let event = entry.content.get("event")?;
-        let hook = event["hook_event"].as_str().unwrap_or_default();
-        let created_s = webhook.get("pvt_created").and_then(Value::as_u64).unwrap_or_default();
+        let queued = QueuedEvent(&entry.content);
+        let event = queued.event()?;
+        let created_s = Document(webhook).created().unwrap_or_default();
         let is_wanted = entry.kind == Kind::Event
-            && if only.is_empty() { wants(webhook, hook, event) } else { only == self.id }
+            && queued
+                .webhook_id()
+                .map_or_else(|| Webhook(webhook).wants(event), |id| id == self.id)
             && entry.at_ms / 1_000 + GREGORIAN_1970_S >= created_s;
-        let group = Some(text("group")).filter(|group| !group.is_empty()).unwrap_or(&entry.id);
+        let group = queued.group().unwrap_or(&entry.id);
         is_wanted.then(|| group.to_owned())
     }
 
@@ -79,7 +77,7 @@ impl Addressee {
     fn server(&self, account: &str) -> Server {
         match &self.webhook {
             Some(webhook) => {
-                let uri: Option<hyper::Uri> = text(webhook, "uri").parse().ok();
+                let uri: Option<hyper::Uri> = Webhook(webhook).uri().parse().ok();
                 let authority = uri.as_ref().and_then(|uri| uri.authority());
                 let server = authority.map_or_else(|| self.id.clone(), ToString::to_string);
                 (account.to_owned(), server)

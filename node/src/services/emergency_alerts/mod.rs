@@ -12,7 +12,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use fipple_callflow::engine::text;
 use fipple_callflow::number::normalized;
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -132,7 +131,7 @@ impl Alerts {
             let content = content.as_object().cloned().unwrap_or_default();
             Entry::new(&account, kind, id, self.log.now_ms(), content)
         };
-        let [name, timezone] = ["name", "timezone"].map(|field| text(&office.fields, field));
+        let (name, timezone) = (office.account().name(), office.account().timezone());
         let emails: Vec<_> = recipients
             .iter()
             .map(|to| {

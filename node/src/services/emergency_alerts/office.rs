@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_callflow::engine::{Fields, text};
 use fipple_callflow::number::normalized;
 use fipple_callflow::user_of;
+use fipple_model::{Account, Device, Fields, Party, PhoneNumber, User};
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::Error;
 use crate::base::email_address::{addresses, is_address};
@@ -14,9 +13,6 @@ use crate::pbx::catalog::preference::zone_of_phone;
 use crate::pbx::emergency_numbers::country;
 use crate::pbx::location::{Location, callback_number, is_callable, locate};
 use crate::store::documents::{Documents, TYPE_INDEX, database_of};
-
-/// The account's field with the `users` and `emails` to alert.
-const RECIPIENTS: &str = "emergency_alerts";
 
 /// An account. Its parents are never read.
 pub(crate) struct Office<'a> {
@@ -43,17 +39,16 @@ pub(crate) struct Phone {
     pub(crate) contacts: Vec<String>,
 }
 
-fn texts<'a>(object: Option<&'a Value>, name: &str) -> Vec<&'a str> {
-    let list = object.and_then(|object| object[name].as_array());
-    list.into_iter().flatten().filter_map(Value::as_str).collect()
-}
-
 impl<'a> Office<'a> {
     /// Its `fields` are empty if this node does not have the account.
     pub(crate) async fn read(documents: &'a Documents, id: &'a str) -> Result<Self, Error> {
         let mut office = Self { documents, database: database_of(id), id, fields: Fields::new() };
         office.fields = office.document(id).await?;
         Ok(office)
+    }
+
+    pub(crate) fn account(&self) -> Account<'_> {
+        Account::new(self.id, &self.fields)
     }
 
     /// Empty if it is missing: an incomplete alert is better than none.
@@ -75,10 +70,11 @@ impl<'a> Office<'a> {
     pub(super) async fn phones(&self) -> Result<Vec<Phone>, Error> {
         let mut phones = Vec::new();
         for entry in self.documents.find_all(&self.database, TYPE_INDEX, "device").await? {
-            let device = entry.fields();
-            let logs_in = |sip: &Value| sip["username"].is_string() || sip["ip"].is_string();
-            if fipple_model::is_enabled(&device) && device.get("sip").is_some_and(logs_in) {
-                phones.push(self.locate(&entry.document, &device).await?);
+            let fields = entry.fields();
+            let device = Device::new(&entry.document, &fields);
+            let logs_in = device.sip_username().or(device.sip_ip()).is_some();
+            if device.settings().is_enabled() && logs_in {
+                phones.push(self.locate(device.id, &fields).await?);
             }
         }
         phones.sort_by(|one, other| one.name.cmp(&other.name));
@@ -91,30 +87,26 @@ impl<'a> Office<'a> {
             .filter(|number| is_callable(number, &country))
             .map(|number| normalized(&number, &country))
             .unwrap_or_default();
-        let e911 = self.document(&number).await?.remove("e911");
-        let contacts = texts(e911.as_ref(), "notification_contact_emails");
-        let user_name = ["first_name", "last_name"].map(|name| text(&user, name)).join(" ");
-        let registered = e911.as_ref().and_then(Value::as_object);
-        let internal = [device, &user]
-            .into_iter()
-            .filter_map(|it| it.get("caller_id")?["internal"]["number"].as_str());
-        let username = device.get("sip").and_then(|sip| sip["username"].as_str());
-        let extension = internal.chain(username).find(|it| !it.is_empty()).unwrap_or_default();
+        let did = self.document(&number).await?;
+        let did = PhoneNumber(&did);
+        let registered = did.emergency_address().map(|address| address.0);
+        let extension =
+            Party::of(device, Some(&user), &self.fields).extension().unwrap_or_default();
         Ok(Phone {
             extension: extension.to_owned(),
             id: id.to_owned(),
-            name: text(device, "name").to_owned(),
-            user_name: user_name.trim().to_owned(),
+            name: Device::new(id, device).name().to_owned(),
+            user_name: User::new("", &user).full_name(),
             location: locate(device, Some(&user), &self.fields, &number, registered),
             zone: zone_of_phone(device, Some(&user)).map(str::to_owned),
-            contacts: contacts.into_iter().map(str::to_owned).collect(),
+            contacts: did.alerted_emails().map(str::to_owned).collect(),
         })
     }
 
     /// The users to alert, by ID, without those who have left.
     pub(crate) async fn users(&self) -> Result<BTreeMap<String, Fields>, Error> {
         let mut users = BTreeMap::new();
-        for id in texts(self.fields.get(RECIPIENTS), "users") {
+        for id in self.account().alerted_user_ids() {
             users.insert(id.to_owned(), self.document(id).await?);
         }
         users.retain(|_, user| !user.is_empty() && fipple_model::is_enabled(user));
@@ -124,8 +116,9 @@ impl<'a> Office<'a> {
     /// The addresses that get an email about calls from these phones.
     pub(crate) async fn emails(&self, phones: &[Phone]) -> Result<BTreeSet<String>, Error> {
         let users = self.users().await?;
-        let mut all = texts(self.fields.get(RECIPIENTS), "emails");
-        all.extend(users.values().flat_map(|user| addresses(text(user, "email"))));
+        let mut all: Vec<_> = self.account().alerted_emails().collect();
+        let own = users.iter().filter_map(|(id, user)| User::new(id, user).email());
+        all.extend(own.flat_map(addresses));
         all.extend(phones.iter().flat_map(|phone| &phone.contacts).map(String::as_str));
         Ok(all.into_iter().filter(|it| is_address(it)).map(str::to_lowercase).collect())
     }

@@ -12,14 +12,15 @@ use std::sync::Arc;
 
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_crdt::{Edit, Write};
-use serde_json::{Value, json};
+use fipple_model::{Audio, Fields};
+use serde_json::json;
 
 use crate::Error;
 use crate::base::fair_share::Shares;
 use crate::pbx::media::{Refused, SoundId, Sounds};
 use crate::pbx::routing::Router;
 use crate::pbx::routing::outside::Outgoing;
-use crate::services::outbox::{Fields, Outbox};
+use crate::services::outbox::Outbox;
 use crate::services::stewards::Stewards;
 use crate::store::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
 
@@ -142,6 +143,5 @@ fn call_of<'a>(account: &'a str, from: &'a str, to: &'a str) -> Outgoing<'a> {
 }
 
 fn pages_of(account: &str, fax: &Fields) -> Option<SoundId> {
-    let hash = fax.get("sound")?.get("hash").and_then(Value::as_str)?;
-    SoundId::new(&database_of(account), hash)
+    SoundId::new(&database_of(account), Audio(fax).hash()?)
 }

@@ -7,15 +7,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_callflow::NO_CREDIT;
+use fipple_model::{Fax, SendRequest};
 use futures_util::future::join_all;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::{Instant, timeout};
 
 use super::{Faxes, ID_PREFIX, SEND, call_of, pages_of};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::pbx::routing::outside::{limit_argument, reason_for};
-use crate::services::outbox::{DocumentId, Fields, text};
+use crate::services::outbox::DocumentId;
 use crate::store::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX};
 
 /// The name of the work for which one node is chosen.
@@ -42,10 +43,6 @@ const FINAL: [&str; 5] = [
     "OUTGOING_CALL_BARRED",
     "UNALLOCATED_NUMBER",
 ];
-
-fn number(fax: &Fields, name: &str) -> u64 {
-    fax.get(name).and_then(Value::as_u64).unwrap_or_default()
-}
 
 impl Faxes {
     /// Sends faxes whenever this node is chosen for that, until it is canceled.
@@ -85,23 +82,23 @@ impl Faxes {
         let mut faxes = Vec::new();
         for place in open.keys().cloned().collect::<Vec<_>>() {
             match self.outbox.fields(&place.0, &place.1).await? {
-                Some(fax) if text(&fax, NOTIFY_INDEX) == SEND => faxes.push((place, fax)),
+                Some(fax) if SendRequest(&fax).pending() == SEND => faxes.push((place, fax)),
                 _ => drop(open.remove(&place)),
             }
         }
-        faxes.sort_by_key(|(_, fax)| (text(fax, "status") == "pending", number(fax, "timestamp")));
+        let mut faxes: Vec<_> = faxes.iter().map(|(place, fax)| (place, Fax(fax))).collect();
+        faxes.sort_by_key(|(_, fax)| (fax.is_pending(), fax.timestamp()));
         let (mut lines, now_ms) = (Vec::<(String, String)>::new(), self.outbox.log.now_ms());
         faxes.retain(|((database, _), fax)| {
-            let line = (database.clone(), text(fax, "to_number").to_owned());
+            let line = (database.clone(), fax.to_number().to_owned());
             let own = lines.iter().filter(|(other, _)| other == database).count();
-            let is_due =
-                number(fax, "next_attempt_ms") <= now_ms && own < LINES && !lines.contains(&line);
-            let is_active = text(fax, "status") != "pending" || is_due;
+            let is_due = fax.next_attempt_ms() <= now_ms && own < LINES && !lines.contains(&line);
+            let is_active = !fax.is_pending() || is_due;
             lines.extend(is_active.then_some(line));
             is_active
         });
-        let steps = faxes.iter().map(|(place, fax)| self.step(place, fax, open[place].elapsed()));
-        for ((place, _), has_heard) in faxes.iter().zip(join_all(steps).await) {
+        let steps = faxes.iter().map(|&(place, fax)| self.step(place, fax, open[place].elapsed()));
+        for (&(place, _), has_heard) in faxes.iter().zip(join_all(steps).await) {
             if has_heard? {
                 open.insert(place.clone(), Instant::now());
             }
@@ -113,12 +110,12 @@ impl Faxes {
     async fn step(
         &self,
         place: &DocumentId,
-        fax: &Fields,
+        fax: Fax<'_>,
         silent: Duration,
     ) -> Result<bool, Error> {
-        let ((database, id), attempt) = (place, number(fax, "attempts"));
+        let ((database, id), attempt) = (place, fax.attempts());
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
-        if text(fax, "status") == "pending" {
+        if fax.is_pending() {
             let mut switches: Vec<_> = self.stewards.switches().into_iter().collect();
             switches.retain(|it| {
                 self.stewards.is_reachable(it) && self.stewards.may_serve(it, account)
@@ -132,7 +129,7 @@ impl Faxes {
             }
             return Ok(true);
         }
-        let (switch, key) = (text(fax, "switch"), format!("{id}-{attempt}"));
+        let (switch, key) = (fax.switch(), format!("{id}-{attempt}"));
         let state = self.stewards.run(switch, format!("lua fipple_fax.lua state {key}"), PATIENCE);
         let state = state.await.unwrap_or_default();
         let mut is_hopeless = state.is_empty();
@@ -156,8 +153,7 @@ impl Faxes {
             [""] => format!("switch {switch} is out of reach, so the fax may have arrived or not"),
             _ => format!("switch {switch} cannot send faxes: run `fipple switch install` on it"),
         };
-        let goes_on =
-            attempt <= number(fax, "retries") && !FINAL.contains(&&*cause) && !is_hopeless;
+        let goes_on = attempt <= fax.retries() && !FINAL.contains(&&*cause) && !is_hopeless;
         let failed = json!({
             "status": if goes_on { "pending" } else { "failed" },
             "error": reason_for(&cause),
@@ -168,18 +164,19 @@ impl Faxes {
     }
 
     /// Puts the pages on the switch, and has it dial. Returns the reason if no attempt can work.
-    async fn begin(&self, account: &str, key: &str, fax: &Fields) -> Result<Option<String>, Error> {
-        let (switch, from) = (text(fax, "switch"), text(fax, "from_number"));
-        let legs =
-            match self.router.authorize(&call_of(account, from, text(fax, "to_number"))).await? {
-                Ok(legs) => legs,
-                Err(denial) => return Ok(Some(denial.to_string())),
-            };
-        let Some(pages) = pages_of(account, fax) else { return Ok(Some("it has no pages".into())) };
+    async fn begin(&self, account: &str, key: &str, fax: Fax<'_>) -> Result<Option<String>, Error> {
+        let (switch, from) = (fax.switch(), fax.from_number());
+        let legs = match self.router.authorize(&call_of(account, from, fax.to_number())).await? {
+            Ok(legs) => legs,
+            Err(denial) => return Ok(Some(denial.to_string())),
+        };
+        let Some(pages) = pages_of(account, fax.0) else {
+            return Ok(Some("it has no pages".into()));
+        };
         let Some(path) = self.sounds.place(switch, &pages).await else { return Ok(None) };
         // Some carriers and machines fail with T.38 or at full speed, so the second attempt does
         // without both.
-        let manner = if number(fax, "attempts").is_multiple_of(2) { "plain" } else { "t38" };
+        let manner = if fax.attempts().is_multiple_of(2) { "plain" } else { "t38" };
         let places = limit_argument(&legs);
         let texts = [&*path, from].into_iter().chain(legs.dial_strings.iter().map(String::as_str));
         let texts: Vec<_> = texts.map(|text| to_hex(text.as_bytes())).collect();

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use fipple_callflow::engine::text;
 use fipple_model::{Account, is_enabled};
 
 use super::{Notice, Notices};
@@ -56,7 +55,7 @@ impl Notices {
 fn suspension(office: &Office<'_>) -> Notice {
     Notice::new(
         format!("emergency_suspended/{}", office.id),
-        format!("Emergency calls may fail: {} is suspended", text(&office.fields, "name")),
+        format!("Emergency calls may fail: {} is suspended", office.account().name()),
         "Its phones cannot register, and many phones do not dial while unregistered.",
         "Tell the customer. To stop only outbound calls, enable the account and set its call limit \
          to 0.",

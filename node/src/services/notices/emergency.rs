@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use fipple_callflow::engine::text;
 use fipple_callflow::number::has_emergency_numbers;
+use fipple_model::MailServer;
 use futures_util::future::{join, join_all};
 
 use super::warnings::{about_accounts, as_notices};
@@ -124,7 +124,7 @@ impl Notices {
         let mut own =
             Review { emergency_extensions: review.emergency_extensions, ..Review::default() };
         if !has_emergency_numbers(&country(&office.fields)) {
-            own.without_emergency_numbers.add(|| text(&office.fields, "name").to_owned());
+            own.without_emergency_numbers.add(|| office.account().name().to_owned());
         }
         let numbers = as_notices(&about_accounts(&own)).into_iter();
         found.extend(numbers.map(|notice| notice.of_account(office.id)));
@@ -197,7 +197,7 @@ impl Notices {
                 "Check that the switch is running, or contact your operator.",
             ),
         };
-        let name = text(&office.fields, "name");
+        let name = office.account().name();
         let effect = format!("Tell everyone at {name} to use a mobile phone in an emergency.");
         let notice = Notice::new(format!("{ROUTE_KEY}{}", office.id), title, effect, remedy);
         Ok(Some(notice.critical().of_account(office.id)))
@@ -274,7 +274,8 @@ impl Notices {
             )
         } else if !needs_email {
             return Ok(None);
-        } else if self.field(CLUSTER_DATABASE, MAIL_SERVER, "server").await.is_null() {
+        } else if MailServer(&self.document(CLUSTER_DATABASE, MAIL_SERVER).await).server().is_none()
+        {
             "Ask your operator to set up a mail server.".to_owned()
         } else {
             let progress = self.log.progress(&receiver_of(office.id, MAIL)).await?;
@@ -287,7 +288,7 @@ impl Notices {
         };
         let notice = Notice::new(
             format!("emergency_alerts/{}", office.id),
-            format!("Emergency alerts for {} cannot be sent", text(&office.fields, "name")),
+            format!("Emergency alerts for {} cannot be sent", office.account().name()),
             "The people you named may not learn of an emergency call.",
             remedy,
         );

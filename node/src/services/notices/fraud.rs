@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use fipple_callflow::FRAUD_ALARM;
 use fipple_callflow::number::country_code;
+use fipple_model::{Account, FraudAlarm, FraudLimits, Limits, Stop};
 use futures_util::future::join_all;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{Notice, Notices};
 use crate::Error;
@@ -31,30 +31,6 @@ const USUAL_AFTER_MS: u64 = 3 * 86_400_000;
 
 /// How many earlier calls are looked at for each destination.
 const EARLIER_CALLS: u32 = 20;
-
-/// `fraud` in an account's limits. A limit of 0 is none.
-#[derive(Debug, Deserialize)]
-#[serde(default)]
-struct Limits {
-    calls: usize,
-    calls_abroad: usize,
-    calls_to_new_destinations: usize,
-    usual_destinations: Vec<String>,
-    stop: bool,
-}
-
-impl Default for Limits {
-    fn default() -> Self {
-        let usual_destinations = Vec::new();
-        Self {
-            calls: 50,
-            calls_abroad: 8,
-            calls_to_new_destinations: 4,
-            usual_destinations,
-            stop: false,
-        }
-    }
-}
 
 /// A leg to a carrier, as `fipple_outside.lua` lists it.
 #[derive(Clone, Debug)]
@@ -76,13 +52,14 @@ fn destination(number: &str) -> &str {
 }
 
 /// Why running calls are too many, and which calls that stops.
-fn too_many(legs: &[Leg], limits: &Limits) -> Option<(String, &'static str)> {
+fn too_many(legs: &[Leg], limits: FraudLimits<'_>) -> Option<(String, Stop)> {
     let running = legs.iter().filter(|leg| leg.is_running);
     let (all, abroad) = (running.clone().count(), running.filter(|it| it.abroad.is_some()).count());
-    if limits.calls > 0 && all > limits.calls {
-        Some((format!("{all} outside calls at once"), "all"))
-    } else if limits.calls_abroad > 0 && abroad > limits.calls_abroad {
-        Some((format!("{abroad} calls abroad at once"), "abroad"))
+    let exceeds = |count: usize, limit: u64| limit > 0 && count as u64 > limit;
+    if exceeds(all, limits.calls()) {
+        Some((format!("{all} outside calls at once"), Stop::All))
+    } else if exceeds(abroad, limits.calls_abroad()) {
+        Some((format!("{abroad} calls abroad at once"), Stop::Abroad))
     } else {
         None
     }
@@ -105,17 +82,20 @@ impl Notices {
         let mut found = Vec::new();
         for account in alarmed.iter() {
             let database = database_of(account);
-            let reason = self.field(&database, FRAUD_ALARM, "reason").await;
-            let Some(reason) = reason.as_str() else { continue };
-            let name = self.field(&database, account, "name").await;
-            let effect = match self.field(&database, FRAUD_ALARM, "stops").await.as_str() {
-                Some("all") => "Outside calls are refused, except emergency and toll-free ones.",
-                Some(_) => "Calls abroad and to premium numbers are refused.",
+            let alarm = self.document(&database, FRAUD_ALARM).await;
+            let Some(reason) = FraudAlarm(&alarm).reason() else { continue };
+            let fields = self.document(&database, account).await;
+            let name = Some(Account::new(account, &fields).name()).filter(|name| !name.is_empty());
+            let effect = match FraudAlarm(&alarm).stops() {
+                Some(Stop::All) => {
+                    "Outside calls are refused, except emergency and toll-free ones."
+                }
+                Some(Stop::Abroad) => "Calls abroad and to premium numbers are refused.",
                 None => "The calls are not blocked, and you will be billed for them.",
             };
             let notice = Notice::new(
                 format!("fraud/{account}"),
-                format!("Possible fraud in {}: {reason}", name.as_str().unwrap_or(account)),
+                format!("Possible fraud in {}: {reason}", name.unwrap_or(account)),
                 effect,
                 "Look at the calls. If nobody knows them, change the phone's password and check \
                  its forwarding. Then clear the alarm, in the console or with \
@@ -170,7 +150,8 @@ impl Notices {
         let mut all = own.clone();
         for (account, legs) in own {
             for ancestor in self.router.chains.ancestors(&account).await? {
-                if self.field(&database_of(&ancestor), "limits", "fraud").await.is_object() {
+                let limits = self.document(&database_of(&ancestor), Limits::ID).await;
+                if Limits(&limits).fraud().is_some() {
                     all.entry(ancestor).or_default().extend_from_slice(&legs);
                 }
             }
@@ -181,26 +162,28 @@ impl Notices {
     /// Raises an account's alarm if its legs call for it. Returns whether the alarm is active.
     async fn judge(&self, account: &str, mut legs: Vec<Leg>) -> Result<bool, Error> {
         let (database, now_ms) = (database_of(account), self.log.now_ms());
-        let limits = self.field(&database, "limits", "fraud").await;
-        let limits: Limits = serde_json::from_value(limits).unwrap_or_default();
+        let limits = self.document(&database, Limits::ID).await;
+        let limits = Limits(&limits).fraud().unwrap_or_default();
         let alarm = self.documents.get(&database, FRAUD_ALARM).await?;
-        let alarm = Value::Object(alarm.map(|alarm| alarm.fields()).unwrap_or_default());
+        let alarm = alarm.map(|alarm| alarm.fields()).unwrap_or_default();
+        let alarm = FraudAlarm(&alarm);
         // The person who cleared the alarm has seen the earlier calls.
-        let cleared_ms = alarm["cleared_at_ms"].as_u64().unwrap_or(0);
+        let cleared_ms = alarm.cleared_at_ms();
         legs.retain(|leg| {
             now_ms.saturating_sub(leg.age_s.saturating_mul(1_000)) > cleared_ms + 1_000
         });
-        let found = match too_many(&legs, &limits) {
-            None => self.unusual(&legs, &limits).await?.map(|reason| (reason, "abroad")),
+        let found = match too_many(&legs, limits) {
+            None => self.unusual(&legs, limits).await?.map(|reason| (reason, Stop::Abroad)),
             found => found,
         };
-        let (stands, mut stops) = (alarm["reason"].is_string(), alarm["stops"].as_str());
+        let (stands, mut stops) = (alarm.reason().is_some(), alarm.stops());
         if let Some((reason, calls)) = found {
-            let wanted = limits.stop.then_some(calls);
-            if !stands || wanted.is_some() && stops != wanted && stops != Some("all") {
-                tracing::warn!(account, reason, stops = wanted, "calls look like fraud");
+            let wanted = limits.stops_calls().then_some(calls);
+            if !stands || wanted.is_some() && stops != wanted && stops != Some(Stop::All) {
+                let word = wanted.map(Stop::word);
+                tracing::warn!(account, reason, stops = word, "calls look like fraud");
                 let alarm = json!({
-                    TYPE_INDEX: ALARM, "reason": reason, "stops": wanted, "since_ms": now_ms,
+                    TYPE_INDEX: ALARM, "reason": reason, "stops": word, "since_ms": now_ms,
                 });
                 self.documents.put(&database, FRAUD_ALARM, alarm).await?;
                 stops = wanted;
@@ -220,10 +203,14 @@ impl Notices {
     }
 
     /// Says so if too many of the last calls went where the account has not called before.
-    async fn unusual(&self, legs: &[Leg], limits: &Limits) -> Result<Option<String>, Error> {
-        let most = limits.calls_to_new_destinations;
+    async fn unusual(
+        &self,
+        legs: &[Leg],
+        limits: FraudLimits<'_>,
+    ) -> Result<Option<String>, Error> {
+        let most = usize::try_from(limits.calls_to_new_destinations()).unwrap_or(usize::MAX);
         let is_listed = |number: &&str| {
-            let mut listed = limits.usual_destinations.iter();
+            let mut listed = limits.usual_destinations();
             listed.any(|usual| number[1..].starts_with(usual.trim_start_matches('+')))
         };
         let mut counts: BTreeMap<(&str, &str), usize> = BTreeMap::new();
@@ -297,11 +284,12 @@ mod tests {
                 age_s: 1,
                 is_running,
             };
-            too_many(&(0..count).map(leg).collect::<Vec<_>>(), &Limits::default()).map(|it| it.1)
+            too_many(&(0..count).map(leg).collect::<Vec<_>>(), FraudLimits::default())
+                .map(|it| it.1)
         };
         assert_eq!(legs(8, Some("+53"), true), None);
-        assert_eq!(legs(9, Some("+53"), true), Some("abroad"));
+        assert_eq!(legs(9, Some("+53"), true), Some(Stop::Abroad));
         assert_eq!(legs(9, Some("+53"), false), None);
-        assert_eq!((legs(50, None, true), legs(51, None, true)), (None, Some("all")));
+        assert_eq!((legs(50, None, true), legs(51, None, true)), (None, Some(Stop::All)));
     }
 }

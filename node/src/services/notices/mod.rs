@@ -47,8 +47,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use fipple_model::{Document, Fields};
 use fipple_protocol::NodeId;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::sleep;
 
 use crate::Error;
@@ -293,18 +294,19 @@ impl Notices {
         self.cluster.elect(&ranking) == Some(self.cluster.local())
     }
 
-    /// A field of a document; null if this node does not have it.
-    pub(crate) async fn field(&self, database: &str, document: &str, name: &str) -> Value {
+    /// A document's fields; empty if this node does not have it.
+    pub(crate) async fn document(&self, database: &str, document: &str) -> Fields {
         let entry = self.documents.get(database, document).await.ok().flatten();
-        entry.and_then(|entry| entry.fields().remove(name)).unwrap_or_default()
+        entry.map(|entry| entry.fields()).unwrap_or_default()
     }
 
     /// A document as people know it, such as `Front desk (Office)`; none if it is gone.
     async fn name_of(&self, account: &str, document: &str) -> Option<String> {
         let database = database_of(account);
-        let own = self.field(&database, document, "name").await;
-        let owner = self.field(&database, account, "name").await;
-        Some(format!("{} ({})", own.as_str()?, owner.as_str()?))
+        let own = self.document(&database, document).await;
+        let owner = self.document(&database, account).await;
+        let (own, owner) = (Document(&own).name(), Document(&owner).name());
+        (!own.is_empty() && !owner.is_empty()).then(|| format!("{own} ({owner})"))
     }
 
     /// A gateway as people know it: by its carrier and account, if it has any.

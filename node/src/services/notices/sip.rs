@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use fipple_model::Device;
+
 use super::{Notice, Notices};
 use crate::control::switch::version::SECURE_VERSION;
 use crate::pbx::accounts::reviews::Named;
@@ -45,9 +47,9 @@ impl Notices {
 
     /// False for a browser tab, and for a phone that is disabled or has moved to another switch.
     async fn is_expected_at(&self, switch: &str, account: &str, device: &str) -> bool {
-        let home = self.field(&database_of(account), device, "pvt_switch").await;
+        let fields = self.document(&database_of(account), device).await;
         !device.starts_with(BROWSER_DEVICE)
-            && home.as_str().is_none_or(|home| home.is_empty() || home == switch)
+            && Device::new(device, &fields).last_switch().is_none_or(|home| home == switch)
             && self.directory.may_register(account, device).await.unwrap_or(true)
     }
 

@@ -1,5 +1,6 @@
 //! Tells people and programs of a notice: by an event, by webhooks and by email.
 
+use fipple_model::{Account, NoticeSettings};
 use serde_json::{Value, json};
 
 use super::{Notice, Notices};
@@ -12,22 +13,20 @@ use crate::store::journal::{Entry, Kind};
 /// and the `account` whose webhooks get them.
 const SETTINGS: &str = "notices";
 
-/// The field of an account with the addresses for its own notices.
-const ACCOUNT_EMAIL: &str = "notice_email";
-
 impl Notices {
     /// Telling the same again sends no second webhook or email.
     pub(super) async fn tell(&self, notice: &Notice) -> Result<(), Error> {
         let Notice { key, account_id, since_ms, is_cleared, severity, .. } = notice;
         let id = format!("notice-{key}-{since_ms}-{severity:?}-{is_cleared}").to_lowercase();
         let id = id.replace(|letter: char| !letter.is_ascii_graphic(), "_");
+        let fields;
         let (account, addresses) = if account_id.is_empty() {
-            let account = self.field(CLUSTER_DATABASE, SETTINGS, "account").await;
-            let account = account.as_str().unwrap_or_default().to_owned();
-            (account, self.field(CLUSTER_DATABASE, SETTINGS, "email").await)
+            fields = self.document(CLUSTER_DATABASE, SETTINGS).await;
+            let settings = NoticeSettings(&fields);
+            (settings.account_id().to_owned(), settings.recipients())
         } else {
-            let database = database_of(account_id);
-            (account_id.clone(), self.field(&database, account_id, ACCOUNT_EMAIL).await)
+            fields = self.document(&database_of(account_id), account_id).await;
+            (account_id.clone(), Account::new(account_id, &fields).notice_recipients())
         };
         if !account.is_empty() {
             let mut event = json!(notice);
@@ -37,9 +36,7 @@ impl Notices {
                 .announce(vec![Announcement { account, id, group, switch, event }])
                 .await?;
         }
-        let addresses =
-            addresses.as_array().map_or(std::slice::from_ref(&addresses), Vec::as_slice);
-        let emails = addresses.iter().filter_map(Value::as_str).map(|to| {
+        let emails = addresses.into_iter().map(|to| {
             let content = email(notice, to).as_object().cloned().unwrap_or_default();
             Entry::new(account_id, Kind::Mail, format!("{id}-{to}"), self.log.now_ms(), content)
         });

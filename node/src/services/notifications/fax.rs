@@ -1,33 +1,31 @@
 //! Sends a fax that has arrived by email, as a PDF.
 
 use fipple_callflow::local_time;
+use fipple_model::{Account, Audio, Fax, FaxStatus, User};
 use lettre::Message;
 use lettre::message::header::ContentType;
 use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
-use serde_json::Value;
 
 use super::mailer::{Letter, Letters};
 use crate::base::email_address::addresses;
 use crate::base::external::Problem;
 use crate::pbx::media::{SoundId, Sounds};
-use crate::services::outbox::{Fields, Outbox, text};
+use crate::services::outbox::Outbox;
 use crate::store::documents::ACCOUNT_DATABASE;
 
 /// The subject and the text.
-fn words(fax: &Fields, timezone: &str) -> (String, String) {
-    let number = |name: &str| fax.get(name).and_then(Value::as_u64).unwrap_or_default();
-    let (from, to) = (text(fax, "from_number"), text(fax, "to_number"));
-    let pages = match number("pages") {
+fn words(fax: Fax<'_>, timezone: &str) -> (String, String) {
+    let (from, to) = (fax.from_number(), fax.to_number());
+    let pages = match fax.pages() {
         1 => "1 page".to_owned(),
         count => format!("{count} pages"),
     };
-    let time = local_time(number("timestamp"), timezone);
+    let time = local_time(fax.timestamp(), timezone);
     let body = format!("{from} has sent a fax of {pages} to {to} on {time}.\n");
-    match text(fax, "status") {
-        "completed" => (format!("Fax from {from}"), body),
+    match fax.status() {
+        Some(FaxStatus::Completed) => (format!("Fax from {from}"), body),
         _ => {
-            let warning =
-                format!("\nIt broke off, so pages may be missing: {}\n", text(fax, "error"));
+            let warning = format!("\nIt broke off, so pages may be missing: {}\n", fax.error());
             (format!("Incomplete fax from {from}"), body + &warning)
         }
     }
@@ -41,22 +39,22 @@ pub(super) async fn letters(
     sender: &Mailbox,
 ) -> Result<Option<Letters>, Problem> {
     let Some(fax) = outbox.fields(database, document).await? else { return Ok(None) };
+    let (file, fax) = (Audio(&fax), Fax(&fax));
     let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
     let account = outbox.fields(database, account).await?.unwrap_or_default();
-    let owner = outbox.fields(database, text(&fax, "owner_id")).await?.unwrap_or_default();
-    let listed = fax.get("emails").and_then(Value::as_array).into_iter().flatten();
-    let all = listed.filter_map(Value::as_str).chain([text(&owner, "email")]).flat_map(addresses);
+    let owner = outbox.fields(database, fax.owner_id()).await?.unwrap_or_default();
+    let all = fax.emails().chain(User::new(fax.owner_id(), &owner).email()).flat_map(addresses);
     let all: std::collections::BTreeSet<_> = all.collect();
     if all.is_empty() {
         return Ok(None);
     }
-    let hash = fax.get("sound").and_then(|sound| sound.get("hash")?.as_str());
     let lost = || Problem::Final("the pages of the fax are lost".to_owned());
-    let pages =
-        sounds.read(&hash.and_then(|it| SoundId::new(database, it)).ok_or_else(lost)?).await?;
+    let pages = sounds
+        .read(&file.hash().and_then(|it| SoundId::new(database, it)).ok_or_else(lost)?)
+        .await?;
     let pages = pages.ok_or_else(|| Problem::Later("no node that works has the fax".to_owned()))?;
     let pdf = fipple_fax::to_pdf(&pages).ok_or_else(lost)?;
-    let (subject, body) = words(&fax, text(&account, "timezone"));
+    let (subject, body) = words(fax, Account::new("", &account).timezone());
     let failed = |error: &dyn std::error::Error| Problem::Final(error.to_string());
     let kind = ContentType::parse("application/pdf").map_err(|error| failed(&error))?;
     let mut letters = Letters::default();

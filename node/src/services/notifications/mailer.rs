@@ -1,5 +1,6 @@
 //! Sends the emails that documents and notices ask for.
 
+use fipple_model::QueuedEmail;
 use lettre::Message;
 use lettre::message::Mailbox;
 use lettre::message::header::ContentType;
@@ -10,7 +11,7 @@ use super::{email, recovery};
 use crate::Error;
 use crate::base::external::Problem;
 use crate::pbx::media::Sounds;
-use crate::services::outbox::{Outbox, text};
+use crate::services::outbox::Outbox;
 use crate::store::documents::database_of;
 use crate::store::journal::Entry;
 
@@ -48,12 +49,13 @@ impl Mailer {
 
     /// Sends what an entry of the log's queue names.
     pub(crate) async fn send(&self, account: &str, entry: &Entry) -> Result<(), Problem> {
-        let (database, document) = (database_of(account), text(&entry.content, "document"));
+        let queued = QueuedEmail(&entry.content);
+        let (database, document) = (database_of(account), queued.document_id());
         // Nobody has set up a server: then nobody expects emails.
         let Some(server) = Server::of_cluster(&self.outbox).await? else { return Ok(()) };
         let place = (&*database, document);
         let letters = if document.is_empty() {
-            Some(as_written(entry, &server.sender)?)
+            Some(as_written(queued, &server.sender)?)
         } else if document.starts_with("recovery-") {
             recovery::letters(&self.outbox, place, &server.sender).await?
         } else if document.starts_with("fax-") {
@@ -70,8 +72,8 @@ impl Mailer {
         let mut refusals: Vec<_> =
             unreadable.iter().map(|text| format!("{text}: not an email address")).collect();
         // Receivers that could not be reached last time.
-        if let Some(only) = entry.content.get("only").and_then(Value::as_array) {
-            letters.retain(|letter| only.iter().any(|receiver| *receiver == *letter.receiver));
+        if let Some(only) = queued.remaining() {
+            letters.retain(|letter| only.clone().any(|receiver| receiver == letter.receiver));
         }
         let outcomes = server.send(&self.outbox.host, &letters).await;
         let has_arrived = outcomes.iter().any(Result::is_ok);
@@ -94,7 +96,7 @@ impl Mailer {
                 }
             }
         }
-        let is_complete = left.is_empty() && !entry.content.contains_key("only");
+        let is_complete = left.is_empty() && queued.remaining().is_none();
         if let Some(mailbox) = mailbox.filter(|_| is_complete || !refusals.is_empty()) {
             self.show_refusals(&database, &mailbox, &refusals).await?;
         }
@@ -118,10 +120,10 @@ impl Mailer {
     ) -> Result<(), Error> {
         let problem: String = refusals.join("; ").chars().take(PROBLEM_MAX).collect();
         let present = self.outbox.fields(database, mailbox).await?.unwrap_or_default();
-        if text(&present, "email_problem") == problem {
+        let problem = Some(&*problem).filter(|problem| !problem.is_empty());
+        if fipple_model::Mailbox::new(mailbox, &present).email_problem() == problem {
             return Ok(());
         }
-        let problem = Some(problem).filter(|problem| !problem.is_empty());
         self.outbox.change(database, mailbox, json!({ "email_problem": problem })).await
     }
 
@@ -136,8 +138,8 @@ impl Mailer {
 }
 
 /// The email of an entry that has its words itself.
-fn as_written(entry: &Entry, sender: &Mailbox) -> Result<Letters, Problem> {
-    let [to, subject, words] = ["to", "subject", "text"].map(|name| text(&entry.content, name));
+fn as_written(queued: QueuedEmail<'_>, sender: &Mailbox) -> Result<Letters, Problem> {
+    let (to, subject, words) = (queued.recipient(), queued.subject(), queued.text());
     let receiver: Mailbox =
         to.parse().map_err(|_| Problem::Final(format!("{to:?} is not an email address")))?;
     let email =

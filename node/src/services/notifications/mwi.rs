@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_model::{Folder, Mailbox, Message};
 use fipple_protocol::esl::{Event, names};
-use serde_json::{Map, Value};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -16,7 +16,6 @@ use crate::Error;
 use crate::control::switch::service::{SwitchApi, SwitchService};
 use crate::net::Locked;
 use crate::pbx::directory::{Directory, Subscriber, device_of_registration};
-use crate::store::documents::voicemail::Folder;
 use crate::store::documents::{
     ACCOUNT_DATABASE, Documents, MAILBOX_INDEX, TYPE_INDEX, database_of,
 };
@@ -175,7 +174,8 @@ impl Lamps {
         for (database, mailbox) in mailboxes {
             let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { continue };
             let fields = self.documents.get(&database, &mailbox).await?.map(|entry| entry.fields());
-            let Some(owner) = fields.as_ref().and_then(owner) else { continue };
+            let fields = fields.unwrap_or_default();
+            let Some(owner) = Mailbox::new(&mailbox, &fields).owner_id() else { continue };
             let devices = self.directory.devices_of(account, Some(owner)).await?;
             let changed = |device| Phone::Changed { account: account.to_owned(), device };
             self.note(switch, devices.into_iter().map(changed));
@@ -243,11 +243,14 @@ impl Lamps {
         let (documents, database) = (&self.documents, database_of(account));
         let (mut new, mut saved) = (0, 0);
         let mailboxes = documents.find_all(&database, TYPE_INDEX, "vmbox");
-        for mailbox in mailboxes.await?.iter().filter(|one| owner(&one.fields()) == Some(user)) {
+        for mailbox in mailboxes.await? {
             let id = &mailbox.document;
+            if Mailbox::new(id, &mailbox.fields()).owner_id() != Some(user) {
+                continue;
+            }
             let messages = documents.find_all(&database, MAILBOX_INDEX, id);
             for message in messages.await? {
-                match Folder::of(&message.fields()) {
+                match Message(&message.fields()).folder() {
                     Folder::New => new += 1,
                     Folder::Saved => saved += 1,
                     Folder::Deleted => {}
@@ -256,8 +259,4 @@ impl Lamps {
         }
         Ok((new, saved))
     }
-}
-
-fn owner(fields: &Map<String, Value>) -> Option<&str> {
-    fields.get("owner_id")?.as_str()
 }

@@ -1,13 +1,14 @@
 //! Sends links for new passwords to new users, and to people who have forgotten theirs.
 
+use fipple_model::{Account, PasswordReset, User};
 use lettre::Message;
 use lettre::message::Mailbox;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::mailer::{Letter, Letters};
 use super::template::fill;
 use crate::base::external::Problem;
-use crate::services::outbox::{Fields, Outbox, text};
+use crate::services::outbox::Outbox;
 use crate::store::documents::ACCOUNT_DATABASE;
 
 /// What an email says unless the account has its own words in `recovery_email`.
@@ -29,23 +30,20 @@ pub(super) async fn letters(
     sender: &Mailbox,
 ) -> Result<Option<Letters>, Problem> {
     let Some(request) = outbox.fields(database, document).await? else { return Ok(None) };
+    let request = PasswordReset(&request);
     let now_s = outbox.log.now_ms() / 1_000;
-    if request.get("expires_s").and_then(Value::as_u64).is_some_and(|until_s| until_s <= now_s) {
+    if request.expires_s().is_some_and(|until_s| until_s <= now_s) {
         return Err(Problem::Final("the link has expired".to_owned()));
     }
     let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
     let account = outbox.fields(database, account).await?.unwrap_or_default();
-    let user = outbox.fields(database, text(&request, "user")).await?.unwrap_or_default();
-    let link = outbox.secret(database, request.get("secret")).await?;
-    let receiver = text(&user, "email").parse::<Mailbox>().ok();
+    let user = outbox.fields(database, request.user_id()).await?.unwrap_or_default();
+    let (account, user) = (Account::new("", &account), User::new(request.user_id(), &user));
+    let link = outbox.secret(database, request.secret()).await?;
+    let receiver = user.email().and_then(|email| email.parse::<Mailbox>().ok());
     let Some((link, receiver)) = link.zip(receiver) else { return Ok(None) };
-    let link = address(text(&request, "ui_url"), &link);
-    let message = email(
-        sender,
-        receiver.clone(),
-        (&account, &user),
-        (&link, request.contains_key("is_new")),
-    )?;
+    let link = address(request.ui_url(), &link);
+    let message = email(sender, receiver.clone(), (account, user), (&link, request.is_welcome()))?;
     let letters = vec![Letter { receiver: receiver.email.to_string(), message }];
     // The link itself is only in the email.
     Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })), ..Letters::default() }))
@@ -61,22 +59,21 @@ fn address(interface: &str, link: &str) -> String {
 fn email(
     sender: &Mailbox,
     receiver: Mailbox,
-    (account, user): (&Fields, &Fields),
+    (account, user): (Account<'_>, User<'_>),
     (link, is_new): (&str, bool),
 ) -> Result<Message, Problem> {
-    let own = |name: &str| account.get("recovery_email")?.get(name)?.as_str();
+    let own = account.recovery_email();
     let value = |word: &str| match word {
-        "account" => Some(text(account, "name").to_owned()),
+        "account" => Some(account.name().to_owned()),
         "link" => Some(link.to_owned()),
-        "username" => Some(text(user, "username").to_owned()),
+        "username" => Some(user.username().unwrap_or_default().to_owned()),
         _ => None,
     };
-    let filled =
-        |name, usual| fill(own(name).filter(|words| !words.is_empty()).unwrap_or(usual), value);
-    let (subject, words) = match is_new {
-        true => (fill(WELCOME_SUBJECT, value), fill(WELCOME_TEXT, value)),
-        false => (filled("subject", SUBJECT), filled("text", TEXT)),
+    let templates = match is_new {
+        true => [WELCOME_SUBJECT, WELCOME_TEXT],
+        false => [own.subject().unwrap_or(SUBJECT), own.text().unwrap_or(TEXT)],
     };
+    let [subject, words] = templates.map(|template| fill(template, value));
     let email = Message::builder().from(sender.clone()).to(receiver);
     let email = email.subject(subject.replace(['\r', '\n'], " ")).body(words);
     email.map_err(|error| Problem::Final(error.to_string()))

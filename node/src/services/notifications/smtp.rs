@@ -7,11 +7,11 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use fipple_model::MailServer;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
-use serde_json::{Map, Value};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::timeout;
 
@@ -55,27 +55,25 @@ pub(super) struct Server {
 }
 
 impl Server {
-    fn read(settings: &Map<String, Value>, password: Option<&str>) -> Result<Self, Problem> {
-        let text = |name: &str| settings.get(name).and_then(Value::as_str).unwrap_or_default();
+    fn read(settings: MailServer<'_>, password: Option<&str>) -> Result<Self, Problem> {
         let wrong =
             |what: &str| Problem::Later(format!("the document `email` in `cluster`: {what}"));
-        let (server, encryption) = (text("server"), text("encryption"));
-        if server.is_empty() {
+        let Some(server) = settings.server() else {
             return Err(wrong("`server` must be a name and a port, such as smtp.example.com:587"));
-        }
+        };
         let address =
             if server.contains(':') { server.to_owned() } else { format!("{server}:587") };
-        let encryption = match encryption {
+        let encryption = match settings.encryption() {
             "" if address.ends_with(":465") => Encryption::Tls,
             "" | "starttls" => Encryption::StartTls,
             "tls" => Encryption::Tls,
             "none" => Encryption::None,
             _ => return Err(wrong("`encryption` must be starttls, tls or none")),
         };
-        let sender = text("from").parse();
+        let sender = settings.sender().parse();
         let sender = sender.map_err(|_| wrong("`from` must be the email address of the sender"))?;
-        let username = Some(text("username")).filter(|name| !name.is_empty());
-        let credentials = username
+        let credentials = settings
+            .username()
             .map(|name| Credentials::new(name.to_owned(), password.unwrap_or_default().to_owned()));
         Ok(Self { address, encryption, credentials, sender })
     }
@@ -85,8 +83,9 @@ impl Server {
         let Some(settings) = outbox.fields(CLUSTER_DATABASE, MAIL_SERVER).await? else {
             return Ok(None);
         };
-        let password = outbox.secret(CLUSTER_DATABASE, settings.get("password")).await?;
-        Self::read(&settings, password.as_deref()).map(Some)
+        let settings = MailServer(&settings);
+        let password = outbox.secret(CLUSTER_DATABASE, settings.password()).await?;
+        Self::read(settings, password.as_deref()).map(Some)
     }
 
     /// Hands emails to the server, over one connection if none is refused. Returns what became of

@@ -13,19 +13,12 @@ use crate::Error;
 use crate::store::documents::{PAYMENT_DOCUMENT, SOUND_INDEX, database_of};
 use crate::store::retention::{Audio, Order, Rules, Subject, fingerprint};
 
-/// The fields of a document that lead to audio, or hold a prepaid balance.
+/// The fields of a document that hold a prepaid balance.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Content {
-    sound: Option<Sound>,
-    path: Option<String>,
     pot: String,
     at_ms: u64,
-}
-
-#[derive(Deserialize)]
-struct Sound {
-    hash: String,
 }
 
 /// What has to be done about a document.
@@ -40,9 +33,9 @@ enum Remedy {
 
 /// Adds the audio that a version of a document names.
 fn add_audio(audio: &mut Audio, fields: &Map<String, Value>) {
-    let Content { sound, path, .. } = Content::deserialize(fields).unwrap_or_default();
-    audio.hashes.extend(sound.map(|sound| sound.hash));
-    audio.paths.extend(path);
+    let file = fipple_model::Audio(fields);
+    audio.hashes.extend(file.hash().map(str::to_owned));
+    audio.paths.extend(Some(file.path().to_owned()).filter(|path| !path.is_empty()));
 }
 
 impl Purge {
@@ -152,7 +145,7 @@ impl Purge {
                 return Ok(Some(Remedy::Delete));
             }
             if name.starts_with(PAYMENT_DOCUMENT) {
-                let Content { pot, at_ms, .. } = Content::deserialize(fields).unwrap_or_default();
+                let Content { pot, at_ms } = Content::deserialize(fields).unwrap_or_default();
                 if let Some(masked) = rules.masked_pot(account, at_ms, &pot) {
                     return Ok(Some(Remedy::Mask(masked)));
                 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_crdt::limits::MAX_PAGE_ROWS;
+use fipple_model::Document;
 use serde::Serialize;
 
 use super::Purge;
@@ -117,7 +118,7 @@ impl Purge {
                 let fields = entry.fields();
                 let (media, is_erased) =
                     (Media::read(&fields), rules.erases_document(&database, &fields));
-                let kind = fipple_model::fields::text(&fields, TYPE_INDEX).to_owned();
+                let kind = Document(&fields).kind().to_owned();
                 if let Some(category) = media.category()
                     && (is_erased || calls.contains(&media.call))
                 {

@@ -2,15 +2,12 @@
 
 use fipple_callflow::number::{Dialed, country_of, normalized, read};
 use fipple_callflow::policy::{Chain, Reason, check};
-use fipple_model::{Device, Party, User};
-use serde_json::Value;
+use fipple_model::{Account, Device, Fields, Limits, Party, User};
 
 use super::message::{Direction, SENT_OUT, State};
-use super::{Message, Sms, alphabet, text_at};
+use super::{Message, Sms, alphabet};
 use crate::Error;
 use crate::net::Locked;
-use crate::pbx::rates::PREPAID;
-use crate::services::outbox::Fields;
 use crate::store::documents::{ACCOUNT_DATABASE, database_of};
 use crate::store::journal::{Kind, Search, Term};
 
@@ -73,8 +70,9 @@ impl Drop for Counted<'_> {
 struct Sender([Fields; 3]);
 
 impl Sender {
-    fn caller_id(&self, kind: &str) -> Option<&str> {
-        self.0.iter().find_map(|fields| text_at(fields, &["caller_id", kind, "number"]))
+    fn party(&self) -> Party<'_> {
+        let [device, user, account] = &self.0;
+        Party::of(device, Some(user), account)
     }
 
     fn country(&self) -> String {
@@ -84,8 +82,7 @@ impl Sender {
 
 /// How people dial in an account.
 pub(super) fn country_in(account: &Fields) -> String {
-    let place = text_at(account, &["country"]).or(text_at(account, &["timezone"]));
-    country_of(place.unwrap_or_default())
+    country_of(Account::new("", account).place())
 }
 
 impl Sms {
@@ -104,10 +101,7 @@ impl Sms {
         let mut message = self.message_of(draft);
         message.to = normalized(&draft.to, &sender.country());
         let counted = if self.recipients(account, &message.to).await?.is_some() {
-            let own = sender.0[..2]
-                .iter()
-                .find_map(|it| text_at(it, &["caller_id", "internal", "number"]));
-            message.from = match own.or(text_at(&sender.0[0], &["sip", "username"])) {
+            message.from = match sender.party().extension() {
                 Some(extension) => extension.to_owned(),
                 None => self.own_number(draft, &sender, account).await?,
             };
@@ -127,7 +121,8 @@ impl Sms {
     pub(super) async fn refuse(&self, draft: &Draft, why: &Refused) -> Result<(), Error> {
         let device = self.fields(&draft.account, &draft.device).await?;
         let mut message = self.message_of(draft);
-        message.from = text_at(&device, &["sip", "username"]).unwrap_or_default().to_owned();
+        message.from =
+            Device::new(&draft.device, &device).sip_username().unwrap_or_default().to_owned();
         message.body = message.body.chars().take(BODY_MAX_BYTES).collect();
         message.direction = Direction::Outbound;
         message.end(State::Failed, why.to_string());
@@ -157,8 +152,8 @@ impl Sms {
         sender: &Sender,
         seller: &str,
     ) -> Result<String, Refused> {
-        let given = Some(&*draft.from).filter(|from| !from.is_empty());
-        let number = given.or(sender.caller_id("external"));
+        let numbers = [&*draft.from, sender.party().caller_id("external").number];
+        let number = numbers.into_iter().find(|number| !number.is_empty());
         let number = number.ok_or_else(|| invalid("from", "there is no external caller ID"))?;
         let number = normalized(number, &sender.country());
         if self.holder_of(&number, seller).await?.as_deref() != Some(&*draft.account) {
@@ -242,9 +237,9 @@ impl Sms {
         holders.retain(|it| self.outbox.documents.keeps_whole(&database_of(it)));
         holders.insert(0, account.to_owned());
         for holder in holders {
-            let limits = self.fields(&holder, "limits").await?;
-            let set = limits.get("sms_per_day").and_then(Value::as_i64);
-            let has_default = holder == account && limits.get(PREPAID) != Some(&Value::Bool(true));
+            let limits = self.fields(&holder, Limits::ID).await?;
+            let set = Limits(&limits).sms_per_day();
+            let has_default = holder == account && !Limits(&limits).is_prepaid();
             let most = set.unwrap_or(if has_default { USUAL_PER_DAY } else { -1 });
             let Ok(most) = u64::try_from(most) else { continue };
             let (mut senders, mut count) = (vec![holder.clone()], 0);

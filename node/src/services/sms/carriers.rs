@@ -3,18 +3,16 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use fipple_model::is_enabled;
-use serde_json::Value;
+use fipple_model::{Fields, Smpp, Trunk, is_enabled};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::dispatching::Dispatcher;
 use super::link::{Link, Submission, WINDOW};
-use super::{Sms, pdu, text_at};
+use super::{Sms, pdu};
 use crate::Error;
 use crate::base::external::{Problem, encrypt};
 use crate::net::Locked;
-use crate::services::outbox::Fields;
 use crate::services::webhooks::{Purpose, connect};
 use crate::store::documents::database_of;
 
@@ -36,7 +34,7 @@ pub(super) struct Carrier {
 impl Carrier {
     /// None if it is disabled, or has no SMSC.
     pub(super) fn of(account: &str, id: &str, fields: &Fields) -> Option<Self> {
-        let smpp = fields.get("smpp")?.as_object()?.clone();
+        let smpp = Trunk::new(id, fields).smpp()?.0.clone();
         is_enabled(fields).then(|| Self { account: account.to_owned(), id: id.to_owned(), smpp })
     }
 
@@ -73,44 +71,29 @@ impl Sms {
         number: &str,
     ) -> Result<Vec<Carrier>, Error> {
         for owner in self.rates.line_of(account).await?.iter().rev() {
-            let mut all = self.all(owner, "resource").await?;
-            all.retain(|(_, fields)| fields.get("smpp").is_some_and(Value::is_object));
+            let documents = self.all(owner, "resource").await?;
+            let mut all: Vec<_> = documents.iter().map(|(id, it)| Trunk::new(id, it)).collect();
+            all.retain(|trunk| trunk.smpp().is_some());
             if all.is_empty() {
                 continue;
             }
-            all.retain(|(_, fields)| {
-                let rules =
-                    fields.get("rules").and_then(Value::as_array).filter(|it| !it.is_empty());
-                let fits = |rule: &Value| {
-                    rule.as_str()
-                        .and_then(fipple_callflow::pattern)
-                        .is_some_and(|it| it.is_match(number))
-                };
-                rules.is_none_or(|rules| rules.iter().any(fits))
-            });
-            all.sort_by_key(|(_, fields)| fields.get("weight_cost").and_then(Value::as_u64));
-            return Ok(all
-                .iter()
-                .filter_map(|(id, fields)| Carrier::of(owner, id, fields))
-                .collect());
+            let fits = |rule| fipple_callflow::pattern(rule).is_some_and(|it| it.is_match(number));
+            all.retain(|trunk| trunk.rules().next().is_none() || trunk.rules().any(fits));
+            all.sort_by_key(|trunk| trunk.sms_weight());
+            return Ok(all.iter().filter_map(|it| Carrier::of(owner, it.id, it.fields)).collect());
         }
         Ok(Vec::new())
     }
 
     async fn bind(&self, Carrier { account, smpp, .. }: &Carrier) -> Result<Link, Problem> {
-        let text = |name: &str| text_at(smpp, &[name]).unwrap_or_default();
-        let is_encrypted = smpp.get("tls") == Some(&Value::Bool(true));
-        let port = smpp.get("port").and_then(Value::as_u64);
-        let port = port.unwrap_or(if is_encrypted { 3_550 } else { 2_775 });
-        let password = self.outbox.secret(&database_of(account), smpp.get("password")).await?;
-        let bind = pdu::bind(text("system_id"), &password.unwrap_or_default(), text("system_type"));
+        let smpp = Smpp(smpp);
+        let password = self.outbox.secret(&database_of(account), smpp.password()).await?;
+        let bind = pdu::bind(smpp.system_id(), &password.unwrap_or_default(), smpp.system_type());
         let too_long = "SMPP allows 15 ASCII characters for system_id and 8 for the password";
         let bind = bind.ok_or_else(|| Problem::Final(too_long.to_owned()))?;
-        let server = text("server");
-        let host = if server.contains(':') { format!("[{server}]") } else { server.to_owned() };
+        let (server, is_encrypted) = (smpp.server(), smpp.uses_tls());
         let connecting = async {
-            let stream =
-                connect(&self.outbox, Purpose::Server(account), &format!("{host}:{port}")).await?;
+            let stream = connect(&self.outbox, Purpose::Server(account), &smpp.address()).await?;
             Ok::<_, Problem>(if is_encrypted { encrypt(stream, server).await? } else { stream })
         };
         let stream =

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use fipple_model::{Account, Document};
 use fipple_protocol::NodeId;
 use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, abortable, join3};
@@ -15,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::carriers::{Carrier, Connection};
 use super::link::WINDOW;
 use super::message::{Direction, State};
-use super::{Message, Sms, text_at};
+use super::{Message, Sms};
 use crate::Error;
 use crate::base::topic::Topic;
 use crate::cluster::{MemberState, is_dated};
@@ -273,7 +274,7 @@ impl Dispatcher<'_> {
                     count = None;
                     continue;
                 };
-                let is_carrier = text_at(&fields, &[TYPE_INDEX]) == Some("resource");
+                let is_carrier = Document(&fields).kind() == "resource";
                 let wanted = Carrier::of(account, &id, &fields).filter(|_| is_carrier);
                 let (mut all, name) = (self.connections.locked(), format!("{account}/{id}"));
                 if all.get(&name).map(|known| &known.carrier) == wanted.as_ref() {
@@ -396,7 +397,10 @@ impl Dispatcher<'_> {
             return Ok(());
         }
         let own = sms.fields(account, account).await?;
-        let realm = text_at(&own, &["realm"]).unwrap_or("invalid");
+        let realm = match Account::new(account, &own).realm() {
+            "" => "invalid",
+            realm => realm,
+        };
         let sent = phones.iter().map(|phone| sms.send_to(phone, message, realm));
         let statuses = futures_util::future::join_all(sent).await;
         let refuses = |status: &u16| matches!(status, 400..=407 | 413 | 415 | 488 | 501 | 603);

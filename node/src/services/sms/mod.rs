@@ -21,8 +21,8 @@ mod pricing;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+use fipple_model::Fields;
 use futures_util::future::join;
-use serde_json::Value;
 
 use crate::Error;
 use crate::pbx::accounts::Accounts;
@@ -30,7 +30,7 @@ use crate::pbx::ancestors::Chains;
 use crate::pbx::rates::Rates;
 use crate::pbx::webhook_events::Announcer;
 use crate::services::credit::Credit;
-use crate::services::outbox::{Fields, Outbox};
+use crate::services::outbox::Outbox;
 use crate::services::stewards::Stewards;
 use crate::store::documents::database_of;
 
@@ -93,11 +93,4 @@ impl Sms {
         let found = documents.find_all(&database_of(account), index, kind).await?;
         Ok(found.iter().map(|entry| (entry.document.clone(), entry.fields())).collect())
     }
-}
-
-/// The text at a path such as `["sip", "username"]`; none if it is missing or empty.
-fn text_at<'a>(fields: &'a Fields, path: &[&str]) -> Option<&'a str> {
-    let (first, rest) = path.split_first()?;
-    let value = rest.iter().try_fold(fields.get(*first)?, |value: &Value, name| value.get(name))?;
-    value.as_str().filter(|text| !text.is_empty())
 }

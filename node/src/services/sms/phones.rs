@@ -3,34 +3,18 @@
 use std::time::Duration;
 
 use fipple_callflow::user_of;
-use fipple_model::is_enabled;
-use serde_json::Value;
+use fipple_model::{Callflow, Device, Fields, Group, is_enabled};
 
 use super::message::Direction;
-use super::{Message, Sms, text_at};
+use super::{Message, Sms};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::pbx::directory::registered_name;
-use crate::services::outbox::Fields;
 use crate::store::documents::database_of;
 
 /// How long a switch may take to look a phone up, and to send: it waits 20 s for a silent one.
 const LOOK_PATIENCE: Duration = Duration::from_secs(3);
 const SEND_PATIENCE: Duration = Duration::from_secs(70);
-
-/// The users and devices of the first step that rings any, on a callflow's main path.
-fn endpoints(flow: &Value) -> Vec<&str> {
-    let data = &flow["data"];
-    match flow["module"].as_str() {
-        Some("user" | "device") => data["id"].as_str().into_iter().collect(),
-        Some("ring_group") => {
-            let all = data["endpoints"].as_array().into_iter().flatten();
-            all.filter_map(|endpoint| endpoint["id"].as_str()).collect()
-        }
-        Some(_) => endpoints(&flow["children"]["_"]),
-        None => Vec::new(),
-    }
-}
 
 /// A phone that is registered.
 pub(super) struct Registered {
@@ -49,19 +33,12 @@ impl Sms {
         let (documents, database) = (&self.outbox.documents, database_of(account));
         let callflow = documents.find(&database, "number", number, None, 1).await?.pop();
         let callflow = self.fields(account, &callflow.unwrap_or_default()).await?;
-        let mut wanted: Vec<String> = endpoints(callflow.get("flow").unwrap_or(&Value::Null))
-            .into_iter()
-            .map(Into::into)
-            .collect();
+        let step = Callflow(&callflow).first_step().unwrap_or_default();
+        let mut wanted: Vec<String> =
+            step.sms_recipient_ids().into_iter().map(Into::into).collect();
         for id in wanted.clone() {
             let group = self.fields(account, &id).await?;
-            wanted.extend(
-                group
-                    .get("endpoints")
-                    .and_then(Value::as_object)
-                    .into_iter()
-                    .flat_map(|it| it.keys().cloned()),
-            );
+            wanted.extend(Group(&group).members().keys().map(str::to_owned));
         }
         if wanted.is_empty() {
             wanted = documents.find(&database, "sip_username", number, None, 1).await?;
@@ -99,7 +76,8 @@ impl Sms {
             let mut switches = self.stewards.switches();
             // An edge's switch must not get the messages of other customers by claiming a phone.
             switches.retain(|switch| self.stewards.may_serve(switch, account));
-            if let Some(last) = text_at(device, &["pvt_switch"]).filter(|it| switches.contains(*it))
+            if let Some(last) =
+                Device::new(id, device).last_switch().filter(|it| switches.contains(*it))
             {
                 switches.retain(|switch| switch == last);
             }
@@ -131,23 +109,5 @@ impl Sms {
             tracing::warn!(switch = phone.switch, answer, "the switch cannot send a text message");
         }
         status.unwrap_or(0)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn a_message_goes_to_whoever_rings_first() {
-        let user = json!({ "module": "user", "data": { "id": "ada" }, "children": {
-            "_": { "module": "device", "data": { "id": "deputy" } },
-        } });
-        let greeting = json!({ "module": "play", "children": { "_": user } });
-        assert_eq!(endpoints(&greeting), ["ada"]);
-        let menu = json!({ "module": "menu", "children": { "1": user } });
-        assert_eq!(endpoints(&menu), [""; 0]);
     }
 }

@@ -1,13 +1,14 @@
 //! What an SMS costs. A price list for SMS has the price of one part where others have that of a
 //! minute.
 
+use fipple_model::Limits;
 use fipple_rates::Money;
-use serde_json::{Map, Value};
+use serde_json::Map;
 
 use super::message::State;
-use super::{Message, Refused, Sms, text_at};
+use super::{Message, Refused, Sms};
 use crate::Error;
-use crate::pbx::rates::{Found, PREPAID, SMS_RATEDECK_ID};
+use crate::pbx::rates::Found;
 use crate::services::credit::{self, Payment, SMS_SERVICE, Source};
 
 impl Sms {
@@ -22,9 +23,9 @@ impl Sms {
         let line = self.rates.line_of(&message.account).await?;
         let (mut list, mut payers) = (String::new(), Vec::new());
         for account in line.iter().skip_while(|account| *account != seller) {
-            let limits = self.fields(account, "limits").await?;
-            list = text_at(&limits, &[SMS_RATEDECK_ID]).map_or(list, str::to_owned);
-            let is_prepaid = limits.get(PREPAID) == Some(&Value::Bool(true));
+            let limits = self.fields(account, Limits::ID).await?;
+            list = Limits(&limits).sms_ratedeck_id().map_or(list, str::to_owned);
+            let is_prepaid = Limits(&limits).is_prepaid();
             match self.rates.listed(seller, &list, &message.to).await? {
                 Found::Tariff(tariff) => {
                     let price = Money(tariff.rate.per_minute.0 * u64::from(message.parts));

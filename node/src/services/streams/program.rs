@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fipple_model::SigningKey;
 use hyper::header::HeaderValue;
 use ring::hmac;
 use tokio::time::timeout;
@@ -80,7 +81,7 @@ pub(super) async fn open(
 async fn api_key(outbox: &Outbox, account: &str, id: &str) -> Result<String, Problem> {
     let database = database_of(account);
     let fields = outbox.fields(&database, id).await?.unwrap_or_default();
-    let key = outbox.secret(&database, fields.get("api_key")).await?;
+    let key = outbox.secret(&database, SigningKey(&fields).secret()).await?;
     key.ok_or_else(|| Problem::Final(format!("the account has no API key with the ID {id:?}")))
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use fipple_audio::replay::Replay;
 use fipple_audio::twilio::{ATTEMPT, CONNECTED, Order};
+use fipple_model::view;
 use futures_util::stream::SplitStream;
 use futures_util::{SinkExt, StreamExt};
 use hyper::header::HeaderValue;
@@ -94,9 +95,22 @@ async fn greet(mut stream: BoxStream, tls: Option<TlsAcceptor>) -> Result<Arriva
     let mut socket = accepted.await?;
     loop {
         let start = json_of(&socket.next().await.ok_or(SocketError::ConnectionClosed)??);
-        if start["event"] == "start" && start["streamSid"].is_string() {
+        if NodeMessage::of(&start).event() == "start"
+            && NodeMessage::of(&start).stream_sid().is_some()
+        {
             return Ok(Arrival { socket, start, signature });
         }
+    }
+}
+
+view! {
+    /// What the relay reads of a node's Media Streams message.
+    struct NodeMessage {
+        event: &'a str = "event";
+        stream_sid: Option<&'a str> = "streamSid";
+        account_sid: &'a str = "start.accountSid";
+        call_sid: &'a str = "start.callSid";
+        parameters: fipple_model::Entries<'a, &'a str> = "start.customParameters";
     }
 }
 
@@ -111,7 +125,7 @@ impl Relay {
 
     /// Gives a node to its stream, or runs a new stream.
     async fn take(&self, arrival: Arrival) {
-        let sid = arrival.start["streamSid"].as_str().unwrap_or_default().to_owned();
+        let sid = NodeMessage::of(&arrival.start).stream_sid().unwrap_or_default().to_owned();
         let (sender, mut arrivals) = mpsc::channel(2);
         {
             let mut streams = self.streams();
@@ -124,7 +138,7 @@ impl Relay {
             streams.insert(sid.clone(), sender);
         }
         // The stream's ID lets anybody take it over, so the log names the call.
-        let call = arrival.start["start"]["callSid"].as_str().unwrap_or_default().to_owned();
+        let call = NodeMessage::of(&arrival.start).call_sid().to_owned();
         tracing::info!(call, "a stream begins");
         match Box::pin(self.run(&sid, arrival, &mut arrivals)).await {
             Ok(()) => {
@@ -182,13 +196,13 @@ impl Relay {
 
 /// The `stop` that a node would have sent.
 fn stop_after(start: &Value) -> Value {
-    let about = &start["start"];
-    let stop = json!({ "accountSid": about["accountSid"], "callSid": about["callSid"] });
-    json!({ "event": "stop", "streamSid": start["streamSid"], "stop": stop })
+    let start = NodeMessage::of(start);
+    let stop = json!({ "accountSid": start.account_sid(), "callSid": start.call_sid() });
+    json!({ "event": "stop", "streamSid": start.stream_sid(), "stop": stop })
 }
 
 fn attempt_of(start: &Value) -> u32 {
-    let attempt = start["start"]["customParameters"][ATTEMPT].as_str();
+    let attempt = NodeMessage::of(start).parameters().get(ATTEMPT);
     attempt.and_then(|attempt| attempt.parse().ok()).unwrap_or_default()
 }
 
@@ -270,7 +284,7 @@ impl Carried {
                 }
                 said = async { node.as_mut()?.exchange(replay).await }, if has_node => match said {
                     Some(message) => {
-                        self.has_stopped |= message["event"] == "stop";
+                        self.has_stopped |= NodeMessage::of(&message).event() == "stop";
                         let messages = self.replay.for_program(message);
                         self.tell(messages).await?;
                     }
@@ -289,7 +303,7 @@ impl Carried {
     fn change_node(&mut self, Arrival { socket, start, .. }: Arrival) {
         // A node that was frozen can come after its successor.
         if attempt_of(&start) >= self.attempt {
-            let call = start["start"]["callSid"].as_str();
+            let call = NodeMessage::of(&start).call_sid();
             tracing::info!(call, "another node carries the stream");
             (self.node, self.attempt) = (Some(Node::new(socket)), attempt_of(&start));
             self.gives_up = self.gives_up.filter(|_| self.program.is_none());

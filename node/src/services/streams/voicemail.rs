@@ -10,6 +10,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_audio::twilio::{CONNECTED, Order, Start, Track, Writer};
 use fipple_audio::{FRAME_BYTES, FRAME_MS};
+use fipple_model::Message as Voicemail;
+use fipple_model::{Audio, Fields, Mailbox};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::json;
 use tokio::time::timeout;
@@ -22,14 +24,8 @@ use crate::base::fair_share::{Shares, Who};
 use crate::base::hex::to_hex;
 use crate::net::Locked;
 use crate::pbx::media::{SoundId, Sounds, telephone_sound};
-use crate::services::outbox::{DocumentId, Fields, Outbox, Preparation, text};
+use crate::services::outbox::{DocumentId, Outbox, Preparation};
 use crate::store::documents::ACCOUNT_DATABASE;
-
-/// The field of a mailbox with the program's URL.
-const URL: &str = "transcription_url";
-
-/// The field of a message with the result, as in Kazoo.
-const TRANSCRIPTION: &str = "transcription";
 
 /// How long an email waits for the transcript, including the wait for a place.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -53,16 +49,17 @@ pub(crate) struct Transcriber {
 #[async_trait]
 impl Preparation for Transcriber {
     async fn is_ready(&self, place: &DocumentId, message: &Fields) -> Result<bool, Error> {
-        let mailbox = text(message, "mailbox_id");
-        if mailbox.is_empty() || message.contains_key(TRANSCRIPTION) {
+        let id = Voicemail(message).mailbox_id();
+        if id.is_empty() || Voicemail(message).transcription().is_some() {
             return Ok(true);
         }
-        let mailbox = self.outbox.fields(&place.0, mailbox).await?.unwrap_or_default();
-        let (url, mut begun) = (text(&mailbox, URL).to_owned(), self.begun());
-        if url.is_empty() || begun.len() == WAITING_MAX && !begun.contains(place) {
+        let mailbox = self.outbox.fields(&place.0, id).await?.unwrap_or_default();
+        let Some(url) = Mailbox::new(id, &mailbox).transcription_url() else { return Ok(true) };
+        let mut begun = self.begun();
+        if begun.len() == WAITING_MAX && !begun.contains(place) {
             return Ok(true);
         } else if begun.insert(place.clone()) {
-            crate::spawn(self.clone().transcribe(place.clone(), message.clone(), url));
+            crate::spawn(self.clone().transcribe(place.clone(), message.clone(), url.to_owned()));
         }
         Ok(false)
     }
@@ -88,7 +85,7 @@ impl Transcriber {
                 json!({ "result": "error", "problem": problem.to_string() })
             }
         };
-        let change = json!({ TRANSCRIPTION: result });
+        let change = json!({ "transcription": result });
         if let Err(error) = self.outbox.change(database, document, change).await {
             tracing::warn!(database, document, %error, "cannot store a transcript yet");
         }
@@ -104,8 +101,8 @@ impl Transcriber {
         let (database, document) = place;
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let _share = self.shares.turn(Who::Account(account.to_owned())).await;
-        let hash = message.get("sound").and_then(|sound| sound.get("hash")?.as_str());
-        let file = match hash.and_then(|hash| SoundId::new(database, hash)) {
+        let (audio, message) = (Audio(message), Voicemail(message));
+        let file = match audio.hash().and_then(|hash| SoundId::new(database, hash)) {
             Some(id) => self.sounds.read(&id).await?,
             None => None,
         };
@@ -114,14 +111,14 @@ impl Transcriber {
         let mut id = [0; 16];
         self.outbox.host.random.fill(&mut id)?;
         let parameters = [
-            ("from_number", text(message, "caller_number")),
-            ("mailbox_id", text(message, "mailbox_id")),
+            ("from_number", message.caller_number()),
+            ("mailbox_id", message.mailbox_id()),
             ("message_id", document),
         ];
         let start = Start {
             stream: to_hex(&id),
             account: account.to_owned(),
-            call: text(message, "call").to_owned(),
+            call: message.call_id().to_owned(),
             tracks: vec![Track::Inbound],
             parameters: parameters.map(|(name, value)| (name.into(), value.into())).into(),
         };

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::str::FromStr;
 
-use serde_json::{Value, json};
+use fipple_model::AllowList;
+use serde_json::json;
 
 use crate::Error;
 use crate::base::external::Problem;
@@ -45,8 +46,7 @@ async fn list<T: FromStr>(documents: &Documents, document: &str) -> Result<Vec<T
         Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => None,
         found => found?.map(|entry| entry.fields()),
     };
-    let all = fields.as_ref().and_then(|fields| fields.get("allow")?.as_array());
-    Ok(all.into_iter().flatten().filter_map(Value::as_str).flat_map(str::parse).collect())
+    Ok(AllowList(&fields.unwrap_or_default()).entries().flat_map(str::parse).collect())
 }
 
 /// The private addresses that one account may reach.

@@ -5,6 +5,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_model::{Fields, Webhook};
 use hyper::StatusCode;
 use hyper::body::Bytes;
 use hyper::header::RETRY_AFTER;
@@ -16,10 +17,9 @@ use super::tax_answer;
 use crate::base::external::{Problem, encrypt};
 use crate::base::http_client::{Connection, Request, Response};
 use crate::net::Locked;
-use crate::pbx::accounts::webhook_login::URL_PASSWORD;
 use crate::pbx::routing::pivot::PivotClient;
-use crate::pbx::webhook_events::{ANSWERS, TAX};
-use crate::services::outbox::{Fields, Outbox, text};
+use crate::pbx::webhook_events::ANSWERS;
+use crate::services::outbox::Outbox;
 use crate::store::documents::database_of;
 
 /// How long a server may take for one event.
@@ -66,13 +66,13 @@ impl WebClient {
         id: &str,
         event: &Fields,
     ) -> Result<(), Problem> {
-        let (database, is_tax) = (&database_of(account), text(webhook, "hook") == TAX);
-        let password = webhook.get(URL_PASSWORD).and_then(|stored| stored.get("secret"));
+        let webhook = Webhook(webhook);
+        let (database, is_tax) = (&database_of(account), webhook.is_tax_engine());
         let secrets = Secrets {
-            key: self.outbox.secret(database, webhook.get("secret")).await?,
-            password: self.outbox.secret(database, password).await?,
+            key: self.outbox.secret(database, webhook.secret()).await?,
+            password: self.outbox.secret(database, webhook.url_password()).await?,
         };
-        let (target, uri) = target(text(webhook, "uri"))?;
+        let (target, uri) = target(webhook.uri())?;
         let mut request = request(webhook, &secrets, &uri, id, event)?;
         // Receivers made for Kazoo tell webhooks apart by them.
         for (name, value) in [("x-account-id", account), ("x-hook-id", webhook_id)] {
@@ -186,7 +186,8 @@ impl PivotClient for WebClient {
         id: &str,
         fields: &Fields,
     ) -> Result<Bytes, Problem> {
-        let (target, uri) = target(text(server, "uri"))?;
+        let server = Webhook(server);
+        let (target, uri) = target(server.uri())?;
         let request = request(server, &Secrets::default(), &uri, id, fields)?;
         let server = (account.to_owned(), target);
         let ServerResponse { status, body, .. } =

@@ -2,18 +2,17 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fipple_model::{Fields, HttpVerb, Webhook};
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, USER_AGENT};
 use hyper::{Method, Request, Uri};
 use percent_encoding::percent_decode_str;
 use ring::hmac::{HMAC_SHA256, Key, sign};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::base::external::Problem;
 use crate::base::hex::to_hex;
 use crate::base::http_client::Body;
 use crate::base::percent::encoded;
-use crate::pbx::webhook_events::TAX;
-use crate::services::outbox::{Fields, text};
 
 /// The ID of the event, which stays the same if it is sent again.
 const ID: &str = "x-fipple-event";
@@ -61,34 +60,29 @@ pub(crate) fn target(url: &str) -> Result<(Target, Uri), Problem> {
 
 /// The request about an event, in the format that the webhook wants.
 pub(crate) fn request(
-    webhook: &Fields,
+    webhook: Webhook<'_>,
     secrets: &Secrets,
     uri: &Uri,
     id: &str,
     event: &Fields,
 ) -> Result<Request<Body>, Problem> {
-    let custom = webhook.get("custom_data").and_then(Value::as_object);
+    let custom = webhook.custom_data();
     let mut content = event.clone();
     // In Kazoo, these two choose the events, and are often `all`.
     let is_choice = |name: &str| ["action", "type"].contains(&name) && event.contains_key(name);
     let custom = custom.into_iter().flatten().filter(|(name, _)| !is_choice(name));
     content.extend(custom.map(|(name, value)| (name.clone(), value.clone())));
     let path = uri.path_and_query().map_or("/", |path| path.as_str());
-    let manner = match text(webhook, "hook") {
-        // A form cannot hold a list of records.
-        TAX => ("post", "json"),
-        _ => (text(webhook, "http_verb"), text(webhook, "format")),
-    };
-    let (method, path, body, kind) = match manner {
-        ("get", _) => {
+    let (method, path, body, kind) = match webhook.method() {
+        HttpVerb::Get => {
             let mark = if path.contains('?') { '&' } else { '?' };
             (Method::GET, format!("{path}{mark}{}", form(&content)), String::new(), "")
         }
-        (verb, format) => {
-            let method = if verb == "put" { Method::PUT } else { Method::POST };
-            let (body, kind) = match format {
-                "json" => (Value::Object(content).to_string(), "application/json"),
-                _ => (form(&content), "application/x-www-form-urlencoded"),
+        verb => {
+            let method = if verb == HttpVerb::Put { Method::PUT } else { Method::POST };
+            let (body, kind) = match webhook.sends_json() {
+                true => (Value::Object(content).to_string(), "application/json"),
+                false => (form(&content), "application/x-www-form-urlencoded"),
             };
             (method, path.to_owned(), body, kind)
         }
@@ -116,7 +110,7 @@ pub(crate) fn request(
 }
 
 /// Fields as a web form.
-fn form(fields: &Map<String, Value>) -> String {
+fn form(fields: &Fields) -> String {
     let pairs = fields.iter().map(|(name, value)| {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         format!("{}={}", encoded(name), encoded(&value))
@@ -151,7 +145,7 @@ mod tests {
         let webhook = fields(json!({ "http_verb": "get", "custom_data": custom }));
         let (secrets, uri) = (Secrets { key: None, password: None }, Uri::from_static("/"));
         let query = |event| {
-            let sent = request(&webhook, &secrets, &uri, "1", &fields(event)).unwrap();
+            let sent = request(Webhook(&webhook), &secrets, &uri, "1", &fields(event)).unwrap();
             sent.uri().query().unwrap().to_owned()
         };
         let edited = json!({ "type": "user", "action": "doc_edited" });
@@ -166,7 +160,7 @@ mod tests {
         let (_, uri) = target("https://user@a.example/hook?x=1").unwrap();
         let webhook = fields(json!({ "format": "json", "custom_data": { "site": "A" } }));
         let secrets = Secrets { key: Some("secret".into()), password: Some("p%40ss".into()) };
-        let sent = request(&webhook, &secrets, &uri, "id", &event).unwrap();
+        let sent = request(Webhook(&webhook), &secrets, &uri, "id", &event).unwrap();
         // printf 'user:p@ss' | base64
         assert_eq!(sent.headers()["authorization"], "Basic dXNlcjpwQHNz");
         assert_eq!((sent.method().as_str(), sent.uri().path()), ("POST", "/hook"));
@@ -179,7 +173,7 @@ mod tests {
         assert_eq!(signature, format!("sha256={}", to_hex(expected.as_ref())));
 
         let webhook = fields(json!({ "http_verb": "get" }));
-        let sent = request(&webhook, &Secrets::default(), &uri, "id", &event).unwrap();
+        let sent = request(Webhook(&webhook), &Secrets::default(), &uri, "id", &event).unwrap();
         let query = "x=1&caller_id_name=O%27Brien%20%26%20Co&duration_seconds=7";
         assert_eq!(sent.uri().query(), Some(query));
     }

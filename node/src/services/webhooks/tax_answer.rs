@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use fipple_model::{Fields, TaxBatch};
 use fipple_rates::Money;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::pbx::records::taxes::{TAXES, Tax};
-use crate::services::outbox::Fields;
 use crate::store::journal::{Entry, Kind};
 
 /// The longest answer: all taxes of a whole batch.
@@ -38,8 +38,7 @@ struct Line {
 pub(super) fn entries(seller: &str, batch: &Fields, answer: &[u8]) -> Result<Vec<Entry>, String> {
     let answer: TaxAnswer = serde_json::from_slice(answer)
         .map_err(|error| format!("the answer must be JSON with a list of taxes: {error}"))?;
-    let asked = batch.get("records").and_then(Value::as_array).into_iter().flatten();
-    let asked = asked.filter_map(|one| Some((one["uuid"].as_str()?, one["ended_at_ms"].as_u64()?)));
+    let asked = TaxBatch(batch).legs().filter_map(|leg| leg.uuid().zip(leg.ended_at_ms()));
     let mut all: BTreeMap<_, _> = asked.map(|(uuid, at_ms)| (uuid, (at_ms, Vec::new()))).collect();
     for Line { uuid, name, jurisdiction, amount } in answer.taxes {
         let Some((_, taxes)) = all.get_mut(uuid.as_str()) else {

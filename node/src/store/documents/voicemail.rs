@@ -1,14 +1,13 @@
 //! The document of a voicemail message.
 
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde::Serialize;
 
 /// A message that a caller has just left.
 #[derive(Debug, Serialize)]
 #[serde(tag = "pvt_type", rename = "message")]
 pub(crate) struct NewMessage<'a> {
     pub(crate) mailbox_id: &'a str,
-    pub(crate) folder: Folder,
+    pub(crate) folder: &'a str,
     /// In seconds since the year 0, as in Kazoo.
     pub(crate) timestamp: u64,
     pub(crate) caller_name: &'a str,
@@ -27,28 +26,4 @@ pub(crate) struct NewMessage<'a> {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Notification {
     Email,
-}
-
-/// Where a message is in its mailbox.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Folder {
-    #[default]
-    New,
-    Saved,
-    Deleted,
-}
-
-impl Folder {
-    const FIELD: &str = "folder";
-
-    /// A message without a known folder is new, so that somebody listens to it.
-    pub(crate) fn of(message: &Map<String, Value>) -> Self {
-        message.get(Self::FIELD).and_then(|name| Self::deserialize(name).ok()).unwrap_or_default()
-    }
-
-    /// The change that moves a message here.
-    pub(crate) fn change(self) -> Map<String, Value> {
-        Map::from_iter([(Self::FIELD.to_owned(), serde_json::json!(self))])
-    }
 }

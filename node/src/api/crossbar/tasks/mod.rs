@@ -17,9 +17,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use csv::Writer;
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::{Document, Fields, Task, TaskStatus};
 use serde_json::{Map, Value, json};
 
-use super::{below, kind, text};
+use super::{below, kind};
 use crate::api::accounts::handlers;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
@@ -161,7 +162,7 @@ fn read(file: &[u8], category: &str, action: &str) -> Result<(Vec<String>, Vec<R
 }
 
 /// Writes records as a CSV file.
-fn written(records: &[Map<String, Value>]) -> Result<Vec<u8>, Failure> {
+fn written(records: &[Fields]) -> Result<Vec<u8>, Failure> {
     let mut names: Vec<&String> = records.iter().flat_map(Map::keys).collect();
     names.sort();
     names.dedup();
@@ -235,21 +236,17 @@ async fn file(request: AccountRequest) -> Result<Response, Failure> {
     Ok((headers, STANDARD.decode(found.data).unwrap_or_default()).into_response())
 }
 
-fn number(task: &Map<String, Value>, name: &str) -> u64 {
-    task.get(name).and_then(Value::as_u64).unwrap_or_default()
-}
-
 /// `PATCH /v2/accounts/{account_id}/tasks/{id}`
 async fn start(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("tasks")?);
     let accounts = &request.state.accounts;
     let task = accounts.stored(request.rights()?, place).await?;
     let now_s = request.state.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
-    let is_running = |task: &Map<String, Value>| {
-        text(task, "status") == "executing" && number(task, "progress_timestamp") + SILENT_S > now_s
+    let is_running = |task: Task<'_>| {
+        task.status() == TaskStatus::Executing && task.progressed_at() + SILENT_S > now_s
     };
     let tasks = accounts.all_of(&Rights::All, place.account, place.kind).await?;
-    if tasks.values().any(is_running) || number(&task, "end_timestamp") > 0 {
+    if tasks.values().map(Task).any(is_running) || Task(&task).ended_at() > 0 {
         let message = "The task is done, or a task of the account is running. Wait for its end.";
         return Err(Failure::new(StatusCode::CONFLICT, "already_started", message));
     }
@@ -265,7 +262,7 @@ async fn start(request: AccountRequest) -> Result<Response, Failure> {
     };
     crate::spawn(async move {
         let (account, id) = (run.account.clone(), run.id.clone());
-        if let Err(failure) = run.work(task).await {
+        if let Err(failure) = run.work(Task(&task)).await {
             tracing::warn!(account, id, error = failure.message, "a task has stopped");
             run.stop().await;
         }
@@ -279,7 +276,7 @@ async fn stop(request: AccountRequest) -> Result<Response, Failure> {
     let place = request.place(kind("tasks")?);
     let accounts = &request.state.accounts;
     let task = accounts.stored(request.rights()?, place).await?;
-    if text(&task, "status") == "executing" {
+    if Task(&task).status() == TaskStatus::Executing {
         let stopped = Map::from_iter([("status".to_owned(), "stopped".into())]);
         accounts.remember(place, stopped).await?;
     }
@@ -312,22 +309,21 @@ impl Run {
         }
     }
 
-    async fn work(&self, task: Map<String, Value>) -> Result<(), Failure> {
+    async fn work(&self, task: Task<'_>) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
         let input = accounts.attachment(self.place()?, "input").await?;
         let input = STANDARD.decode(input.data).unwrap_or_default();
-        let category = text(&task, "category");
-        let (fields, rows) = read(&input, category, text(&task, "action"))?;
+        let category = task.category();
+        let (fields, rows) = read(&input, category, task.action())?;
         let kind = kinds().find(|kind| kind.collection == category);
-        let [mut succeeded, mut failed] =
-            ["success_count", "failure_count"].map(|name| number(&task, name));
+        let (mut succeeded, mut failed) = (task.succeeded(), task.failed());
         let done = usize::try_from(succeeded + failed).unwrap_or_default();
         let mut output = match accounts.attachment(self.place()?, "output").await {
             Ok(file) if done > 0 => STANDARD.decode(file.data).unwrap_or_default(),
             _ => lines(vec![vec!["row".to_owned(), "id".to_owned(), "error".to_owned()]])?,
         };
         for (place, row) in rows.iter().enumerate().skip(done) {
-            let outcome = self.change(&task, columns::document(kind, &fields, &row.cells)).await;
+            let outcome = self.change(task, columns::document(kind, &fields, &row.cells)).await;
             let number = row.number.to_string();
             let line = match outcome {
                 Ok(id) => {
@@ -360,16 +356,17 @@ impl Run {
             if is_last {
                 progress["end_timestamp"] = now_s.into();
                 progress["status"] = match (succeeded, failed) {
-                    (_, 0) => "success",
-                    (0, _) => "failure",
-                    _ => "partial",
+                    (_, 0) => TaskStatus::Success,
+                    (0, _) => TaskStatus::Failure,
+                    _ => TaskStatus::Partial,
                 }
+                .word()
                 .into();
             }
             let progress = progress.as_object().cloned().unwrap_or_default();
             accounts.remember(self.place()?, progress).await?;
             let present = accounts.stored(&Rights::All, self.place()?).await?;
-            if text(&present, "status") == "stopped" {
+            if Task(&present).status() == TaskStatus::Stopped {
                 break;
             }
         }
@@ -377,27 +374,23 @@ impl Run {
     }
 
     /// Makes the change of one line. Returns the ID of the document.
-    async fn change(
-        &self,
-        task: &Map<String, Value>,
-        mut fields: Map<String, Value>,
-    ) -> Result<String, String> {
+    async fn change(&self, task: Task<'_>, mut fields: Fields) -> Result<String, String> {
         let (accounts, account) = (&self.state.accounts, self.account.as_str());
         let rights = accounts.rights(&self.requester.caller, account).await;
         let rights = rights.map_err(|error| Failure::from(error).message)?;
         #[cfg(feature = "console")]
-        if text(task, "category") == PEOPLE {
+        if task.category() == PEOPLE {
             let mut wanted = people::wanted(fields)?;
             wanted.zone = crate::api::phones::servers::default_zone(&self.state, account);
             let saved = accounts.save_person(&self.requester, account, None, wanted);
             return Ok(saved.await.map_err(|error| Failure::from(error).message)?.id);
         }
-        let kind = kind(text(task, "category")).map_err(|failure| failure.message)?;
+        let kind = kind(task.category()).map_err(|failure| failure.message)?;
         let id = match fields.remove("id") {
             Some(Value::String(id)) => id,
             _ => String::new(),
         };
-        let changed = if text(task, "action") == DELETE {
+        let changed = if task.action() == DELETE {
             let place = Place { account, kind, id: &id };
             accounts.delete(&self.requester, &rights, place, None).await
         } else {
@@ -405,6 +398,6 @@ impl Run {
             accounts.create(&self.requester, &rights, account, kind, id, fields).await
         };
         let changed = changed.map_err(|error| Failure::from(error).message)?;
-        Ok(changed.data["id"].as_str().unwrap_or_default().to_owned())
+        Ok(Document::of(&changed.data).id().to_owned())
     }
 }
