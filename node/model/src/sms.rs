@@ -1,6 +1,20 @@
 //! Who gets a text message, and how it reaches a carrier.
 
-use crate::{Smpp, Step, Trunk};
+use crate::{Limits, Smpp, Step, Trunk};
+
+/// Bounds the cost of a stolen password where no prepaid balance does.
+const DEFAULT_SMS_PER_DAY: u64 = 100;
+
+impl Limits<'_> {
+    /// How many SMS may be sent in 24 hours; none if unlimited. The default applies only to the
+    /// sending account, not to those above it.
+    pub fn daily_sms_limit(self, is_sender: bool) -> Option<u64> {
+        match self.sms_per_day() {
+            Some(limit) => limit.try_into().ok(),
+            None => (is_sender && !self.is_prepaid()).then_some(DEFAULT_SMS_PER_DAY),
+        }
+    }
+}
 
 impl<'a> Step<'a> {
     /// The users, devices and groups of the first step on the main path that rings any.
@@ -39,6 +53,15 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn only_a_postpaid_sender_has_a_default_limit() {
+        let of = |limits| [true, false].map(|it| Limits::of(&limits).daily_sms_limit(it));
+        assert_eq!(of(json!({})), [Some(100), None]);
+        assert_eq!(of(json!({ "prepaid": true })), [None; 2]);
+        assert_eq!(of(json!({ "sms_per_day": -1 })), [None; 2]);
+        assert_eq!(of(json!({ "sms_per_day": 0 })), [Some(0); 2]);
+    }
 
     #[test]
     fn a_message_goes_to_whoever_rings_first() {

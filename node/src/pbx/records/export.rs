@@ -1,6 +1,5 @@
 //! Records as the command line and sinks write them.
 
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Record, csv};
@@ -48,7 +47,7 @@ pub(crate) const COLUMNS: [&str; 36] = [
 
 /// The line of the CSV for a record that a node has listed.
 pub(crate) fn csv_line(record: &Value) -> String {
-    let tax = Record::deserialize(record).ok().and_then(|record| record.tax());
+    let tax = Record::read(&record.to_string()).and_then(|record| record.tax());
     let mut record = with_times(record);
     record["tax"] = json!(tax);
     csv::line(&record, &COLUMNS)

@@ -17,9 +17,6 @@ const PARTS_MAX: usize = 10;
 /// The longest text, in bytes. Over UDP, phones fail with far less.
 const BODY_MAX_BYTES: usize = 4_000;
 
-/// How many SMS an account without prepaid credit may send in 24 hours, unless its limits say.
-const USUAL_PER_DAY: i64 = 100;
-
 /// How far the time of a switch may be from the present, in milliseconds, and still be believed.
 const CLOCK_OFF_MS: u64 = 600_000;
 
@@ -238,12 +235,10 @@ impl Sms {
         holders.insert(0, account.to_owned());
         for holder in holders {
             let limits = self.fields(&holder, Limits::ID).await?;
-            let set = Limits(&limits).sms_per_day();
-            let has_default = holder == account && !Limits(&limits).is_prepaid();
-            let most = set.unwrap_or(if has_default { USUAL_PER_DAY } else { -1 });
-            let Ok(most) = u64::try_from(most) else { continue };
+            let limits = Limits(&limits);
+            let Some(most) = limits.daily_sms_limit(holder == account) else { continue };
             let (mut senders, mut count) = (vec![holder.clone()], 0);
-            if set.is_some() {
+            if limits.sms_per_day().is_some() {
                 senders.extend(self.accounts.descendants(&holder).await?);
             }
             for sender in senders {
