@@ -16,9 +16,10 @@ use std::{env, fs, io};
 pub const SCRIPTS: &str = "deploy/freeswitch/scripts";
 
 /// The folders with embedded texts, and how the names of those files end.
-pub const TEXTS: [(&str, &str); 4] = [
+pub const TEXTS: [(&str, &str); 5] = [
     ("deploy/freeswitch", ".xml"),
     (SCRIPTS, ".lua"),
+    ("node/rest", "schemas.json"),
     ("node/src/api", ".html"),
     ("node/src/api", ".json"),
 ];

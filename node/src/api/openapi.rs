@@ -1,5 +1,6 @@
 //! What the API says about itself: `/v2`, `/openapi.json` and `/docs`. All of it comes from the
-//! table in `routes`; openapi.json has only the schemas and parameters that the table refers to.
+//! table in `routes`. The schemas and parameters that it refers to are generated from the structs
+//! in `fipple_rest`, or else written in openapi.json.
 
 use std::sync::Arc;
 
@@ -30,6 +31,9 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Everything in `/openapi.json` that does not follow from the table of routes.
 const SCHEMAS: Packed = packed!("openapi.json");
+
+/// The schemas of the structs in `fipple_rest`.
+const GENERATED: Packed = packed!("schemas.json");
 
 /// Shows `/openapi.json` in a browser. Loads nothing from other servers.
 const DOCS: Packed = packed!("docs.html");
@@ -106,8 +110,12 @@ pub(super) fn list_of(routes: &[Route]) -> Value {
 
 /// Builds the response of `GET /openapi.json`.
 pub(super) fn document_of(routes: &[Route]) -> Bytes {
-    // A test checks that this is JSON.
-    let mut document: Value = serde_json::from_str(&SCHEMAS.text()).unwrap_or_default();
+    let mut document = parsed(SCHEMAS);
+    if let Value::Object(generated) = parsed(GENERATED) {
+        for (name, schema) in generated {
+            document["components"]["schemas"][name] = schema;
+        }
+    }
     for kind in &TYPES {
         let mut schema = kind.schema();
         if let Some(schema) = schema.as_object_mut() {
@@ -130,6 +138,11 @@ pub(super) fn document_of(routes: &[Route]) -> Bytes {
         path[route.method.as_str().to_lowercase()] = operation(route);
     }
     document.to_string().into()
+}
+
+fn parsed(file: Packed) -> Value {
+    // A test checks that it is JSON.
+    serde_json::from_str(&file.text()).unwrap_or_default()
 }
 
 fn reference(section: &str, name: &str) -> Value {
@@ -227,7 +240,7 @@ fn success(content: Content) -> Option<Value> {
 mod tests {
     use std::collections::BTreeSet;
 
-    use fipple_protocol::peer::{ChannelCommand, ChannelInfo, OriginateCommand, TraceEntry};
+    use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
 
     use super::super::http::body::RequestData;
     use super::super::http::refusal;
@@ -279,23 +292,11 @@ mod tests {
     }
 
     #[test]
-    fn responses_have_the_described_fields() {
-        let names = |fields: &Value| -> BTreeSet<String> {
-            fields.as_object().unwrap().keys().cloned().collect()
-        };
-        let document = document();
-        let described =
-            |schema: &str| names(&document["components"]["schemas"][schema]["properties"]);
-        let channel = serde_json::to_value(ChannelInfo::default()).unwrap();
-        assert_eq!(described("Channel"), names(&channel));
-        let entry = TraceEntry {
-            at_ms: 0,
-            node: fipple_protocol::NodeId::from_bytes([0; 16]),
-            epoch: None,
-            kind: String::new(),
-            text: String::new(),
-        };
-        assert_eq!(described("TraceEntry"), names(&serde_json::to_value(entry).unwrap()));
+    fn no_generated_schema_is_also_written_by_hand() {
+        let written = parsed(SCHEMAS);
+        for name in parsed(GENERATED).as_object().unwrap().keys() {
+            assert!(written["components"]["schemas"].get(name).is_none(), "{name}");
+        }
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use axum::body::Bytes;
 use fipple_protocol::NodeId;
+use fipple_rest::UnansweredNode;
 use prometheus_client::registry::Registry;
 use serde_json::Value;
 use tokio::sync::watch;
@@ -12,7 +13,6 @@ use tokio::sync::watch;
 use super::http::admin_key::{AdminKey, KeyDigest};
 use super::http::capacity::Places;
 use super::http::metrics::ApiMetrics;
-use super::http::outcome::UnansweredNode;
 use super::phones::switch_login::Phones;
 use crate::api::support::Support;
 use crate::cluster::{Cluster, Role};

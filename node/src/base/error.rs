@@ -239,6 +239,16 @@ impl Error {
     }
 }
 
+impl From<fipple_rest::Unreadable> for Error {
+    fn from(error: fipple_rest::Unreadable) -> Self {
+        let message = format!(
+            "cannot read the node's response ({error}). Use the fipple binary that the node runs. \
+             The command may have run: check before you repeat it"
+        );
+        Self::Answer { status: 502, code: String::new(), message }
+    }
+}
+
 /// The errors of a node's cluster are errors of the node. The variants are repeated, not wrapped,
 /// because programs match on them.
 impl From<fipple_cluster::Error> for Error {

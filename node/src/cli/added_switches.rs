@@ -3,12 +3,14 @@
 use std::net::SocketAddr;
 
 use clap::Args;
+use fipple_rest::operator::{AddedSwitch, RemovedSwitch};
+use fipple_rest::read;
 use hyper::Method;
 use serde_json::json;
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
 use super::output::{print, print_json};
+use super::table::cell;
 use crate::Error;
 use crate::config::ignore_empty_variables;
 
@@ -54,13 +56,14 @@ pub(super) async fn add(client: &Client, wanted: Add, json: bool) -> Result<(), 
     if json {
         return print_json(&added);
     }
-    for warning in list(&added["warnings"]) {
-        eprintln!("warning: {}", text(warning));
+    let added: AddedSwitch = read(&added)?;
+    for warning in added.warnings {
+        eprintln!("warning: {warning}");
     }
     print(&format!(
         "Added switch {name} to zone {}. With the same password, `fipple switch check {name}` \
          shows what it still needs.",
-        text(&added["zone"])
+        cell(&added.zone)
     ))
 }
 
@@ -69,7 +72,7 @@ pub(super) async fn remove(client: &Client, name: &str, json: bool) -> Result<()
     if json {
         return print_json(&removed);
     }
-    let next = match removed["was_managed"] == true {
+    let next = match read::<RemovedSwitch>(&removed)?.was_managed {
         true => "FreeSWITCH stops, and the node restarts. `fipple up` would add a switch again.",
         false => {
             "Its trunks stay registered until you stop FreeSWITCH, or run `fipple switch install \

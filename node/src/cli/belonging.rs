@@ -3,16 +3,17 @@
 use std::io;
 use std::path::Path;
 
+use fipple_rest::operator::{Authority, ChangedMember, Health, JoinCommands, Token as JoinToken};
+use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
 
 use super::arguments::Token;
 use super::client::{Client, segment};
-use super::listings::{list, text};
 use super::output::{print, print_json};
-use super::table::{Table, moment, or_dash};
+use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
-use crate::api::cluster::join_commands::JoinCommands;
+use crate::api::cluster::join_commands;
 use crate::cluster::{Role, Terms, issue_token};
 use crate::config::{Config, Settings};
 use crate::net::{DataDirectory, Disk, Host};
@@ -46,8 +47,9 @@ pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(
             if json {
                 print_json(&token)
             } else {
+                let token = read(&token)?;
                 super::zones::explain(&token);
-                hand_over(&token, role, out.as_deref())
+                hand_over(token, role, out.as_deref())
             }
         }
         Token::List => {
@@ -56,7 +58,7 @@ pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(
             if json {
                 print_json(&tokens)
             } else {
-                print(&table(&tokens, client.now_ms()).render())
+                print(&table(read(&tokens)?, client.now_ms()).render())
             }
         }
         Token::Withdraw { id } => {
@@ -78,15 +80,15 @@ async fn ask(data_dir: &Path, wanted: Value) -> Result<Value, Error> {
 /// What the node would answer if it were running.
 fn with_commands(token: &str, terms: &Terms, data_dir: &Path) -> Value {
     let config = Config::load(Settings::default(), None, data_dir).unwrap_or_default();
-    let seed = config.advertise.unwrap_or(JoinCommands::local_seed(config.listen).to_string());
-    json!({ "token": token, "commands": [JoinCommands::new(&seed, token, terms, &config.zone)] })
+    let seed = config.advertise.unwrap_or(join_commands::local_seed(config.listen).to_string());
+    let commands = join_commands::for_seeds(&seed, token, terms, &config.zone);
+    json!({ "token": token, "commands": [commands] })
 }
 
 /// Scripts read the bare token from standard output, so the instructions go to standard error.
-fn hand_over(created: &Value, role: Role, out: Option<&Path>) -> Result<(), Error> {
-    let token = text(&created["token"]);
-    let ways: Vec<_> = serde_json::from_value(created["commands"].clone()).unwrap_or_default();
-    let instructions: String = ways.iter().map(instructions).collect();
+fn hand_over(created: JoinToken, role: Role, out: Option<&Path>) -> Result<(), Error> {
+    let token = or_dash(created.token);
+    let instructions: String = created.commands.iter().map(instructions).collect();
     let Some(path) = out else {
         print(&token)?;
         eprint!("{instructions}");
@@ -114,13 +116,11 @@ fn instructions(JoinCommands { up, node, forward_to }: &JoinCommands) -> String 
     format!("\n{how}:\n  {up}\nor, for a node without a switch:\n  {node}\n")
 }
 
-fn table(tokens: &Value, now_ms: u64) -> Table {
+fn table(tokens: Vec<JoinToken>, now_ms: u64) -> Table {
     let mut table = Table::new(["ID", "ROLE", "ZONE", "USES LEFT", "EXPIRES"]);
-    for token in list(tokens) {
-        let [id, role, zone, uses] =
-            ["id", "role", "zone", "uses"].map(|field| text(&token[field]));
-        let expires = or_dash(token["expires_at_ms"].as_u64().map(|at_ms| moment(at_ms, now_ms)));
-        table.row([id, role, zone, uses, expires]);
+    for JoinToken { id, role, zone, uses, expires_at_ms, .. } in tokens {
+        let zone = cell(&zone.unwrap_or_default());
+        table.row([id, role, zone, uses.to_string(), moment(expires_at_ms, now_ms)]);
     }
     table
 }
@@ -133,7 +133,8 @@ pub(super) async fn act(
     json: bool,
 ) -> Result<(), Error> {
     let acted = request(client, node, action).await?;
-    super::copies::warn_of_loss(node, &acted);
+    let member = ChangedMember::read(&acted)?;
+    super::copies::warn_of_loss(node, &member);
     if json {
         return print_json(&acted);
     }
@@ -143,7 +144,7 @@ pub(super) async fn act(
              now replace its copies: check `fipple status` before you remove another one."
         );
     }
-    print(&format!("{node}: {}", text(&acted["state"])))
+    print(&format!("{node}: {}", member.state))
 }
 
 async fn request(client: &Client, node: &str, action: &str) -> Result<Value, Error> {
@@ -153,12 +154,12 @@ async fn request(client: &Client, node: &str, action: &str) -> Result<Value, Err
 
 /// Drains or resumes the local node.
 pub(super) async fn act_here(client: &Client, action: &str, json: bool) -> Result<(), Error> {
-    let health = client.get("/health").await?;
-    let acted = request(client, &text(&health["node"]), action).await?;
+    let health: Health = read(&client.get("/health").await?)?;
+    let acted = request(client, &health.node, action).await?;
     if json {
         return print_json(&acted);
     }
-    print(&format!("this node: {}", text(&acted["state"])))
+    print(&format!("this node: {}", ChangedMember::read(&acted)?.state))
 }
 
 /// `fipple ca rotate`
@@ -170,7 +171,7 @@ pub(super) async fn rotate_authority(client: &Client, json: bool) -> Result<(), 
     print(&format!(
         "the cluster has a new certificate authority, {}. Members switch to it within a minute. \
          Join tokens created before are no longer valid",
-        text(&rotated["authority"])
+        read::<Authority>(&rotated)?.authority
     ))
 }
 

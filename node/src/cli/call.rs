@@ -1,12 +1,14 @@
 //! Commands for channels and switches.
 
 use fipple_protocol::peer::{ChannelCommand, DigitsWanted, IdempotencyKey, OriginateCommand};
+use fipple_rest::operator::{CommandResult, StartedCall, SwitchApiResult};
+use fipple_rest::read;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::call_arguments::{Action, Originate, PlainAction};
 use super::client::{Client, segment};
-use super::listings::list;
+use super::listings::all_switches;
 use super::output::{print, print_json};
 use crate::Error;
 
@@ -27,11 +29,11 @@ pub(super) async fn command(
         Action::Listen { url, track } => json!({ "action": "listen", "url": url, "track": track }),
     };
     let commanded = client.post_once(&path, command, key.as_ref()).await?;
-    let has_result = commanded["result"].as_str().is_some_and(|result| !result.is_empty());
-    if !json && commanded["repeated"] == true && !has_result {
+    let CommandResult { result, repeated, .. } = read(&commanded)?;
+    if !json && repeated && result.is_empty() {
         return print("this command has already run with the same key, and was not repeated");
     }
-    show(&commanded, "result", json)
+    show(&commanded, &result, json)
 }
 
 /// `fipple originate`
@@ -58,10 +60,11 @@ pub(super) async fn originate(client: &Client, call: Originate, json: bool) -> R
         Err(error) => return Err(without_a_switch(client, error).await),
         Ok(started) => started,
     };
-    if !json && started["repeated"] == true {
+    let StartedCall { uuid, repeated } = read(&started)?;
+    if !json && repeated {
         eprintln!("a call was already started with this key, so no second call was started");
     }
-    show(&started, "uuid", json)
+    show(&started, &uuid, json)
 }
 
 /// Explains the error if the cluster has no switch at all. The exit status stays "not now": a node
@@ -71,8 +74,8 @@ async fn without_a_switch(client: &Client, error: Error) -> Error {
     if code != "switch_unavailable" {
         return error;
     }
-    match client.get("/v2/cluster/switches").await {
-        Ok(switches) if list(&switches).next().is_none() => Error::Answer {
+    match all_switches(client).await {
+        Ok(switches) if switches.is_empty() => Error::Answer {
             status: *status,
             code: code.clone(),
             message: "this cluster has no switch: run `fipple up` or `fipple switch add`".into(),
@@ -90,8 +93,9 @@ pub(super) async fn switch_api(
 ) -> Result<(), Error> {
     let path = format!("/v2/cluster/switches/{}/api", segment(switch));
     let answer = client.post(&path, json!({ "command": command.join(" ") })).await?;
-    show(&answer, "result", json)?;
-    if !is_error(answer["result"].as_str().unwrap_or_default()) {
+    let SwitchApiResult { result } = read(&answer)?;
+    show(&answer, &result, json)?;
+    if !is_error(&result) {
         return Ok(());
     }
     Err(Error::Answer {
@@ -110,8 +114,8 @@ fn as_json(command: &impl Serialize) -> Result<Value, Error> {
     serde_json::to_value(command).map_err(|error| Error::Usage(error.to_string()))
 }
 
-fn show(data: &Value, field: &str, json: bool) -> Result<(), Error> {
-    if json { print_json(data) } else { print(data[field].as_str().unwrap_or_default()) }
+fn show(data: &Value, text: &str, json: bool) -> Result<(), Error> {
+    if json { print_json(data) } else { print(text) }
 }
 
 impl From<PlainAction> for ChannelCommand {

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::arguments::Check;
 use super::client::Client;
+use super::listings::all_switches;
 use super::output::{print, print_json};
 use crate::Error;
 use crate::config::{CONFIG_FILE, Config, Settings, SwitchSettings};
@@ -41,10 +42,10 @@ pub(super) async fn run(
 
 /// The address of a switch that the running node knows, such as from `--switch`.
 async fn address_at_node(client: Option<Client>, name: &str) -> Option<String> {
-    let switches = client?.get("/v2/cluster/switches").await.ok()?;
-    let switch = switches.as_array()?.iter().find(|switch| switch["name"] == name)?;
+    let switches = all_switches(&client?).await.ok()?;
+    let switch = switches.into_iter().find(|switch| switch.name == name)?;
     // A managed switch's address is on the loopback interface of its own machine.
-    switch["address"].as_str().filter(|_| switch["home"].is_null()).map(str::to_owned)
+    switch.home.is_none().then_some(switch.address)
 }
 
 /// The switch from the node's configuration, or from the command line if it is not in there.

@@ -1,6 +1,8 @@
 //! `fipple clock`
 
 use clap::Subcommand;
+use fipple_rest::operator::{Clock, ClockState};
+use fipple_rest::read;
 use jiff::Timestamp;
 use serde_json::json;
 
@@ -8,7 +10,6 @@ use super::client::Client;
 use super::listings::clock;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::api::cluster::clock::{ClockReport, ClockState};
 use crate::cluster::is_off;
 
 const CONFIRM: &str = "If the time above is right, run `fipple clock confirm`.";
@@ -31,9 +32,7 @@ pub(super) async fn run(
     if json {
         return print_json(&answer);
     }
-    let report = serde_json::from_value(answer).map_err(std::io::Error::other);
-    let ClockReport { state, clock_ms, ahead_ms } =
-        report.map_err(Error::io("read the node's answer"))?;
+    let Clock { state, clock_ms, ahead_ms } = read(&answer)?;
     let off = clock(ahead_ms);
     let expiry = match state {
         ClockState::Confirmed if is_off(ahead_ms) => {
@@ -48,6 +47,7 @@ pub(super) async fn run(
                                  `fipple members` compares them."
             .into(),
         ClockState::Unwitnessed => format!("paused until most full members are up\n\n{CONFIRM}"),
+        ClockState::Other => "paused for a reason that only a later release can explain".into(),
     };
     let time = Timestamp::from_second((clock_ms / 1_000).cast_signed()).unwrap_or(Timestamp::MAX);
     print(&format!("clock   {time}\nexpiry  {expiry}"))

@@ -5,11 +5,12 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use clap::Subcommand;
+use fipple_rest::operator::{Invitation, Operator};
+use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
 use super::output::{print, print_json};
 use crate::Error;
 
@@ -40,13 +41,13 @@ pub(super) async fn link(client: &Client, json: bool) -> Result<(), Error> {
 /// A new link, for scripts and for people.
 pub(super) async fn invite(client: &Client) -> Result<(Value, String), Error> {
     let invitation = client.post("/v2/operators/invitation", json!({})).await?;
-    let (code, minutes) = (text(&invitation["code"]), &invitation["valid_minutes"]);
+    let Invitation { code, valid_minutes: minutes, https_url } = read(&invitation)?;
     let (address, is_encrypted) = client.address();
     let scheme = if is_encrypted { "https" } else { "http" };
     // Browsers may log in over plain HTTP on loopback only.
     let tunnel = SocketAddr::from(([127, 0, 0, 1], address.port()));
     let local = if is_encrypted || address.ip().is_loopback() { address } else { tunnel };
-    let public = invitation["https_url"].as_str();
+    let public = https_url.as_deref();
     let link = format!("{}/#{code}", public.unwrap_or(&format!("{scheme}://{local}")));
     let otherwise = match public {
         Some(_) => format!("If that name does not work:  {scheme}://{local}/#{code}"),
@@ -67,7 +68,7 @@ pub(super) async fn welcome(data_dir: &Path) -> Result<(), Error> {
         return Ok(());
     }
     let client = Client::open(data_dir)?;
-    if list(&client.get("/v2/operators").await?).next().is_none() {
+    if read::<Vec<Operator>>(&client.get("/v2/operators").await?)?.is_empty() {
         link(&client, false).await?;
     }
     Ok(())
@@ -91,7 +92,8 @@ pub(super) async fn operators(
     if json {
         return print_json(&all);
     }
-    let names: Vec<_> = list(&all).map(|operator| text(&operator["name"])).collect();
+    let names: Vec<_> =
+        read::<Vec<Operator>>(&all)?.into_iter().map(|operator| operator.name).collect();
     match names.is_empty() {
         true => print("There is no operator. To become one:  fipple console"),
         false => print(&names.join("\n")),

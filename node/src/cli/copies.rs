@@ -4,17 +4,16 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::Duration;
 
+use fipple_rest::operator::{ChangedMember, Copies, Handover, Health};
+use fipple_rest::{Envelope, read};
 use hyper::Method;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
 use super::output::{print, print_json};
+use super::table::cell;
 use crate::Error;
-use crate::services::copies::{Handover, Redundancy};
-use crate::store::journal::Counts;
 
 pub(super) const ROUTE: &str = "/v2/cluster/copies";
 
@@ -25,7 +24,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
 /// `fipple leave`
 pub(super) async fn leave(client: Client, force: bool, json: bool) -> Result<(), Error> {
-    let node = text(&client.get("/health").await?["node"]);
+    let Health { node, .. } = read(&client.get("/health").await?)?;
     let client = client.with_timeout(HANDOVER_TIMEOUT);
     let path = format!("/v2/cluster/members/{}", segment(&node));
     let mut action = json!({ "action": "leave" });
@@ -38,8 +37,9 @@ pub(super) async fn leave(client: Client, force: bool, json: bool) -> Result<(),
         acted = client.post(&path, action) => acted?,
         never = show_progress(&client) => match never {},
     };
-    warn_of_loss("this node", &acted);
-    if json { print_json(&acted) } else { print(&format!("this node: {}", text(&acted["state"]))) }
+    let member = ChangedMember::read(&acted)?;
+    warn_of_loss("this node", &member);
+    if json { print_json(&acted) } else { print(&format!("this node: {}", member.state)) }
 }
 
 async fn show_progress(client: &Client) -> Infallible {
@@ -47,7 +47,7 @@ async fn show_progress(client: &Client) -> Infallible {
     loop {
         sleep(PROGRESS_INTERVAL).await;
         let answer = client.get(ROUTE).await.unwrap_or_default();
-        let handover = Redundancy::deserialize(&answer).ok().and_then(|it| it.handover);
+        let handover = read::<Copies>(&answer).ok().and_then(|it| it.handover);
         let Some(handover) = handover.filter(|_| handover != shown) else { continue };
         if shown.replace(handover).is_none() {
             eprintln!("Handing over this node's data. If you interrupt this, it stays a member.");
@@ -68,15 +68,14 @@ fn progress(handover: Handover) -> String {
 }
 
 /// Says what may be gone with a member, given the answer to its removal.
-pub(super) fn warn_of_loss(node: &str, acted: &Value) {
-    let Some(lost) = acted.get("may_be_lost") else { return };
-    match Counts::deserialize(lost) {
-        Ok(lost) if lost.total() == 0 => {}
-        Ok(lost) => eprintln!(
+pub(super) fn warn_of_loss(node: &str, member: &ChangedMember) {
+    match member.may_be_lost {
+        Some(lost) if lost.is_empty() => {}
+        Some(lost) => eprintln!(
             "warning: {lost} may be lost: only {node} is known to have had them. Keep its data \
              directory, or restore a backup"
         ),
-        Err(_) => eprintln!(
+        None => eprintln!(
             "warning: it is not known whether {node} had the only copy of any records or audio"
         ),
     }
@@ -89,10 +88,9 @@ pub(super) async fn accept_loss(client: &Client, node: &str, json: bool) -> Resu
     if json { print_json(&copies) } else { print(&format!("sums no longer wait for {node}")) }
 }
 
-/// The line of `fipple status`. An older node has nothing to say.
-pub(super) fn status_line(answer: &Value) -> Option<String> {
-    let Redundancy { single, total, is_counting, is_alone, not_counted, lost, handover } =
-        Redundancy::deserialize(answer).ok()?;
+/// The line of `fipple status`.
+pub(super) fn status_line(copies: Copies) -> String {
+    let Copies { single, total, is_counting, is_alone, not_counted, lost, handover } = copies;
     let mut parts = vec![match total {
         0 if is_alone => "one, as this is the only full member".to_owned(),
         _ if is_alone => format!("one of {single}, as this is the only full member"),
@@ -107,7 +105,7 @@ pub(super) fn status_line(answer: &Value) -> Option<String> {
         parts.push(format!("Not checked until upgraded: {}", not_counted.join(", ")));
     }
     parts.extend(handover.map(|handover| format!("Handing over {}", progress(handover))));
-    Some(format!("copies       {}", parts.join(". ")))
+    format!("copies       {}", parts.join(". "))
 }
 
 /// Fails a command whose result may lack records, unless the user accepts that.
@@ -122,7 +120,9 @@ impl Completeness {
     }
 
     pub(super) fn check(&mut self, page: &Value) -> Result<(), Error> {
-        let mut names: Vec<_> = list(&page["unanswered"]).map(|it| text(&it["name"])).collect();
+        let Envelope { unanswered, .. } = read(page)?;
+        let mut names: Vec<_> =
+            unanswered.into_iter().map(|node| cell(&node.name.unwrap_or_default())).collect();
         if self.accepts_part || names.is_empty() {
             names.retain(|name| self.warned.insert(name.clone()));
             for name in names {

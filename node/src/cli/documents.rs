@@ -5,14 +5,18 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::Subcommand;
+use fipple_rest::operator::{
+    ChangedDocument, Conflict, ContestedDocument, DatabaseCopy, Document, DocumentChange,
+    FieldWrite, ResolvedConflict,
+};
+use fipple_rest::{Envelope, read};
 use hyper::Method;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
 use super::files;
-use super::listings::{list, text};
 use super::output::{print, print_json, print_on};
-use super::table::{Table, moment, or_dash};
+use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
 use crate::api::data::documents::API_CHANGES_WAIT_MAX_SECONDS;
 use crate::store::documents::CLUSTER_DATABASE;
@@ -199,7 +203,7 @@ pub(super) async fn run(client: Client, command: Docs, json: bool) -> Result<(),
 async fn exists(client: &Client, database: &str) -> bool {
     let path = format!("/v2/databases/{}/documents?limit=1", segment(database));
     match client.get(&path).await {
-        Ok(documents) if list(&documents).next().is_some() => true,
+        Ok(Value::Array(documents)) if !documents.is_empty() => true,
         // All of its documents may have been deleted.
         Ok(_) => match all_pages(client, "/v2/databases", None).await {
             Ok(databases) => {
@@ -263,7 +267,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             {
                 super::emergency::warn_of_callbacks(client, &document).await;
             }
-            let revision = text(&written["revision"]);
+            let revision = or_dash(read::<Envelope>(&written)?.revision);
             if json {
                 print_json(&written)
             } else {
@@ -304,7 +308,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             if json {
                 return print_json(&pulled);
             }
-            let (documents, from) = (&pulled["documents"], text(&pulled["from"]));
+            let DatabaseCopy { documents, from } = read(&pulled)?;
             print(&format!(
                 "{documents} documents copied from {from}. The copy stays as it is until you \
                  pull again"
@@ -322,7 +326,8 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             if json {
                 return print_json(&resolved);
             }
-            let losers: Vec<_> = list(&resolved["taken_from"]).map(|one| text(&one[1])).collect();
+            let ResolvedConflict { taken_from } = read(&resolved)?;
+            let losers: Vec<_> = taken_from.into_iter().map(|[_, document]| document).collect();
             print(&format!(
                 "{document} keeps the {kind} {value}. Removed from: {}",
                 or_dash(Some(losers.join(", ")))
@@ -343,11 +348,10 @@ async fn path_of_change(
     change: &str,
 ) -> Result<String, Error> {
     let path = format!("{}/history", path_of(database, document));
-    let changes = client.get(&path).await?;
-    let named = |one: &&Value| one["id"].as_str().is_some_and(|id| id.starts_with(change));
-    let mut found = list(&changes).filter(named);
+    let changes: Vec<DocumentChange> = read(&client.get(&path).await?)?;
+    let mut found = changes.iter().filter(|one| one.id.starts_with(change));
     match (found.next(), found.next()) {
-        (Some(one), None) => Ok(format!("{path}/{}", text(&one["id"]))),
+        (Some(one), None) => Ok(format!("{path}/{}", one.id)),
         (None, _) => Err(Error::Usage(format!(
             "{document} has no change {change}. To list its changes, run `fipple docs history \
              {database} {document}`"
@@ -397,7 +401,7 @@ async fn all_pages(
         if let Value::Array(rows) = page["data"].take() {
             all.extend(rows);
         }
-        after = page["next"].as_str().map(str::to_owned);
+        after = read::<Envelope>(&page)?.next;
         if after.is_none() {
             return Ok(all);
         }
@@ -409,7 +413,7 @@ async fn databases(client: &Client, after: Option<String>, json: bool) -> Result
     if json {
         return print_json(&Value::Array(databases));
     }
-    print(&databases.iter().map(text).collect::<Vec<_>>().join("\n"))
+    print(&read::<Vec<String>>(&databases.into())?.join("\n"))
 }
 
 async fn documents(
@@ -428,9 +432,9 @@ async fn documents(
     }
     let mut table = Table::new(["DOCUMENT", "TYPE", "NAME", "REVISION"]);
     for document in &documents {
-        let fields = &document["fields"];
+        let Document::<Value> { id, revision, fields } = read(document)?;
         let [kind, name] = ["pvt_type", "name"].map(|field| or_dash(fields[field].as_str()));
-        table.row([text(&document["id"]), kind, name, text(&document["revision"])]);
+        table.row([id, kind, name, revision]);
     }
     print(&table.render())
 }
@@ -441,23 +445,17 @@ async fn history(client: &Client, database: &str, document: &str, json: bool) ->
         return print_json(&changes);
     }
     let mut table = Table::new(["ID", "WHEN", "BY", "IN EFFECT", "CHANGE"]);
-    for change in list(&changes) {
-        let when = or_dash(change["time_ms"].as_u64().map(|at_ms| moment(at_ms, client.now_ms())));
-        let by =
-            change["author_name"].as_str().map_or_else(|| text(&change["author"]), str::to_owned);
-        let counts = if change["counts"] == true { "yes" } else { "no" };
-        let write = |write: &Value| {
-            let path: Vec<_> = list(&write["path"]).map(text).collect();
-            let value = if write["removed"] == true {
-                "removed".to_owned()
-            } else {
-                write["value"].to_string()
-            };
-            format!("{}: {}", path.join("."), shortened(&value))
+    for change in read::<Vec<DocumentChange>>(&changes)? {
+        let when = or_dash(change.time_ms.map(|at_ms| moment(at_ms, client.now_ms())));
+        let by = change.author_name.unwrap_or(change.author);
+        let counts = if change.counts { "yes" } else { "no" };
+        let write = |write: &FieldWrite| {
+            let value = if write.removed { "removed".to_owned() } else { write.value.to_string() };
+            format!("{}: {}", field_name(&write.path), shortened(&value))
         };
-        let writes = list(&change["writes"]).map(write).collect::<Vec<_>>().join(", ");
-        let what = if change["deleted"] == true { "deleted".to_owned() } else { writes };
-        let id = text(&change["id"]).chars().take(SHOWN_ID).collect();
+        let writes = change.writes.iter().map(write).collect::<Vec<_>>().join(", ");
+        let what = if change.deleted { "deleted".to_owned() } else { writes };
+        let id = change.id.chars().take(SHOWN_ID).collect();
         table.row([id, when, by, counts.to_owned(), what]);
     }
     print(&table.render())
@@ -477,27 +475,32 @@ async fn watch(
     }
     loop {
         let wait_seconds = if is_now { API_CHANGES_WAIT_MAX_SECONDS } else { 0 };
-        let changes =
+        let response =
             client.get(&format!("{path}&since={last}&wait_seconds={wait_seconds}")).await?;
-        for change in list(&changes) {
-            last = change["sequence"].as_u64().unwrap_or(last);
-            let what = if change["deleted"] == true { "deleted" } else { "changed" };
+        let changes: Vec<ChangedDocument> = read(&response)?;
+        for (index, change) in changes.iter().enumerate() {
+            last = change.sequence;
+            let what = if change.deleted { "deleted" } else { "changed" };
             let line = if json {
-                change.to_string()
+                response[index].to_string()
             } else {
-                format!("{last} {} {what}", text(&change["id"]))
+                format!("{last} {} {what}", change.id)
             };
             if is_now && !print_on(&line)? {
                 return Ok(());
             }
         }
         // Without --since, the changes before now are skipped.
-        is_now |= list(&changes).next().is_none();
+        is_now |= changes.is_empty();
     }
 }
 
 /// How much of a change's ID the history shows: enough to tell the changes of a document apart.
 const SHOWN_ID: usize = 8;
+
+fn field_name(path: &[String]) -> String {
+    path.iter().map(|key| cell(key)).collect::<Vec<_>>().join(".")
+}
 
 /// The start of a value. --json prints all of it.
 fn shortened(value: &str) -> String {
@@ -512,32 +515,31 @@ async fn conflicts(client: &Client, json: bool) -> Result<(), Error> {
         return print_json(&conflicts);
     }
     let mut table = Table::new(["KIND", "VALUE", "USED BY", "ALSO IN"]);
-    for conflict in list(&conflicts) {
-        let documents = list(&conflict["documents"]);
-        let mut names =
-            documents.map(|one| format!("{} {}", text(&one["database"]), text(&one["document"])));
+    for conflict in read::<Vec<Conflict>>(&conflicts)? {
+        let documents = conflict.documents.iter();
+        let mut names = documents.map(|one| format!("{} {}", one.database, one.document));
         let first = or_dash(names.next());
         table.row([
-            text(&conflict["index"]),
-            text(&conflict["value"]),
+            conflict.index,
+            cell(&conflict.value),
             first,
             names.collect::<Vec<_>>().join(", "),
         ]);
     }
     print(&table.render())?;
-    let contested = client.get("/v2/cluster/contested-fields").await?;
+    let contested: Vec<ContestedDocument> =
+        read(&client.get("/v2/cluster/contested-fields").await?)?;
     let mut table = Table::new(["DATABASE", "DOCUMENT", "FIELD", "USED", "ALSO WRITTEN"]);
-    for one in list(&contested) {
-        for field in list(&one["fields"]) {
-            let path = list(&field["path"]).map(text).collect::<Vec<_>>().join(".");
-            let mut values: Vec<_> = list(&field["values"]).map(Value::to_string).collect();
+    for one in &contested {
+        for field in &one.fields {
+            let path = field_name(&field.path);
+            let mut values: Vec<_> = field.values.iter().map(Value::to_string).collect();
             let used = or_dash(values.pop());
-            let place = [&one["database"], &one["document"]].map(text);
-            let [database, document] = place;
+            let (database, document) = (one.database.clone(), one.document.clone());
             table.row([database, document, path, shortened(&used), values.join(", ")]);
         }
     }
-    if list(&contested).next().is_none() {
+    if contested.is_empty() {
         return Ok(());
     }
     print(&format!(

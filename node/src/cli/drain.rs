@@ -1,6 +1,8 @@
 //! `fipple switch drain`
 
 use clap::Args;
+use fipple_rest::operator::SwitchApiResult;
+use fipple_rest::read;
 use hyper::Method;
 use serde_json::json;
 
@@ -27,23 +29,25 @@ pub(super) async fn run(client: &Client, wanted: Drain, json: bool) -> Result<()
     let path = format!("/v2/cluster/switches/{}", segment(&switch));
     let method = if undo { Method::DELETE } else { Method::PUT };
     let mut drain = client.send_for_data(method, &format!("{path}/drain")).await?;
-    for what in ["channels", "registrations"] {
+    let mut counts = [None; 2];
+    for (what, count) in ["channels", "registrations"].into_iter().zip(&mut counts) {
         let command = json!({ "command": format!("show {what} count") });
         // A switch that is down can be drained, too.
         let answer = client.post(&format!("{path}/api"), command).await.unwrap_or_default();
-        let count = answer["result"].as_str().and_then(|text| text.split_whitespace().next());
-        drain[what] = count.and_then(|count| count.parse::<u64>().ok()).into();
+        let SwitchApiResult { result } = read(&answer)?;
+        *count = result.split_whitespace().next().and_then(|count| count.parse::<u64>().ok());
+        drain[what] = (*count).into();
     }
     if json {
         return print_json(&drain);
     }
-    print(&match drain["channels"].as_u64().zip(drain["registrations"].as_u64()) {
+    print(&match counts {
         _ if undo => format!("{switch} takes phones and calls again."),
-        Some((channels, phones)) => format!(
+        [Some(channels), Some(phones)] => format!(
             "{switch} is drained. It still has {} and {}.",
             counted(channels, "channel"),
             counted(phones, "registered phone")
         ),
-        None => format!("{switch} is drained, and does not say what it still has."),
+        _ => format!("{switch} is drained, and does not say what it still has."),
     })
 }

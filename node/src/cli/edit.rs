@@ -3,14 +3,15 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use fipple_rest::{Envelope, read};
 use hyper::Method;
 use serde_json::Value;
 
 use super::belonging::write_secret;
 use super::client::Client;
 use super::files;
-use super::listings::text;
 use super::output::{print, print_json};
+use super::table::or_dash;
 use crate::Error;
 
 /// The editor if neither VISUAL nor EDITOR is set.
@@ -19,8 +20,9 @@ const EDITOR: &str = if cfg!(windows) { "notepad" } else { "vi" };
 /// Lets the user change a document, and writes it back unless someone else has changed it since. If
 /// it cannot be written, the user's text stays in a file, and the error names the file.
 pub(super) async fn edit(client: &Client, path: &str, json: bool) -> Result<(), Error> {
-    let read = client.get_envelope(path).await?;
-    let before = serde_json::to_string_pretty(&read["data"]).unwrap_or_default() + "\n";
+    let response = client.get_envelope(path).await?;
+    let Envelope { revision, .. } = read(&response)?;
+    let before = serde_json::to_string_pretty(&response["data"]).unwrap_or_default() + "\n";
     let name = format!("fipple-{}-{}.json", std::process::id(), client.now_ms());
     let file = std::env::temp_dir().join(name);
     write_secret(&file, before.as_bytes())?;
@@ -29,16 +31,17 @@ pub(super) async fn edit(client: &Client, path: &str, json: bool) -> Result<(), 
     let written = if after == before {
         Ok(None)
     } else {
-        write(client, path, &after, &read["revision"]).await
+        write(client, path, &after, revision.as_deref()).await
     };
     match written {
         Ok(written) => {
             remove(&file)?;
             match written {
                 Some(written) if json => print_json(&written),
-                Some(written) => {
-                    print(&format!("written, revision {}", text(&written["revision"])))
-                }
+                Some(written) => print(&format!(
+                    "written, revision {}",
+                    or_dash(read::<Envelope>(&written)?.revision)
+                )),
                 None => print("nothing changed"),
             }
         }
@@ -60,11 +63,11 @@ async fn write(
     client: &Client,
     path: &str,
     after: &str,
-    revision: &Value,
+    revision: Option<&str>,
 ) -> Result<Option<Value>, Error> {
     let fields: Value = serde_json::from_str(after)
         .map_err(|error| Error::Usage(format!("this is not valid JSON: {error}")))?;
-    client.write(Method::POST, path, &fields, revision.as_str()).await.map(Some)
+    client.write(Method::POST, path, &fields, revision).await.map(Some)
 }
 
 fn run_editor(file: &Path) -> Result<(), Error> {

@@ -1,9 +1,10 @@
 //! The part of `fipple status` that answers "What if this machine fails?".
 
-use serde_json::Value;
+use fipple_rest::operator::FailoverVerdict::{self, Fails, Limited, Unknown};
+use fipple_rest::operator::Machine;
+use fipple_rest::read;
 
 use super::client::Client;
-use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::Table;
 use crate::Error;
@@ -18,25 +19,26 @@ const HEADINGS: [&str; 9] =
     ["MACHINE", "NODE", "CALLS", "PHONES", "TRUNKS", "EMERGENCY", "CREDIT", "DATA", "BRANCHES"];
 
 /// From worst to best.
-const VERDICTS: [&str; 4] = ["fails", "unknown", "limited", "ok"];
+const VERDICTS: [(FailoverVerdict, &str); 4] =
+    [(Fails, "fails"), (Unknown, "unknown"), (Limited, "limited"), (FailoverVerdict::Ok, "ok")];
 
 /// `fipple status --machine NAME`
 pub(super) async fn show(client: &Client, name: &str, json: bool) -> Result<(), Error> {
-    let machines = client.get(ROUTE).await?;
-    let is_it = |it: &&Value| {
-        list(&it["nodes"]).chain(list(&it["switches"])).chain([&it["name"]]).any(|it| it == name)
-    };
-    let machine = list(&machines).find(is_it).ok_or_else(|| {
+    let response = client.get(ROUTE).await?;
+    let machines: Vec<Machine> = read(&response)?;
+    let is_it =
+        |it: &Machine| it.nodes.iter().chain(&it.switches).chain([&it.name]).any(|it| it == name);
+    let index = machines.iter().position(is_it).ok_or_else(|| {
         Error::Usage(format!(
             "there is no machine {name}: see `fipple members` and `fipple switches`. An edge \
              answers only for its own zone"
         ))
     })?;
-    if json { print_json(machine) } else { print(&explained(machine, |_| true)) }
+    if json { print_json(&response[index]) } else { print(&explained(&machines[index], |_| true)) }
 }
 
-pub(super) fn overview(machines: &Value) -> String {
-    let Some(machines) = machines.as_array() else {
+pub(super) fn overview(machines: Option<Vec<Machine>>) -> String {
+    let Some(machines) = machines else {
         return "What if a machine fails? Unknown: this node did not say. Ask a full member of this \
                 release."
             .to_owned();
@@ -49,45 +51,45 @@ pub(super) fn overview(machines: &Value) -> String {
     let mut lines =
         vec!["What if this machine fails? (NODE: only its node stops)".to_owned(), table.render()];
     if !rest.is_empty() {
-        let counts = VERDICTS.iter().filter_map(|verdict| {
-            let count = rest.iter().filter(|machine| machine["verdict"] == *verdict).count();
-            (count > 0).then(|| format!("{count} {verdict}"))
+        let counts = VERDICTS.iter().filter_map(|(verdict, word)| {
+            let count = rest.iter().filter(|machine| machine.verdict == *verdict).count();
+            (count > 0).then(|| format!("{count} {word}"))
         });
         lines.push(format!("and {} more: {}", rest.len(), counts.collect::<Vec<_>>().join(", ")));
     }
-    let is_bad = |it: &Value| it["verdict"] == "fails" || it["verdict"] == "unknown";
-    let worst = machines.iter().filter(|machine| is_bad(machine)).take(EXPLAINED_MAX);
+    let is_bad = |verdict| verdict >= Unknown;
+    let worst = machines.iter().filter(|machine| is_bad(machine.verdict)).take(EXPLAINED_MAX);
     lines.extend(worst.map(|machine| format!("\n{}", explained(machine, is_bad))));
     lines.push("\nFor all answers about one machine: fipple status --machine NAME".to_owned());
     lines.join("\n")
 }
 
-fn cell(machine: &Value, topic: &str) -> String {
-    let has = |verdict: &&str| {
-        list(&machine["answers"]).any(|it| it["topic"] == topic && it["verdict"] == *verdict)
+fn cell(machine: &Machine, topic: &str) -> String {
+    let has = |(verdict, _): &(FailoverVerdict, &str)| {
+        machine.answers.iter().any(|it| it.topic == topic && it.verdict == *verdict)
     };
     match (topic, VERDICTS.into_iter().find(has)) {
-        ("machine", _) if machine["is_down"] == true => text(&machine["name"]) + " (down)",
-        ("machine", _) => text(&machine["name"]),
-        ("calls", Some("limited")) => "end".to_owned(),
-        (_, Some("fails")) => "FAILS".to_owned(),
-        (_, verdict) => verdict.unwrap_or("-").to_owned(),
+        ("machine", _) if machine.is_down => format!("{} (down)", machine.name),
+        ("machine", _) => machine.name.clone(),
+        ("calls", Some((Limited, _))) => "end".to_owned(),
+        (_, Some((Fails, _))) => "FAILS".to_owned(),
+        (_, verdict) => verdict.map_or("-", |(_, word)| word).to_owned(),
     }
 }
 
 /// A machine's chosen answers, and then each of their remedies once.
-fn explained(machine: &Value, is_chosen: impl Fn(&Value) -> bool) -> String {
-    let name = text(&machine["name"]);
-    let mut lines = vec![match machine["is_down"] == true {
+fn explained(machine: &Machine, is_chosen: fn(FailoverVerdict) -> bool) -> String {
+    let name = &machine.name;
+    let mut lines = vec![match machine.is_down {
         true => format!("While {name} is down:"),
         false => format!("If {name} fails:"),
     }];
     let mut remedies = Vec::new();
-    for answer in list(&machine["answers"]).filter(|answer| is_chosen(answer)) {
-        let affected = answer["affected"].as_str().map(|names| format!(" [{names}]"));
-        let [topic, said] = ["topic", "text"].map(|field| text(&answer[field]));
+    for answer in machine.answers.iter().filter(|answer| is_chosen(answer.verdict)) {
+        let affected = answer.affected.as_ref().map(|names| format!(" [{names}]"));
+        let (topic, said) = (&answer.topic, &answer.text);
         lines.push(format!("  {topic:<11}{said}{}", affected.unwrap_or_default()));
-        let remedy = answer["remedy"].as_str().map(|remedy| format!("  to fix     {remedy}"));
+        let remedy = answer.remedy.as_ref().map(|remedy| format!("  to fix     {remedy}"));
         remedies.extend(remedy.filter(|remedy| !remedies.contains(remedy)));
     }
     // Tenants choose these names, and a terminal obeys control characters.
@@ -107,7 +109,7 @@ mod tests {
             json!({ "topic": topic, "verdict": "fails", "text": "\x1b[2J", "remedy": "Add one." })
         });
         let machine = json!({ "name": "branch", "verdict": "fails", "answers": answers });
-        let shown = overview(&json!(vec![machine; 100]));
+        let shown = overview(read(&json!(vec![machine; 100])).unwrap());
         assert!(shown.lines().count() <= 30 && shown.contains("and 90 more: 90 fails"), "{shown}");
         assert_eq!(shown.matches("Add one.").count(), EXPLAINED_MAX);
         assert!(!shown.contains('\x1b'));
@@ -115,6 +117,13 @@ mod tests {
 
     #[test]
     fn a_node_without_the_route_is_not_taken_for_a_safe_cluster() {
-        assert!(overview(&Value::Null).contains("Unknown"));
+        assert!(overview(None).contains("Unknown"));
+    }
+
+    #[test]
+    fn a_verdict_of_a_later_release_is_explained_as_unknown() {
+        let answer = json!({ "topic": "video", "verdict": "degraded", "text": "It freezes." });
+        let machines = json!([{ "name": "west", "verdict": "degraded", "answers": [answer] }]);
+        assert!(overview(read(&machines).unwrap()).contains("video      It freezes."));
     }
 }

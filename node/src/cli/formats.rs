@@ -1,13 +1,13 @@
 //! `fipple docs upgrade`, and what `fipple status` says about it.
 
+use fipple_rest::operator::{AudioFormat, DocumentFormat};
+use fipple_rest::read;
 use hyper::Method;
-use serde::Deserialize;
-use serde_json::Value;
 
 use super::client::Client;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::api::data::formats::{AudioFormat, Formats, ROUTE};
+use crate::api::data::formats::ROUTE;
 
 pub(super) async fn upgrade(client: &Client, json: bool) -> Result<(), Error> {
     let formats = client.send_for_data(Method::POST, ROUTE).await?;
@@ -15,7 +15,7 @@ pub(super) async fn upgrade(client: &Client, json: bool) -> Result<(), Error> {
         return print_json(&formats);
     }
     print("The cluster now merges documents with automerge")?;
-    match Formats::deserialize(&formats).unwrap_or_default().audio {
+    match read::<DocumentFormat>(&formats)?.audio {
         Some(audio) if audio.is_upgraded => {
             print("Audio is now stored as files. Run `fipple status` on a node for its progress")
         }
@@ -28,8 +28,7 @@ pub(super) async fn upgrade(client: &Client, json: bool) -> Result<(), Error> {
 }
 
 /// Empty once everything is upgraded.
-pub(super) fn status_lines(formats: &Value) -> Vec<String> {
-    let formats = Formats::deserialize(formats).unwrap_or_default();
+pub(super) fn status_lines(formats: DocumentFormat) -> Vec<String> {
     let documents = (formats.format < formats.newest).then_some(match formats.behind.is_empty() {
         true => "documents    all nodes support automerge. To use it, run `fipple docs upgrade`",
         false => "documents    to merge them with automerge, upgrade all nodes first",

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use fipple_rest::operator::{Channel, Member, Switch};
+use fipple_rest::{Envelope, read, read_data};
 use serde_json::{Value, json};
 
 use super::client::Client;
 use super::output::{print, print_json};
-use super::table::{Table, moment, or_dash, span};
+use super::table::{Table, cell, moment, or_dash, span};
 use crate::Error;
 
 /// `fipple members`
@@ -31,34 +33,34 @@ pub(super) async fn members(client: &Client, json: bool) -> Result<(), Error> {
         "ATTACHED TO",
         "ID",
     ]);
+    let members: Vec<Member> = read(&members)?;
     let names = names_of(&members);
-    for member in list(&members) {
-        let via: Vec<_> = list(&member["via"]).map(|id| node_name(&names, id)).collect();
-        let address = if via.is_empty() {
-            text(&member["address"])
+    for member in members {
+        let address = if member.via.is_empty() {
+            cell(&member.address.unwrap_or_default())
         } else {
-            format!("via {}", via.join(","))
+            format!("via {}", node_list(&names, &member.via))
         };
-        let attached = list(&member["switches"]).filter(|switch| switch["link"] == "attached");
-        let attached: Vec<_> = attached.map(|switch| text(&switch["name"])).collect();
-        let disk = member["disk"].as_str().map(|fault| format!(", disk {fault}"));
-        let here = if member["local"] == true { " (this)" } else { "" };
-        let expires_at_ms = member["certificate_expires_at_ms"].as_u64();
+        let attached = member.switches.iter().filter(|switch| switch.is_attached());
+        let attached: Vec<_> = attached.map(|switch| switch.name.as_str()).collect();
+        let disk = member.disk.map(|fault| format!(", disk {fault}"));
+        let here = if member.local { " (this)" } else { "" };
+        let expires_at_ms = member.certificate_expires_at_ms;
         table.row([
-            format!("{}{here}", text(&member["name"])),
-            text(&member["state"]) + &disk.unwrap_or_default(),
-            text(&member["role"]),
-            text(&member["zone"]),
-            text(&member["version"]),
-            text(&member["wire_version"]),
+            format!("{}{here}", cell(&member.name)),
+            member.state + &disk.unwrap_or_default(),
+            member.role,
+            cell(&member.zone),
+            cell(&member.version),
+            or_dash(member.wire_version),
             address,
-            or_dash(member["round_trip_ms"].as_f64().map(|ms| format!("{ms:.1} ms"))),
-            or_dash(member["clock_skew_ms"].as_i64().map(clock)),
+            or_dash(member.round_trip_ms.map(|ms| format!("{ms:.1} ms"))),
+            or_dash(member.clock_skew_ms.map(clock)),
             or_dash(expires_at_ms.map(|at_ms| moment(at_ms, client.now_ms()))),
-            text(&member["calls"]),
-            text(&member["events_per_second"]),
-            or_dash((!attached.is_empty()).then(|| attached.join(","))),
-            text(&member["id"]),
+            or_dash(member.calls),
+            or_dash(member.events_per_second),
+            cell(&attached.join(",")),
+            member.id,
         ]);
     }
     print(&table.render())
@@ -82,102 +84,107 @@ pub(super) async fn switches(client: &Client, json: bool) -> Result<(), Error> {
     let names = node_names(client).await?;
     let mut table =
         Table::new(["NAME", "STATE", "FENCE", "ADDRESS", "ZONE", "ATTACHED TO", "REACHABLE FROM"]);
-    for switch in list(&switches) {
-        let reachable: Vec<_> =
-            list(&switch["reachable_from"]).map(|id| node_name(&names, id)).collect();
-        let mut state = text(&switch["state"]);
-        if let Some(profiles) = profiles_down(switch) {
-            state += &format!(", SIP down ({profiles})");
+    for switch in read::<Vec<Switch>>(&switches)? {
+        let mut state = switch.state;
+        if !switch.profiles_down.is_empty() {
+            state += &format!(", SIP down ({})", switch.profiles_down.join(", "));
         }
-        if switch["is_drained"] == true {
+        if switch.is_drained {
             state += ", drained";
         }
-        if switch["is_foreign"] == true {
+        if switch.is_foreign {
             state += ", other zone";
         }
-        let address = match &switch["home"] {
-            Value::Null => text(&switch["address"]),
-            home => format!("managed on {}", node_name(&names, home)),
+        let address = match &switch.home {
+            None => cell(&switch.address),
+            Some(home) => format!("managed on {}", node_name(&names, home)),
         };
         table.row([
-            text(&switch["name"]),
+            switch.name,
             state,
-            text(&switch["fence"]),
+            or_dash(switch.fence),
             address,
-            text(&switch["zone"]),
-            node_name(&names, &switch["attached_to"]),
-            or_dash((!reachable.is_empty()).then(|| reachable.join(","))),
+            cell(&switch.zone),
+            node_name(&names, &switch.attached_to.unwrap_or_default()),
+            cell(&node_list(&names, &switch.reachable_from)),
         ]);
     }
     print(&table.render())
 }
 
-pub(super) fn profiles_down(switch: &Value) -> Option<String> {
-    let names: Vec<_> = list(&switch["profiles_down"]).map(text).collect();
-    (!names.is_empty()).then(|| names.join(", "))
-}
-
 /// `fipple calls`
 pub(super) async fn calls(client: &Client, json: bool) -> Result<(), Error> {
     let envelope = client.get_envelope("/v2/channels").await?;
-    let channels = &envelope["data"];
     if json {
-        return print_json(&json!({
-            "channels": channels,
-            "unanswered": envelope["unanswered"],
-            "truncated": envelope["truncated"],
-        }));
+        return print_listing("channels", &envelope);
     }
     let names = node_names(client).await?;
     let mut table = Table::new([
         "UUID", "SWITCH", "OWNER", "STATE", "FROM", "TO", "FLOW", "DONE", "EPOCH", "RUNNING",
     ]);
-    for channel in list(channels) {
+    for channel in read_data::<Vec<Channel<'_>>>(&envelope)? {
         // While a channel is parked, its applications run inside `park`.
-        let running = match channel["application"].as_str() {
+        let running = match channel.application {
             Some(application) if application != "park" => application.to_owned(),
-            _ if channel["parked"] == true => "parked".to_owned(),
+            _ if channel.parked => "parked".to_owned(),
             _ => "-".to_owned(),
         };
         table.row([
-            text(&channel["uuid"]),
-            text(&channel["switch"]),
-            node_name(&names, &channel["owner"]),
-            text(&channel["state"]),
-            text(&channel["caller_id_number"]),
-            text(&channel["destination_number"]),
-            text(&channel["flow"]),
-            text(&channel["done"]),
-            text(&channel["epoch"]),
+            cell(channel.uuid),
+            cell(channel.switch),
+            node_name(&names, &channel.owner.unwrap_or_default()),
+            cell(channel.state),
+            cell(channel.caller_id_number),
+            cell(channel.destination_number),
+            cell(channel.flow.unwrap_or_default()),
+            channel.done.to_string(),
+            channel.epoch.to_string(),
             running,
         ]);
     }
     print(&table.render())?;
-    for node in list(&envelope["unanswered"]) {
-        let name = node["name"].as_str().unwrap_or_default();
+    let Envelope { unanswered, truncated, .. } = read(&envelope)?;
+    for node in unanswered {
+        let name = node.name.unwrap_or_default();
         eprintln!(
             "warning: node {name} ({}) did not answer, so the channels on its switches are missing",
-            text(&node["id"])
+            node.id
         );
     }
-    if envelope["truncated"] == true {
+    if truncated {
         eprintln!("warning: the list is incomplete, because there are too many channels");
     }
     Ok(())
 }
 
 pub(super) async fn node_names(client: &Client) -> Result<BTreeMap<String, String>, Error> {
-    Ok(names_of(&client.get("/v2/cluster/members").await?))
+    Ok(names_of(&read::<Vec<Member>>(&client.get("/v2/cluster/members").await?)?))
 }
 
-fn names_of(members: &Value) -> BTreeMap<String, String> {
-    list(members).map(|member| (text(&member["id"]), text(&member["name"]))).collect()
+fn names_of(members: &[Member]) -> BTreeMap<String, String> {
+    members.iter().map(|member| (member.id.clone(), cell(&member.name))).collect()
 }
 
 /// The node's name, or its ID if its name is not known.
-pub(super) fn node_name(names: &BTreeMap<String, String>, id: &Value) -> String {
-    let id = text(id);
-    names.get(&id).cloned().unwrap_or(id)
+pub(super) fn node_name(names: &BTreeMap<String, String>, id: &str) -> String {
+    cell(names.get(id).map_or(id, String::as_str))
+}
+
+fn node_list(names: &BTreeMap<String, String>, ids: &[String]) -> String {
+    ids.iter().map(|id| node_name(names, id)).collect::<Vec<_>>().join(",")
+}
+
+pub(super) async fn all_switches(client: &Client) -> Result<Vec<Switch>, Error> {
+    Ok(read(&client.get("/v2/cluster/switches").await?)?)
+}
+
+/// Prints a list under this name, with what may be missing from it.
+pub(super) fn print_listing(name: &str, envelope: &Value) -> Result<(), Error> {
+    print_json(&json!({
+        name: envelope["data"],
+        "unanswered": envelope["unanswered"],
+        "truncated": envelope["truncated"],
+    }))
 }
 
 pub(super) fn list(value: &Value) -> impl Iterator<Item = &Value> {

@@ -1,9 +1,11 @@
 //! `fipple notices`
 
+use fipple_rest::operator::{Notice, Severity};
+use fipple_rest::{Envelope, read, read_data};
+
 use super::client::Client;
-use super::listings::{list, text};
 use super::output::{print, print_json};
-use super::table::span;
+use super::table::{cell, or_dash, span};
 use crate::Error;
 
 pub(super) const HELP: &str = "\
@@ -15,21 +17,22 @@ To get them by email:
 /// Lists the notices, the most urgent first.
 pub(super) async fn show(client: &Client, json: bool) -> Result<(), Error> {
     let envelope = client.get_envelope("/v2/notices").await?;
-    for node in list(&envelope["unanswered"]) {
-        eprintln!(
-            "warning: node {} did not answer, so notices may be missing",
-            text(&node["name"])
-        );
+    for node in read::<Envelope>(&envelope)?.unanswered {
+        eprintln!("warning: node {} did not answer, so notices may be missing", or_dash(node.name));
     }
     if json {
         return print_json(&envelope["data"]);
     }
-    let paragraphs = list(&envelope["data"]).map(|notice| {
+    let notices: Vec<Notice> = read_data(&envelope)?;
+    let paragraphs = notices.iter().map(|notice| {
+        let severity = match notice.severity {
+            Severity::Critical => "critical",
+            Severity::Warning => "warning",
+        };
         // Titles can quote a customer's server, and a terminal obeys control characters.
-        let [severity, title, effect, remedy] = ["severity", "title", "effect", "remedy"]
-            .map(|field| text(&notice[field]).replace(char::is_control, " "));
-        let since_ms = notice["since_ms"].as_u64().unwrap_or_default();
-        let age = span(client.now_ms().saturating_sub(since_ms));
+        let [title, effect, remedy] = [&notice.title, &notice.effect, &notice.remedy]
+            .map(|text| cell(text).replace(char::is_control, " "));
+        let age = span(client.now_ms().saturating_sub(notice.since_ms));
         format!(
             "{severity}, for {age}: {title}\n  People notice: {effect}\n  What to do:    {remedy}"
         )

@@ -1,14 +1,16 @@
 //! `fipple status`.
 
 use axum::body::Bytes;
+use fipple_rest::operator::{ManagedSwitch, Member, Notice, Severity, Switch, Warning};
+use fipple_rest::{Envelope, Unreadable, read};
 use hyper::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::client::Client;
-use super::listings::{clock, list, profiles_down, text};
+use super::listings::{all_switches, clock};
 use super::output::{print, print_json};
-use super::table::{moment, or_dash};
+use super::table::{cell, moment, or_dash};
 use super::{copies, failover};
 use crate::Error;
 use crate::cluster::is_off;
@@ -17,108 +19,131 @@ use crate::services::notices::CERTIFICATE_WARNING_BEFORE_END;
 /// How many notices it names, so that they fit one screen.
 const PROBLEMS_SHOWN: usize = 10;
 
+/// What `--json` prints. Each `Value` is a response as the node sent it, or null.
+#[derive(Serialize)]
+pub(super) struct Status {
+    ready: bool,
+    reason: Option<String>,
+    healthy: bool,
+    problems: Vec<Problem>,
+    node: Value,
+    members: usize,
+    members_enrolled: usize,
+    switches: usize,
+    switches_attached: usize,
+    channels: usize,
+    documents: Value,
+    recording_copies: usize,
+    copies: Value,
+    backup: Value,
+    machines: Value,
+    warnings: Vec<String>,
+    notices: usize,
+}
+
 /// `fipple status`
 pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
     let status = read_status(client).await?;
     if json {
-        return print_json(&status);
+        return print_json(&json!(status));
     }
-    let local = &status["node"];
-    let ready = match (status["ready"] == true, status["healthy"] == true) {
+    let local: Member = read(&status.node)?;
+    let ready = match (status.ready, status.healthy) {
         (true, true) => "yes".to_owned(),
         (true, false) => "yes for REST, but CALLS MAY FAIL: see `critical` below".to_owned(),
-        (false, _) => format!("no: {}", text(&status["reason"])),
+        (false, _) => format!("no: {}", or_dash(status.reason)),
     };
-    let expires_at_ms = local["certificate_expires_at_ms"].as_u64().unwrap_or_default();
+    let expires_at_ms = local.certificate_expires_at_ms.unwrap_or_default();
     let mut lines = vec![
         format!(
             "node         {} {} (version {}, {}, zone {})",
-            text(&local["name"]),
-            text(&local["id"]),
-            text(&local["version"]),
-            text(&local["role"]),
-            text(&local["zone"]),
+            cell(&local.name),
+            cell(&local.id),
+            cell(&local.version),
+            cell(&local.role),
+            cell(&local.zone),
         ),
         format!("ready        {ready}"),
-        format!("address      {}, REST {}", text(&local["address"]), text(&local["api_address"])),
-        format!(
-            "members      {} of {} alive",
-            text(&status["members"]),
-            text(&status["members_enrolled"])
-        ),
-        match status["switches"].as_u64() {
-            Some(0) => {
-                "switches     none. To add one, run `fipple up` or `fipple switch add`".into()
+        format!("address      {}, REST {}", or_dash(local.address), or_dash(local.api_address)),
+        format!("members      {} of {} alive", status.members, status.members_enrolled),
+        match status.switches {
+            0 => "switches     none. To add one, run `fipple up` or `fipple switch add`".into(),
+            _ => {
+                format!("switches     {} of {} attached", status.switches_attached, status.switches)
             }
-            _ => format!(
-                "switches     {} of {} attached",
-                text(&status["switches_attached"]),
-                text(&status["switches"])
-            ),
         },
-        format!("channels     {}", text(&status["channels"])),
-        format!("clock        {}", or_dash(local["clock_skew_ms"].as_i64().map(clock))),
+        format!("channels     {}", status.channels),
+        format!("clock        {}", or_dash(local.clock_skew_ms.map(clock))),
         format!("certificate  ends {}", moment(expires_at_ms, client.now_ms())),
     ];
-    lines.extend(copies::status_line(&status["copies"]));
+    lines.extend(section(read(&status.copies)).map(copies::status_line));
     #[cfg(feature = "server")]
-    if let Ok(backup) = serde::Deserialize::deserialize(&status["backup"]) {
+    if let Some(backup) = section(read(&status.backup)) {
         let overview = super::backup::schedule::overview(&backup, client.now_ms());
         lines.push(format!("backup       {overview}"));
     }
-    if let Some(count @ 1..) = status["notices"].as_u64() {
+    if let count @ 1.. = status.notices {
         lines.push(format!("notices      {count}. To read them, run `fipple notices`"));
     }
-    for problem in list(&status["problems"]).take(PROBLEMS_SHOWN) {
-        let label = if problem["is_critical"] == true { "critical" } else { "notice" };
+    for problem in status.problems.iter().take(PROBLEMS_SHOWN) {
+        let label = if problem.is_critical { "critical" } else { "notice" };
         // Titles can quote a customer's server, and a terminal obeys control characters.
-        let title = text(&problem["title"]).replace(char::is_control, " ");
+        let title = problem.title.replace(char::is_control, " ");
         lines.push(format!("{label:<13}{title}"));
     }
-    lines.extend(super::formats::status_lines(&status["documents"]));
-    lines
-        .extend(list(&status["warnings"]).map(|warning| format!("warning      {}", text(warning))));
-    lines.push(format!("\n{}", failover::overview(&status["machines"])));
+    lines.extend(
+        section(read(&status.documents)).map(super::formats::status_lines).unwrap_or_default(),
+    );
+    lines.extend(status.warnings.iter().map(|warning| format!("warning      {warning}")));
+    lines.push(format!("\n{}", failover::overview(section(read(&status.machines)))));
     print(&lines.join("\n"))
 }
 
+/// A section that cannot be read must not hide the others.
+fn section<T>(read: Result<Option<T>, Unreadable>) -> Option<T> {
+    read.inspect_err(|error| eprintln!("warning: part of the status cannot be read: {error}"))
+        .ok()?
+}
+
 /// The state of the node and its cluster.
-pub(super) async fn read_status(client: &Client) -> Result<Value, Error> {
+pub(super) async fn read_status(client: &Client) -> Result<Status, Error> {
     let readiness = client.request(Method::GET, "/ready", Bytes::new()).await?;
-    let members = client.get("/v2/cluster/members").await?;
-    let switches = client.get("/v2/cluster/switches").await?;
-    let switches: Value = list(&switches).filter(|it| it["is_foreign"] != true).cloned().collect();
+    let listed = client.get("/v2/cluster/members").await?;
+    let members: Vec<Member> = read(&listed)?;
+    let mut switches = all_switches(client).await?;
+    switches.retain(|switch| !switch.is_foreign);
     let channels = client.get("/v2/channels").await?;
     let documents = client.get("/v2/cluster/document-format").await.unwrap_or_default();
     // An older node has no such route.
     let others = client.get("/v2/cluster/warnings").await.unwrap_or_default();
-    let notices = client.get("/v2/notices").await.unwrap_or_default();
-    let local = list(&members).find(|member| member["local"] == true).unwrap_or(&Value::Null);
-    let reason =
-        serde_json::from_slice::<Value>(&readiness.body).unwrap_or_default()["message"].take();
-    let mut warnings = warnings(&members, local, client.now_ms());
-    warnings.extend(list(&others).map(|warning| text(&warning["message"])));
-    let managed = client.get("/v2/managed_switches").await.unwrap_or_default();
+    let notices: Vec<Notice> = read(&client.get("/v2/notices").await.unwrap_or_default())?;
+    let local = members.iter().position(|member| member.local);
+    let node = local.map(|index| listed[index].clone()).unwrap_or_default();
+    let Envelope { message: reason, .. } =
+        read(&serde_json::from_slice(&readiness.body).unwrap_or_default())?;
+    let mut warnings = warnings(&members, &read(&node)?, client.now_ms());
+    warnings.extend(read::<Vec<Warning<'_>>>(&others)?.into_iter().map(|warning| warning.message));
+    let managed: Vec<_> = read(&client.get("/v2/managed_switches").await.unwrap_or_default())?;
     let problems = problems(&switches, &managed, &notices);
-    Ok(json!({
-        "ready": readiness.status == 200,
-        "reason": reason,
-        "healthy": readiness.status == 200 && !problems.iter().any(|problem| problem.is_critical),
-        "problems": problems,
-        "node": local,
-        "members": count(&members, "state", "alive"),
-        "members_enrolled": list(&members).count(),
-        "switches": list(&switches).count(),
-        "switches_attached": count(&switches, "state", "attached"),
-        "channels": list(&channels).count(),
-        "documents": documents,
-        "recording_copies": recording_copies(&members),
-        "copies": client.get(copies::ROUTE).await.unwrap_or_default(),
-        "backup": client.get("/v2/backup/status").await.unwrap_or_default(),
-        "machines": client.get(failover::ROUTE).await.unwrap_or_default(),
-        "warnings": warnings,
-        "notices": list(&notices).count(),
-    }))
+    Ok(Status {
+        ready: readiness.status == 200,
+        reason,
+        healthy: readiness.status == 200 && !problems.iter().any(|problem| problem.is_critical),
+        problems,
+        node,
+        members: members.iter().filter(|member| member.is_alive()).count(),
+        members_enrolled: members.len(),
+        switches: switches.len(),
+        switches_attached: switches.iter().filter(|switch| switch.is_attached()).count(),
+        channels: channels.as_array().map_or(0, Vec::len),
+        documents,
+        recording_copies: recording_copies(&members),
+        copies: client.get(copies::ROUTE).await.unwrap_or_default(),
+        backup: client.get("/v2/backup/status").await.unwrap_or_default(),
+        machines: client.get(failover::ROUTE).await.unwrap_or_default(),
+        warnings,
+        notices: notices.len(),
+    })
 }
 
 #[derive(Serialize)]
@@ -128,23 +153,24 @@ struct Problem {
 }
 
 /// The open notices, and faults of switches that are no notices yet. Critical ones come first.
-fn problems(switches: &Value, managed: &Value, notices: &Value) -> Vec<Problem> {
-    let outages = list(switches).filter_map(|switch| {
-        let (name, profiles) = (text(&switch["name"]), profiles_down(switch)?);
-        let is_new = !list(notices).any(|notice| notice["key"] == format!("sip_down/{name}"));
-        let title = format!("SIP profiles are down on switch {name}: {profiles}");
-        is_new.then_some(Problem { is_critical: true, title })
-    });
-    let reported = list(managed).flat_map(|switch| {
-        list(&switch["status"]["problems"]).map(move |problem| Problem {
-            is_critical: problem["is_critical"] == true,
-            title: format!("Switch {}: {}", text(&switch["name"]), text(&problem["title"])),
+fn problems(switches: &[Switch], managed: &[ManagedSwitch], notices: &[Notice]) -> Vec<Problem> {
+    let outages =
+        switches.iter().filter(|switch| !switch.profiles_down.is_empty()).filter_map(|switch| {
+            let (name, profiles) = (&switch.name, switch.profiles_down.join(", "));
+            let is_new = !notices.iter().any(|notice| notice.key == format!("sip_down/{name}"));
+            let title = format!("SIP profiles are down on switch {name}: {profiles}");
+            is_new.then_some(Problem { is_critical: true, title })
+        });
+    let reported = managed.iter().flat_map(|switch| {
+        switch.status.iter().flat_map(|status| &status.problems).map(move |problem| Problem {
+            is_critical: problem.is_critical,
+            title: format!("Switch {}: {}", switch.name, problem.title),
         })
     });
-    let reported = reported.filter(|it| !list(notices).any(|notice| notice["title"] == *it.title));
-    let notices = list(notices).map(|notice| Problem {
-        is_critical: notice["severity"] == "critical",
-        title: text(&notice["title"]),
+    let reported = reported.filter(|it| !notices.iter().any(|notice| notice.title == it.title));
+    let notices = notices.iter().map(|notice| Problem {
+        is_critical: notice.severity == Severity::Critical,
+        title: cell(&notice.title),
     });
     let mut all: Vec<_> = outages.chain(reported).chain(notices).collect();
     all.sort_by_key(|problem| !problem.is_critical);
@@ -152,15 +178,14 @@ fn problems(switches: &Value, managed: &Value, notices: &Value) -> Vec<Problem> 
 }
 
 /// How many nodes keep each recording.
-fn recording_copies(members: &Value) -> usize {
-    let can_keep = |member: &&Value| member["role"] == "full" && member["state"] != "down";
-    list(members).filter(can_keep).count().min(2)
+fn recording_copies(members: &[Member]) -> usize {
+    members.iter().filter(|member| member.is_full() && !member.is_down()).count().min(2)
 }
 
 /// What the operator has to fix.
-fn warnings(members: &Value, local: &Value, now_ms: u64) -> Vec<String> {
+fn warnings(members: &[Member], local: &Member, now_ms: u64) -> Vec<String> {
     let mut warnings = Vec::new();
-    if let Some(skew_ms) = local["clock_skew_ms"].as_i64().filter(|skew_ms| is_off(*skew_ms)) {
+    if let Some(skew_ms) = local.clock_skew_ms.filter(|skew_ms| is_off(*skew_ms)) {
         let skew = clock(skew_ms);
         warnings.push(format!(
             "this machine's clock is {skew} compared with the other members: set it, and let NTP \
@@ -168,16 +193,14 @@ fn warnings(members: &Value, local: &Value, now_ms: u64) -> Vec<String> {
         ));
     }
     let warned_at_ms = now_ms + CERTIFICATE_WARNING_BEFORE_END.as_millis() as u64;
-    if let Some(at_ms) =
-        local["certificate_expires_at_ms"].as_u64().filter(|at_ms| *at_ms < warned_at_ms)
-    {
+    if let Some(at_ms) = local.certificate_expires_at_ms.filter(|at_ms| *at_ms < warned_at_ms) {
         let (ends, when) = (if at_ms < now_ms { "ended" } else { "ends" }, moment(at_ms, now_ms));
         warnings.push(format!(
             "this node's certificate {ends} {when}, and no full member has renewed it: check that \
              this node can reach one"
         ));
     }
-    if local["role"] == "full" && local["issues_certificates"] == false {
+    if local.is_full() && local.issues_certificates == Some(false) {
         warnings.push(
             "this node does not have the key of the cluster's certificate authority, so no node \
              can join through it: check that it can reach another full member, from which it gets \
@@ -185,32 +208,26 @@ fn warnings(members: &Value, local: &Value, now_ms: u64) -> Vec<String> {
                 .into(),
         );
     }
-    if local["copied"] == true {
+    if local.copied == Some(true) {
         warnings.push(
             "another machine runs with a copy of this node's data directory, and both fail: stop \
              one of them, delete its data directory, and let it join as a new node"
                 .into(),
         );
     }
-    let is_apart = |member: &&Value| {
-        member["state"] == "alive"
-            && member["wire_version"].is_null()
-            && member["version"] != local["version"]
+    let is_apart = |member: &&Member| {
+        member.is_alive() && member.wire_version.is_none() && member.version != local.version
     };
-    warnings.extend(list(members).filter(is_apart).map(|member| {
+    warnings.extend(members.iter().filter(is_apart).map(|member| {
         format!(
             "{} runs fipple {} and this node {}, and the two are not connected: upgrade the older \
              one, one release after the other",
-            text(&member["name"]),
-            text(&member["version"]),
-            text(&local["version"])
+            cell(&member.name),
+            cell(&member.version),
+            cell(&local.version)
         )
     }));
     warnings
-}
-
-fn count(value: &Value, field: &str, expected: &str) -> usize {
-    list(value).filter(|entry| entry[field] == expected).count()
 }
 
 #[cfg(test)]
@@ -221,8 +238,9 @@ mod tests {
     fn full_members_that_are_up_keep_copies_of_recordings() {
         let member = |role: &str, state: &str| json!({ "role": role, "state": state });
         let (one, edge) = (member("full", "alive"), member("edge", "alive"));
-        assert_eq!(recording_copies(&json!([one, edge, member("full", "down")])), 1);
-        assert_eq!(recording_copies(&json!([one, one, one])), 2);
+        let copies = |members| recording_copies(&read::<Vec<Member>>(&members).unwrap());
+        assert_eq!(copies(json!([one, edge, member("full", "down")])), 1);
+        assert_eq!(copies(json!([one, one, one])), 2);
     }
 
     #[test]
@@ -250,7 +268,10 @@ mod tests {
                 "wire_version": wire_version,
             })
         };
-        let warned = |local: Value, other: Value| warnings(&json!([local, other]), &local, now_ms);
+        let warned = |local: Value, other: Value| {
+            let members: Vec<Member> = read(&json!([local, other])).unwrap();
+            warnings(&members, &members[0], now_ms)
+        };
         let well = other("0.2.0", json!(1));
         assert_eq!(warned(local(json!({})), well.clone()), [""; 0]);
         // Nobody has dialled it yet.

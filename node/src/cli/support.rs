@@ -66,7 +66,7 @@ fn files(data_dir: &Path) -> Result<Value, Error> {
 /// What a running node reports.
 async fn ask(client: &Client) -> Result<Map<String, Value>, Error> {
     let mut parts = Map::new();
-    parts.insert("status".into(), read_status(client).await?);
+    parts.insert("status".into(), json!(read_status(client).await?));
     for (name, path) in [("members", "/v2/cluster/members"), ("switches", "/v2/cluster/switches")] {
         parts.insert(name.into(), client.get(path).await?);
     }

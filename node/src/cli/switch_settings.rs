@@ -4,16 +4,16 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
+use fipple_rest::operator::{ManagedSwitch, SwitchProblem};
+use fipple_rest::read;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::table::Table;
 use crate::Error;
 use crate::services::managed::fields::FIELDS;
-use crate::services::managed::report::{ManagedSwitch, Profile};
 use crate::services::managed::settings::{Invalid, Settings, as_text};
 
 pub(super) const HELP: &str = "\
@@ -97,20 +97,27 @@ pub(super) fn path(switch: &str) -> String {
     format!("{ALL}/{}", segment(switch))
 }
 
-async fn get(client: &Client, name: &str) -> Result<ManagedSwitch, Error> {
-    let read = serde_json::from_value(client.get(&path(name)).await?);
-    read.map_err(|error| Error::io("understand the node's answer")(error.into()))
+/// The switch, and the whole response for `--json`.
+async fn get(client: &Client, name: &str) -> Result<(ManagedSwitch, Value), Error> {
+    let response = client.get(&path(name)).await?;
+    Ok((read(&response)?, response))
 }
 
-async fn find(client: &Client, Show { switch }: Show) -> Result<ManagedSwitch, Error> {
+/// With defaults for the settings that an older node lacks.
+fn settings_of(switch: &ManagedSwitch) -> Result<Settings, Error> {
+    serde_json::from_value(switch.settings.clone())
+        .map_err(|error| Error::io("read the switch's settings")(error.into()))
+}
+
+async fn find(client: &Client, Show { switch }: Show) -> Result<(ManagedSwitch, Value), Error> {
     if let Some(name) = switch {
         return get(client, &name).await;
     }
-    let all = client.get(ALL).await?;
-    let local = list(&all).find(|switch| switch["is_local"] == true);
-    let names: Vec<_> = list(&all).map(|switch| text(&switch["name"])).collect();
+    let all: Vec<ManagedSwitch> = read(&client.get(ALL).await?)?;
+    let local = all.iter().find(|switch| switch.is_local);
+    let names: Vec<_> = all.iter().map(|switch| switch.name.as_str()).collect();
     match (local, &names[..]) {
-        (Some(local), _) => get(client, &text(&local["name"])).await,
+        (Some(local), _) => get(client, &local.name).await,
         (None, [name]) => get(client, name).await,
         (None, []) => Err(Error::Usage(
             "no switch was started with `fipple up`. For one that you manage yourself, use `fipple \
@@ -123,11 +130,11 @@ async fn find(client: &Client, Show { switch }: Show) -> Result<ManagedSwitch, E
 
 /// `fipple switch show`
 pub(super) async fn show(client: &Client, which: Show, json: bool) -> Result<(), Error> {
-    let switch = find(client, which).await?;
+    let (switch, response) = find(client, which).await?;
     if json {
-        return print_json(&json!(switch));
+        return print_json(&response);
     }
-    let (mut table, settings) = (Table::new(["SETTING", "VALUE"]), json!(switch.settings));
+    let (mut table, settings) = (Table::new(["SETTING", "VALUE"]), json!(settings_of(&switch)?));
     for field in &FIELDS {
         table.row([field.flag.into(), as_text(&settings[field.name])]);
     }
@@ -143,17 +150,14 @@ pub(super) async fn set(
     if flags.0.is_empty() {
         return Err(Error::Usage("name a setting: `fipple switch set --help` lists them".into()));
     }
-    let ManagedSwitch { name, settings, .. } = find(client, which).await?;
+    let (before, _) = find(client, which).await?;
+    let (settings, name) = (settings_of(&before)?, before.name);
     flags.applied_to(&settings)?;
     client.patch(&path(&name), flags.0.into()).await?;
-    let switch = wait_until_applied(client, &name).await?;
-    if json {
-        print_json(&json!(switch))
-    } else {
-        print(&format!("Saved. {}", describe(&switch)))
-    }?;
+    let (switch, response) = wait_until_applied(client, &name).await?;
+    if json { print_json(&response) } else { print(&format!("Saved. {}", describe(&switch))) }?;
     let server = |it: &Settings| (it.address.clone(), it.sip_port, it.tls_port);
-    if !json && server(&settings) != server(&switch.settings) {
+    if !json && server(&settings) != server(&settings_of(&switch)?) {
         print("\nPhones that use the previous address or port have to be set up again.")?;
     }
     verdict(&switch)
@@ -163,12 +167,12 @@ pub(super) async fn set(
 pub(super) async fn wait_until_applied(
     client: &Client,
     name: &str,
-) -> Result<ManagedSwitch, Error> {
+) -> Result<(ManagedSwitch, Value), Error> {
     let began = Instant::now();
     loop {
-        let switch = get(client, name).await?;
+        let (switch, response) = get(client, name).await?;
         if !switch.is_applying || began.elapsed() > APPLY_TIMEOUT {
-            return Ok(switch);
+            return Ok((switch, response));
         }
         sleep(POLL).await;
     }
@@ -196,10 +200,10 @@ pub(super) fn describe(ManagedSwitch { name, status, .. }: &ManagedSwitch) -> St
         None => format!("There is no status from switch {name}."),
     }];
     for listener in &status.profiles {
-        let (who, has_sip) = match listener.profile {
-            Profile::Phones | Profile::PhonesIpv6 => ("phones", true),
-            Profile::Trunks => ("trunks", true),
-            Profile::Visitors => ("call buttons", false),
+        let (who, has_sip) = match listener.profile.as_str() {
+            "phones_ipv6" => ("phones", true),
+            "visitors" => ("call buttons", false),
+            who => (who, true),
         };
         let sip = has_sip.then_some(listener.sip_port);
         for (port, how) in
@@ -209,15 +213,13 @@ pub(super) fn describe(ManagedSwitch { name, status, .. }: &ManagedSwitch) -> St
             lines.extend(socket.map(|socket| format!("  {who:16}{socket} ({how})")));
         }
     }
-    if let Some((first, last)) = status.rtp_ports.filter(|_| status.version.is_some()) {
+    if let Some([first, last]) = status.rtp_ports.filter(|_| status.version.is_some()) {
         lines.push(format!("  RTP             {first}-{last} (UDP)"));
     }
     lines.extend(status.public_address.map(|address| format!("  public address  {address}")));
-    for problem in &status.problems {
-        lines.push(format!(
-            "\n{}: {problem}",
-            if problem.is_critical { "critical" } else { "warning" }
-        ));
+    for SwitchProblem { is_critical, title, effect, remedy, .. } in &status.problems {
+        let severity = if *is_critical { "critical" } else { "warning" };
+        lines.push(format!("\n{severity}: {title}\n  {effect}\n  {remedy}"));
     }
     lines.join("\n")
 }

@@ -2,46 +2,40 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
+use fipple_rest::operator::TraceEntry;
+use fipple_rest::{Envelope, read, read_data};
 
 use super::client::{Client, segment};
-use super::listings::{list, node_name, node_names, text};
-use super::output::{print, print_json};
-use super::table::Table;
+use super::listings::{node_name, node_names, print_listing};
+use super::output::print;
+use super::table::{Table, cell, or_dash};
 use crate::Error;
 use crate::store::journal::time_text;
 
 /// Shows what the nodes remember about a call.
 pub(super) async fn show(client: &Client, uuid: &str, json: bool) -> Result<(), Error> {
     let envelope = client.get_envelope(&format!("/v2/calls/{}/trace", segment(uuid))).await?;
-    let entries = &envelope["data"];
     if json {
-        return print_json(&json!({
-            "entries": entries,
-            "unanswered": envelope["unanswered"],
-            "truncated": envelope["truncated"],
-        }));
+        return print_listing("entries", &envelope);
     }
     let names = node_names(client).await?;
     let mut table = Table::new(["TIME", "NODE", "EPOCH", "KIND", "WHAT"]);
-    for entry in list(entries) {
+    for entry in read_data::<Vec<TraceEntry<'_>>>(&envelope)? {
         table.row([
-            utc(entry["at_ms"].as_u64().unwrap_or_default()),
-            node_name(&names, &entry["node"]),
-            text(&entry["epoch"]),
-            text(&entry["kind"]),
-            with_names(&names, &text(&entry["text"])),
+            utc(entry.at_ms),
+            node_name(&names, &entry.node),
+            or_dash(entry.epoch),
+            cell(entry.kind),
+            with_names(&names, &cell(entry.text)),
         ]);
     }
     print(&table.render())?;
-    for node in list(&envelope["unanswered"]) {
-        let id = text(&node["id"]);
-        eprintln!(
-            "warning: node {} ({id}) did not answer, so its part is missing",
-            text(&node["name"])
-        );
+    let Envelope { unanswered, truncated, .. } = read(&envelope)?;
+    for node in unanswered {
+        let (id, name) = (node.id, or_dash(node.name));
+        eprintln!("warning: node {name} ({id}) did not answer, so its part is missing");
     }
-    if envelope["truncated"] == true {
+    if truncated {
         eprintln!(
             "warning: the list is incomplete: it contains only the latest entries of a long call"
         );

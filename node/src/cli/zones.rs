@@ -1,12 +1,13 @@
 //! `fipple zones`: the accounts that each branch serves.
 
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use fipple_rest::operator::{Token, Zone, ZoneAccounts};
+use fipple_rest::read;
+use serde_json::json;
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
 use super::output::{print, print_json};
-use super::table::{Table, or_dash};
+use super::table::{Table, cell, or_dash};
 use crate::Error;
 
 #[derive(Subcommand)]
@@ -44,7 +45,8 @@ pub(super) async fn run(client: &Client, command: Option<Zones>, json: bool) -> 
     if json {
         return print_json(&changed);
     }
-    print(&format!("zone {zone} serves {}", accounts(&changed).as_deref().unwrap_or("no account")))
+    let served = names(&read::<Zone>(&changed)?.accounts);
+    print(&format!("zone {zone} serves {}", served.as_deref().unwrap_or("no account")))
 }
 
 async fn show(client: &Client, json: bool) -> Result<(), Error> {
@@ -53,19 +55,16 @@ async fn show(client: &Client, json: bool) -> Result<(), Error> {
         return print_json(&zones);
     }
     let mut table = Table::new(["ZONE", "EDGES", "ACCOUNTS"]);
-    for zone in list(&zones) {
-        let edges = joined(list(&zone["edges"]));
-        table.row([text(&zone["name"]), or_dash(edges), or_dash(accounts(zone))]);
+    for zone in read::<Vec<Zone>>(&zones)? {
+        table.row([zone.name, cell(&zone.edges.join(", ")), or_dash(names(&zone.accounts))]);
     }
     print(&table.render())
 }
 
 /// Says what a new token's edges will serve, on stderr: scripts read the token from stdout.
-pub(super) fn explain(token: &Value) {
-    if token["accounts"].is_null() {
-        return;
-    }
-    match (accounts(token), token["zone"].as_str()) {
+pub(super) fn explain(token: &Token) {
+    let Some(accounts) = &token.accounts else { return };
+    match (names(accounts), &token.zone) {
         (Some(names), _) => eprintln!("The branch will keep and serve: {names}"),
         (None, Some(zone)) => eprintln!(
             "warning: zone {zone} has no accounts, so no phone can register there. To add one:  \
@@ -78,10 +77,7 @@ pub(super) fn explain(token: &Value) {
     }
 }
 
-fn accounts(owner: &Value) -> Option<String> {
-    joined(list(&owner["accounts"]).map(|account| &account["name"]))
-}
-
-fn joined<'a>(names: impl Iterator<Item = &'a Value>) -> Option<String> {
-    Some(names.map(text).collect::<Vec<_>>().join(", ")).filter(|names| !names.is_empty())
+fn names(ZoneAccounts(accounts): &ZoneAccounts) -> Option<String> {
+    let names: Vec<_> = accounts.iter().map(|account| cell(&account.name)).collect();
+    (!names.is_empty()).then(|| names.join(", "))
 }

@@ -5,10 +5,10 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 
 use fipple_protocol::NodeId;
+use fipple_rest::operator::{Copies as Redundancy, CopyCounts, Handover};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 use prometheus_client::metrics::MetricType;
-use serde::{Deserialize, Serialize};
 
 use crate::Error;
 use crate::cluster::Cluster;
@@ -23,32 +23,6 @@ pub(crate) struct Copies {
     log: Log,
     sounds: Sounds,
     handover: Arc<Mutex<Option<Handover>>>,
-}
-
-/// How far a handover is.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Handover {
-    pub(crate) log_bytes_done: u64,
-    pub(crate) log_bytes: u64,
-    pub(crate) audio_files_done: u64,
-    pub(crate) audio_files: u64,
-}
-
-/// What has only one copy in the cluster. An edge knows only about itself.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Redundancy {
-    pub(crate) single: Counts,
-    pub(crate) total: u64,
-    /// Whether a member has yet to check all its data.
-    pub(crate) is_counting: bool,
-    /// Whether there is only one full member, so that one copy is to be expected.
-    pub(crate) is_alone: bool,
-    /// The members whose release neither counts nor repairs copies.
-    pub(crate) not_counted: Vec<String>,
-    /// The former members whose records may be lost, until the operator accepts that.
-    pub(crate) lost: Vec<String>,
-    /// Set while this node is leaving.
-    pub(crate) handover: Option<Handover>,
 }
 
 /// The right to hand over, which one request has at a time.
@@ -141,20 +115,21 @@ impl Copies {
             lost: self.log.losses().into_values().map(|loss| loss.name).collect(),
             ..Redundancy::default()
         };
+        let mut single = Counts::default();
         for holder in holders.iter().filter(|holder| is_full || holder.node == local) {
             match self.log.copy_report(holder.node) {
                 _ if holder.is_up && !holder.can_transfer => {
                     all.not_counted.push(self.name_of(holder.node));
                 }
                 Some(report) if holder.is_up => {
-                    all.single = all.single.plus(exposed(&report, &holders));
+                    single = single.plus(exposed(&report, &holders));
                     all.is_counting |= report.is_counting || report.is_counting_audio;
                 }
-                Some(report) => all.single = all.single.plus(report.single),
+                Some(report) => single = single.plus(report.single),
                 None => all.is_counting |= holder.is_up,
             }
         }
-        Redundancy { total: all.single.total(), ..all }
+        Redundancy { single: single.into(), total: single.total(), ..all }
     }
 }
 
@@ -167,8 +142,8 @@ impl fmt::Debug for Copies {
 impl Collector for Copies {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         let Redundancy { single, is_alone, .. } = self.redundancy();
-        let Counts { cdrs, log_entries, queued, audio } =
-            if is_alone { Counts::default() } else { single };
+        let CopyCounts { cdrs, log_entries, queued, audio } =
+            if is_alone { CopyCounts::default() } else { single };
         let help = "Items in the cluster that lack their second copy.";
         let mut family =
             encoder.encode_descriptor("fipple_single_copies", help, None, MetricType::Gauge)?;

@@ -58,8 +58,8 @@ pub(crate) fn routes() -> Vec<Route> {
             validate,
             "Validate a document without saving it",
         )
-        .takes("Document")
-        .returns(Data("Document")),
+        .takes("Fields")
+        .returns(Data("Fields")),
         account_route(Method::GET, "/v2/about", LoggedIn, about, "Get the version")
             .returns(Data("About")),
         account_route(

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use axum::extract::{Extension, State};
 use axum::http::{Method, StatusCode};
-use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
-use serde::{Deserialize, Deserializer, Serialize};
+use fipple_protocol::peer::{ChannelCommand, ChannelInfo, OriginateCommand};
+use fipple_rest::operator::{Channel, CommandResult, StartedCall};
+use serde::{Deserialize, Deserializer};
 #[cfg(feature = "streams")]
 use serde_json::{Map, Value};
 
@@ -58,7 +59,7 @@ pub(crate) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, 
     let listing = state.ask_calls(|calls| async move { calls.list().await }).await;
     let gaps =
         Gaps { unanswered: state.with_names(&listing.unanswered), truncated: listing.truncated };
-    Ok(Success::ok(&listing.channels)?.gaps(gaps))
+    Ok(Success::ok(&listing.channels.iter().map(channel).collect::<Vec<_>>())?.gaps(gaps))
 }
 
 /// `GET /v2/channels/{uuid}`
@@ -66,7 +67,32 @@ async fn get(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
 ) -> Result<Success, Failure> {
-    Success::ok(&state.ask_calls(|calls| async move { calls.find(&uuid).await }).await?)
+    let found = state.ask_calls(|calls| async move { calls.find(&uuid).await }).await?;
+    Success::ok(&channel(&found))
+}
+
+fn channel(info: &ChannelInfo) -> Channel<'_> {
+    Channel {
+        uuid: &info.uuid,
+        switch: &info.switch,
+        call: &info.call,
+        owner: info.owner.map(|owner| owner.to_string()),
+        direction: &info.direction,
+        state: &info.state,
+        caller_id_name: &info.caller_id_name,
+        caller_id_number: &info.caller_id_number,
+        destination_number: &info.destination_number,
+        created_at_ms: info.created_at_ms,
+        answered_at_ms: info.answered_at_ms,
+        bridged_to: info.bridged_to.as_deref(),
+        application: info.application.as_deref(),
+        parked: info.parked,
+        flow: info.flow.as_deref(),
+        done: info.done,
+        epoch: info.epoch,
+        account: info.account.as_deref(),
+        device: info.device.as_deref(),
+    }
 }
 
 /// What `POST /v2/channels/{uuid}` takes.
@@ -98,16 +124,6 @@ impl<'de> Deserialize<'de> for Command {
             }
         }
     }
-}
-
-/// The result of a command.
-#[derive(Serialize)]
-struct CommandResult<'a> {
-    uuid: &'a str,
-    /// The switch's reply. Empty if `repeated`.
-    result: String,
-    /// Whether nothing was done, because the command had already run with the same key.
-    repeated: bool,
 }
 
 /// `POST /v2/channels/{uuid}`
@@ -143,7 +159,7 @@ async fn command(
             streams::start(&state, channel, (&action, &settings), key, Afterwards::Waits).await?
         }
     };
-    Success::ok(&CommandResult { uuid: &uuid, result: done.result, repeated: done.repeated })
+    Success::ok(&CommandResult { uuid, result: done.result, repeated: done.repeated })
 }
 
 /// An operator's dial string bypasses the outbound policy, so each SIP target in it is logged.
@@ -153,16 +169,6 @@ fn log_raw_dial(dial_string: &str) {
     for endpoint in parts.filter(|part| part.trim_start().starts_with("sofia/")) {
         tracing::info!(endpoint, "an operator dials without the outbound policy");
     }
-}
-
-/// A call that was started.
-#[derive(Serialize)]
-struct StartedCall {
-    /// The UUID of its first channel.
-    uuid: String,
-    /// Whether nothing was done, because the call had already been started with the same key. It
-    /// may still be ringing.
-    repeated: bool,
 }
 
 /// `POST /v2/channels`

@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_protocol::peer::Refusal;
+use fipple_rest::operator::TraceEntry;
 
 use super::records::owners;
 use crate::api::accounts::request::AccountRequest;
@@ -65,7 +66,14 @@ async fn trace(
         refusal => refusal.into(),
     })?;
     let gaps = Gaps { unanswered: state.with_names(&trace.unanswered), truncated: trace.truncated };
-    Ok(Success::ok(&trace.entries)?.gaps(gaps))
+    let entries = trace.entries.iter().map(|entry| TraceEntry {
+        at_ms: entry.at_ms,
+        node: entry.node.to_string(),
+        epoch: entry.epoch,
+        kind: &entry.kind,
+        text: &entry.text,
+    });
+    Ok(Success::ok(&entries.collect::<Vec<_>>())?.gaps(gaps))
 }
 
 /// `GET /v2/calls/{uuid}/story`

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::{Clock, ClockState};
 
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Content::Data;
@@ -28,24 +28,6 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-#[derive(Clone, Copy, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum ClockState {
-    Confirmed,
-    Unset,
-    Jumped,
-    Disputed,
-    Unwitnessed,
-}
-
-#[derive(Serialize, Deserialize)]
-pub(crate) struct ClockReport {
-    pub(crate) state: ClockState,
-    pub(crate) clock_ms: u64,
-    /// How far the clock is ahead of the confirmed time, or has jumped.
-    pub(crate) ahead_ms: i64,
-}
-
 async fn show(State(api): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let clock_ms = api.host.clock.unix_ms();
     let (state, ahead_ms) = match api.cluster.confirmed_time() {
@@ -55,7 +37,7 @@ async fn show(State(api): State<Arc<ApiState>>) -> Result<Success, Failure> {
         Err(Doubt::Disputed) => (ClockState::Disputed, 0),
         Err(Doubt::Unwitnessed { .. }) => (ClockState::Unwitnessed, 0),
     };
-    Success::ok(&ClockReport { state, clock_ms, ahead_ms })
+    Success::ok(&Clock { state, clock_ms, ahead_ms })
 }
 
 async fn confirm(api: State<Arc<ApiState>>) -> Result<Success, Failure> {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
-use fipple_crdt::{Claimant, Conflict};
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::{Claimant, Conflict, ResolvedConflict};
+use serde::Deserialize;
 
 use crate::api::http::body::{Data, RequestData};
 use crate::api::http::idempotency::NoKey;
@@ -36,31 +36,14 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// A value that must be unique but is in several documents.
-#[derive(Serialize)]
-struct ConflictEntry {
-    index: String,
-    value: String,
-    /// The documents with this value. Only the first one uses it.
-    documents: Vec<ClaimantEntry>,
-}
-
-#[derive(Serialize)]
-struct ClaimantEntry {
-    database: String,
-    document: String,
-    /// `None` if the node that wrote the value did not know the time.
-    since_ms: Option<u64>,
-}
-
 /// `GET /v2/cluster/conflicts`
 async fn conflicts(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    let claimant = |Claimant { database, document, since_ms }: Claimant| {
+    let claimant = |fipple_crdt::Claimant { database, document, since_ms }| {
         let since_ms = Some(since_ms).filter(|since_ms| *since_ms < u64::MAX);
-        ClaimantEntry { database, document, since_ms }
+        Claimant { database, document, since_ms }
     };
     let entries = state.documents.conflicts().await?.into_iter().map(
-        |Conflict { index, value, claimants }| ConflictEntry {
+        |fipple_crdt::Conflict { index, value, claimants }| Conflict {
             index,
             value,
             documents: claimants.into_iter().map(claimant).collect(),
@@ -93,7 +76,5 @@ async fn resolve(
     Data(Resolution { index, value, database, document }): Data<Resolution>,
 ) -> Result<Success, Failure> {
     let changed = state.documents.resolve(&index, &value, &database, &document).await?;
-    let changed =
-        changed.into_iter().map(|(database, document)| serde_json::json!([database, document]));
-    Success::ok(&serde_json::json!({ "taken_from": changed.collect::<Vec<_>>() }))
+    Success::ok(&ResolvedConflict { taken_from: changed.into_iter().map(Into::into).collect() })
 }

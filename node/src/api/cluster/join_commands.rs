@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::JoinCommands;
 
 use crate::api::state::ApiState;
 use crate::cluster::{DEFAULT_ZONE, Role, Terms};
@@ -14,66 +14,57 @@ const ELSEWHERE: [&str; 2] = ["192.0.2.1:9", "[2001:db8:ffff::1]:9"];
 /// The most public seeds in a line. An edge uses two full members at a time.
 const PUBLIC_SEEDS_MAX: usize = 3;
 
-/// One way to reach the cluster.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct JoinCommands {
-    /// Adds a node and a switch.
-    pub(crate) up: String,
-    /// Adds only a node.
-    pub(crate) node: String,
-    /// For the way through a NAT: where its UDP port with the same number has to lead.
-    pub(crate) forward_to: Option<SocketAddr>,
+/// `zone` is the issuer's. A full member belongs there unless its token says otherwise.
+pub(crate) fn for_seeds(seeds: &str, token: &str, terms: &Terms, zone: &str) -> JoinCommands {
+    let mut flags = format!("--seed {seeds} --token {token}");
+    if seeds.contains('[') {
+        // Shells take the brackets of IPv6 for a pattern.
+        flags = flags.replacen(seeds, &format!("'{seeds}'"), 1);
+    }
+    if terms.role == Role::Full && terms.zone.is_none() && zone != DEFAULT_ZONE {
+        flags += &format!(" --zone {zone}");
+    }
+    let (up, node) = (format!("fipple up {flags}"), format!("fipple node {flags}"));
+    JoinCommands { up, node, forward_to: None }
 }
 
-impl JoinCommands {
-    /// `zone` is the issuer's. A full member belongs there unless its token says otherwise.
-    pub(crate) fn new(seeds: &str, token: &str, terms: &Terms, zone: &str) -> Self {
-        let mut flags = format!("--seed {seeds} --token {token}");
-        if seeds.contains('[') {
-            // Shells take the brackets of IPv6 for a pattern.
-            flags = flags.replacen(seeds, &format!("'{seeds}'"), 1);
-        }
-        if terms.role == Role::Full && terms.zone.is_none() && zone != DEFAULT_ZONE {
-            flags += &format!(" --zone {zone}");
-        }
-        let (up, node) = (format!("fipple up {flags}"), format!("fipple node {flags}"));
-        Self { up, node, forward_to: None }
-    }
+/// Where a node that listens at this address is reached from its own network.
+pub(crate) fn local_seed(listen: SocketAddr) -> SocketAddr {
+    let routed = || ELSEWHERE.into_iter().find_map(|far| address_towards(far).ok());
+    let ip = Some(listen.ip()).filter(|ip| !ip.is_unspecified()).or_else(routed);
+    SocketAddr::new(ip.unwrap_or(Ipv4Addr::LOCALHOST.into()), listen.port())
+}
 
-    /// Where a node that listens at this address is reached from its own network.
-    pub(crate) fn local_seed(listen: SocketAddr) -> SocketAddr {
-        let routed = || ELSEWHERE.into_iter().find_map(|far| address_towards(far).ok());
-        let ip = Some(listen.ip()).filter(|ip| !ip.is_unspecified()).or_else(routed);
-        SocketAddr::new(ip.unwrap_or(Ipv4Addr::LOCALHOST.into()), listen.port())
-    }
-
-    /// The direct way, and the one through the NAT if there is one.
-    pub(crate) fn all(state: &ApiState, token: &str, terms: &Terms) -> Vec<Self> {
-        let (members, switches) = (state.cluster.members().borrow().clone(), state.catalog.now());
-        let (id, listen) = (state.cluster.local(), state.cluster.address());
-        let address_of = |id| members.all.get(&id)?.address.as_ref()?.parse::<SocketAddr>().ok();
-        let sip = switches.managed_by(id).map(|switch| switch.sip.clone()).unwrap_or_default();
-        let at = |ip: IpAddr| SocketAddr::new(ip, listen.port());
-        // A node learns its address from a peer: a lone one has none, and an edge sees the NAT's.
-        let known = address_of(id).filter(|known| Some(known.ip()) != sip.public);
-        let of_switch = sip.phones.filter(|_| listen.ip().is_unspecified()).map(|it| at(it.ip()));
-        let direct = known.into_iter().chain(of_switch).find(|it| !it.ip().is_loopback());
-        let direct = direct.unwrap_or_else(|| Self::local_seed(listen));
-        let zone = members.all.get(&id).map_or(DEFAULT_ZONE, |own| &own.zone);
-        let mut ways = vec![Self::new(&direct.to_string(), token, terms, zone)];
-        if let Some(public) = sip.public.filter(|public| *public != direct.ip()) {
-            let mut seeds = vec![at(public)];
-            let others = switches.iter().filter(|switch| switch.edge.is_none()).filter_map(|it| {
-                Some(SocketAddr::new(it.sip.public?, address_of(it.home()?)?.port()))
-            });
-            for other in others {
-                if seeds.len() < PUBLIC_SEEDS_MAX && !seeds.contains(&other) {
-                    seeds.push(other);
-                }
+/// The direct way, and the one through the NAT if there is one.
+pub(crate) fn all(state: &ApiState, token: &str, terms: &Terms) -> Vec<JoinCommands> {
+    let (members, switches) = (state.cluster.members().borrow().clone(), state.catalog.now());
+    let (id, listen) = (state.cluster.local(), state.cluster.address());
+    let address_of = |id| members.all.get(&id)?.address.as_ref()?.parse::<SocketAddr>().ok();
+    let sip = switches.managed_by(id).map(|switch| switch.sip.clone()).unwrap_or_default();
+    let at = |ip: IpAddr| SocketAddr::new(ip, listen.port());
+    // A node learns its address from a peer: a lone one has none, and an edge sees the NAT's.
+    let known = address_of(id).filter(|known| Some(known.ip()) != sip.public);
+    let of_switch = sip.phones.filter(|_| listen.ip().is_unspecified()).map(|it| at(it.ip()));
+    let direct = known.into_iter().chain(of_switch).find(|it| !it.ip().is_loopback());
+    let direct = direct.unwrap_or_else(|| local_seed(listen));
+    let zone = members.all.get(&id).map_or(DEFAULT_ZONE, |own| &own.zone);
+    let mut ways = vec![for_seeds(&direct.to_string(), token, terms, zone)];
+    if let Some(public) = sip.public.filter(|public| *public != direct.ip()) {
+        let mut seeds = vec![at(public)];
+        let others = switches
+            .iter()
+            .filter(|switch| switch.edge.is_none())
+            .filter_map(|it| Some(SocketAddr::new(it.sip.public?, address_of(it.home()?)?.port())));
+        for other in others {
+            if seeds.len() < PUBLIC_SEEDS_MAX && !seeds.contains(&other) {
+                seeds.push(other);
             }
-            let seeds = seeds.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
-            ways.push(Self { forward_to: Some(direct), ..Self::new(&seeds, token, terms, zone) });
         }
-        ways
+        let seeds = seeds.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        ways.push(JoinCommands {
+            forward_to: Some(direct),
+            ..for_seeds(&seeds, token, terms, zone)
+        });
     }
+    ways
 }

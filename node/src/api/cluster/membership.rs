@@ -7,9 +7,10 @@ use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use fipple_protocol::NodeId;
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::{Authority, ChangedMember, Token, ZoneAccounts};
+use serde::Deserialize;
 
-use super::join_commands::JoinCommands;
+use super::join_commands;
 use crate::api::http::admin_key::TOKEN_HEADER;
 use crate::api::http::body::{Data, RequestData};
 use crate::api::http::idempotency::NoKey;
@@ -21,7 +22,6 @@ use crate::api::state::ApiState;
 use crate::cluster::{
     Exclusion, IssuedToken, MemberState, Role, Standing, Terms, issue_token, tokens, withdraw_token,
 };
-use crate::pbx::accounts::zones::ZoneAccount;
 use crate::store::journal::Counts;
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -111,21 +111,6 @@ impl RequestData for MemberAction {
     const EXAMPLE: &'static str = r#"{"data":{"action":"revoke"}}"#;
 }
 
-/// The state of a member after the action.
-#[derive(Serialize)]
-struct ChangedMember {
-    id: String,
-    state: &'static str,
-    /// What only a former member had; null if that is not known.
-    #[serde(skip_serializing_if = "is_nothing")]
-    may_be_lost: Option<Counts>,
-}
-
-#[allow(clippy::ref_option, reason = "serde passes a reference")]
-fn is_nothing(counts: &Option<Counts>) -> bool {
-    *counts == Some(Counts::default())
-}
-
 fn conflict(code: &'static str, message: impl Into<String>) -> Failure {
     Failure::new(StatusCode::CONFLICT, code, message)
 }
@@ -207,7 +192,8 @@ async fn act(
             Exclusion::Left.word()
         }
     };
-    Success::ok(&ChangedMember { id: node.to_string(), state: new_state, may_be_lost })
+    let may_be_lost = may_be_lost.map(Into::into);
+    Success::ok(&ChangedMember { id: node.to_string(), state: new_state.into(), may_be_lost })
 }
 
 /// Refuses to lose the last copy of a key for secrets.
@@ -325,44 +311,24 @@ impl RequestData for NewToken {
         r#"{"data":{"ttl_seconds":3600,"uses":1,"role":"edge","zone":"west"}}"#;
 }
 
-/// A join token in a list, or a new one.
-#[derive(Serialize)]
-struct TokenEntry {
-    id: String,
-    role: &'static str,
-    zone: Option<String>,
-    uses: u32,
-    expires_at_ms: u64,
-    /// Shown only once, when the token is created.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    token: Option<String>,
-    /// What a new token's edges will serve.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    accounts: Option<Vec<ZoneAccount>>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    commands: Vec<JoinCommands>,
-}
-
-impl TokenEntry {
-    fn new(id: NodeId, terms: Terms, token: Option<String>) -> Self {
-        let Terms { role, zone, uses, expires_at_ms } = terms;
-        Self {
-            id: id.to_string(),
-            role: role.word(),
-            zone,
-            uses,
-            expires_at_ms,
-            token,
-            accounts: None,
-            commands: Vec::new(),
-        }
+fn token_entry(id: NodeId, terms: Terms, token: Option<String>) -> Token {
+    let Terms { role, zone, uses, expires_at_ms } = terms;
+    Token {
+        id: id.to_string(),
+        role: role.word().into(),
+        zone,
+        uses,
+        expires_at_ms,
+        token,
+        accounts: None,
+        commands: Vec::new(),
     }
 }
 
 /// `GET /v2/cluster/tokens`
 async fn list_tokens(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let all = tokens(&state.host)?.into_iter();
-    let all = all.map(|IssuedToken { id, terms, .. }| TokenEntry::new(id, terms, None));
+    let all = all.map(|IssuedToken { id, terms, .. }| token_entry(id, terms, None));
     Success::ok(&all.collect::<Vec<_>>())
 }
 
@@ -377,11 +343,12 @@ async fn create_token(
         state.host.clock.unix_ms().saturating_add(ttl_seconds.saturating_mul(1_000));
     let terms = Terms { role, zone, uses, expires_at_ms };
     let token = issue_token(&state.host, terms.clone())?;
-    let commands = JoinCommands::all(&state, &token.to_string(), &terms);
+    let commands = join_commands::all(&state, &token.to_string(), &terms);
     let accounts = super::zones::prepare(&state, &terms, accounts).await;
     let accounts = accounts.inspect_err(|_| drop(withdraw_token(&state.host, token.id())))?;
-    let entry = TokenEntry::new(token.id(), terms, Some(token.to_string()));
-    Ok(Success::ok(&TokenEntry { accounts, commands, ..entry })?.status(StatusCode::CREATED))
+    let entry = token_entry(token.id(), terms, Some(token.to_string()));
+    Ok(Success::ok(&Token { accounts: accounts.map(ZoneAccounts), commands, ..entry })?
+        .status(StatusCode::CREATED))
 }
 
 /// `DELETE /v2/cluster/tokens/{id}`
@@ -409,5 +376,5 @@ async fn rotate_authority(
     let cluster = state.cluster.clone();
     let rotate = async move { cluster.rotate_authority(&admin_key) };
     state.calls.on_control_thread(rotate).await?;
-    Success::ok(&serde_json::json!({ "authority": state.cluster.authority_id()? }))
+    Success::ok(&Authority { authority: state.cluster.authority_id()? })
 }

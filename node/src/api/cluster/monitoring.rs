@@ -8,6 +8,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use fipple_rest::operator::Health;
 use serde::Serialize;
 use serde_json::json;
 
@@ -24,7 +25,7 @@ pub(crate) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/health", health, "Check whether the node is alive")
             .open()
-            .returns(Other),
+            .returns(Data("Health")),
         route(Method::GET, "/ready", ready, "Check whether the node can take requests")
             .open()
             .returns(Other)
@@ -54,13 +55,8 @@ async fn health(
     State(state): State<Arc<ApiState>>,
     headers: HeaderMap,
 ) -> Result<Success, Failure> {
-    #[derive(Serialize)]
-    struct Health {
-        node: String,
-        version: &'static str,
-    }
     let node = state.cluster.local().to_string();
-    let health = Success::ok(&Health { node, version: env!("CARGO_PKG_VERSION") })?;
+    let health = Success::ok(&Health { node, version: env!("CARGO_PKG_VERSION").into() })?;
     let challenge = headers.get(CHALLENGE_HEADER).map(HeaderValue::as_bytes);
     Ok(match challenge.filter(|challenge| challenge.len() <= CHALLENGE_MAX_BYTES) {
         Some(challenge) => health.with(PROOF, state.admin_key.proof(challenge)),

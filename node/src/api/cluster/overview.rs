@@ -5,6 +5,9 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::Method;
 use fipple_protocol::NodeId;
+use fipple_rest::operator::{
+    Member as MemberEntry, MemberSwitch, Switch, SwitchApiResult, UnheardMember,
+};
 use serde::Serialize;
 
 use crate::api::http::body::{Data, SwitchApiCommand};
@@ -14,9 +17,8 @@ use crate::api::http::path::Names;
 use crate::api::http::route::Content::{self, List};
 use crate::api::http::route::{Route, route};
 use crate::api::state::ApiState;
-use crate::cluster::{Member, Storage, SwitchLink, SwitchTrouble};
+use crate::cluster::{Member, SwitchLink, SwitchTrouble};
 use crate::control::calls::Calls;
-use crate::control::switch::Fence;
 use crate::pbx::catalog::choices::drained_switches;
 use crate::pbx::catalog::{Control, Origin};
 
@@ -53,74 +55,12 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// A member in the list.
-#[derive(Serialize)]
-struct MemberEntry<'a> {
-    id: String,
-    name: &'a str,
-    state: &'static str,
-    /// Whether this is the node that sent the response.
-    local: bool,
-    role: &'static str,
-    address: Option<&'a str>,
-    /// The members that relay to it if other nodes cannot connect to it.
-    via: Vec<String>,
-    api_address: Option<&'a str>,
-    zone: &'a str,
-    weight: u16,
-    version: &'a str,
-    /// The version of the protocol between this node and the member; for this node itself, the
-    /// newest version it supports. `None` if they are not connected.
-    wire_version: Option<u16>,
-    started_at_ms: u64,
-    certificate_expires_at_ms: u64,
-    /// Whether it has the key of the cluster's newest certificate authority. Known only for the
-    /// node that sent the response.
-    issues_certificates: Option<bool>,
-    copied: Option<bool>,
-    /// Why it cannot store.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    disk: Option<&'static str>,
-    /// The round trip between this node and the member; `None` if they are not connected.
-    round_trip_ms: Option<f64>,
-    /// How far its clock is ahead of this node's clock; for this node itself, how far it is ahead
-    /// of the other members' clocks.
-    clock_skew_ms: Option<i64>,
-    /// How many calls it owns, approximately.
-    calls: u64,
-    /// How many events per second its switches send, approximately.
-    events_per_second: u64,
-    switches: Vec<MemberSwitch<'a>>,
-    /// When it joined, in Unix milliseconds, by the clock of the member that let it join.
-    enrolled_at_ms: u64,
-}
-
-/// A member that this node has not heard from since it started.
-#[derive(Serialize)]
-struct UnheardMember<'a> {
-    id: String,
-    name: &'a str,
-    state: &'static str,
-    local: bool,
-    role: &'static str,
-    enrolled_at_ms: u64,
-}
-
 /// An entry of the list.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum Entry<'a> {
-    Heard(Box<MemberEntry<'a>>),
+    Heard(Box<MemberEntry>),
     Unheard(UnheardMember<'a>),
-}
-
-/// A member's connection to a switch.
-#[derive(Serialize)]
-struct MemberSwitch<'a> {
-    name: &'a str,
-    link: &'static str,
-    /// Why the member cannot reach the switch, if it cannot.
-    trouble: Option<&'static str>,
 }
 
 /// `GET /v2/cluster/members`
@@ -140,7 +80,7 @@ async fn members(State(state): State<Arc<ApiState>>) -> Result<Success, Failure>
                 if id == local { own_skew_ms } else { link.and_then(|link| link.clock_skew_ms) };
             entry.issues_certificates = (id == local).then(|| state.cluster.authority_id().is_ok());
             entry.copied = (id == local).then(|| state.cluster.is_copied());
-            entry.disk = state.cluster.storage_fault(id).map(Storage::word);
+            entry.disk = state.cluster.storage_fault(id).map(|fault| fault.word().into());
             entry.wire_version = state.cluster.wire_version(id);
             Entry::Heard(Box::new(entry))
         }
@@ -156,70 +96,39 @@ async fn members(State(state): State<Arc<ApiState>>) -> Result<Success, Failure>
     Success::ok(&entries.collect::<Vec<_>>())
 }
 
-fn member_entry(member: &Member, local: NodeId, enrolled_at_ms: u64) -> MemberEntry<'_> {
+fn member_entry(member: &Member, local: NodeId, enrolled_at_ms: u64) -> MemberEntry {
     let switches = member.switches.iter();
     MemberEntry {
         id: member.id.to_string(),
-        name: &member.name,
-        state: member.state.word(),
+        name: member.name.clone(),
+        state: member.state.word().into(),
         local: member.id == local,
-        role: member.role.word(),
-        address: member.address.as_deref(),
+        role: member.role.word().into(),
+        address: member.address.clone(),
         via: member.via.iter().map(NodeId::to_string).collect(),
-        api_address: member.api_address.as_deref(),
-        zone: &member.zone,
+        api_address: member.api_address.clone(),
+        zone: member.zone.clone(),
         weight: member.weight,
-        version: &member.version,
+        version: member.version.clone(),
         wire_version: None,
         started_at_ms: member.started_at_ms,
-        certificate_expires_at_ms: member.certificate_expires_at_ms,
+        certificate_expires_at_ms: Some(member.certificate_expires_at_ms),
         issues_certificates: None,
         copied: None,
         disk: None,
         round_trip_ms: None,
         clock_skew_ms: None,
-        calls: member.load.calls,
-        events_per_second: member.load.events_per_second,
+        calls: Some(member.load.calls),
+        events_per_second: Some(member.load.events_per_second),
         switches: switches
             .map(|fact| MemberSwitch {
-                name: &fact.name,
-                link: fact.link.word(),
-                trouble: fact.trouble.map(SwitchTrouble::word),
+                name: fact.name.clone(),
+                link: fact.link.word().into(),
+                trouble: fact.trouble.map(|trouble| trouble.word().into()),
             })
             .collect(),
         enrolled_at_ms,
     }
-}
-
-/// A switch in the list.
-#[derive(Debug, PartialEq, Eq, Serialize)]
-struct SwitchEntry<'a> {
-    name: &'a str,
-    zone: &'a str,
-    /// The address that the attached node uses, or that any node uses if none is attached. Empty
-    /// if only its keeper knows it.
-    address: &'a str,
-    /// `managed`, `added` or `configured`.
-    origin: &'static str,
-    /// The member on whose machine a managed switch runs.
-    home: Option<String>,
-    /// Whether the node that sent the response is an edge of another zone.
-    is_foreign: bool,
-    /// `attached`; `detached` if nodes can reach it but none is attached yet. If no node can reach
-    /// it, the reason: `shut_down`, `crashed`, `silent`, `refused`, `not_running`, `unusable`,
-    /// `machine_down`, or `unreachable` if no node knows the reason.
-    state: &'static str,
-    attached_to: Option<String>,
-    /// How the switch rejects outdated commands: `strict`, `snippet` or `none`.
-    fence: Option<&'static str>,
-    /// When the attached node last noticed a restart, in Unix milliseconds.
-    restarted_at_ms: Option<u64>,
-    /// All nodes that can reach it.
-    reachable_from: Vec<String>,
-    /// Whether proxies send it no new phones and calls.
-    is_drained: bool,
-    /// The SIP profiles that should be running, and are not.
-    profiles_down: Vec<String>,
 }
 
 /// `GET /v2/cluster/switches`
@@ -232,36 +141,41 @@ async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure
     let controls = catalog.controls(&members, state.cluster.local());
     let mut entries: Vec<_> = controls.iter().map(switch_entry).collect();
     for entry in &mut entries {
-        entry.is_drained = drained.contains(entry.name);
-        entry.profiles_down = reports.remove(entry.name).unwrap_or_default().profiles_down;
+        entry.is_drained = drained.contains(&entry.name);
+        entry.profiles_down = reports.remove(&entry.name).unwrap_or_default().profiles_down;
     }
     Success::ok(&entries)
 }
 
-fn switch_entry<'a>(control: &Control<'a>) -> SwitchEntry<'a> {
+fn switch_entry(control: &Control<'_>) -> Switch {
     let (switch, attached) = (control.switch, control.attached());
     let reachable_from: Vec<_> = control.connected().map(|(it, _)| it.id.to_string()).collect();
     let mut facts = attached.iter().chain(&control.links).map(|(_, fact)| *fact);
-    SwitchEntry {
-        name: &switch.name,
-        zone: &switch.zone,
-        address: facts.find(|fact| !fact.is_through_keeper()).map_or("", |fact| &fact.address),
-        origin: match switch.origin {
-            Origin::Managed(_) => "managed",
-            Origin::Added => "added",
-            Origin::Configured => "configured",
-        },
+    let origin = match switch.origin {
+        Origin::Managed(_) => "managed",
+        Origin::Added => "added",
+        Origin::Configured => "configured",
+    };
+    let state = match attached {
+        Some(_) => "attached",
+        None if !reachable_from.is_empty() => "detached",
+        // An edge that is cut off cannot tell.
+        None if control.is_machine_down() && !control.is_foreign => "machine_down",
+        None => control.trouble().map_or(SwitchLink::Unreachable.word(), SwitchTrouble::word),
+    };
+    Switch {
+        name: switch.name.clone(),
+        zone: switch.zone.clone(),
+        address: facts
+            .find(|fact| !fact.is_through_keeper())
+            .map_or("", |fact| &fact.address)
+            .into(),
+        origin: origin.into(),
         home: switch.home().map(|home| home.to_string()),
         is_foreign: control.is_foreign,
-        state: match attached {
-            Some(_) => "attached",
-            None if !reachable_from.is_empty() => "detached",
-            // An edge that is cut off cannot tell.
-            None if control.is_machine_down() && !control.is_foreign => "machine_down",
-            None => control.trouble().map_or(SwitchLink::Unreachable.word(), SwitchTrouble::word),
-        },
+        state: state.into(),
         attached_to: attached.map(|(member, _)| member.id.to_string()),
-        fence: attached.and_then(|(_, fact)| fact.fence).map(Fence::word),
+        fence: attached.and_then(|(_, fact)| fact.fence).map(|fence| fence.word().into()),
         restarted_at_ms: attached.and_then(|(_, fact)| fact.restarted_at_ms),
         reachable_from,
         is_drained: false,
@@ -273,12 +187,6 @@ fn switch_entry<'a>(control: &Control<'a>) -> SwitchEntry<'a> {
 #[cfg(feature = "console")]
 async fn failover(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     Success::ok(&state.failover.machines().await?)
-}
-
-/// The reply to an API command.
-#[derive(Serialize)]
-struct SwitchApiResult {
-    result: String,
 }
 
 /// `POST /v2/cluster/switches/{name}/api`
@@ -311,11 +219,14 @@ mod tests {
         ]);
         let all = Switches::of(["a", "b", "gone"].map(|it| listed(it, Origin::Configured)).into());
         let entries: Vec<_> = all.controls(&members, id(2)).iter().map(switch_entry).collect();
-        let seen: Vec<_> = entries.iter().map(|entry| (entry.state, entry.address)).collect();
+        let seen: Vec<_> = entries.iter().map(|entry| (&*entry.state, &*entry.address)).collect();
         assert_eq!(seen, [("attached", "two"), ("detached", "two"), ("unreachable", "one")]);
         assert_eq!(entries[0].attached_to, Some(id(2).to_string()));
         assert_eq!(entries[0].reachable_from, [id(2).to_string(), id(3).to_string()]);
-        assert_eq!((entries[0].fence, entries[1].fence), (Some("strict"), None));
+        assert_eq!(
+            (entries[0].fence.as_deref(), entries[1].fence.as_deref()),
+            (Some("strict"), None)
+        );
         assert_eq!(entries[1].attached_to, None);
     }
 
@@ -330,7 +241,7 @@ mod tests {
             let entries = all.controls(&members, id(node)).into_iter().map(|it| switch_entry(&it));
             entries.map(|it| (it.name, it.state, it.is_foreign)).collect::<Vec<_>>()
         };
-        assert_eq!(seen_by(2), [("off", "machine_down", false)]);
-        assert_eq!(seen_by(3), [("off", "unreachable", true)]);
+        assert_eq!(seen_by(2), [("off".into(), "machine_down".into(), false)]);
+        assert_eq!(seen_by(3), [("off".into(), "unreachable".into(), true)]);
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
-use serde::Serialize;
+use fipple_rest::operator::{Zone, ZoneAccount, ZoneAccounts};
 
 use crate::api::http::body::{Data, RequestData};
 use crate::api::http::idempotency::NoKey;
@@ -14,7 +14,7 @@ use crate::api::http::path::Names;
 use crate::api::http::route::{Content, Route, route};
 use crate::api::state::ApiState;
 use crate::cluster::{Role, Terms, tokens};
-use crate::pbx::accounts::zones::{ZoneAccount, ZoneChange};
+use crate::pbx::accounts::zones::ZoneChange;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -32,13 +32,6 @@ impl RequestData for ZoneChange {
     const EXAMPLE: &'static str = r#"{"data":{"add":["Office"]}}"#;
 }
 
-#[derive(Serialize)]
-struct Zone {
-    name: String,
-    edges: Vec<String>,
-    accounts: Vec<ZoneAccount>,
-}
-
 /// The zones that have a member, an account, or a token from this node.
 fn names(state: &ApiState) -> BTreeSet<String> {
     let mut names: BTreeSet<_> = state.documents.accounts_by_zone().into_keys().collect();
@@ -52,7 +45,7 @@ async fn zone(state: &ApiState, name: String) -> Zone {
     let members = state.cluster.members().borrow().clone();
     let edges = members.all.values().filter(|it| it.role == Role::Edge && it.zone == name);
     let edges = edges.map(|edge| edge.name.clone()).collect();
-    Zone { accounts: state.accounts.in_zone(&name).await, edges, name }
+    Zone { accounts: ZoneAccounts(state.accounts.in_zone(&name).await), edges, name }
 }
 
 /// `GET /v2/cluster/zones`

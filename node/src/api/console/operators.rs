@@ -2,6 +2,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_rest::operator::{self, Invitation};
 use serde_json::json;
 
 use super::listener;
@@ -42,17 +43,17 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET /v2/operators`
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let names = request.state.accounts.operators().await?;
-    let all: Vec<_> = names.iter().map(|name| json!({ "name": name })).collect();
+    let all: Vec<_> = names.into_iter().map(|name| operator::Operator { name }).collect();
     Ok(Success::ok(&all)?.into_response())
 }
 
 /// `POST /v2/operators/invitation`
 async fn invite(request: AccountRequest) -> Result<Response, Failure> {
-    let invitation = json!({
-        "code": request.state.accounts.invite().await?,
-        "valid_minutes": INVITATION_MINUTES,
-        "https_url": listener::url(&request.state),
-    });
+    let invitation = Invitation {
+        code: request.state.accounts.invite().await?,
+        valid_minutes: INVITATION_MINUTES,
+        https_url: listener::url(&request.state),
+    };
     Ok(Success::ok(&invitation)?.status(StatusCode::CREATED).into_response())
 }
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode};
+use fipple_rest::operator::{RestoreDestination, WantedAudio};
 use futures_util::{StreamExt, stream};
 use serde::Deserialize;
-use serde_json::json;
 use serde_json::value::RawValue;
 
 use super::documents::Parameters;
@@ -88,12 +88,12 @@ async fn destination(
     State(state): State<Arc<ApiState>>,
     Parameters(origin): Parameters<Origin>,
 ) -> Result<Success, Failure> {
-    Success::ok(&json!({
-        "takes_everything": state.cluster.is_full(state.cluster.local()),
-        "is_same_cluster": origin.is_same_cluster(&state),
-        "record_days": state.retention.rules().record_days,
-        "is_alone": state.cluster.registry().borrow().members().count() == 1,
-    }))
+    Success::ok(&RestoreDestination {
+        takes_everything: state.cluster.is_full(state.cluster.local()),
+        is_same_cluster: origin.is_same_cluster(&state),
+        record_days: Some(state.retention.rules().record_days),
+        is_alone: state.cluster.registry().borrow().members().count() == 1,
+    })
 }
 
 #[derive(Deserialize)]
@@ -130,7 +130,7 @@ async fn wants_audio(
     State(state): State<Arc<ApiState>>,
     Names((database, hash)): Names<(String, String)>,
 ) -> Result<Success, Failure> {
-    Success::ok(&json!({ "wanted": state.backup.wants_audio(&database, &hash).await? }))
+    Success::ok(&WantedAudio { wanted: state.backup.wants_audio(&database, &hash).await? })
 }
 
 /// `POST /v2/restore/audio/{database}/{hash}`
@@ -149,5 +149,5 @@ async fn restore_audio(
     if wanted {
         state.sounds.keep(&database, &content).await?;
     }
-    Success::ok(&json!({ "wanted": wanted }))
+    Success::ok(&WantedAudio { wanted })
 }

@@ -9,8 +9,12 @@ use axum::http::header::IF_MATCH;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use fipple_crdt::{Contested, Edit, Entry, PastChange, Revision, Write};
+use fipple_rest::operator::{
+    ChangedDocument, ContestedDocument, ContestedField, DatabaseCopy, Document, DocumentChange,
+    FieldWrite,
+};
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, timeout_at};
@@ -92,7 +96,7 @@ pub(crate) fn routes() -> Vec<Route> {
             earlier,
             "Show an earlier version of a document",
         )
-        .returns(Content::Data("Document"))
+        .returns(Content::Data("Fields"))
         .errors(&[400, 404, 429, 503]),
         route(
             Method::POST,
@@ -100,7 +104,7 @@ pub(crate) fn routes() -> Vec<Route> {
             restore,
             "Restore an earlier version of a document",
         )
-        .returns(Content::Data("Document"))
+        .returns(Content::Data("Fields"))
         .errors(&[400, 404, 409, 429, 503]),
         route(
             Method::GET,
@@ -191,22 +195,12 @@ async fn databases(
     Ok(Success::ok(&names)?.next(next))
 }
 
-/// A document in a list.
-#[derive(Serialize)]
-struct DocumentEntry {
-    id: String,
-    revision: String,
-    fields: Box<RawValue>,
-}
-
-impl DocumentEntry {
-    fn new(entry: &Entry) -> Result<Self, Failure> {
-        Ok(Self {
-            id: entry.document.clone(),
-            revision: entry.revision.to_string(),
-            fields: shown(entry)?,
-        })
-    }
+fn listed(entry: &Entry) -> Result<Document<Box<RawValue>>, Failure> {
+    Ok(Document {
+        id: entry.document.clone(),
+        revision: entry.revision.to_string(),
+        fields: shown(entry)?,
+    })
 }
 
 /// The fields of a document, with `(secret)` in place of secrets.
@@ -227,7 +221,7 @@ pub(crate) async fn list(
     let entries = state.documents.list(&database, page.after, limit).await?;
     // A page with large documents has fewer than `limit`, so there may always be another page.
     let next = entries.last().map(|last| last.document.clone());
-    let entries = entries.iter().map(DocumentEntry::new).collect::<Result<Vec<_>, _>>()?;
+    let entries = entries.iter().map(listed).collect::<Result<Vec<_>, _>>()?;
     Ok(Success::ok(&entries)?.next(next))
 }
 
@@ -340,29 +334,6 @@ async fn write(
     Ok(Success::ok(&fields)?.revision(revision.to_string()))
 }
 
-/// A change in the history of a document.
-#[derive(Serialize)]
-struct ChangeEntry {
-    /// Names it in the request for the document as it was.
-    id: String,
-    author: String,
-    /// The author's name, if it is still a member.
-    author_name: Option<String>,
-    time_ms: Option<u64>,
-    /// Whether any value from it is still in the document.
-    counts: bool,
-    deleted: bool,
-    writes: Vec<WriteEntry>,
-}
-
-/// One value that was written or removed.
-#[derive(Serialize)]
-struct WriteEntry {
-    path: Vec<String>,
-    removed: bool,
-    value: Option<Value>,
-}
-
 /// `GET /v2/databases/{database}/documents/{document}/history`
 async fn history(
     State(state): State<Arc<ApiState>>,
@@ -373,8 +344,8 @@ async fn history(
         return Err(fipple_crdt::Error::NotFound { database, document }.into());
     }
     let members = state.cluster.members().borrow().clone();
-    let entries =
-        changes.into_iter().map(|PastChange { id, author, time_ms, counts, writes }| ChangeEntry {
+    let entries = changes.into_iter().map(|PastChange { id, author, time_ms, counts, writes }| {
+        DocumentChange {
             id: id.to_string(),
             author: author.to_string(),
             author_name: members.all.get(&author).map(|member| member.name.clone()),
@@ -384,13 +355,14 @@ async fn history(
             writes: writes
                 .into_iter()
                 .filter(|(path, _)| !path.is_empty())
-                .map(|(path, value)| WriteEntry {
+                .map(|(path, value)| FieldWrite {
                     removed: value.is_none(),
                     path,
-                    value: value.map(crate::store::documents::redacted),
+                    value: value.map(crate::store::documents::redacted).unwrap_or_default(),
                 })
                 .collect(),
-        });
+        }
+    });
     Success::ok(&entries.collect::<Vec<_>>())
 }
 
@@ -430,38 +402,15 @@ async fn restore(
     get(State(state), Names((database, document))).await
 }
 
-/// A document in which people have written different values to the same field at the same time.
-#[derive(Serialize)]
-struct ContestedEntry {
-    database: String,
-    document: String,
-    fields: Vec<ContestedField>,
-}
-
-#[derive(Serialize)]
-struct ContestedField {
-    path: Vec<String>,
-    /// All values. The last one counts.
-    values: Vec<Value>,
-}
-
 /// `GET /v2/cluster/contested-fields`
 async fn contested(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let contested = state.documents.contested().await?.into_iter();
-    let contested = contested.map(|Contested { database, document, fields }| ContestedEntry {
+    let contested = contested.map(|Contested { database, document, fields }| ContestedDocument {
         database,
         document,
         fields: fields.into_iter().map(|(path, values)| ContestedField { path, values }).collect(),
     });
     Success::ok(&contested.collect::<Vec<_>>())
-}
-
-/// The result of copying a database.
-#[derive(Serialize)]
-struct PulledEntry {
-    /// The name of the member that sent the copy.
-    from: String,
-    documents: usize,
 }
 
 /// `POST /v2/databases/{database}/copy`
@@ -474,7 +423,7 @@ async fn copy(
     let members = state.cluster.members().borrow().clone();
     let from =
         members.all.get(&from).map_or_else(|| from.to_string(), |member| member.name.clone());
-    Success::ok(&PulledEntry { from, documents })
+    Success::ok(&DatabaseCopy { from, documents })
 }
 
 /// Selects changes of a database.
@@ -488,14 +437,6 @@ pub(crate) struct Since {
     /// How long to wait for a change if there is none.
     #[serde(default)]
     wait_seconds: u64,
-}
-
-/// A document that has changed.
-#[derive(Serialize)]
-struct ChangedDocument {
-    sequence: u64,
-    id: String,
-    deleted: bool,
 }
 
 /// `GET /v2/databases/{database}/changes`

@@ -4,13 +4,12 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::{AudioFormat, DocumentFormat};
 
 use crate::api::http::idempotency::NoKey;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::{Content, Route, route};
 use crate::api::state::ApiState;
-use crate::pbx::media::Migration;
 use crate::store::documents::FormatState;
 
 pub(crate) const ROUTE: &str = "/v2/cluster/document-format";
@@ -29,22 +28,6 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-#[derive(Default, Deserialize, Serialize)]
-pub(crate) struct Formats {
-    pub(crate) format: u32,
-    pub(crate) newest: u32,
-    pub(crate) behind: Vec<String>,
-    /// None from an older node.
-    pub(crate) audio: Option<AudioFormat>,
-}
-
-#[derive(Deserialize, Serialize)]
-pub(crate) struct AudioFormat {
-    pub(crate) is_upgraded: bool,
-    pub(crate) behind: Vec<String>,
-    pub(crate) migration: Option<Migration>,
-}
-
 async fn show(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let FormatState { format, newest, behind } = state.documents.format();
     let audio = AudioFormat {
@@ -52,7 +35,7 @@ async fn show(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
         behind: state.documents.members_without_audio_files(),
         migration: state.sounds.store_state().migration,
     };
-    Success::ok(&Formats { format, newest, behind, audio: Some(audio) })
+    Success::ok(&DocumentFormat { format, newest, behind, audio: Some(audio) })
 }
 
 async fn upgrade(state: State<Arc<ApiState>>, _: NoKey) -> Result<Success, Failure> {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::Method;
 use fipple_callflow::engine::text;
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::RestoredDocument;
+use serde::Deserialize;
 
 use super::documents::Parameters;
 use crate::Error;
@@ -68,19 +69,6 @@ impl RequestData for Restore {
     );
 }
 
-/// What happened to a document, or would happen.
-#[derive(Serialize)]
-struct RestoredEntry {
-    database: String,
-    document: String,
-    outcome: Option<Restored>,
-    /// Why it could not be restored.
-    error: Option<String>,
-    /// What the operator should know about it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    note: Option<String>,
-}
-
 /// `POST /v2/restore`
 async fn restore(
     State(state): State<Arc<ApiState>>,
@@ -133,7 +121,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    async fn entry(&self, mut saved: SavedDocument) -> RestoredEntry {
+    async fn entry(&self, mut saved: SavedDocument) -> RestoredDocument {
         let (outcome, note, error) = match self.restore(&mut saved).await {
             Ok((outcome, note)) => (Some(outcome), note, None),
             Err(error) => (None, None, Some(error.to_string())),
@@ -143,7 +131,13 @@ impl Run<'_> {
             "" => why.to_owned(),
             name => format!("{why} ({} {name:?})", text(&saved.fields, TYPE_INDEX)),
         });
-        RestoredEntry { database: saved.database, document: saved.document, outcome, error, note }
+        RestoredDocument {
+            database: saved.database,
+            document: saved.document,
+            outcome,
+            error,
+            note,
+        }
     }
 
     async fn restore(

@@ -192,6 +192,23 @@ mod tests {
         }
     }
 
+    #[tokio::test]
+    async fn the_command_line_reads_the_fields_next_to_data() {
+        let read = async |response: Response| {
+            let body = axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap();
+            fipple_rest::read::<fipple_rest::Envelope>(&serde_json::from_slice(&body).unwrap())
+                .unwrap()
+        };
+        let unanswered = vec![fipple_rest::UnansweredNode { id: "1".into(), name: None }];
+        let success = Success::ok(&()).unwrap().revision("r".into()).next(Some("n".into()));
+        let page =
+            read(render_success(&success.gaps(Gaps { unanswered, truncated: true }), "")).await;
+        assert_eq!((page.revision.as_deref(), page.next.as_deref()), (Some("r"), Some("n")));
+        assert_eq!((page.unanswered.len(), page.truncated), (1, true));
+        let failure = Failure::new(axum::http::StatusCode::CONFLICT, "conflict", "No.");
+        assert_eq!(read(render_failure(&failure, "")).await.message.as_deref(), Some("No."));
+    }
+
     #[test]
     fn only_request_ids_that_are_safe_to_log_are_accepted() {
         let id_for = |sent: &str| {

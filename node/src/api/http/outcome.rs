@@ -3,6 +3,7 @@
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use fipple_rest::UnansweredNode;
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
@@ -26,13 +27,6 @@ pub(crate) struct Gaps {
     pub(crate) unanswered: Vec<UnansweredNode>,
     /// Whether there are more entries than one response can hold.
     pub(crate) truncated: bool,
-}
-
-/// A node that did not answer in time.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct UnansweredNode {
-    pub(crate) id: String,
-    pub(crate) name: Option<String>,
 }
 
 impl Success {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_crdt::{Edit, Write};
+use fipple_rest::operator::{AddedSwitch, RemovedSwitch};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -93,7 +94,8 @@ async fn add(
     let sip = Sip { trunks: new.sip, phones: new.sip_internal, ..Sip::default() };
     let warnings = warnings(&state, &config).await;
     let SwitchConfig { name, zone, address, password, .. } = config;
-    let answer = json!({ "name": name, "zone": zone, "address": address, "warnings": warnings });
+    let answer =
+        AddedSwitch { name: name.clone(), zone: zone.clone(), address: address.clone(), warnings };
     let added_at_ms = known.map_or(state.host.clock.unix_ms(), |known| known.since_ms);
     let mut document = json!(Added { address, zone, sip, added_at_ms });
     document[TYPE_INDEX] = ADDED.into();
@@ -165,7 +167,7 @@ async fn remove(
     if let Some(local) = state.notices.local_switch.as_ref().filter(|local| local.name == name) {
         check_idle(&state, &name).await?;
         local.remove()?;
-        return Success::ok(&json!({ "name": name, "was_managed": true }));
+        return Success::ok(&RemovedSwitch { name, was_managed: true });
     }
     let how = match state.catalog.now().get(&name).map(|switch| switch.origin) {
         Some(Origin::Added) => None,
@@ -186,7 +188,7 @@ async fn remove(
     let id = format!("{ADDED_PREFIX}{name}");
     state.documents.write(Write::new(CLUSTER_DATABASE, id, Edit::Delete)).await?;
     choices::drain(&state.documents, &name, false).await?;
-    Success::ok(&json!({ "name": name, "was_managed": false }))
+    Success::ok(&RemovedSwitch { name, was_managed: false })
 }
 
 /// Refuses to abandon calls, whose CDRs and voicemail nobody would collect. A dead switch has none.

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_rest::operator::ManagedSwitch;
 use futures_util::future::try_join_all;
+use serde_json::json;
 use tokio::time::sleep;
 
 use crate::Error;
@@ -18,7 +20,6 @@ use crate::pbx::carriers::Carriers;
 use crate::pbx::catalog::{Listed, Switches};
 use crate::services::managed::LocalSwitch;
 use crate::services::managed::document::{self, Place};
-use crate::services::managed::report::ManagedSwitch;
 use crate::services::managed::settings::{Invalid, Settings};
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -71,6 +72,7 @@ async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
     };
     let (status, is_applying) = seen.unzip();
     let (is_local, is_applying) = (local.is_some(), is_applying.unwrap_or_default());
+    let (settings, status) = (json!(settings), status.map(Into::into));
     Ok(ManagedSwitch { name: name.into(), settings, is_local, status, is_applying })
 }
 

@@ -170,8 +170,3 @@ fn name_gaps(summary: &Summary) {
 fn incomplete(action: &str) -> Error {
     Error::io(action)(io::Error::other("it is incomplete, as described above"))
 }
-
-/// Reads `data` of a node's answer.
-fn understood<T: serde::de::DeserializeOwned>(data: Value) -> Result<T, Error> {
-    serde_json::from_value(data).map_err(|it| Error::io("understand the node's answer")(it.into()))
-}

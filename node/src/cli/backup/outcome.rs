@@ -1,22 +1,11 @@
 //! What a restore has done, or would do.
 
-use serde::{Deserialize, Serialize};
-
-use crate::store::documents::Restored;
+use fipple_rest::operator::{Restored, RestoredDocument};
+use serde::Serialize;
 
 /// How many documents of each kind are named.
 const EXAMPLES_MAX: usize = 10;
 const PROBLEMS_MAX: usize = 1_000;
-
-/// A node's answer about one document.
-#[derive(Deserialize)]
-pub(super) struct Answer {
-    database: String,
-    document: String,
-    outcome: Option<Restored>,
-    error: Option<String>,
-    note: Option<String>,
-}
 
 #[derive(Default, Serialize)]
 pub(super) struct Outcome {
@@ -42,7 +31,8 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    pub(super) fn count(&mut self, Answer { database, document, outcome, error, note }: Answer) {
+    pub(super) fn count(&mut self, restored: RestoredDocument) {
+        let RestoredDocument { database, document, outcome, error, note } = restored;
         let name = format!("{database} {document}");
         let explained = |why| format!("{name}: {why}");
         self.notes.extend(note.filter(|_| self.notes.len() < PROBLEMS_MAX).map(explained));

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use fipple_rest::operator::RestoreDestination;
+use fipple_rest::read;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -12,13 +14,13 @@ use super::place::{Found, Place};
 use super::sending::Order;
 #[cfg(managed)]
 use super::successor::Inheritance;
-use super::{incomplete, name_gaps, understood};
+use super::{incomplete, name_gaps};
 use crate::Error;
 use crate::cli::client::{Client, segment};
 use crate::cli::files;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::counted;
-use crate::services::backup::{Head, Item, Machine, Source, Summary, check};
+use crate::services::backup::{Head, Item, Machine, Source, Summary, Tally, check};
 use crate::store::documents::BackupKeys;
 use crate::store::journal::{day_of, time_text};
 
@@ -44,16 +46,6 @@ pub(in crate::cli) struct Restore {
     /// Do not ask
     #[arg(long)]
     yes: bool,
-}
-
-/// What a node says about itself. The default is one that restores only documents.
-#[derive(Default, Deserialize)]
-#[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only a server replaces a machine"))]
-struct Destination {
-    takes_everything: bool,
-    is_same_cluster: bool,
-    is_alone: bool,
-    record_days: Option<u16>,
 }
 
 #[derive(Default, Deserialize)]
@@ -85,11 +77,12 @@ pub(in crate::cli) async fn run(data_dir: &Path, wanted: Restore, json: bool) ->
         return Box::pin(super::empty_machine::restore(data_dir, plan)).await;
     }
     let client = Client::open(data_dir)?;
-    let own_keys = understood(client.get("/v2/backup/keys").await?)?;
+    let own_keys = read(&client.get("/v2/backup/keys").await?)?;
     let mut plan = Plan::read(wanted, own_keys, json).await?;
-    let destination: Destination = match client.get(&plan.path()).await {
-        Err(Error::Answer { status: 405, .. }) => Destination::default(),
-        answer => understood(answer?)?,
+    let destination = match client.get(&plan.path()).await {
+        // Such a node restores only documents.
+        Err(Error::Answer { status: 405, .. }) => RestoreDestination::default(),
+        answer => read(&answer?)?,
     };
     #[cfg(feature = "server")]
     let replaces = plan.wanted.machine.is_some()

@@ -4,15 +4,18 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
+use fipple_rest::read;
 use serde_json::json;
 
-use super::{incomplete, name_gaps, summary_json, understood};
+use super::{incomplete, name_gaps, summary_json};
 use crate::Error;
 use crate::cli::belonging::write_secret;
 use crate::cli::client::{Client, Download, segment};
 use crate::cli::files::{self, Saving};
 use crate::cli::output::{print, print_json};
-use crate::services::backup::{Audio, FileOutput, Input, Reader, Source, Summary, retrying, write};
+use crate::services::backup::{
+    Audio, FileOutput, Input, Reader, Source, Summary, Tally, retrying, write,
+};
 
 const NEVER_SAVED: &str =
     "not in any backup: calls in progress, unsent webhooks and emails, and the nodes' own keys";
@@ -42,7 +45,7 @@ impl Input for NodeInput {
     }
 
     async fn keys(&mut self) -> Result<Vec<String>, Error> {
-        understood(self.client.get("/v2/backup/keys").await?)
+        Ok(read(&self.client.get("/v2/backup/keys").await?)?)
     }
 }
 

@@ -4,18 +4,19 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use fipple_rest::operator::{BackupHealth, BackupSchedule, BackupStatus};
+use fipple_rest::read;
 use hyper::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::understood;
 use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::{counted, moment};
 use crate::services::backup::target::{Credentials, is_claimed, is_folder};
 use crate::services::backup::{ObjectStore, Summary};
-use crate::services::backup_schedule::{Health, Job, Setup, Status, Timing};
+use crate::services::backup_schedule::Setup;
 
 const SCHEDULE: &str = "/v2/backup/schedule";
 
@@ -74,17 +75,20 @@ pub(super) struct Schedule {
 }
 
 pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result<(), Error> {
-    let status = match command {
+    let response = match command {
         Command::Schedule(wanted) => return show(client, &schedule(client, wanted).await?, json),
         Command::Run { verify } => match run_job(client, "/v2/backup/run").await? {
-            saved if !verify || saved.health == Health::Failing => saved,
+            saved if !verify || read::<BackupStatus>(&saved)?.health == BackupHealth::Failing => {
+                saved
+            }
             _ => run_job(client, "/v2/backup/verify").await?,
         },
         Command::Status => status(client).await?,
     };
-    show(client, &status, json)?;
+    show(client, &response, json)?;
+    let status: BackupStatus = read(&response)?;
     match status.health {
-        Health::Ok => Ok(()),
+        BackupHealth::Ok => Ok(()),
         _ => Err(failure(status.problem.unwrap_or_else(|| "there is no backup yet".to_owned()))),
     }
 }
@@ -95,25 +99,26 @@ fn failure(message: String) -> Error {
     Error::Answer { status: 502, code: "backup".to_owned(), message }
 }
 
-async fn status(client: &Client) -> Result<Status, Error> {
-    understood(client.get("/v2/backup/status").await?)
+async fn status(client: &Client) -> Result<Value, Error> {
+    client.get("/v2/backup/status").await
 }
 
-async fn run_job(client: &Client, path: &str) -> Result<Status, Error> {
-    let mut latest: Status = understood(client.send_for_data(Method::POST, path).await?)?;
-    while latest.job.is_some() {
+async fn run_job(client: &Client, path: &str) -> Result<Value, Error> {
+    let mut latest = client.send_for_data(Method::POST, path).await?;
+    while read::<BackupStatus>(&latest)?.job.is_some() {
         sleep(POLL).await;
         latest = status(client).await?;
     }
     Ok(latest)
 }
 
-async fn schedule(client: &Client, wanted: Schedule) -> Result<Status, Error> {
+async fn schedule(client: &Client, wanted: Schedule) -> Result<Value, Error> {
     let Schedule { target, recovery_key, every_hours, at, keep_days, take_over, yes, off } = wanted;
     if off {
-        return understood(client.send_for_data(Method::DELETE, SCHEDULE).await?);
+        return client.send_for_data(Method::DELETE, SCHEDULE).await;
     }
-    if status(client).await?.schedule.is_none() && (target.is_none() || recovery_key.is_none()) {
+    let current: BackupStatus = read(&status(client).await?)?;
+    if current.schedule.is_none() && (target.is_none() || recovery_key.is_none()) {
         return Err(Error::Usage(
             "name a target, and a file for the recovery key:\n  \
              fipple backup schedule TARGET --recovery-key FILE"
@@ -142,15 +147,16 @@ async fn schedule(client: &Client, wanted: Schedule) -> Result<Status, Error> {
         setup.recovery_key_saved =
             yes || agrees(question, "confirm that you have saved the recovery key")?;
     }
-    understood(client.put(SCHEDULE, json!(setup)).await?)
+    client.put(SCHEDULE, json!(setup)).await
 }
 
-fn show(client: &Client, status: &Status, json: bool) -> Result<(), Error> {
+fn show(client: &Client, response: &Value, json: bool) -> Result<(), Error> {
     if json {
-        return print_json(&json!(status));
+        return print_json(response);
     }
+    let status: BackupStatus = read(response)?;
     let now_ms = client.now_ms();
-    let mut lines = vec![format!("last backup   {}", overview(status, now_ms))];
+    let mut lines = vec![format!("last backup   {}", overview(&status, now_ms))];
     if let Some(last) = &status.last {
         lines.push(format!("contents      {}", last.summary));
         let left_out = last.summary.omissions.iter().chain(&last.summary.notes);
@@ -158,11 +164,11 @@ fn show(client: &Client, status: &Status, json: bool) -> Result<(), Error> {
     }
     lines.extend(status.verified_at_ms.map(|ms| format!("verified      {}", moment(ms, now_ms))));
     if let Some(schedule) = &status.schedule {
-        let Timing { every_hours, at, keep_days } = &schedule.timing;
+        let BackupSchedule { every_hours, at, keep_days, .. } = schedule;
         let (every, kept) = (counted(*every_hours, "hour"), counted(*keep_days, "day"));
-        let next = match (status.job, &status.running_on) {
-            (Some(Job::Backup), Some(node)) => format!("running on {node}"),
-            (Some(Job::Backup), None) => "starting".to_owned(),
+        let next = match (status.is_backing_up(), &status.running_on) {
+            (true, Some(node)) => format!("running on {node}"),
+            (true, None) => "starting".to_owned(),
             _ => moment(schedule.next_at_ms, now_ms),
         };
         lines.extend([
@@ -176,16 +182,16 @@ fn show(client: &Client, status: &Status, json: bool) -> Result<(), Error> {
 }
 
 /// The last backup in one line.
-pub(in crate::cli) fn overview(status: &Status, now_ms: u64) -> String {
+pub(in crate::cli) fn overview(status: &BackupStatus, now_ms: u64) -> String {
     let last = status.last.as_ref().map_or("none".to_owned(), |last| {
         let how = if last.is_manual { ", manual" } else { "" };
         format!("{} on {}{how}", moment(last.at_ms, now_ms), last.node)
     });
     let remark = match status.health {
-        Health::Overdue => " (OVERDUE)",
-        Health::Incomplete => " (INCOMPLETE)",
-        Health::Failing => " (FAILING)",
-        Health::Damaged => " (FAILED VERIFICATION)",
+        BackupHealth::Overdue => " (OVERDUE)",
+        BackupHealth::Incomplete => " (INCOMPLETE)",
+        BackupHealth::Failing => " (FAILING)",
+        BackupHealth::Damaged => " (FAILED VERIFICATION)",
         _ if status.schedule.is_none() => ". To schedule backups, run `fipple backup schedule`",
         _ => "",
     };
@@ -195,8 +201,8 @@ pub(in crate::cli) fn overview(status: &Status, now_ms: u64) -> String {
 /// Refuses a manual backup into a repository that another cluster has claimed.
 pub(super) async fn check_owner(client: &Client, store: &dyn ObjectStore) -> Result<(), Error> {
     // A node that has no schedules has claimed nothing.
-    let cluster = status(client).await.map(|status| status.cluster_id).unwrap_or_default();
-    is_claimed(store, &cluster).await.map(drop)
+    let BackupStatus { cluster_id, .. } = read(&status(client).await.unwrap_or_default())?;
+    is_claimed(store, &cluster_id).await.map(drop)
 }
 
 /// Tells the cluster about a manual backup. That is saved even if the node cannot note it.

@@ -1,18 +1,19 @@
 //! Sends a backup to a node, in requests of the largest size that it accepts.
 
 use axum::body::Bytes;
+use fipple_rest::operator::{RestoredDocument, RestoredLog, WantedAudio};
+use fipple_rest::read;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use super::outcome::{Answer, Outcome};
+use super::outcome::Outcome;
 use super::place::Found;
-use super::understood;
 use crate::Error;
 use crate::api::http::body::API_BODY_MAX_BYTES;
 use crate::cli::client::{Client, segment};
 use crate::services::backup::policy::goes_first;
-use crate::services::backup::{Audio, Item, Reader, Source, Summary, retrying};
+use crate::services::backup::{Audio, Item, Reader, Source, Summary, Tally, retrying};
 use crate::store::documents::{CLUSTER_DATABASE, SavedDocument, database_of};
 
 /// Bytes of a backup in one request: with its envelope fewer than `API_BODY_MAX_BYTES`.
@@ -122,11 +123,6 @@ impl Sender<'_> {
     }
 
     async fn flush(&mut self) -> Result<(), Error> {
-        #[derive(Deserialize)]
-        struct Adopted {
-            new: u64,
-            expired: u64,
-        }
         let (order, list) = (self.order, std::mem::take(&mut self.lines).join(","));
         self.bytes = 0;
         let (field, added) = match self.batch {
@@ -137,27 +133,23 @@ impl Sender<'_> {
                 let (keys, trial) = (json!(order.keys), self.is_trial);
                 let body =
                     format!(r#"{{"data":{{"documents":[{list}],"keys":{keys},"trial":{trial}}}}}"#);
-                let answers: Vec<Answer> = understood(order.post(order.path, body).await?)?;
+                let answers: Vec<RestoredDocument> = read(&order.post(order.path, body).await?)?;
                 answers.into_iter().for_each(|answer| self.outcome.count(answer));
                 return Ok(());
             }
         };
         let body = format!(r#"{{"data":{{"{field}":[{list}]}}}}"#);
-        let Adopted { new, expired } = understood(order.post("/v2/restore/log", body).await?)?;
-        *added += new;
-        self.outcome.expired += expired;
+        let RestoredLog { new, expired } = read(&order.post("/v2/restore/log", body).await?)?;
+        *added += new as u64;
+        self.outcome.expired += expired as u64;
         Ok(())
     }
 
     async fn audio(&mut self, audio: &Audio, reader: &mut Reader) -> Result<(), Error> {
-        #[derive(Deserialize)]
-        struct Need {
-            wanted: bool,
-        }
         self.flush().await?;
         let path =
             format!("/v2/restore/audio/{}/{}", segment(&audio.database), segment(&audio.hash));
-        let Need { wanted } = understood(retrying(|| self.order.client.get(&path)).await?)?;
+        let WantedAudio { wanted } = read(&retrying(|| self.order.client.get(&path)).await?)?;
         if wanted && let Some(content) = reader.audio(audio).await? {
             self.order.post(&path, content).await?;
             self.outcome.audio_files += 1;

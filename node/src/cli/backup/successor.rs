@@ -12,7 +12,7 @@ use super::restore::Plan;
 use super::settings::is_local;
 use crate::Error;
 use crate::cli::client::Client;
-use crate::cli::listings::list;
+use crate::cli::listings::all_switches;
 use crate::cli::{credit, files, setup, switch_settings};
 use crate::net::Host;
 use crate::services::backup::retrying;
@@ -95,7 +95,7 @@ impl Inheritance {
         let mut settings = self.settings.clone();
         settings.retain(|name, _| !chosen.contains_key(name));
         client.patch(&switch_settings::path(heir), settings.into()).await?;
-        switch_settings::verdict(&switch_settings::wait_until_applied(client, heir).await?)
+        switch_settings::verdict(&switch_settings::wait_until_applied(client, heir).await?.0)
     }
 
     /// Moves the prepaid credit, if no switch has the old name any more.
@@ -105,8 +105,8 @@ impl Inheritance {
         data_dir: &Path,
         heir: &str,
     ) -> Result<(), Error> {
-        let switches = client.get("/v2/cluster/switches").await?;
-        if heir != self.from && list(&switches).all(|switch| switch["name"] != *self.from) {
+        let switches = all_switches(client).await?;
+        if heir != self.from && switches.iter().all(|switch| switch.name != self.from) {
             retrying(|| credit::write_off_all(client, &self.from)).await?;
         }
         setup::open(data_dir)?.disk.remove(PENDING).map_err(Error::io(format!("remove {PENDING}")))

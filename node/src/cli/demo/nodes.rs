@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use fipple_rest::operator::Member;
+use fipple_rest::read;
 use serde::Serialize;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -344,9 +346,9 @@ fn end_of(log: &Path) -> String {
 
 /// The address at which the other nodes reach this one.
 pub(super) async fn seed_address(node: &Node) -> Result<String, Error> {
-    let members = node.client.get("/v2/cluster/members").await?;
-    let local = members.as_array().into_iter().flatten().find(|member| member["local"] == true);
-    let address = local.and_then(|member| member["address"].as_str()).unwrap_or_default();
+    let members: Vec<Member> = read(&node.client.get("/v2/cluster/members").await?)?;
+    let local = members.iter().find(|member| member.local);
+    let address = local.and_then(|member| member.address.as_deref()).unwrap_or_default();
     match address.parse::<SocketAddr>() {
         Ok(parsed) if parsed.port() != 0 => Ok(address.to_owned()),
         _ => {

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use fipple_rest::operator::{Channel, Member, Switch};
+use fipple_rest::read;
 
 use super::nodes::Nodes;
 use crate::Error;
@@ -35,22 +36,20 @@ impl ClusterView {
     pub(super) async fn seen_by(
         client: &crate::cli::terminal::client::Client,
     ) -> Result<Self, Error> {
-        let members = client.get("/v2/cluster/members").await?;
-        let switches = client.get("/v2/cluster/switches").await?;
+        let members: Vec<Member> = read(&client.get("/v2/cluster/members").await?)?;
+        let switches: Vec<Switch> = read(&client.get("/v2/cluster/switches").await?)?;
         let channels = client.get("/v2/channels").await?;
         let names: BTreeMap<_, _> =
-            list(&members).map(|one| (text(&one["id"]), text(&one["name"]))).collect();
-        let name = |id: &Value| names.get(id.as_str()?).cloned();
+            members.iter().map(|one| (one.id.clone(), one.name.clone())).collect();
+        let name = |id: Option<String>| names.get(&id?).cloned();
         let mut view = Self {
-            members: list(&members).map(|one| (text(&one["name"]), text(&one["state"]))).collect(),
-            attached: list(&switches)
-                .map(|one| (text(&one["name"]), name(&one["attached_to"])))
-                .collect(),
+            members: members.into_iter().map(|one| (one.name, one.state)).collect(),
+            attached: switches.into_iter().map(|one| (one.name, name(one.attached_to))).collect(),
             owned: BTreeMap::new(),
         };
-        for channel in list(&channels) {
-            if let Some(owner) = name(&channel["owner"]) {
-                view.owned.entry(owner).or_default().push(text(&channel["uuid"]));
+        for channel in read::<Vec<Channel<'_>>>(&channels)? {
+            if let Some(owner) = name(channel.owner) {
+                view.owned.entry(owner).or_default().push(channel.uuid.to_owned());
             }
         }
         Ok(view)
@@ -73,12 +72,4 @@ impl ClusterView {
         let attached = self.attached.values().filter(|to| to.is_some()).count();
         (alive, attached) == (nodes, switches)
     }
-}
-
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
-}
-
-fn text(value: &Value) -> String {
-    value.as_str().unwrap_or_default().to_owned()
 }

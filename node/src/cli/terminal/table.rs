@@ -44,6 +44,11 @@ pub(crate) fn counted(number: u64, noun: &str) -> String {
 }
 
 /// The text of a cell; a dash if it is empty.
+pub(crate) fn cell(text: &str) -> String {
+    if text.is_empty() { "-" } else { text }.to_owned()
+}
+
+/// The text of a cell; a dash if there is none.
 pub(crate) fn or_dash(text: Option<impl ToString>) -> String {
     text.map_or_else(|| "-".to_owned(), |text| text.to_string())
 }

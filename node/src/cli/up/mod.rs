@@ -9,13 +9,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use fipple_rest::operator::Switch;
+use serde_json::json;
 use tokio::time::{sleep, timeout};
 
 use super::backup::empty_machine::check_finished;
 use super::backup::successor::Inheritance;
 use super::client::Client;
-use super::listings::list;
+use super::listings::all_switches;
 use super::output::{agrees, print, print_json};
 use super::signals::StopSignals;
 use super::switch_settings::{self, Flags};
@@ -167,12 +168,11 @@ async fn finish(
     if !json {
         print(&text)?;
     }
-    let switch = switch_settings::wait_until_applied(&client, name).await?;
+    let (switch, response) = switch_settings::wait_until_applied(&client, name).await?;
     if switch.is_working() {
-        let is_attached = |it: &Value| it["name"] == **name && it["attached_to"].is_string();
-        let attached = async || {
-            list(&client.get("/v2/cluster/switches").await.ok()?).any(is_attached).then_some(())
-        };
+        let is_attached = |it: &Switch| it.name == **name && it.is_attached();
+        let attached =
+            async || all_switches(&client).await.ok()?.iter().any(is_attached).then_some(());
         wait_for(processes, "attach to the switch", attached).await?;
         if let Some(inheritance) = &up.inheritance {
             inheritance.take_balances(&client, &processes.data_dir, name).await?;
@@ -183,7 +183,7 @@ async fn finish(
         result["keeper_pid"] = folder.pid(Process::Keeper)?.into();
         result["node_pid"] = folder.pid(Process::Node)?.into();
         result["switch_pid"] = folder.pid(Process::Switch)?.into();
-        result["switch"] = json!(switch);
+        result["switch"] = response;
         print_json(&result)?;
     } else {
         print(&format!("\n{}", switch_settings::describe(&switch)))?;

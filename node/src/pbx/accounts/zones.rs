@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::ZoneAccount;
+use serde::Deserialize;
 
 use super::reviews::Named;
 use super::rights::Standing;
@@ -21,12 +22,6 @@ pub(crate) struct ZoneChange {
     pub(crate) remove: Vec<String>,
     /// Removes accounts even if they have phones in the zone.
     pub(crate) force: bool,
-}
-
-#[derive(Serialize)]
-pub(crate) struct ZoneAccount {
-    pub(crate) id: String,
-    pub(crate) name: String,
 }
 
 impl Accounts {

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::AudioMigration;
 use tokio::time::sleep;
 
 use super::Sounds;
@@ -26,21 +26,10 @@ const TIDY_INTERVAL: Duration = Duration::from_secs(60);
 /// How many damaged files are looked for on other nodes each time.
 const REPLACED_MAX: usize = 100;
 
-/// The progress of this node's migration to files.
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
-pub(crate) struct Migration {
-    /// The audio that is still in `sounds.redb`; none until it is counted.
-    pub(crate) remaining_bytes: Option<u64>,
-    /// The free space that the migration is waiting for.
-    pub(crate) needs_free_bytes: Option<u64>,
-    /// Why the last step failed.
-    pub(crate) error: Option<String>,
-}
-
 #[derive(Clone, Default)]
 pub(crate) struct StoreState {
     /// None unless one is in progress.
-    pub(crate) migration: Option<Migration>,
+    pub(crate) migration: Option<AudioMigration>,
     /// The damaged files for which no other copy was found.
     pub(crate) damaged_files: usize,
 }
@@ -86,7 +75,7 @@ impl Sounds {
                     (error, pause) = (Some(failure.to_string()), RETRY_PAUSE);
                 }
             }
-            let migration = Migration { remaining_bytes, needs_free_bytes, error };
+            let migration = AudioMigration { remaining_bytes, needs_free_bytes, error };
             self.inner.store_state.locked().migration = Some(migration);
         }
         self.inner.store_state.locked().migration = None;

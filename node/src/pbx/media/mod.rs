@@ -55,7 +55,6 @@ use crate::pbx::catalog::Catalog;
 use crate::store::documents::{ACCOUNT_DATABASE, Documents};
 use crate::{Error, Shared};
 
-pub(crate) use self::maintenance::Migration;
 pub(crate) use self::measuring::Length;
 #[cfg(test)]
 pub(crate) use self::others::examples;

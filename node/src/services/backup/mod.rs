@@ -34,7 +34,7 @@ pub(crate) use item::{Audio, Head, Item, Machine, Source};
 pub(crate) use reading::{Input, Reader};
 #[cfg(feature = "server")]
 pub(crate) use repository::{ObjectStore, RecoveryKey, Repository, Snapshot};
-pub(crate) use summary::{Summary, check};
+pub(crate) use summary::{Summary, Tally, check};
 #[cfg(feature = "server")]
 pub(crate) use writing::Encoder;
 pub(crate) use writing::{FileOutput, write};

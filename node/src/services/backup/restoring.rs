@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use serde::Serialize;
+use fipple_rest::operator::RestoredLog;
 use tokio::time::timeout;
 
 use super::Engine;
@@ -16,20 +16,12 @@ use crate::store::journal::{Entry, Kind, Series};
 /// After this, restoring a file is faster than waiting for its copy. The S3 store may be gone too.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What became of some CDRs or log entries.
-#[derive(Serialize)]
-pub(crate) struct Adopted {
-    new: usize,
-    /// Erased, or past their retention period.
-    expired: usize,
-}
-
 impl Engine {
     pub(crate) async fn restore_log(
         &self,
         series: Series,
         lines: Vec<String>,
-    ) -> Result<Adopted, Error> {
+    ) -> Result<RestoredLog, Error> {
         let (mut wanted, mut expired) = (Vec::new(), 0);
         for line in lines {
             // The log deletes these itself, once they are in the monthly totals.
@@ -40,7 +32,7 @@ impl Engine {
                 wanted.extend(self.settled(line).await?);
             }
         }
-        Ok(Adopted { new: self.log.adopt(series, wanted).await?, expired })
+        Ok(RestoredLog { new: self.log.adopt(series, wanted).await?, expired })
     }
 
     /// An entry in a state in which no node acts on it; none if the cluster knows better.

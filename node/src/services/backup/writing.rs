@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::{Deserializer, json};
 
 use super::item::{Audio, Head, Item, Source};
-use super::summary::Summary;
+use super::summary::{Summary, Tally};
 use crate::Error;
 use crate::base::hex::to_hex;
 

@@ -28,8 +28,7 @@ use crate::services::backup::Engine;
 use crate::store::documents::{ACCOUNT_DATABASE, Documents};
 
 pub(crate) use self::setup::Setup;
-pub(crate) use self::status::{Health, Status};
-pub(crate) use self::stored::{Job, Timing};
+pub(crate) use self::stored::Job;
 
 /// How often a node checks whether a job is due.
 const ROUND: Duration = Duration::from_secs(2);

@@ -1,12 +1,11 @@
 //! The state of backups, as REST, notices and metrics show it.
 
-use serde::{Deserialize, Serialize};
+use fipple_rest::operator::{BackupHealth, BackupSchedule, BackupStatus, LastBackup};
 
 use super::plan::{Plan, is_plausible};
-use super::stored::{Job, Listed, Timing};
+use super::stored::Job;
 use super::{DAY_MS, HOUR_MS, Scheduler, TURN};
 use crate::Error;
-use crate::services::backup::Summary;
 
 /// How long a new cluster goes without a notice: the operator is still setting it up.
 const GRACE_MS: u64 = DAY_MS;
@@ -17,63 +16,10 @@ const LATE_MS: u64 = 6 * HOUR_MS;
 /// How old the last backup may be without a schedule: enough for a weekly cron job.
 const MANUAL_MAX_MS: u64 = 8 * DAY_MS;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Health {
-    Ok,
-    /// A new cluster has no backup yet.
-    #[default]
-    NotYet,
-    Missing,
-    Overdue,
-    Incomplete,
-    Failing,
-    /// The latest verification failed.
-    Damaged,
-    /// Expired snapshots cannot be deleted.
-    Unpruned,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-pub(crate) struct Status {
-    pub(crate) cluster_id: String,
-    pub(crate) health: Health,
-    /// What is wrong, in a sentence.
-    pub(crate) problem: Option<String>,
-    pub(crate) schedule: Option<Scheduled>,
-    pub(crate) last: Option<Last>,
-    /// The job that is running or about to.
-    pub(crate) job: Option<Job>,
-    pub(crate) running_on: Option<String>,
-    /// When a snapshot was last found intact.
-    pub(crate) verified_at_ms: Option<u64>,
-    snapshots: Vec<Listed>,
-}
-
-/// The schedule without its secrets.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Scheduled {
-    pub(crate) target: String,
-    #[serde(flatten)]
-    pub(crate) timing: Timing,
-    access_key: String,
-    pub(crate) recovery_key_id: String,
-    pub(crate) next_at_ms: u64,
-}
-
-/// The latest backup.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Last {
-    pub(crate) at_ms: u64,
-    pub(crate) node: String,
-    pub(crate) is_manual: bool,
-    pub(crate) summary: Summary,
-}
-
-type Problem = (Health, String);
+type Problem = (BackupHealth, String);
 
 impl Scheduler {
-    pub(crate) async fn status(&self) -> Result<Status, Error> {
+    pub(crate) async fn status(&self) -> Result<BackupStatus, Error> {
         let (plan, now_ms) = (self.plan().await?, self.cluster.agreed_ms());
         let (last, (cluster_id, founded_ms)) = (self.last(now_ms).await?, self.origin());
         let max_age_ms =
@@ -84,25 +30,31 @@ impl Scheduler {
             .or_else(|| match &last {
                 Some(last) => shortcoming(last, now_ms, max_age_ms),
                 None => (now_ms > founded_ms + GRACE_MS)
-                    .then(|| (Health::Missing, "This cluster has no backup".to_owned())),
+                    .then(|| (BackupHealth::Missing, "This cluster has no backup".to_owned())),
             })
             .or_else(|| {
                 let problem = plan.as_ref()?.saved()?.pruning_problem.as_ref()?;
-                Some((Health::Unpruned, format!("Old snapshots cannot be deleted: {problem}")))
+                Some((
+                    BackupHealth::Unpruned,
+                    format!("Old snapshots cannot be deleted: {problem}"),
+                ))
             });
         let (health, problem) = problem.unzip();
-        let health = health.unwrap_or(if last.is_some() { Health::Ok } else { Health::NotYet });
-        let status = Status { cluster_id, health, problem, last, ..Status::default() };
+        let health =
+            health.unwrap_or(if last.is_some() { BackupHealth::Ok } else { BackupHealth::NotYet });
+        let status = BackupStatus { cluster_id, health, problem, last, ..BackupStatus::default() };
         let Some(plan) = plan else { return Ok(status) };
         let timing = plan.schedule.timing.clone();
-        Ok(Status {
-            job: current_job(&plan),
+        Ok(BackupStatus {
+            job: current_job(&plan).map(|job| job.word().to_owned()),
             running_on: plan.running().map(|(node, _)| self.name_of(node)),
             verified_at_ms: plan.verified().filter(|it| it.problem.is_none()).map(|it| it.at_ms),
             snapshots: plan.saved().map(|saved| saved.snapshots.clone()).unwrap_or_default(),
-            schedule: Some(Scheduled {
+            schedule: Some(BackupSchedule {
                 next_at_ms: timing.latest_ms(now_ms) + timing.interval_ms(),
-                timing,
+                every_hours: timing.every_hours,
+                at: timing.at,
+                keep_days: timing.keep_days,
                 target: plan.schedule.target,
                 access_key: plan.schedule.access_key,
                 recovery_key_id: plan.schedule.recovery_key_id,
@@ -111,13 +63,13 @@ impl Scheduler {
         })
     }
 
-    async fn last(&self, now_ms: u64) -> Result<Option<Last>, Error> {
+    async fn last(&self, now_ms: u64) -> Result<Option<LastBackup>, Error> {
         let (reports, manual) = (self.reports().await?, self.manual_backups().await?);
         let scheduled = reports.into_iter().filter_map(|report| {
             let (saved, node) = (report.saved?, self.name_of(&report.node));
-            Some(Last { at_ms: saved.at_ms, node, is_manual: false, summary: saved.summary })
+            Some(LastBackup { at_ms: saved.at_ms, node, is_manual: false, summary: saved.summary })
         });
-        let manual = manual.into_iter().map(|(node, it)| Last {
+        let manual = manual.into_iter().map(|(node, it)| LastBackup {
             at_ms: it.at_ms,
             node: self.name_of(&node),
             is_manual: true,
@@ -131,7 +83,7 @@ impl Scheduler {
     fn failure(&self, plan: &Plan) -> Option<Problem> {
         let (node, failed) = plan.nodes.iter().find_map(|it| Some((it, plan.failure_of(it)?)))?;
         let (node, problem) = (self.name_of(node), &failed.problem);
-        Some((Health::Failing, format!("Backups fail on node {node}: {problem}")))
+        Some((BackupHealth::Failing, format!("Backups fail on node {node}: {problem}")))
     }
 
     fn name_of(&self, node: &str) -> String {
@@ -143,20 +95,20 @@ impl Scheduler {
 
 fn damage(plan: &Plan) -> Option<Problem> {
     let problem = plan.verified()?.problem.as_ref()?;
-    Some((Health::Damaged, format!("The backup failed verification: {problem}")))
+    Some((BackupHealth::Damaged, format!("The backup failed verification: {problem}")))
 }
 
-fn shortcoming(last: &Last, now_ms: u64, max_age_ms: u64) -> Option<Problem> {
+fn shortcoming(last: &LastBackup, now_ms: u64, max_age_ms: u64) -> Option<Problem> {
     let age_ms = now_ms.saturating_sub(last.at_ms);
     if age_ms > max_age_ms {
         let title = match age_ms / DAY_MS {
             0 | 1 => format!("The last backup is {} hours old", age_ms / HOUR_MS),
             days => format!("The last backup is {days} days old"),
         };
-        return Some((Health::Overdue, title));
+        return Some((BackupHealth::Overdue, title));
     }
     let omission = last.summary.omissions.iter().chain(&last.summary.damage).next()?;
-    Some((Health::Incomplete, format!("The last backup is incomplete: {omission}")))
+    Some((BackupHealth::Incomplete, format!("The last backup is incomplete: {omission}")))
 }
 
 /// None once each node has failed, or has let its turn pass.

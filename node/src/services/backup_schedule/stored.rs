@@ -12,6 +12,8 @@ use crate::net::Locked;
 use crate::services::backup::{Snapshot, Summary};
 use crate::store::documents::{CLUSTER_DATABASE, OPERATORS_DATABASE, TYPE_INDEX, document_of};
 
+pub(super) use fipple_rest::operator::BackupSnapshot as Listed;
+
 const SCHEDULE: &str = "backup";
 const REQUESTS: &str = "backup.requests";
 
@@ -52,6 +54,15 @@ pub(super) struct Schedule {
 pub(crate) enum Job {
     Backup,
     Verify,
+}
+
+impl Job {
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::Backup => "backup",
+            Self::Verify => "verify",
+        }
+    }
 }
 
 /// How often the operator has asked for each job. Counters work whatever the clocks say.
@@ -122,15 +133,6 @@ pub(super) struct Verified {
     pub(super) attempt: Attempt,
     pub(super) at_ms: u64,
     pub(super) problem: Option<String>,
-}
-
-/// A snapshot in brief.
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Listed {
-    pub(super) id: String,
-    pub(super) taken_at_ms: u64,
-    pub(super) added_bytes: u64,
-    pub(super) is_complete: bool,
 }
 
 impl From<&Snapshot> for Listed {

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use fipple_rest::operator::{SipProfile, SwitchProblem, SwitchStatus};
 use serde::{Deserialize, Serialize};
 
 use super::folder::{File, Folder, Process};
@@ -51,28 +52,6 @@ impl Report {
     }
 }
 
-/// A switch as REST shows it.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct ManagedSwitch {
-    pub(crate) name: String,
-    pub(crate) settings: Settings,
-    /// Whether it is on this node's machine.
-    #[serde(default)]
-    pub(crate) is_local: bool,
-    /// None if the node on its machine does not answer.
-    pub(crate) status: Option<Status>,
-    /// Whether the keeper is still at work on these settings.
-    pub(crate) is_applying: bool,
-}
-
-impl ManagedSwitch {
-    pub(crate) fn is_working(&self) -> bool {
-        self.status.as_ref().is_some_and(|status| {
-            status.version.is_some() && !status.problems.iter().any(|problem| problem.is_critical)
-        })
-    }
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Status {
@@ -86,6 +65,32 @@ pub(crate) struct Status {
     pub(crate) problems: Vec<Problem>,
 }
 
+impl From<Status> for SwitchStatus {
+    fn from(Status { version, public_address, rtp_ports, profiles, problems }: Status) -> Self {
+        let profile = |Listener { profile, address, sip_port, tls_port, wss_port }| SipProfile {
+            profile: profile.word().to_owned(),
+            address,
+            sip_port,
+            tls_port,
+            wss_port,
+        };
+        let problem = |Problem { key, is_critical, title, effect, remedy }| SwitchProblem {
+            key,
+            is_critical,
+            title,
+            effect,
+            remedy,
+        };
+        Self {
+            version,
+            public_address,
+            rtp_ports: rtp_ports.map(Into::into),
+            profiles: profiles.into_iter().map(profile).collect(),
+            problems: problems.into_iter().map(problem).collect(),
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Profile {
@@ -96,6 +101,16 @@ pub(crate) enum Profile {
 }
 
 impl Profile {
+    /// Its name in REST.
+    fn word(self) -> &'static str {
+        match self {
+            Self::Phones => "phones",
+            Self::PhonesIpv6 => "phones_ipv6",
+            Self::Trunks => "trunks",
+            Self::Visitors => "visitors",
+        }
+    }
+
     /// Its name in mod_sofia.
     pub(crate) fn name(self) -> &'static str {
         match self {

@@ -1,30 +1,33 @@
 //! A backup that is missing, overdue, incomplete or failing.
 
+use fipple_rest::operator::BackupHealth;
+
 use super::{Notice, Notices};
-use crate::services::backup_schedule::Health;
 
 impl Notices {
     pub(super) async fn about_backups(&self) -> Option<Notice> {
         let status = self.backups.status().await.ok()?;
         let at_risk = "If the machines are lost, so is everything that no backup has.";
         let (key, effect, remedy) = match status.health {
-            Health::Ok | Health::NotYet => return None,
-            Health::Missing => {
+            BackupHealth::Ok | BackupHealth::NotYet | BackupHealth::Other => return None,
+            BackupHealth::Missing => {
                 ("missing", at_risk, "Schedule backups with `fipple backup schedule`.")
             }
-            Health::Overdue => {
+            BackupHealth::Overdue => {
                 ("overdue", at_risk, "Back up now, and check `fipple backup status`.")
             }
-            Health::Incomplete => {
+            BackupHealth::Incomplete => {
                 ("incomplete", at_risk, "Start the machines that are down, and back up again.")
             }
-            Health::Failing => ("failing", at_risk, "Fix the cause, and run `fipple backup run`."),
-            Health::Damaged => (
+            BackupHealth::Failing => {
+                ("failing", at_risk, "Fix the cause, and run `fipple backup run`.")
+            }
+            BackupHealth::Damaged => (
                 "damaged",
                 "A restore from it may fail.",
                 "Check the target's disk, and run `fipple backup run --verify`.",
             ),
-            Health::Unpruned => (
+            BackupHealth::Unpruned => (
                 "unpruned",
                 "The target fills up, and keeps data for longer than intended.",
                 "Fix the cause, and run `fipple backup run`.",

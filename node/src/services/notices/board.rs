@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::notice::{Notice, Severity};
+use fipple_rest::operator::{Notice, Severity};
 
 /// How long a problem must last, or be gone, before people are notified, in milliseconds. A node
 /// that restarts for an upgrade is back sooner, and a flapping problem makes one notice.

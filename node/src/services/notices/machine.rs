@@ -116,7 +116,8 @@ fn disk(node: &str, Room { free_bytes, total_bytes }: Room) -> Option<Notice> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::notice::Severity::{Critical, Warning};
+    use fipple_rest::operator::Severity::{Critical, Warning};
+
     use super::*;
 
     #[test]

@@ -31,7 +31,6 @@ mod machine;
 mod managed;
 mod members;
 mod namesakes;
-mod notice;
 mod outbound;
 #[cfg(feature = "stewards")]
 mod probes;
@@ -71,8 +70,8 @@ use crate::store::documents::{ACCOUNT_DATABASE, Documents, database_of};
 use crate::store::journal::{Entry, Kind, Log, Search};
 use board::{Board, RENEWAL_MS, Update};
 
+pub(crate) use fipple_rest::operator::Notice;
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
-pub(crate) use notice::Notice;
 
 /// How often a node looks at what it has in memory.
 const ROUND: Duration = Duration::from_secs(15);

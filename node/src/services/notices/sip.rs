@@ -120,7 +120,8 @@ fn sip_down(switch: &str, report: &Report) -> Option<Notice> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::notice::Severity::{Critical, Warning};
+    use fipple_rest::operator::Severity::{Critical, Warning};
+
     use super::*;
 
     #[test]

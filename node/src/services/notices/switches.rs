@@ -108,7 +108,8 @@ fn without_standby(name: &str) -> Notice {
 
 #[cfg(test)]
 mod tests {
-    use super::super::notice::Severity;
+    use fipple_rest::operator::Severity;
+
     use super::*;
     use crate::cluster::Member;
     use crate::cluster::MemberState::{Alive, Down};

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use serde::Serialize;
 use tokio::time::timeout;
 
 use super::{Notice, Notices};
@@ -25,13 +24,7 @@ const READING_MAX: Duration = Duration::from_secs(1);
 const SWITCH_MAX: Duration = Duration::from_secs(2);
 
 /// Something that the operator has to mend.
-#[derive(Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Warning {
-    /// A word for programs.
-    pub(super) subject: &'static str,
-    /// The cause, what follows from it, and what to do.
-    pub(super) message: String,
-}
+pub(crate) type Warning = fipple_rest::operator::Warning<'static>;
 
 /// The gateways of a switch, as far as they matter.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -21,27 +21,14 @@ mod trunks;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use serde::Serialize;
-
 use facts::Facts;
-use outage::{Answer, Answers, Outage, Topic, Verdict};
+use outage::{Answers, Outage, Topic, Verdict};
 
 pub(crate) use copies::CopyReporter;
 pub(crate) use gathering::Failover;
 
 /// A machine, and what its failure would do.
-#[derive(Debug, Serialize)]
-pub(crate) struct Machine {
-    name: String,
-    zone: String,
-    nodes: Vec<String>,
-    switches: Vec<String>,
-    /// Whether it has failed already. The answers then describe the present.
-    is_down: bool,
-    /// The worst of its answers.
-    verdict: Verdict,
-    answers: Vec<Answer>,
-}
+pub(crate) type Machine = fipple_rest::operator::Machine<Topic>;
 
 /// All machines: those that are down first, then from the worst verdict to the best.
 fn assess(facts: &Facts) -> Vec<Machine> {

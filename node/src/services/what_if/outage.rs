@@ -3,26 +3,18 @@
 use std::collections::BTreeMap;
 
 use fipple_protocol::NodeId;
+use fipple_rest::operator::FailoverAnswer;
 use serde::Serialize;
 
 use super::facts::{Facts, Node, Switch};
 use super::places::Place;
 use crate::pbx::accounts::reviews::Named;
 
-/// From best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Verdict {
-    Ok,
-    /// A loss that is part of the design, such as the calls on the switch.
-    Limited,
-    Unknown,
-    Fails,
-}
+pub(super) use fipple_rest::operator::FailoverVerdict as Verdict;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Topic {
+pub(crate) enum Topic {
     /// Only a node's process stops. All other topics are about the whole machine.
     Node,
     Calls,
@@ -34,15 +26,7 @@ pub(super) enum Topic {
     Branches,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub(super) struct Answer {
-    pub(super) topic: Topic,
-    pub(super) verdict: Verdict,
-    pub(super) text: String,
-    /// Which phones, trunks, switches or accounts the text is about.
-    pub(super) affected: Option<String>,
-    pub(super) remedy: Option<String>,
-}
+pub(super) type Answer = FailoverAnswer<Topic>;
 
 impl Topic {
     pub(super) fn ok(self, text: impl Into<String>) -> Answer {

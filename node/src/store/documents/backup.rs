@@ -18,6 +18,8 @@ use super::{CLUSTER_DATABASE, Documents};
 use crate::Error;
 use crate::net::Locked;
 
+pub use fipple_rest::operator::Restored;
+
 /// The format of backups that this program writes, and the newest that it reads.
 pub const BACKUP_FORMAT: u32 = 1;
 
@@ -30,21 +32,6 @@ pub struct SavedDocument {
     pub document: String,
     /// Its fields, with its secrets sealed.
     pub fields: Map<String, Value>,
-}
-
-/// The effect of restoring a document, in a trial or for real.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Restored {
-    /// It does not exist, and is created.
-    New,
-    /// It has other fields, and is reset to the backup's.
-    Changed,
-    /// It is unchanged.
-    Same,
-    /// It is about a node or a cluster key, and is left alone: the cluster's own state takes
-    /// precedence.
-    Skipped,
 }
 
 /// All documents as they were at one moment, whatever is written meanwhile.

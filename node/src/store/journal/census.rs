@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use fipple_protocol::NodeId;
+use fipple_rest::operator::CopyCounts;
 use minicbor::{Decode, Encode};
-use serde::{Deserialize, Serialize};
 
 use super::losses::Losses;
 use super::nodes::{Answer, Holder};
@@ -23,7 +23,7 @@ const FILE: &str = "members.copies";
 const TIME_STEP_MS: u64 = 10 * 60_000;
 
 /// How many items of each kind.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub(crate) struct Counts {
     #[n(0)]
     pub(crate) cdrs: u64,
@@ -37,18 +37,13 @@ pub(crate) struct Counts {
 
 impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kinds = [
-            (self.cdrs, "CDR", "CDRs"),
-            (self.log_entries, "log entry", "log entries"),
-            (self.queued, "webhook event or email", "webhook events or emails"),
-            (self.audio, "audio or fax file", "audio or fax files"),
-        ];
-        let mut separator = "";
-        for (count, one, many) in kinds.into_iter().filter(|(count, ..)| *count > 0) {
-            write!(f, "{separator}{count} {}", if count == 1 { one } else { many })?;
-            separator = ", ";
-        }
-        Ok(())
+        CopyCounts::from(*self).fmt(f)
+    }
+}
+
+impl From<Counts> for CopyCounts {
+    fn from(Counts { cdrs, log_entries, queued, audio }: Counts) -> Self {
+        Self { cdrs, log_entries, queued, audio }
     }
 }
 

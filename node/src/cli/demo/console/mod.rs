@@ -12,10 +12,11 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::http::header::{HOST, ORIGIN};
+use fipple_rest::operator::Invitation;
+use fipple_rest::read;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -23,7 +24,6 @@ use tokio::time::sleep;
 
 use super::emulated::EmulatedSwitch;
 use super::nodes::Nodes;
-use super::office::parse;
 use crate::Error;
 use crate::api::http::server::API_ACCEPT_RETRY;
 use crate::cli::terminal::client::Client;
@@ -76,11 +76,8 @@ impl Port {
 impl Console {
     /// Creates the operator `demo`, and returns the link that logs in with its password.
     pub(super) async fn invite(&self, client: &Client) -> Result<String, Error> {
-        #[derive(Deserialize)]
-        struct Invitation {
-            code: String,
-        }
-        let Invitation { code } = parse(client.post("/v2/operators/invitation", json!({})).await?)?;
+        let Invitation { code, .. } =
+            read(&client.post("/v2/operators/invitation", json!({})).await?)?;
         let password = crate::base::passwords::password(&*self.proxy.host.random, PASSWORD_LENGTH)?;
         let login = json!({ "data": { "name": "demo", "password": password, "code": code } });
         let origin = format!("http://{}", self.address);
