@@ -5,6 +5,7 @@
 
 mod world;
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -43,13 +44,13 @@ fn calls_do_what_the_files_say() {
     files.retain(|file| file.extension().is_some_and(|extension| extension == "txt"));
     files.sort();
     assert!(files.len() >= 15);
-    let mut differences = String::new();
+    let (mut differences, mut states) = (String::new(), BTreeSet::new());
     for file in files {
         let expected = read(&file);
         let (intro, cases) = expected.split_once("== ").unwrap();
         let mut found = intro.to_owned();
         for case in cases.split("\n== ").map(parse) {
-            found += &run(&documents, &case);
+            found += &run(&documents, &case, &mut states);
         }
         let found = found.trim_end().to_owned() + "\n";
         if std::env::var_os("UPDATE").is_some() {
@@ -62,6 +63,14 @@ fn calls_do_what_the_files_say() {
         }
     }
     assert!(differences.is_empty(), "UPDATE=1 accepts this:\n{differences}");
+    let (file, states) = (folder.join("states.list"), String::from_iter(states));
+    let known = read(&file);
+    let lost: Vec<_> = known.lines().filter(|old| states.lines().all(|new| new != *old)).collect();
+    assert!(lost.is_empty(), "other releases take over calls in these states: {lost:#?}");
+    if std::env::var_os("UPDATE").is_some() {
+        write(&file, &states);
+    }
+    assert!(read(&file) == states, "UPDATE=1 adds the new states to states.list");
 }
 
 #[allow(clippy::disallowed_methods, reason = "a test reads its own files")]
@@ -116,7 +125,7 @@ fn tree(lines: &[&str]) -> Value {
     json!({ "module": module, "data": data, "children": children })
 }
 
-fn run(documents: &Value, case: &Case<'_>) -> String {
+fn run(documents: &Value, case: &Case<'_>, states: &mut BTreeSet<String>) -> String {
     let mut world = World::new(documents);
     let mut facts = Facts {
         call: "6f0e".into(),
@@ -172,6 +181,7 @@ fn run(documents: &Value, case: &Case<'_>) -> String {
         given.push(result.map(str::to_owned));
         outcome(result.unwrap_or_default())
     });
+    states.extend(world.states);
     let mut text = format!("== {}\n", case.title);
     for line in &case.settings {
         writeln!(text, "{line}").unwrap();

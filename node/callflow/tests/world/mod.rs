@@ -18,6 +18,8 @@ pub(crate) struct World {
     pub(crate) documents: BTreeMap<String, Fields>,
     /// The variables of the call's channel.
     pub(crate) channel: BTreeMap<String, String>,
+    /// The module of each step so far, and the state that it has stored on the switch.
+    pub(crate) states: Vec<String>,
 }
 
 /// What happens to a call.
@@ -33,7 +35,7 @@ impl World {
     pub(crate) fn new(documents: &Value) -> Self {
         let documents = documents.as_object().unwrap().iter();
         let documents = documents.map(|(id, one)| (id.clone(), one.as_object().unwrap().clone()));
-        Self { documents: documents.collect(), channel: BTreeMap::new() }
+        Self { documents: documents.collect(), channel: BTreeMap::new(), states: Vec::new() }
     }
 
     pub(crate) fn account(&self) -> Account {
@@ -257,6 +259,8 @@ impl World {
                 let read = position.memory.parse::<usize>();
                 assert!(read.is_ok(), "older nodes call everybody again: {position:?}");
             }
+            let module = &program.nodes[position.node as usize].module;
+            self.states.push(format!("{module} {:?}\n", position.memory));
             self.channel.extend(application.variables.iter().cloned());
             last = outcome(step as usize - 1, &application);
             facts.is_answered |= application.name == "answer" || last.was_answered();
