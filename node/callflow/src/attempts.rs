@@ -4,10 +4,20 @@
 use crate::caller::Caller;
 use crate::carriers::{is_final, is_refused_by_carrier};
 use crate::dial::Bridge;
-use crate::engine::{Move, Turn};
+use crate::engine::{Move, Turn, states};
 use crate::phones::{Member, Ringing, ringing};
 use crate::privacy::Privacy;
 use crate::trail::Trail;
+
+states! {
+    /// What the step has done last.
+    pub(crate) enum State {
+        /// The call was forwarded after this attempt, as its [`Trail`] says. Nodes of earlier
+        /// releases read this as `Tried`.
+        SentOn(attempt: usize) = "0",
+        Tried(attempt: usize) = "",
+    }
+}
 
 /// Whom to call, and how.
 #[derive(Clone, Debug, Default)]
@@ -26,23 +36,21 @@ pub(crate) struct Attempts {
     pub(crate) answers_itself: bool,
 }
 
-/// The prefix of an attempt's number in the memory if the call was then forwarded, as its [`Trail`]
-/// says. Nodes of earlier releases ignore it.
-const SENT_ON: char = '0';
-
 /// How a call fails if no phone of the device is registered.
 const UNREACHABLE: [&str; 3] = ["USER_NOT_REGISTERED", "SUBSCRIBER_ABSENT", "NO_ROUTE_DESTINATION"];
 
 impl Attempts {
-    /// Starts the next attempt. The memory is its number: two for each group, the second one for
-    /// forwardings that apply only while a phone is unreachable. `03` means that the call was sent
-    /// on after the attempt 3.
+    /// Starts the next attempt. Each group has two, the second one for forwardings that apply only
+    /// while a phone is unreachable.
     pub(crate) fn next(&self, turn: &Turn<'_>) -> Move {
         if turn.outcome.was_answered() {
             return Move::HangUp("NORMAL_CLEARING".to_owned());
         }
-        let last = turn.memory.parse::<usize>().ok();
-        let was_sent_on = turn.memory.len() > 1 && turn.memory.starts_with(SENT_ON);
+        let (last, was_sent_on) = match turn.state() {
+            Some(State::SentOn(attempt)) => (Some(attempt), true),
+            Some(State::Tried(attempt)) => (Some(attempt), false),
+            None => (None, false),
+        };
         if let Some(sent_on) = last.and_then(|last| self.send_on(turn, last, was_sent_on)) {
             return sent_on;
         }
@@ -65,7 +73,7 @@ impl Attempts {
                 return Move::Forward(number, 1);
             }
             if let Some(application) = self.bridge(turn, ringing).application(turn) {
-                return Move::run(application, attempt.to_string());
+                return Move::run(application, State::Tried(attempt));
             }
         }
         let cause = match turn.outcome.disposition.as_str() {
@@ -101,7 +109,7 @@ impl Attempts {
         }
         let (name, value) = trail.variable();
         let application = self.bridge(turn, ringing).application(turn)?.with(name, value);
-        Some(Move::run(application, format!("{SENT_ON}{last}")))
+        Some(Move::run(application, State::SentOn(last)))
     }
 
     pub(crate) fn bridge(&self, turn: &Turn<'_>, ringing: Ringing) -> Bridge {

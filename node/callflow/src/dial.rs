@@ -4,6 +4,8 @@
 //! Whatever comes from a document, a caller or a carrier passes [`crate::text`] first. What does
 //! not fit the dial string is left out, together with its leg.
 
+use fipple_model::CallDirection;
+
 use crate::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::STEP_MAX_BYTES;
 use crate::caller::Caller;
@@ -175,7 +177,7 @@ impl Bridge {
     fn caller_music(&self, turn: &Turn<'_>) -> Option<String> {
         // An emergency call must not wait until a file is on the switch.
         let device = turn.facts.device.as_deref().filter(|_| !self.is_emergency)?;
-        music(turn, turn.party(Some(device)).settings())
+        music(turn, turn.party(Some(device)))
     }
 
     /// The limit on concurrent calls for scripts that do not read `fipple_slots`; empty if none.
@@ -192,7 +194,8 @@ impl Bridge {
     fn caller_recording(&self, turn: &Turn<'_>) -> Option<String> {
         turn.facts.device.as_ref()?;
         let is_inside = !self.legs.iter().any(Leg::is_outside);
-        let recording = Recording::wanted_by(&turn.calling_party(), "outbound", is_inside);
+        let recording =
+            Recording::wanted_by(&turn.calling_party(), CallDirection::Outbound, is_inside);
         let is_left = self.legs.iter().any(|leg| leg.recording.is_some());
         recording.application(turn).filter(|_| recording.is_automatic() || !is_left)
     }

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use fipple_model::Trunk;
-use serde_json::Value;
+use fipple_model::{Callflow, Step, Trunk};
 
 use crate::carriers::meant;
-use crate::engine::{Fields, Turn, Wanted, object, text, texts};
+use crate::engine::{Fields, Turn, Wanted};
 use crate::number::{ALWAYS_EMERGENCY, emergency_meant, without_end_key};
 use crate::policy::ranges::{includes, may_yield, rules_of};
 use crate::routing::{captured, pattern};
@@ -15,71 +14,38 @@ use crate::text;
 /// How many feature codes may precede a number. Each one takes a lookup, and people dial one.
 const FEATURE_CODES_MAX: usize = 3;
 
-/// A callflow's document.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Callflow<'a>(&'a Fields);
+/// Whether a callflow sends the number that has selected it to a trunk.
+pub(crate) fn dials_outside<'a>(turn: &Turn<'a>, callflow: Callflow<'a>) -> bool {
+    has_step(turn, callflow, Step::dials_outside)
+}
 
-impl<'a> Callflow<'a> {
-    /// The callflow that a number selects, other than `no_match`.
-    pub(crate) fn of(turn: &Turn<'a>, number: &str) -> Option<Self> {
-        turn.look(Wanted::Callflow(number.to_owned())).first().map(|(_, fields)| Self(fields))
-    }
+/// The number that a callflow dials if it is a feature code, such as `*67`.
+fn redialed<'a>(turn: &Turn<'a>, callflow: Callflow<'a>, number: &str) -> Option<String> {
+    let rest = capture(callflow.patterns(), number)
+        .or_else(|| capture(callflow.patterns(), without_end_key(number)))?;
+    let redials = |step: Step<'_>| match step.module() {
+        "transfer" => step.data().target().is_none(),
+        module => module == "privacy",
+    };
+    has_step(turn, callflow, redials).then(|| meant(turn, &rest))
+}
 
-    pub(crate) fn has_number(self, number: &str) -> bool {
-        texts(self.0, "numbers").any(|own| own == number)
-    }
-
-    pub(crate) fn patterns(self) -> impl Iterator<Item = &'a str> {
-        texts(self.0, "patterns")
-    }
-
-    pub(crate) fn first_step(self) -> Option<&'a Fields> {
-        object(self.0, "flow")
-    }
-
-    /// Whether it sends the number that has selected it to a trunk.
-    pub(crate) fn dials_outside(self, turn: &Turn<'a>) -> bool {
-        self.has_step(turn, |step| is_outbound(text(step, "module"), setting(step, "to_did")))
-    }
-
-    /// The number that it dials if it is a feature code, such as `*67`.
-    fn redials(self, turn: &Turn<'a>, number: &str) -> Option<String> {
-        let rest = capture(self.patterns(), number)
-            .or_else(|| capture(self.patterns(), without_end_key(number)))?;
-        let redials = |step: &Fields| match text(step, "module") {
-            "transfer" => setting(step, "target").is_empty(),
-            module => module == "privacy",
-        };
-        self.has_step(turn, redials).then(|| meant(turn, &rest))
-    }
-
-    /// Searches its steps. A pattern passes on numbers of the caller's choice, so the callflows
-    /// that it jumps to count too.
-    fn has_step(self, turn: &Turn<'a>, fits: impl Fn(&Fields) -> bool) -> bool {
-        let follows_jumps = self.patterns().next().is_some();
-        let (mut rest, mut seen) = (Vec::from_iter(self.first_step()), BTreeSet::new());
-        while let Some(step) = rest.pop() {
-            if fits(step) {
-                return true;
-            }
-            let id = setting(step, "id");
-            if follows_jumps && text(step, "module") == "callflow" && seen.insert(id) {
-                rest.extend(turn.document(id).and_then(|other| Self(other).first_step()));
-            }
-            let children = object(step, "children").into_iter().flat_map(Fields::values);
-            rest.extend(children.filter_map(Value::as_object));
+/// Searches a callflow's steps. A pattern passes on numbers of the caller's choice, so the
+/// callflows that it jumps to count too.
+fn has_step<'a>(turn: &Turn<'a>, callflow: Callflow<'a>, fits: fn(Step<'a>) -> bool) -> bool {
+    let follows_jumps = callflow.patterns().next().is_some();
+    let (mut rest, mut seen) = (Vec::from_iter(callflow.first_step()), BTreeSet::new());
+    while let Some(step) = rest.pop() {
+        if fits(step) {
+            return true;
         }
-        false
+        let id = step.data().id();
+        if follows_jumps && step.module() == "callflow" && seen.insert(id) {
+            rest.extend(turn.document(id).and_then(|other| Callflow(other).first_step()));
+        }
+        rest.extend(step.children().map(|(_, child)| child));
     }
-}
-
-/// The text in one of a step's settings.
-pub(crate) fn setting<'a>(step: &'a Fields, name: &str) -> &'a str {
-    object(step, "data").map_or("", |data| text(data, name))
-}
-
-fn is_outbound(module: &str, to_did: &str) -> bool {
-    ["resources", "offnet"].contains(&module) && to_did.is_empty()
+    false
 }
 
 /// The part of a number that these patterns capture: `101` in `*72101`.
@@ -94,11 +60,11 @@ pub(crate) fn capture<'a>(patterns: impl Iterator<Item = &'a str>, number: &str)
 pub(crate) fn outside_number(turn: &Turn<'_>, number: &str) -> Option<String> {
     let mut number = number.to_owned();
     for _ in 0..=FEATURE_CODES_MAX {
-        match Callflow::of(turn, &number) {
+        match turn.callflow(&number) {
             Some(callflow)
-                if !callflow.dials_outside(turn) && !is_emergency_call(turn, &number) =>
+                if !dials_outside(turn, callflow) && !is_emergency_call(turn, &number) =>
             {
-                number = callflow.redials(turn, &number)?;
+                number = redialed(turn, callflow, &number)?;
             }
             _ => return Some(number),
         }
@@ -110,7 +76,7 @@ pub(crate) fn outside_number(turn: &Turn<'_>, number: &str) -> Option<String> {
 /// Whether a number reaches emergency services. An extension keeps a number that is not an
 /// emergency number everywhere, but a range keeps only an alias.
 pub(crate) fn is_emergency_call(turn: &Turn<'_>, number: &str) -> bool {
-    let is_extension = |number| Callflow::of(turn, number).is_some_and(|it| it.has_number(number));
+    let is_extension = |number| turn.callflow(number).is_some_and(|it| it.has_number(number));
     let bare = without_end_key(number);
     emergency_meant(number, &turn.program.account.country).is_some()
         && (ALWAYS_EMERGENCY.contains(&bare) || !(is_extension(number) || is_extension(bare)))
@@ -125,13 +91,13 @@ fn is_alias_in_range(turn: &Turn<'_>, number: &str) -> bool {
     }
     let trunks = turn.look(Wanted::Carriers).iter().map(|(id, fields)| Trunk::new(id, fields));
     let own = trunks.filter(|trunk| trunk.owner_id().is_none_or(|owner| owner == account.id));
-    let patterns = Callflow::of(turn, number).into_iter().flat_map(Callflow::patterns);
+    let patterns = turn.callflow(number).into_iter().flat_map(Callflow::patterns);
     patterns.chain(own.flat_map(rules_of)).any(|rule| includes(rule, number, &account.country))
 }
 
 /// The step that replaces whatever callflow an emergency number has selected, if it needs one.
 pub(crate) fn emergency_step(turn: &Turn<'_>) -> Option<Fields> {
-    let is_bare = is_outbound(&turn.node.module, "") && turn.data.is_empty();
+    let is_bare = Step::is_trunk_module(&turn.node.module) && turn.data.is_empty();
     let may_dial = turn.route.is_trusted || turn.acting_device().is_some();
     (!is_bare && may_dial && is_emergency_call(turn, &turn.route.number))
         .then(|| Fields::from_iter([("module".to_owned(), "resources".into())]))

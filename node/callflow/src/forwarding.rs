@@ -1,13 +1,13 @@
 //! Phones that forward their calls. Their documents say so, or they do it by themselves, when
 //! somebody presses "forward" on them.
 
-use fipple_model::CallForward;
+use fipple_model::{CallForward, Callflow};
 
 use crate::carriers::meant;
 use crate::dial::Leg;
-use crate::dialplan::{Callflow, outside_number, setting};
-use crate::engine::{FORWARDINGS_MAX, Turn, text};
-use crate::phones::{Member, Ringing, add, callable, devices_of, phone};
+use crate::dialplan::outside_number;
+use crate::engine::{FORWARDINGS_MAX, Turn};
+use crate::phones::{Member, Ringing, add, callable, devices_called_by, phone};
 use crate::policy::{Actor, Call, Permit, Purpose, ask};
 
 /// A called party that sends its call to another number, and pays for it.
@@ -26,15 +26,12 @@ impl Forwarding<'_> {
     /// has not done so yet.
     pub(crate) fn follow(&self, turn: &Turn<'_>, ringing: &mut Ringing) -> bool {
         let number = meant(turn, self.number);
-        let Some(step) = Callflow::of(turn, &number).and_then(Callflow::first_step) else {
+        let Some(step) = turn.callflow(&number).and_then(Callflow::first_step) else {
             // Until the lookup is done, it may be an extension, which needs nothing of the policy.
             return !turn.lacks_facts() && self.call_outside(turn, ringing, &number);
         };
-        let id = setting(step, "id");
-        let devices = match text(step, "module") {
-            "device" => vec![id.to_owned()],
-            "user" => devices_of(turn, id),
-            _ => return self.enter_callflow(turn, ringing, number),
+        let Some(devices) = devices_called_by(turn, step) else {
+            return self.enter_callflow(turn, ringing, number);
         };
         // The forwardings in their documents do not apply, so that two phones cannot forward to
         // each other.

@@ -1,7 +1,7 @@
 //! Which phones ring when somebody calls a device or a user: not those that are disabled, do not
 //! want to be disturbed, or make the call. Others forward their calls.
 
-use fipple_model::{Device, Party};
+use fipple_model::{CallDirection, Device, Party, Step};
 
 use crate::dial::{Leg, Target};
 use crate::engine::{Turn, Wanted};
@@ -75,9 +75,9 @@ pub(crate) fn phone(turn: &Turn<'_>, party: &Party<'_>, member: &Member) -> Leg 
     let name = party.device.and_then(Device::sip_username).unwrap_or_default();
     Leg {
         delay: member.delay,
-        recording: Recording::wanted_by(party, "inbound", turn.facts.device.is_some())
+        recording: Recording::wanted_by(party, CallDirection::Inbound, turn.facts.device.is_some())
             .application(turn),
-        music: music(turn, party.settings()),
+        music: music(turn, *party),
         ..Leg::new(Target::Phone(name.to_owned()), member.timeout)
     }
 }
@@ -86,6 +86,15 @@ pub(crate) fn phone(turn: &Turn<'_>, party: &Party<'_>, member: &Member) -> Leg 
 pub(crate) fn add(legs: &mut Vec<Leg>, leg: Leg) {
     if !legs.iter().any(|other| other.target == leg.target) {
         legs.push(leg);
+    }
+}
+
+/// The devices that a step calls; none unless it is for one device or user.
+pub(crate) fn devices_called_by(turn: &Turn<'_>, step: Step<'_>) -> Option<Vec<String>> {
+    match step.module() {
+        "device" => Some(vec![step.data().id().to_owned()]),
+        "user" => Some(devices_of(turn, step.data().id())),
+        _ => None,
     }
 }
 

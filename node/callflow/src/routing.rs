@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
+use fipple_model::Callflow;
 use regex_lite::{Regex, RegexBuilder};
 
-use crate::engine::{Fields, texts};
+use crate::engine::Fields;
 use crate::number::{Country, country, country_of, is_routable_in, normalized_in, without_end_key};
 
 /// The number of the callflow that takes what no other one does.
@@ -61,7 +62,7 @@ impl Routing {
             compiled: OnceLock::new(),
         };
         for (id, fields) in callflows {
-            for number in texts(fields, "numbers") {
+            for number in Callflow(fields).numbers() {
                 let number = normalized_in(number, routing.home);
                 // If two callflows have one number, the one with the lower ID takes it, on every
                 // node.
@@ -70,7 +71,7 @@ impl Routing {
                     id.clone_into(taker);
                 }
             }
-            let patterns = texts(fields, "patterns");
+            let patterns = Callflow(fields).patterns();
             routing.patterns.extend(patterns.map(|pattern| (pattern.to_owned(), id.to_owned())));
         }
         routing.patterns.sort();

@@ -1,6 +1,8 @@
 //! Sounds that a callflow can play: the account's media, tones, and fipple's own prompts.
 
-use crate::engine::{Fields, Turn, Wanted, object, text};
+use fipple_model::{Audio, Media, MediaSource, is_media_id};
+
+use crate::engine::{Fields, Turn, Wanted};
 use crate::speech::speech;
 use crate::text::{is_plain, is_word};
 
@@ -126,11 +128,6 @@ const PROMPTS: [(&str, &str); 75] = [
 /// How the name of several files in a row begins.
 const LIST: &str = "file_string://";
 
-/// Whether this is the ID of a media, rather than something that the switch makes itself.
-pub(crate) fn is_stored(id: &str) -> bool {
-    !id.is_empty() && !id.contains(['/', ':'])
-}
-
 /// What the switch has to play; none if there is nothing.
 ///
 /// Callflows name a media of the account, a tone (`tone_stream://…`) or silence. Files of the
@@ -142,12 +139,12 @@ pub(crate) fn sound(turn: &Turn<'_>, id: &str) -> Option<String> {
         // `path=` would read the tones from a file.
         return Some(id.to_owned()).filter(|_| is_word(made) && !made.contains(['/', ' ']));
     }
-    if !is_stored(id) {
+    if !is_media_id(id) {
         return None;
     }
     let media = turn.document(id)?;
     // A media that replaces a prompt plays that prompt until somebody records it.
-    let stock = || Some(stock_files(text(media, "prompt_id"))).filter(|files| !files.is_empty());
+    let stock = || Some(stock_files(Media(media).prompt_id()?)).filter(|files| !files.is_empty());
     content(turn, media).or_else(|| Some(playlist(&stock()?)))
 }
 
@@ -156,26 +153,22 @@ fn content(turn: &Turn<'_>, media: &Fields) -> Option<String> {
     if has_recording(turn, media) {
         return recording(turn, media);
     }
-    let tts = object(media, "tts").filter(|_| text(media, "media_source") == "tts")?;
-    speech(turn, text(tts, "text"), text(tts, "voice"))
+    let media = Some(Media(media)).filter(|media| media.source() == MediaSource::Tts)?;
+    speech(turn, media.text(), media.voice())
 }
 
 /// The file with the recording of a document: the original, or a copy that the node puts on the
 /// call's switch.
 pub(crate) fn recording(turn: &Turn<'_>, document: &Fields) -> Option<String> {
-    file(turn, text(document, "path")).or_else(|| {
-        let copies = turn.look(Wanted::Sound(hash(document)?.to_owned()));
+    file(turn, Audio(document).path()).or_else(|| {
+        let copies = turn.look(Wanted::Sound(Audio(document).hash()?.to_owned()));
         copies.first().map(|(path, _)| path.clone())
     })
 }
 
 /// Whether there is a recording that can be played.
 pub(crate) fn has_recording(turn: &Turn<'_>, document: &Fields) -> bool {
-    file(turn, text(document, "path")).is_some() || hash(document).is_some()
-}
-
-fn hash(document: &Fields) -> Option<&str> {
-    Some(text(object(document, "sound")?, "hash")).filter(|hash| !hash.is_empty())
+    file(turn, Audio(document).path()).is_some() || Audio(document).hash().is_some()
 }
 
 /// A file of the account on the switch. People can write any path into a document, so only files in

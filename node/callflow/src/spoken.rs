@@ -40,9 +40,8 @@ fn ordinal(day: usize) -> Vec<String> {
 }
 
 /// When a message was left: "received today at 4 30 p m". The time is in Gregorian seconds, as in
-/// Kazoo. Without a valid time zone, that of the account counts.
-pub(crate) fn received(turn: &Turn<'_>, gregorian_s: u64, timezone: &str) -> Vec<String> {
-    let zone = if timezone.is_empty() { &turn.program.account.timezone } else { timezone };
+/// Kazoo.
+pub(crate) fn received(turn: &Turn<'_>, gregorian_s: u64, zone: &str) -> Vec<String> {
     let left_s = gregorian_s.saturating_sub(GREGORIAN_1970_S);
     let moments = Moment::new(left_s * 1_000, zone).zip(Moment::new(turn.facts.now_ms, zone));
     let Some((left, now)) = moments.filter(|_| left_s > 0) else { return Vec::new() };

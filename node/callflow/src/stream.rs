@@ -1,9 +1,10 @@
 //! The settings of a stream, in callflows, REST and mailboxes alike.
 
+use fipple_model::view;
 use serde_json::Value;
 
 use crate::InvalidField;
-use crate::engine::{Fields, text};
+use crate::engine::Fields;
 use crate::text::is_plain;
 
 /// The script that connects calls with programs.
@@ -13,6 +14,16 @@ pub const STREAM_SCRIPT: &str = "fipple_stream.lua";
 /// step, in a variable of the call and in an INVITE.
 const URL_MAX_BYTES: usize = 500;
 const PARAMETERS_MAX_BYTES: usize = 1_000;
+
+view! {
+    /// Where a stream goes.
+    pub(crate) struct StreamSettings {
+        url: &'a str = "url";
+        api_key_id: &'a str = "api_key_id";
+        track: &'a str = "track" or "both";
+        parameters: Option<&'a Value> = "parameters";
+    }
+}
 
 /// Whether a node can open a WebSocket to this URL.
 pub fn is_stream_url(url: &str) -> bool {
@@ -34,13 +45,14 @@ pub fn stream_wish(
     (from, to): (&str, &str),
 ) -> Result<Fields, InvalidField> {
     let wrong = |field, problem: &str| Err(InvalidField { field, problem: problem.to_owned() });
-    if !is_stream_url(text(settings, "url")) {
+    let settings = StreamSettings(settings);
+    if !is_stream_url(settings.url()) {
         let problem = "must be a URL such as wss://agent.example/calls, of up to 500 characters \
                        and without a password";
         return wrong("url", problem);
     }
-    let mut parameters = match settings.get("parameters") {
-        None | Some(Value::Null) => Fields::new(),
+    let mut parameters = match settings.parameters() {
+        None => Fields::new(),
         Some(all @ Value::Object(each))
             if each.values().all(Value::is_string)
                 && all.to_string().len() <= PARAMETERS_MAX_BYTES =>
@@ -49,10 +61,10 @@ pub fn stream_wish(
         }
         _ => return wrong("parameters", "must be an object with texts, of up to 1,000 bytes"),
     };
-    let (key, track) = (text(settings, "api_key_id"), text(settings, "track"));
+    let (key, track) = (settings.api_key_id(), settings.track());
     if key.len() > 64 {
         return wrong("api_key_id", "must be the ID of an API key");
-    } else if !["", "both", "inbound", "outbound"].contains(&track) {
+    } else if !["both", "inbound", "outbound"].contains(&track) {
         return wrong("track", "must be both, inbound or outbound");
     }
     // pipecat shows these to its bots.
@@ -60,19 +72,19 @@ pub fn stream_wish(
         parameters.insert(name.to_owned(), number.chars().take(64).collect::<String>().into());
     }
     let mut wish = Fields::new();
-    wish.insert("url".to_owned(), text(settings, "url").into());
+    wish.insert("url".to_owned(), settings.url().into());
     wish.insert("parameters".to_owned(), parameters.into());
     wish.insert("api_key_id".to_owned(), key.into());
     if listens {
-        wish.insert("track".to_owned(), if track.is_empty() { "both" } else { track }.into());
+        wish.insert("track".to_owned(), track.into());
     }
     Ok(wish)
 }
 
 /// The argument of `lua` that lets a program listen. The same URL and track are the same listener.
 pub fn listen_argument(ticket: &str, wish: &Fields) -> String {
-    let track = text(wish, "track");
-    let bytes = text(wish, "url").bytes().chain(track.bytes());
+    let track = StreamSettings(wish).track();
+    let bytes = StreamSettings(wish).url().bytes().chain(track.bytes());
     let name =
         bytes.fold(0_u64, |hash, byte| hash.wrapping_mul(1_099_511_628_211) ^ u64::from(byte));
     format!("{STREAM_SCRIPT} listen {ticket} {name:016x} {track}")

@@ -1,17 +1,15 @@
 //! Time rules: whether a moment lies in business hours, on a holiday and so on.
 
+use fipple_model::{Closure, Cycle, Ordinal, TimeRule};
 use jiff::Timestamp;
 use jiff::civil::{Date, Weekday};
 use jiff::tz::TimeZone;
-use serde_json::Value;
 
-use crate::engine::{Fields, flag, number, text, texts};
+use crate::engine::Fields;
 use crate::holidays::holidays;
 
 /// Seconds from the beginning of the year 0 to that of 1970. Kazoo counts from the former.
 pub const GREGORIAN_1970_S: u64 = 62_167_219_200;
-
-const DAY_S: i64 = 86_400;
 
 /// A time in Gregorian seconds, as clocks in a time zone show it: `2026-12-21 14:05`.
 pub fn local_time(gregorian_s: u64, timezone: &str) -> String {
@@ -42,12 +40,13 @@ pub fn rule_applies<'a>(
     timezone: &str,
 ) -> bool {
     let Some(now) = Moment::new(now_ms, timezone) else { return false };
-    let mut members = texts(document, "temporal_rules").peekable();
+    let document = TimeRule(document);
+    let mut members = document.rule_ids().peekable();
     if members.peek().is_none() {
         return now.is_in(document);
     }
     now.overridden(document)
-        .unwrap_or_else(|| members.any(|id| rule(id).is_some_and(|rule| now.is_in(rule))))
+        .unwrap_or_else(|| members.any(|id| rule(id).is_some_and(|rule| now.is_in(TimeRule(rule)))))
 }
 
 /// The name of this machine's time zone; `UTC` if it has none.
@@ -61,7 +60,7 @@ pub fn system_timezone() -> String {
 pub(crate) struct Moment {
     date: Date,
     /// What the clock shows, in seconds after midnight.
-    second: i64,
+    second: u64,
     zone: TimeZone,
     gregorian_s: u64,
 }
@@ -72,7 +71,8 @@ impl Moment {
         let zone = TimeZone::get(timezone).unwrap_or(TimeZone::UTC);
         let now = Timestamp::from_millisecond(i64::try_from(now_ms).ok()?).ok()?;
         let local = zone.to_datetime(now);
-        let [hour, minute, second] = [local.hour(), local.minute(), local.second()].map(i64::from);
+        let [hour, minute, second] = [local.hour(), local.minute(), local.second()]
+            .map(|part| u64::from(part.unsigned_abs()));
         let second = hour * 3_600 + minute * 60 + second;
         let gregorian_s = now_ms / 1_000 + GREGORIAN_1970_S;
         Some(Self { date: local.date(), second, zone, gregorian_s })
@@ -90,19 +90,17 @@ impl Moment {
     }
 
     /// Whether somebody has switched a rule on or off by hand, which lasts until `enabled_until`.
-    fn overridden(&self, rule: &Fields) -> Option<bool> {
-        let lasts = number(rule, "enabled_until").is_none_or(|end| self.gregorian_s < end);
-        flag(rule, "enabled").filter(|_| lasts)
+    fn overridden(&self, rule: TimeRule<'_>) -> Option<bool> {
+        let lasts = rule.forced_until().is_none_or(|end| self.gregorian_s < end);
+        rule.forced().filter(|_| lasts)
     }
 
     /// Whether a time rule applies.
-    fn is_in(&self, rule: &Fields) -> bool {
+    fn is_in(&self, rule: TimeRule<'_>) -> bool {
         if let Some(enabled) = self.overridden(rule) {
             return enabled;
         }
-        let seconds = |name| number(rule, name).and_then(|second| i64::try_from(second).ok());
-        let from = seconds("time_window_start").unwrap_or(0);
-        let to = seconds("time_window_stop").unwrap_or(DAY_S);
+        let (from, to) = (rule.window_start(), rule.window_stop());
         if from < to {
             return (from..to).contains(&self.second) && self.is_day(rule, self.date);
         }
@@ -113,35 +111,29 @@ impl Moment {
     }
 
     /// Whether this is one of the rule's days.
-    fn is_day(&self, rule: &Fields, date: Date) -> bool {
-        let start = number(rule, "start_date").and_then(|start| self.date_of(start));
+    fn is_day(&self, rule: TimeRule<'_>, date: Date) -> bool {
+        let start = rule.start_date().and_then(|start| self.date_of(start));
         if start.is_some_and(|start| date < start) {
             return false;
         }
         let first = start.unwrap_or(date);
         let months = |date: Date| i64::from(date.year()) * 12 + i64::from(date.month());
-        let distance = match text(rule, "cycle") {
-            "date" => return start == Some(date),
-            "holidays" => return is_holiday(rule, date),
-            "daily" => days(date) - days(first),
-            "weekly" => (monday(date) - monday(first)) / 7,
-            "monthly" => months(date) - months(first),
-            "yearly" => i64::from(date.year()) - i64::from(first.year()),
-            _ => return false,
-        };
-        let interval = number(rule, "interval").and_then(|interval| i64::try_from(interval).ok());
-        let is_cycle = distance % interval.unwrap_or(1).max(1) == 0;
-        is_cycle
-            && match text(rule, "cycle") {
-                "weekly" => is_weekday(rule, date).unwrap_or(true),
-                "monthly" => is_day_of_month(rule, date, first),
-                "yearly" => {
-                    let month = number(rule, "month").unwrap_or(1);
-                    u64::from(date.month().unsigned_abs()) == month
-                        && is_day_of_month(rule, date, first)
-                }
-                _ => true,
+        let Some(cycle) = rule.cycle() else { return false };
+        let (distance, fits) = match cycle {
+            Cycle::Date => return start == Some(date),
+            Cycle::Holidays => return is_holiday(rule, date),
+            Cycle::Daily => (days(date) - days(first), true),
+            Cycle::Weekly => {
+                ((monday(date) - monday(first)) / 7, is_weekday(rule, date).unwrap_or(true))
             }
+            Cycle::Monthly => (months(date) - months(first), is_day_of_month(rule, date, first)),
+            Cycle::Yearly => {
+                let is_month = u64::from(date.month().unsigned_abs()) == rule.month();
+                let years = i64::from(date.year()) - i64::from(first.year());
+                (years, is_month && is_day_of_month(rule, date, first))
+            }
+        };
+        fits && distance % i64::try_from(rule.interval()).unwrap_or(1).max(1) == 0
     }
 
     fn date_of(&self, gregorian_s: u64) -> Option<Date> {
@@ -151,20 +143,19 @@ impl Moment {
 }
 
 /// Whether this is a public holiday in the rule's region, or one of its own closing days.
-fn is_holiday(rule: &Fields, date: Date) -> bool {
-    let closures = rule.get("closures").and_then(Value::as_array).into_iter().flatten();
-    let is_closed = |closure: &Fields| {
-        let Ok(first) = text(closure, "from").parse::<Date>() else { return false };
-        let last = text(closure, "until").parse().unwrap_or(first);
-        if flag(closure, "yearly") != Some(true) {
+fn is_holiday(rule: TimeRule<'_>, date: Date) -> bool {
+    let is_closed = |closure: Closure<'_>| {
+        let Ok(first) = closure.first_day().parse::<Date>() else { return false };
+        let last = closure.last_day().parse().unwrap_or(first);
+        if !closure.is_yearly() {
             return (first..=last).contains(&date);
         }
         let [first, last, date] = [first, last, date].map(|one| (one.month(), one.day()));
         // It can span New Year.
         if first <= last { (first..=last).contains(&date) } else { date >= first || date <= last }
     };
-    closures.filter_map(Value::as_object).any(is_closed)
-        || holidays(text(rule, "region"), date.year()).iter().any(|(day, _)| *day == date)
+    rule.closures().any(is_closed)
+        || holidays(rule.region(), date.year()).iter().any(|(day, _)| *day == date)
 }
 
 /// Days since 1970.
@@ -179,8 +170,8 @@ fn monday(date: Date) -> i64 {
 }
 
 /// Whether the rule names this weekday; none if it names no weekday.
-fn is_weekday(rule: &Fields, date: Date) -> Option<bool> {
-    let mut names = texts(rule, "wdays").peekable();
+fn is_weekday(rule: TimeRule<'_>, date: Date) -> Option<bool> {
+    let mut names = rule.weekdays().peekable();
     names.peek()?;
     let today = match date.weekday() {
         Weekday::Monday => "mo",
@@ -197,30 +188,27 @@ fn is_weekday(rule: &Fields, date: Date) -> Option<bool> {
 
 /// Whether the rule names this day of the month, as a date or as "the second Tuesday". Without
 /// either, the day on which the rule began counts.
-fn is_day_of_month(rule: &Fields, date: Date, first: Date) -> bool {
+fn is_day_of_month(rule: TimeRule<'_>, date: Date, first: Date) -> bool {
     let day = date.day();
-    let named = rule.get("days").and_then(|days| days.as_array()).filter(|days| !days.is_empty());
-    if let Some(named) = named {
-        return named.iter().any(|one| {
-            one.as_i64() == Some(day.into()) || one.as_str() == Some(day.to_string().as_str())
-        });
+    if !rule.days().is_blank() {
+        return rule.days().any(|named| named == u64::from(day.unsigned_abs()));
     }
     let Some(is_weekday) = is_weekday(rule, date) else { return day == first.day() };
     is_weekday
-        && match text(rule, "ordinal") {
-            "every" => true,
-            "last" => day + 7 > date.days_in_month(),
-            "second" => (8..=14).contains(&day),
-            "third" => (15..=21).contains(&day),
-            "fourth" => (22..=28).contains(&day),
-            "fifth" => day > 28,
-            _ => day <= 7,
+        && match rule.ordinal() {
+            Ordinal::Every => true,
+            Ordinal::Last => day + 7 > date.days_in_month(),
+            Ordinal::Second => (8..=14).contains(&day),
+            Ordinal::Third => (15..=21).contains(&day),
+            Ordinal::Fourth => (22..=28).contains(&day),
+            Ordinal::Fifth => day > 28,
+            Ordinal::First => day <= 7,
         }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 
@@ -229,7 +217,7 @@ mod tests {
         let time: jiff::civil::DateTime = time.parse().unwrap();
         let zone = TimeZone::get("America/Chicago").unwrap();
         let now_ms = zone.to_timestamp(time).unwrap().as_millisecond() as u64;
-        Moment::new(now_ms, "America/Chicago").unwrap().is_in(rule.as_object().unwrap())
+        Moment::new(now_ms, "America/Chicago").unwrap().is_in(TimeRule::of(rule))
     }
 
     #[test]

@@ -1,8 +1,8 @@
 //! Who uses a phone, and what lamps on other phones call it.
 
-use fipple_model::Device;
+use fipple_model::{Device, Party, no_fields};
 
-use crate::engine::{Fields, object, text};
+use crate::engine::Fields;
 use crate::text::is_plain;
 
 /// The user of a device: the one who is logged in there, or else its owner. Empty if it has none.
@@ -10,26 +10,18 @@ pub fn user_of(device: &Fields) -> &str {
     Device::new("", device).user_id().unwrap_or_default()
 }
 
-/// The user who has logged in at a device that he does not own.
-pub(crate) fn guest(device: &Fields) -> Option<&str> {
-    Device::new("", device).guest_id()
-}
-
 /// The address that lamps on other phones watch, such as `101@acme.example`. Both documents can set
 /// it as `presence_id`. Otherwise, it is the phone's own address.
 pub fn lamp(device: &Fields, user: Option<&Fields>, realm: &str) -> Option<String> {
     let chosen = presence_id(device, user);
-    let name = chosen.or_else(|| Some(text(object(device, "sip")?, "username")))?;
+    let name = chosen.or_else(|| Device::new("", device).sip_username())?;
     let is_safe = is_plain(name, "+._-") && is_plain(realm, "._-");
     is_safe.then(|| format!("{name}@{realm}"))
 }
 
 /// The `presence_id` of a device, or else of its user, without the realm that it may end with.
 pub fn presence_id<'a>(device: &'a Fields, user: Option<&'a Fields>) -> Option<&'a str> {
-    let mut levels = [Some(device), user].into_iter().flatten();
-    let chosen = levels
-        .find_map(|fields| Some(text(fields, "presence_id")).filter(|name| !name.is_empty()))?;
-    Some(chosen.split_once('@').map_or(chosen, |(name, _)| name))
+    Party::of(device, user, no_fields()).presence_id()
 }
 
 #[cfg(test)]

@@ -47,6 +47,11 @@ impl Step<'_> {
         ["resources", "offnet"].contains(&module)
     }
 
+    /// Whether it is no step at all: editors write `{}` for an empty branch.
+    pub fn is_placeholder(self) -> bool {
+        !self.0.contains_key("module")
+    }
+
     /// Whether it sends the dialed number to a trunk.
     pub fn dials_outside(self) -> bool {
         Self::is_trunk_module(self.module()) && self.data().fixed_number().is_none()

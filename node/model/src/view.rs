@@ -131,12 +131,22 @@ pub fn no_fields() -> &'static Fields {
 pub trait Read<'a>: Sized {
     /// None if the value is unset or malformed.
     fn read(value: &'a Value) -> Option<Self>;
+
+    /// The same for an item of a [`List`].
+    fn read_item(value: &'a Value) -> Option<Self> {
+        Self::read(value)
+    }
 }
 
 /// Forms send an empty string for a field that was left blank.
 impl<'a> Read<'a> for &'a str {
     fn read(value: &'a Value) -> Option<Self> {
         value.as_str().filter(|text| !text.is_empty())
+    }
+
+    /// An empty item counts: as a pattern, it matches every number.
+    fn read_item(value: &'a Value) -> Option<Self> {
+        value.as_str()
     }
 }
 
@@ -206,7 +216,7 @@ impl<'a, T: Read<'a>> Iterator for List<'a, T> {
     type Item = T;
 
     fn next(&mut self) -> Option<T> {
-        self.0.find_map(T::read)
+        self.0.find_map(T::read_item)
     }
 }
 

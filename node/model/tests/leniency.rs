@@ -1,6 +1,6 @@
 //! A malformed field reads as unset, and affects no other field.
 
-use fipple_model::{Account, Cycle, Document, Group, Limits, Mailbox, Queue, TimeRule};
+use fipple_model::{Account, Callflow, Cycle, Document, Group, Limits, Mailbox, Queue, TimeRule};
 use serde_json::json;
 
 #[test]
@@ -30,6 +30,7 @@ fn malformed_items_are_skipped() {
     let rule = TimeRule::of(&rule);
     assert_eq!((rule.cycle(), rule.days().collect()), (Some(Cycle::Monthly), vec![1, 15]));
     assert_eq!((rule.weekdays().count(), rule.weekdays().is_blank()), (0, false));
+    assert_eq!(Callflow::of(&json!({ "patterns": ["", 1] })).patterns().count(), 1);
     let group = json!({ "endpoints": { "ann": 1, "bob.2": {} } });
     assert_eq!(Group::of(&group).members().map(|(id, _)| id).collect::<String>(), "bob.2");
     assert!(Group::of(&group).members().get("bob.2").is_some());

@@ -1,59 +1,64 @@
 //! Finds the settings of a carrier that calls would have to ignore.
 
-use serde_json::Value;
+use fipple_model::{AssertedIdentity, Gateway, Trunk};
 
-use super::invite::{HEADERS_MAX, headers, is_codec, is_header};
-use super::numbers::{CALLED, CALLING, formatters};
+use super::invite::{HEADERS_MAX, is_codec, is_header};
+use super::numbers::{CALLED, CALLING};
 use crate::dial::is_number;
-use crate::engine::{Fields, object, text, texts};
+use crate::engine::Fields;
 use crate::number::Class;
 use crate::routing::pattern;
 
 /// What is wrong with the settings of a carrier, by field.
 pub fn carrier_problems(carrier: &Fields) -> Vec<(&'static str, String)> {
-    let mut problems = Vec::new();
-    let formatters = CALLED.into_iter().chain(CALLING).flat_map(|name| formatters(carrier, name));
-    let patterns = ["rules", "cid_rules"]
-        .into_iter()
-        .flat_map(|field| texts(carrier, field).map(move |regex| (field, regex)))
-        .chain(formatters.map(|rule| ("formatters", text(rule, "regex"))));
+    let (carrier, mut problems) = (Trunk::new("", carrier), Vec::new());
+    let formatters =
+        CALLED.into_iter().chain(CALLING).flat_map(|name| carrier.outbound_formatters(name));
+    let patterns = carrier
+        .rules()
+        .map(|regex| ("rules", regex))
+        .chain(carrier.caller_id_rules().map(|regex| ("cid_rules", regex)))
+        .chain(formatters.filter_map(|rule| Some(("formatters", rule.regex()?))));
     for (field, regex) in patterns.filter(|(_, regex)| pattern(regex).is_none()) {
         problems.push((field, format!("{regex:?} is not a regular expression")));
     }
-    let names = |field: &str| object(carrier, field).into_iter().flat_map(Fields::keys);
     let rewritten = [CALLED, CALLING].concat();
-    for name in names("formatters").filter(|name| !rewritten.contains(&name.as_str())) {
+    for name in carrier.formatters().keys().filter(|name| !rewritten.contains(name)) {
         problems.push(("formatters", format!("{name:?} is none of {}", rewritten.join(", "))));
     }
     let is_class =
         |name: &str| Class::ALL.iter().any(|one| [one.name(), one.name_in_kazoo()].contains(&name));
-    for name in names("classifiers").filter(|name| !is_class(name)) {
+    for name in carrier.classifiers().keys().filter(|name| !is_class(name)) {
         let classes = Class::ALL.map(Class::name).join(", ");
         problems.push(("classifiers", format!("{name:?} is none of {classes}")));
     }
-    for (field, word) in [("caller_id_number", ""), ("asserted_identity", "caller")] {
-        let number = text(carrier, field);
-        if !["", word].contains(&number) && !is_number(number) {
+    let asserted = match carrier.asserted_identity() {
+        AssertedIdentity::Fixed(number) => Some(number),
+        AssertedIdentity::Account | AssertedIdentity::Caller => None,
+    };
+    for (field, number) in
+        [("caller_id_number", carrier.fixed_caller_id()), ("asserted_identity", asserted)]
+    {
+        if let Some(number) = number.filter(|number| !is_number(number)) {
             problems.push((field, format!("{number:?} is not a number such as +13125550100")));
         }
     }
-    let gateways = carrier.get("gateways").and_then(Value::as_array).into_iter().flatten();
-    let of_gateways = gateways.filter_map(Value::as_object).flat_map(gateway_problems);
+    let of_gateways = carrier.gateways().flat_map(gateway_problems);
     problems.extend(of_gateways.map(|problem| ("gateways", problem)));
     problems
 }
 
-fn gateway_problems(settings: &Fields) -> Vec<String> {
-    let codecs = texts(settings, "codecs").filter(|name| !is_codec(name));
+fn gateway_problems(gateway: Gateway<'_>) -> Vec<String> {
+    let codecs = gateway.codecs().filter(|name| !is_codec(name));
     let mut problems: Vec<_> =
         codecs.map(|name| format!("{name:?} is not a codec such as PCMA")).collect();
-    for (name, _) in headers(settings).filter(|(name, value)| !is_header(name, value)) {
+    for (name, _) in gateway.headers().filter(|(name, value)| !is_header(name, value)) {
         problems.push(format!(
             "the header {name:?} cannot be sent: its name has to be Privacy or begin with X- or \
              P-, and its value a short text without commas, quotes, square brackets, braces or $"
         ));
     }
-    if headers(settings).count() > HEADERS_MAX {
+    if gateway.headers().count() > HEADERS_MAX {
         problems.push(format!("a gateway can have {HEADERS_MAX} headers"));
     }
     problems

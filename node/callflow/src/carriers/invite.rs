@@ -1,11 +1,9 @@
 //! What a gateway is sent: the numbers, headers and codecs.
 
 use fipple_model::{AssertedIdentity, Classifier, Gateway};
-use serde_json::Value;
 
 use super::numbers::{CALLED, CALLING, in_format, rewritten};
 use crate::caller::Caller;
-use crate::engine::{Fields, object};
 use crate::number::normalized;
 use crate::privacy::Privacy;
 use crate::text::{self, is_plain};
@@ -47,11 +45,7 @@ impl Invite<'_> {
     /// The called number in the trunk's format, without prefixes and suffixes.
     pub(crate) fn rewritten(&self) -> String {
         let number = in_format(self.captured, self.gateway.number_format(), self.country());
-        if self.is_emergency {
-            number
-        } else {
-            rewritten(self.gateway.trunk.fields, CALLED, number)
-        }
+        if self.is_emergency { number } else { rewritten(self.gateway.trunk, CALLED, number) }
     }
 
     /// The called number as it is sent.
@@ -118,7 +112,7 @@ impl Invite<'_> {
             Some(format) => in_format(&normalized(number, self.home), format, self.country()),
             None => number.to_owned(),
         };
-        text::number(&rewritten(self.gateway.trunk.fields, CALLING, number))
+        text::number(&rewritten(self.gateway.trunk, CALLING, number))
     }
 
     /// The domain of the addresses in headers.
@@ -134,7 +128,7 @@ pub(super) fn codecs_and_headers(gateway: Gateway<'_>, omits_privacy: bool) -> V
     if !codecs.is_empty() {
         variables.push(format!("absolute_codec_string=^^:{}", codecs.join(":")));
     }
-    let headers = headers(gateway.fields).filter(|(name, value)| {
+    let headers = gateway.headers().filter(|(name, value)| {
         is_header(name, value) && !(omits_privacy && name.eq_ignore_ascii_case("privacy"))
     });
     variables.extend(headers.take(HEADERS_MAX).map(|(name, value)| header(name, value)));
@@ -143,15 +137,6 @@ pub(super) fn codecs_and_headers(gateway: Gateway<'_>, omits_privacy: bool) -> V
 
 fn header(name: &str, value: &str) -> String {
     format!("sip_h_{name}={value}")
-}
-
-/// The headers that a gateway's settings add to outbound calls. Kazoo has them in `out`, or
-/// directly.
-pub(super) fn headers(settings: &Fields) -> impl Iterator<Item = (&str, &str)> {
-    let all = object(settings, "custom_sip_headers");
-    let lists = all.into_iter().chain(all.and_then(|all| object(all, "out")));
-    let headers = lists.flatten().filter(|(_, value)| !value.is_object());
-    headers.map(|(name, value)| (name.as_str(), Value::as_str(value).unwrap_or_default()))
 }
 
 /// Other headers, such as Route, could send the call to a server that no operator has allowed.

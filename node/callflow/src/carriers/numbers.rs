@@ -1,8 +1,7 @@
 //! Numbers as a carrier wants them.
 
-use serde_json::Value;
+use fipple_model::{Formatter, Trunk};
 
-use crate::engine::{Fields, object, text};
 use crate::number::{dialled_abroad, dialled_at_home};
 use crate::routing::{captured, pattern};
 
@@ -28,29 +27,20 @@ pub(super) fn in_format(number: &str, format: &str, country: &str) -> String {
     }
 }
 
-/// The rules for outbound calls that a carrier's `formatters` has under one name. Kazoo allows a
-/// list, or one rule alone.
-pub(super) fn formatters<'a>(carrier: &'a Fields, name: &str) -> impl Iterator<Item = &'a Fields> {
-    let all = match object(carrier, "formatters").and_then(|all| all.get(name)) {
-        Some(Value::Array(rules)) => &rules[..],
-        one => one.map(std::slice::from_ref).unwrap_or_default(),
-    };
-    all.iter().filter_map(Value::as_object).filter(|rule| text(rule, "direction") != "inbound")
-}
-
 /// Rewrites a number by the first rule that fits it.
-pub(super) fn rewritten(carrier: &Fields, names: [&str; 2], number: String) -> String {
-    let apply = |rule: &Fields| -> Option<String> {
-        let kept = match text(rule, "regex") {
-            "" => &number,
-            regex => captured(&pattern(regex)?, &number)?,
+pub(super) fn rewritten(carrier: Trunk<'_>, names: [&str; 2], number: String) -> String {
+    let apply = |rule: Formatter<'_>| -> Option<String> {
+        let kept = match rule.regex() {
+            None => &number,
+            Some(regex) => captured(&pattern(regex)?, &number)?,
         };
-        Some(match text(rule, "value") {
-            "" => format!("{}{kept}{}", text(rule, "prefix"), text(rule, "suffix")),
-            value => value.to_owned(),
+        Some(match rule.value() {
+            None => format!("{}{kept}{}", rule.prefix(), rule.suffix()),
+            Some(value) => value.to_owned(),
         })
     };
-    let found = names.into_iter().flat_map(|name| formatters(carrier, name)).find_map(apply);
+    let found =
+        names.into_iter().flat_map(|name| carrier.outbound_formatters(name)).find_map(apply);
     found.unwrap_or(number)
 }
 
@@ -85,8 +75,9 @@ mod tests {
             ],
             "from": { "value": "5550100" },
         } });
-        let by =
-            |names, number: &str| rewritten(carrier.as_object().unwrap(), names, number.into());
+        let by = |names, number: &str| {
+            rewritten(Trunk::new("", carrier.as_object().unwrap()), names, number.into())
+        };
         assert_eq!([by(CALLED, "+4930123"), by(CALLED, "+33123")], ["030123", "+33123"]);
         assert_eq!(by(CALLING, "+4930123"), "5550100");
     }

@@ -124,7 +124,7 @@ fn leads_back(program: &Program, index: u32) -> bool {
     let mut rest = vec![index];
     while let Some(at) = rest.pop() {
         let Some(node) = program.nodes.get(at as usize) else { continue };
-        let jump = program.callflows.get(super::text(&node.data, "id"));
+        let jump = program.callflows.get(node.id());
         let next: Vec<u32> = match module(&node.module).map(|module| module.nature(node)) {
             Some(Nature::Jumps) => jump.into_iter().copied().collect(),
             Some(Nature::Decides) | None => node.children.values().copied().collect(),

@@ -5,9 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_model::Callflow;
 use serde_json::Value;
 
-use super::program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program, text, texts};
+use super::program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program};
 use crate::modules::{Refers, module};
 use crate::number::country_of;
 
@@ -26,7 +27,7 @@ impl Compiler {
         let country = country.unwrap_or_else(|| country_of(&account.timezone));
         let fields_of_account = without_secrets(account.fields);
         let account = Account { country, fields: fields_of_account, ..account };
-        let patterns = texts(fields, "patterns").map(str::to_owned).collect();
+        let patterns = Callflow(fields).patterns().map(str::to_owned).collect();
         let program = Program { account, patterns, ..Program::default() };
         let asked = BTreeSet::from([callflow.to_owned()]);
         let mut compiler = Self { program, wanted: BTreeSet::new(), asked };
@@ -45,7 +46,7 @@ impl Compiler {
     /// Takes a document that [`Compiler::wanted`] named. If it does not exist, leave it out: calls
     /// skip the step that needs it.
     pub fn add(&mut self, id: &str, fields: &Fields) {
-        if fields.contains_key("flow") {
+        if Callflow(fields).first_step().is_some() {
             self.add_callflow(id, fields);
         } else {
             self.program.menus.insert(id.to_owned(), without_secrets(fields.clone()));
@@ -59,7 +60,7 @@ impl Compiler {
 
     /// Adds the steps of a callflow, parents before their children.
     fn add_callflow(&mut self, id: &str, fields: &Fields) {
-        let Some(first) = fields.get("flow").and_then(Value::as_object) else { return };
+        let Some(first) = Callflow(fields).first_step() else { return };
         let Ok(start) = u32::try_from(self.program.nodes.len()) else { return };
         self.program.callflows.insert(id.to_owned(), start);
         // A step, its parent, and the branch that leads to it.
@@ -69,20 +70,15 @@ impl Compiler {
             if index >= PROGRAM_MAX_NODES {
                 return;
             }
-            let data = step.get("data").and_then(Value::as_object).cloned().unwrap_or_default();
-            let module = text(step, "module").to_owned();
+            let (module, data) = (step.module().to_owned(), step.data().0.clone());
             let node = Node { module, data, children: BTreeMap::new() };
             self.want(&node);
             self.program.nodes.push(node);
             if let Some((parent, branch)) = parent {
                 self.program.nodes[parent].children.insert(branch, index as u32);
             }
-            let children = step.get("children").and_then(Value::as_object).into_iter().flatten();
-            for (branch, child) in children {
-                if let Some(child) = child.as_object().filter(|child| child.contains_key("module"))
-                {
-                    rest.push((child, Some((index, branch.clone()))));
-                }
+            for (branch, child) in step.children().filter(|(_, child)| !child.is_placeholder()) {
+                rest.push((child, Some((index, branch.to_owned()))));
             }
         }
     }

@@ -12,6 +12,7 @@ mod facts;
 mod outcome;
 mod plan;
 mod program;
+mod state;
 mod turn;
 mod values;
 
@@ -30,9 +31,8 @@ pub use facts::{Facts, Wanted};
 pub use outcome::Outcome;
 pub use plan::planned_after;
 pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program, text};
-pub(crate) use program::{flag, number, object, texts};
+pub(crate) use state::{Last, Stored, fields_after, states, with_fields};
 pub(crate) use turn::Turn;
-pub(crate) use values::NO_TWIML;
 pub use values::{silent_member, useless_step};
 
 /// How many modules may follow each other without a step on the channel. Only a callflow that leads
@@ -122,9 +122,9 @@ impl Move {
         Self::Child("_".to_owned())
     }
 
-    /// Run an application, and remember a word.
-    pub(crate) fn run(application: Application, memory: impl Into<String>) -> Self {
-        Self::Run(application, memory.into())
+    /// Run an application, and remember a state.
+    pub(crate) fn run<'a>(application: Application, state: impl Stored<'a>) -> Self {
+        Self::Run(application, state.stored())
     }
 
     /// Change a document first.
@@ -243,7 +243,7 @@ fn next_among(
     for _ in 0..MOVES_MAX {
         let Some(at) = program.nodes.get(node as usize) else { break };
         let turn = Turn::new(program, at, &cursor.route, memory, outcome, facts, &failure);
-        let is_skipped = turn.is_first() && flag(&at.data, "skip_module") == Some(true);
+        let is_skipped = turn.is_first() && at.settings().is_skipped();
         let mut decided = match module(&at.module) {
             Some(module) if !is_skipped && !may_decide(module) => break,
             Some(module) if !is_skipped => module.next(&turn),

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_model::StepData;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 pub use fipple_model::fields::{Fields, text};
-pub(crate) use fipple_model::fields::{flag, number, object, texts};
 
 /// The most steps of one callflow, with all callflows that it leads to. People draw them by hand.
 pub const PROGRAM_MAX_NODES: usize = 2_000;
@@ -69,7 +69,29 @@ impl Program {
     }
 }
 
+impl Account {
+    /// Its document.
+    pub fn view(&self) -> fipple_model::Account<'_> {
+        fipple_model::Account::new(&self.id, &self.fields)
+    }
+}
+
 impl Node {
+    /// The settings that many modules have.
+    pub fn settings(&self) -> StepData<'_> {
+        StepData(&self.data)
+    }
+
+    /// The document that it names; empty if none.
+    pub fn id(&self) -> &str {
+        self.settings().id()
+    }
+
+    /// Its `action`, whose words depend on the module.
+    pub(crate) fn action(&self) -> &str {
+        self.settings().action()
+    }
+
     /// The step that follows this outcome.
     pub(crate) fn child(&self, key: &str) -> Option<u32> {
         self.children.get(key).or_else(|| self.children.get("_")).copied()

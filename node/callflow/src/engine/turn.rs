@@ -3,9 +3,9 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use fipple_model::{Account, Device, Party, User};
+use fipple_model::{Callflow, Device, Document, Party, User};
 
-use super::{Facts, Fields, Node, Outcome, Program, Route, Wanted, text};
+use super::{Facts, Fields, Node, Outcome, Program, Route, Stored, Wanted};
 use crate::policy::Verdict;
 
 /// One decision of one module.
@@ -50,6 +50,15 @@ impl<'a> Turn<'a> {
         self.memory.is_empty()
     }
 
+    /// What the module has remembered. None if it has no such state.
+    pub(crate) fn state<S: Stored<'a>>(&self) -> Option<S> {
+        S::parse(self.memory)
+    }
+
+    pub(crate) fn is_in(&self, state: impl Stored<'a>) -> bool {
+        self.memory == state.stored()
+    }
+
     /// The device whose rights, limits and caller ID count for the dialled number, and which pays
     /// for it: the phone that has transferred the caller there, or else the one that calls.
     ///
@@ -79,6 +88,30 @@ impl<'a> Turn<'a> {
         self.look(Wanted::Document(id.to_owned())).first().map(|(_, fields)| fields)
     }
 
+    pub(crate) fn device<'b>(&self, id: &'b str) -> Option<Device<'b>>
+    where
+        'a: 'b,
+    {
+        Some(Device::new(id, self.document(id)?))
+    }
+
+    pub(crate) fn user<'b>(&self, id: &'b str) -> Option<User<'b>>
+    where
+        'a: 'b,
+    {
+        Some(User::new(id, self.document(id)?))
+    }
+
+    /// The device that calls, if one of the account does.
+    pub(crate) fn calling_device(&self) -> Option<Device<'a>> {
+        self.device(self.facts.device.as_deref()?)
+    }
+
+    /// The callflow that a number selects, other than `no_match`.
+    pub(crate) fn callflow(&self, number: &str) -> Option<Callflow<'a>> {
+        self.look(Wanted::Callflow(number.to_owned())).first().map(|(_, fields)| Callflow(fields))
+    }
+
     /// Whether something was looked for that the node has still to look up.
     pub(crate) fn lacks_facts(&self) -> bool {
         !self.missing.borrow().is_empty()
@@ -89,13 +122,13 @@ impl<'a> Turn<'a> {
     where
         'a: 'b,
     {
-        let account = Account::new(&self.program.account.id, &self.program.account.fields);
-        let device = id.and_then(|id| Some(Device::new(id, self.document(id)?)));
+        let account = self.program.account.view();
+        let device = id.and_then(|id| self.device(id));
         let (device, user) = match device {
-            Some(found) if text(found.fields, "pvt_type") == "user" => (None, id),
+            Some(found) if Document(found.fields).kind() == "user" => (None, id),
             _ => (device, device.and_then(Device::user_id)),
         };
-        let user = user.and_then(|id| Some(User::new(id, self.document(id)?)));
+        let user = user.and_then(|id| self.user(id));
         Party { device, user, account }
     }
 

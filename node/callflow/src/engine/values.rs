@@ -1,9 +1,11 @@
 //! Checks the values of a step's settings, also inside lists. A module takes a value that it cannot
 //! read for a missing one, so nobody would notice the mistake.
 
+use fipple_model::fields::{flag, list, number, text};
+use fipple_model::{Endpoint, Fields};
 use serde_json::Value;
 
-use super::program::{Fields, flag, number, text};
+use crate::modules::twiml_problem;
 use crate::time::is_timezone;
 
 /// Settings have the same type in all modules.
@@ -46,9 +48,6 @@ const WORDS: [(&str, &[&str]); 8] = [
     ("unit", &["ms", "s", "m", "h"]),
 ];
 
-pub(crate) const NO_TWIML: &str =
-    "fipple reads no TwiML: let the server answer with a callflow, and set `req_format` to `kazoo`";
-
 const MEMBER_SETTINGS: [&str; 5] = ["delay", "endpoint_type", "id", "timeout", "weight"];
 
 /// What is wrong with the values of these settings, and what to do.
@@ -79,17 +78,16 @@ pub fn silent_member(data: &Fields) -> Option<String> {
 
 /// Why a step can never work, whatever documents the account has.
 pub fn useless_step(module: &str, data: &Fields) -> Option<String> {
-    let is_twiml = module == "pivot" && text(data, "req_format") == "twiml";
-    silent_member(data).or_else(|| is_twiml.then(|| NO_TWIML.to_owned()))
+    silent_member(data).or_else(|| twiml_problem(data).filter(|_| module == "pivot"))
 }
 
 /// With their places, from 1.
 fn members(data: &Fields) -> impl Iterator<Item = (usize, &Value)> {
-    (1..).zip(data.get("endpoints").and_then(Value::as_array).into_iter().flatten())
+    (1..).zip(list(data, "endpoints"))
 }
 
 fn missing_id(member: &Fields) -> Option<String> {
-    text(member, "id").is_empty().then(|| "it names nobody: set `id`".to_owned())
+    Endpoint(member).id().is_empty().then(|| "it names nobody: set `id`".to_owned())
 }
 
 fn wrong_value(data: &Fields, name: &str) -> Option<String> {

@@ -1,7 +1,7 @@
 //! `answer`: answers the call.
 
 use super::{Module, Nature};
-use crate::engine::{Application, Move, Node, Turn};
+use crate::engine::{Application, Last, Move, Node, Stored, Turn};
 
 pub(super) struct Answer;
 
@@ -11,7 +11,7 @@ impl Module for Answer {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        answer(turn, "answered").unwrap_or_else(Move::next)
+        answer(turn, Last::Answered).unwrap_or_else(Move::next)
     }
 
     fn is_predictable(&self) -> bool {
@@ -24,7 +24,7 @@ impl Module for Answer {
 }
 
 /// Answers a call that has just arrived, unless it is answered.
-pub(super) fn answer(turn: &Turn<'_>, memory: &str) -> Option<Move> {
+pub(super) fn answer<'a>(turn: &Turn<'_>, state: impl Stored<'a>) -> Option<Move> {
     let is_needed = turn.is_first() && !turn.facts.is_answered;
-    is_needed.then(|| Move::run(Application::new("answer", ""), memory))
+    is_needed.then(|| Move::run(Application::new("answer", ""), state))
 }

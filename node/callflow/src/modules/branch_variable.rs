@@ -1,10 +1,27 @@
 //! `branch_variable`: continues with the branch that a variable or a setting names.
 
+use fipple_model::{view, words};
 use serde_json::Value;
 
 use super::{Module, Nature};
-use crate::engine::{Fields, Move, Node, Turn, text};
-use crate::users::user_of;
+use crate::engine::{Fields, Move, Node, Turn};
+
+view! {
+    struct Settings {
+        scope: &'a str = "scope";
+        variable: Option<&'a Value> = "variable";
+    }
+}
+
+words! {
+    enum Scope {
+        Account = "account",
+        Device = "device",
+        User = "user",
+        Merged = "merged",
+        Channel = "custom_channel_vars",
+    }
+}
 
 pub(super) struct BranchVariable;
 
@@ -18,28 +35,28 @@ impl Module for BranchVariable {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let device = || turn.facts.device.as_deref().and_then(|device| turn.document(device));
-        let user = || device().and_then(|device| turn.document(user_of(device)));
+        let device = || Some(turn.calling_device()?.fields);
+        let user = || Some(turn.calling_party().user?.fields);
         let account = &turn.program.account.fields;
         let in_document = |fields: Option<&Fields>| fields.and_then(|one| value(one, turn.data));
-        let found = match text(turn.data, "scope") {
-            "account" => in_document(Some(account)),
-            "device" => in_document(device()),
-            "user" => in_document(user()),
-            "merged" => in_document(device())
-                .or_else(|| in_document(user()))
-                .or_else(|| in_document(Some(account)))
+        let found = match Scope::of(Settings(turn.data).scope()) {
+            Some(Scope::Account) => in_document(Some(account)),
+            Some(Scope::Device) => in_document(device()),
+            Some(Scope::User) => in_document(user()),
+            Some(Scope::Merged) => [device(), user(), Some(account)]
+                .into_iter()
+                .find_map(in_document)
                 .or_else(|| variable(turn)),
-            _ => variable(turn),
+            Some(Scope::Channel) | None => variable(turn),
         };
         Move::Child(found.unwrap_or_else(|| "_".to_owned()))
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let scopes = ["", "account", "custom_channel_vars", "device", "merged", "user"];
+        let scope = Settings(&node.data).scope();
         if path(&node.data).is_empty() {
             Some("it looks at no variable: set `variable`".to_owned())
-        } else if !scopes.contains(&text(&node.data, "scope")) {
+        } else if !scope.is_empty() && Scope::of(scope).is_none() {
             Some("set `scope` to custom_channel_vars, device, user, account or merged".to_owned())
         } else {
             None
@@ -57,8 +74,8 @@ impl Module for BranchVariable {
 
 /// The name of the variable, or the names that lead to a setting inside others.
 fn path(data: &Fields) -> Vec<&str> {
-    match data.get("variable") {
-        Some(Value::String(name)) if !name.is_empty() => vec![name],
+    match Settings(data).variable() {
+        Some(Value::String(name)) => vec![name],
         Some(Value::Array(names)) => names.iter().filter_map(Value::as_str).collect(),
         _ => Vec::new(),
     }

@@ -1,16 +1,22 @@
 //! `cidlistmatch` and `lookupcidname`: look for the caller in lists of numbers.
 
-use serde_json::Value;
+use fipple_model::{CallerList, List, ListedCaller, view};
 
 use super::set_variables::set;
 use super::{Module, Nature, Refers, needs_id};
 use crate::caller::CID_NAME;
-use crate::engine::{Fields, Move, Node, Turn, object, text, texts};
+use crate::engine::{Move, Node, Turn};
 use crate::number::normalized;
 use crate::routing::pattern;
 
 /// The private field with the entries of a list, by their IDs.
 pub const LIST_ENTRIES: &str = "pvt_entries";
+
+view! {
+    struct Settings {
+        lists: List<'a, &'a str> = "lists";
+    }
+}
 
 pub(super) struct CallerListMatch;
 pub(super) struct CallerNameLookup;
@@ -25,12 +31,12 @@ impl Module for CallerListMatch {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let found = caller_in(turn, text(turn.data, "id"));
+        let found = caller_in(turn, turn.node.id());
         Move::Child(if found.is_some() { "match" } else { "nomatch" }.to_owned())
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "id")])
+        Refers::live([node.id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -59,19 +65,19 @@ impl Module for CallerNameLookup {
 
     /// A caller who is in none of the lists keeps his name.
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let found = texts(turn.data, "lists").find_map(|list| caller_in(turn, list));
-        match found.map(shown_name).filter(|name| !name.is_empty()) {
+        let found = Settings(turn.data).lists().find_map(|list| caller_in(turn, list));
+        match found.map(ListedCaller::display_name).filter(|name| !name.is_empty()) {
             Some(name) => set(turn, [(CID_NAME, name)]),
             None => Move::next(),
         }
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live(texts(&node.data, "lists"))
+        Refers::live(Settings(&node.data).lists())
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_empty = texts(&node.data, "lists").next().is_none();
+        let is_empty = Settings(&node.data).lists().next().is_none();
         is_empty.then(|| "it names no lists: set `lists`".to_owned())
     }
 
@@ -80,35 +86,21 @@ impl Module for CallerNameLookup {
     }
 }
 
-/// The name that an entry gives its caller.
-fn shown_name(entry: &Fields) -> String {
-    match text(entry, "displayname") {
-        "" => {
-            let names = [text(entry, "firstname"), text(entry, "lastname")];
-            names.join(" ").trim().to_owned()
-        }
-        name => name.to_owned(),
-    }
-}
-
 /// The entry of a list that has the caller.
-fn caller_in<'a>(turn: &Turn<'a>, list: &str) -> Option<&'a Fields> {
+fn caller_in<'a>(turn: &Turn<'a>, list: &str) -> Option<ListedCaller<'a>> {
     let country = &turn.program.account.country;
     let caller = &turn.facts.caller_number;
     let spellings = [caller.clone(), normalized(caller, country)];
-    let entries = object(turn.document(list)?, LIST_ENTRIES)?.values().filter_map(Value::as_object);
-    { entries }.find(|entry| has_caller(entry, &spellings, country))
+    let mut entries = CallerList(turn.document(list)?).entries().map(|(_, entry)| entry);
+    entries.find(|entry| has_caller(*entry, &spellings, country))
 }
 
 /// Whether the caller's number begins with that of the entry, or fits its pattern.
-fn has_caller(entry: &Fields, spellings: &[String], country: &str) -> bool {
-    let number = text(entry, "number");
+fn has_caller(entry: ListedCaller<'_>, spellings: &[String], country: &str) -> bool {
+    let number = entry.number().unwrap_or_default();
     let beginnings = [number.to_owned(), normalized(number, country)];
     let begins = |spelling: &String| beginnings.iter().any(|start| spelling.starts_with(start));
-    let fits = match text(entry, "pattern") {
-        "" => None,
-        written => pattern(written),
-    };
+    let fits = entry.pattern().and_then(pattern);
     (!number.is_empty() && spellings.iter().any(begins))
         || fits.is_some_and(|fits| spellings.iter().any(|spelling| fits.is_match(spelling)))
 }

@@ -1,7 +1,7 @@
 //! `callflow`: continues with another callflow.
 
 use super::{Module, Nature, Refers, needs_id};
-use crate::engine::{Move, Node, Turn, text};
+use crate::engine::{Move, Node, Turn};
 
 pub(super) struct Callflow;
 
@@ -15,12 +15,12 @@ impl Module for Callflow {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let start = turn.program.callflows.get(text(turn.data, "id"));
+        let start = turn.program.callflows.get(turn.node.id());
         start.map_or_else(Move::next, |start| Move::Jump(*start))
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::compiled(text(&node.data, "id"))
+        Refers::compiled(node.id())
     }
 
     fn problem(&self, node: &Node) -> Option<String> {

@@ -1,10 +1,12 @@
 //! `collect_dtmf`: waits for digits, and stores them in a channel variable.
 
+use fipple_model::{List, view};
+
 use super::answer::answer;
 use super::play::is_key;
 use super::set_variables::{PREFIX, is_name};
 use super::{Module, Nature};
-use crate::engine::{Application, Fields, Move, Node, Program, Turn, number, text, texts};
+use crate::engine::{Application, Fields, Last, Move, Node, Program, Turn};
 use crate::{DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS};
 
 /// How long to wait for the next digit, in milliseconds, as in Kazoo.
@@ -12,6 +14,17 @@ const NEXT_DIGIT_MS: u64 = 2_000;
 
 /// The name of a collection that has none.
 pub(super) const DEFAULT_COLLECTION: &str = "default";
+
+view! {
+    struct Settings {
+        collection: &'a str = "collection_name";
+        digits_max: u64 = "max_digits" or 1;
+        first_digit_ms: u64 = "timeout" or 5_000;
+        next_digit_ms: u64 = "interdigit_timeout" or NEXT_DIGIT_MS;
+        terminator: Option<&'a str> = "terminator";
+        terminators: List<'a, &'a str> = "terminators";
+    }
+}
 
 pub(super) struct CollectDtmf;
 
@@ -32,10 +45,10 @@ impl Module for CollectDtmf {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        if let Some(answer) = answer(turn, "answered") {
+        if let Some(answer) = answer(turn, Last::Answered) {
             return answer;
         }
-        if turn.memory == "asked" {
+        if turn.is_in(Last::Asked) {
             return Move::next();
         }
         collect(turn.data, "silence")
@@ -53,19 +66,19 @@ impl Module for CollectDtmf {
 
 /// Plays a sound, waits for digits as the settings of a step say, and remembers `asked`.
 pub(super) fn collect(data: &Fields, sound: &str) -> Move {
-    let one = Some(text(data, "terminator")).filter(|key| !key.is_empty());
+    let one = Settings(data).terminator();
     let keys: String =
-        one.into_iter().chain(texts(data, "terminators")).filter(|key| is_key(key)).collect();
+        one.into_iter().chain(Settings(data).terminators()).filter(|key| is_key(key)).collect();
     let question = Question {
         sound,
-        digits_max: number(data, "max_digits").unwrap_or(1),
-        first_ms: number(data, "timeout").unwrap_or(5_000),
-        next_ms: number(data, "interdigit_timeout").unwrap_or(NEXT_DIGIT_MS),
+        digits_max: Settings(data).digits_max(),
+        first_ms: Settings(data).first_digit_ms(),
+        next_ms: Settings(data).next_digit_ms(),
         terminators: if keys.is_empty() { "#" } else { &keys },
         variable: &format!("{PREFIX}{}", name(data)),
     };
     // Without a key, the switch would leave earlier digits in the variable.
-    Move::run(question.application().with(question.variable, ""), "asked")
+    Move::run(question.application().with(question.variable, ""), Last::Asked)
 }
 
 /// The names under which the steps of a program store digits.
@@ -75,7 +88,7 @@ pub(super) fn collections(program: &Program) -> impl Iterator<Item = &str> {
 }
 
 fn name(data: &Fields) -> &str {
-    match text(data, "collection_name") {
+    match Settings(data).collection() {
         name if is_name(name) => name,
         _ => DEFAULT_COLLECTION,
     }

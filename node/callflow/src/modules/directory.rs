@@ -1,11 +1,12 @@
 //! `directory`: connects a caller with somebody whose name he spells on the keys of his phone.
 
+use fipple_model::{self as model, Callflow, Greeting, Mailbox, SortBy, User};
+
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
-
 use super::{Module, Refers, needs_id};
-use crate::engine::{Fields, Move, Node, Turn, Wanted, flag, number, object, text, texts};
+use crate::engine::{Move, Node, Turn, Wanted, states};
 use crate::sound::{prompt, question, sound};
 use crate::spoken::digits;
 
@@ -20,12 +21,23 @@ const FIRST_KEY_MS: u64 = 8_000;
 const TAKE: &str = "1";
 const SEARCH: &str = "3";
 
+states! {
+    /// What the step has done last.
+    enum State<'a> {
+        Arrived = "",
+        Answered = "answered",
+        Asked(search: u64) = "spell ",
+        /// The caller has heard one of the names that fit the keys.
+        Offered(search: u64, place: usize, keys: &'a str) = "offer ",
+        Over = "over",
+    }
+}
+
 pub(super) struct Directory;
 
 /// Somebody whose name fits.
 struct Match<'a> {
-    user: &'a str,
-    fields: &'a Fields,
+    user: User<'a>,
     extension: &'a str,
 }
 
@@ -38,46 +50,39 @@ impl Module for Directory {
         &["id"]
     }
 
-    /// The memory is `spell N` during the Nth search, `offer N PLACE KEYS` when the caller has
-    /// heard the name in this place of those that fit the keys, and `over` at the end.
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let id = text(turn.data, "id");
-        let Some(directory) = turn.document(id) else { return Move::next() };
+        let id = turn.node.id();
+        let Some(directory) = turn.document(id).map(model::Directory) else { return Move::next() };
         let pressed = turn.outcome.digits.as_str();
-        let words: Vec<&str> = turn.memory.split(' ').collect();
-        let count = |text: &str| text.parse().unwrap_or(TRIES);
-        match words.as_slice() {
-            ["" | "answered"] => {
-                answer(turn, "answered").unwrap_or_else(|| search(turn, directory, Vec::new(), 1))
-            }
-            ["spell", time] => {
-                let fewest = number(directory, "min_dtmf").unwrap_or(3);
+        let Some(state) = turn.state() else { return Move::next() };
+        match state {
+            State::Arrived | State::Answered => answer(turn, State::Answered)
+                .unwrap_or_else(|| search(turn, directory, Vec::new(), 1)),
+            State::Asked(time) => {
+                let fewest = directory.digits_min();
                 let is_enough = !pressed.is_empty() && pressed.len() as u64 >= fewest;
                 let found = if is_enough { matches(turn, directory, pressed) } else { Vec::new() };
                 match found.as_slice() {
-                    [] => again(turn, directory, "dir-no_results_found", count(time)),
-                    [one] if flag(directory, "confirm_match") != Some(true) => one.call(),
-                    [first, ..] => offer(turn, first, &format!("offer {time} 0 {pressed}")),
+                    [] => again(turn, directory, "dir-no_results_found", time),
+                    [one] if !directory.confirms_match() => one.call(),
+                    [first, ..] => offer(turn, first, State::Offered(time, 0, pressed)),
                 }
             }
-            ["offer", time, _, _] if pressed == SEARCH => again(turn, directory, "", count(time)),
-            ["offer", time, place, keys] => {
+            State::Offered(time, ..) if pressed == SEARCH => again(turn, directory, "", time),
+            State::Offered(time, place, keys) => {
                 let found = matches(turn, directory, keys);
-                let place = place.parse().unwrap_or(0);
                 match (found.get(place), found.get(place + 1)) {
                     (Some(one), _) if pressed == TAKE => one.call(),
-                    (_, Some(next)) => {
-                        offer(turn, next, &format!("offer {time} {} {keys}", place + 1))
-                    }
-                    _ => again(turn, directory, "dir-no_more_results", count(time)),
+                    (_, Some(next)) => offer(turn, next, State::Offered(time, place + 1, keys)),
+                    _ => again(turn, directory, "dir-no_more_results", time),
                 }
             }
-            _ => Move::next(),
+            State::Over => Move::next(),
         }
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "id")])
+        Refers::live([node.id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -91,35 +96,40 @@ impl Match<'_> {
     }
 }
 
-fn search(turn: &Turn<'_>, directory: &Fields, mut files: Vec<String>, time: u64) -> Move {
+fn search(
+    turn: &Turn<'_>,
+    directory: model::Directory<'_>,
+    mut files: Vec<String>,
+    time: u64,
+) -> Move {
     let which = if by_first_name(directory) { "firstname" } else { "lastname" };
     files.extend(prompt(turn, &format!("dir-enter_person_{which}")));
-    let most = number(directory, "max_dtmf").filter(|most| *most > 0).unwrap_or(LETTERS_MAX);
+    let most = Some(directory.digits_max()).filter(|most| *most > 0).unwrap_or(LETTERS_MAX);
     let sound = question(files);
-    Move::run(Question::new(&sound, most, FIRST_KEY_MS).application(), format!("spell {time}"))
+    Move::run(Question::new(&sound, most, FIRST_KEY_MS).application(), State::Asked(time))
 }
 
 /// Lets the caller search again, unless he has done so often enough.
-fn again(turn: &Turn<'_>, directory: &Fields, words: &str, time: u64) -> Move {
+fn again(turn: &Turn<'_>, directory: model::Directory<'_>, words: &str, time: u64) -> Move {
     if time < TRIES {
         search(turn, directory, prompt(turn, words), time + 1)
     } else {
-        say(turn, "menu-exit", "over")
+        say(turn, "menu-exit", State::Over)
     }
 }
 
 /// Says a name and its extension.
-fn offer(turn: &Turn<'_>, one: &Match<'_>, memory: &str) -> Move {
-    let mailbox = turn.look(Wanted::MailboxesOf(one.user.to_owned())).first();
-    let media = mailbox.and_then(|(_, mailbox)| object(mailbox, "media"));
-    let mut files = match media.and_then(|media| sound(turn, text(media, "name"))) {
+fn offer(turn: &Turn<'_>, one: &Match<'_>, state: State<'_>) -> Move {
+    let mailbox = turn.look(Wanted::MailboxesOf(one.user.id.to_owned())).first();
+    let name = mailbox.map(|(id, fields)| Mailbox::new(id, fields).greeting_id(Greeting::Name));
+    let mut files = match name.and_then(|name| sound(turn, name)) {
         Some(recorded) => vec![recorded],
-        None => spelled(text(one.fields, "first_name"), text(one.fields, "last_name")),
+        None => spelled(one.user.first_name(), one.user.last_name()),
     };
     files.push("directory/dir-at_extension.wav".to_owned());
     files.extend(digits(one.extension));
     files.extend(prompt(turn, "dir-confirm_menu"));
-    Move::run(Question::new(&question(files), 1, FIRST_KEY_MS).application(), memory)
+    Move::run(Question::new(&question(files), 1, FIRST_KEY_MS).application(), state)
 }
 
 /// A name that nobody has recorded, letter by letter.
@@ -129,33 +139,31 @@ fn spelled(first: &str, last: &str) -> Vec<String> {
     letters.map(|letter| format!("ascii/{}.wav", u32::from(letter))).collect()
 }
 
-fn by_first_name(directory: &Fields) -> bool {
-    text(directory, "sort_by") == "first_name"
+fn by_first_name(directory: model::Directory<'_>) -> bool {
+    directory.sort_by() == SortBy::FirstName
 }
 
 /// Those whose names begin with these keys, in alphabetical order. Each has a callflow for calls
 /// from the directory.
-fn matches<'a>(turn: &Turn<'a>, directory: &Fields, keys: &str) -> Vec<Match<'a>> {
-    let id = text(turn.data, "id");
-    let order = if by_first_name(directory) {
-        ["first_name", "last_name"]
-    } else {
-        ["last_name", "first_name"]
+fn matches<'a>(turn: &Turn<'a>, directory: model::Directory<'_>, keys: &str) -> Vec<Match<'a>> {
+    let id = turn.node.id();
+    let name = |user: User<'_>| {
+        let (first, last) = (user.first_name().to_lowercase(), user.last_name().to_lowercase());
+        if by_first_name(directory) { first + &last } else { last + &first }
     };
-    let name = |user: &Fields| order.map(|part| text(user, part).to_lowercase()).concat();
     let listed = turn.look(Wanted::Listed(id.to_owned())).iter();
-    let fitting = listed.filter(|(_, user)| {
-        let spelled: String = name(user).chars().filter_map(key).collect();
+    let fitting = listed.map(|(id, fields)| User::new(id, fields)).filter(|user| {
+        let spelled: String = name(*user).chars().filter_map(key).collect();
         spelled.starts_with(keys)
     });
     let mut found: Vec<Match<'a>> = fitting
-        .filter_map(|(user, fields)| {
-            let callflow = turn.document(text(object(fields, "directories")?, id))?;
-            let extension = texts(callflow, "numbers").min_by_key(|number| number.len())?;
-            Some(Match { user, fields, extension })
+        .filter_map(|user| {
+            let callflow = turn.document(user.directories().get(id)?)?;
+            let extension = Callflow(callflow).numbers().min_by_key(|number| number.len())?;
+            Some(Match { user, extension })
         })
         .collect();
-    found.sort_by_key(|one| (name(one.fields), one.user));
+    found.sort_by_key(|one| (name(one.user), one.user.id));
     found
 }
 

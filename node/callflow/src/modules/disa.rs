@@ -1,15 +1,16 @@
 //! `disa`: gives a caller a dial tone. The account pays for the number that he dials.
 
+use fipple_model::view;
 use serde_json::Value;
 
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
-use super::pins::{self, TRIES, Verdict};
+use super::pins::{self, Entered, Verdict};
 use super::{Module, PREFIX};
 use crate::caller::{CID_NAME, CID_NUMBER, Caller};
 use crate::carriers::meant;
-use crate::engine::{Fields, Move, Node, Turn, Wanted, flag, number};
+use crate::engine::{Fields, Move, Node, Turn, Wanted, states};
 use crate::sound::{prompt, question};
 use crate::text::value;
 
@@ -22,6 +23,27 @@ const DIGITS_MAX: u64 = 15;
 /// How long to wait for the first digit after the sound, in milliseconds.
 const FIRST_DIGIT_MS: u64 = 5_000;
 
+view! {
+    struct Settings {
+        pin: Option<&'a Value> = "pin";
+        digits_max: u64 = "max_digits" or DIGITS_MAX;
+        uses_account_caller_id: bool = "use_account_caller_id";
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        Arrived = "",
+        Answered = "answered",
+        AskedPin(time: u64) = "pin ",
+        /// The switch has counted a PIN.
+        Counted(pin: Entered, time: u64) = "",
+        AskedNumber = "number",
+        Over = "over",
+    }
+}
+
 pub(super) struct Disa;
 
 impl Module for Disa {
@@ -33,30 +55,30 @@ impl Module for Disa {
         &["max_digits", "pin", "use_account_caller_id"]
     }
 
-    /// The memory is `pin N` while the caller enters the Nth PIN, `right N` or `wrong N` while the
-    /// switch counts it, `number` while he dials, and `over` at the end.
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let (state, tries) = turn.memory.split_once(' ').unwrap_or((turn.memory, ""));
-        let tries = tries.parse().unwrap_or(TRIES);
+        let Some(state) = turn.state() else { return Move::next() };
         let digits = turn.outcome.digits.as_str();
         match state {
-            "" | "answered" => answer(turn, "answered").unwrap_or_else(|| {
-                if has_pin(turn.data) { ask_pin(turn, Vec::new(), 1) } else { ask_number(turn) }
-            }),
-            "pin" => {
+            State::Arrived | State::Answered => {
+                answer(turn, State::Answered).unwrap_or_else(|| {
+                    if has_pin(turn.data) { ask_pin(turn, Vec::new(), 1) } else { ask_number(turn) }
+                })
+            }
+            State::AskedPin(tries) => {
                 let pin = pin(turn).unwrap_or_default();
                 let is_right = !pin.is_empty() && digits == pin;
-                let word = if is_right { "right" } else { "wrong" };
                 let counted = pins::count(turn, "disa", &[&pin], is_right);
-                Move::run(counted, format!("{word} {tries}"))
+                Move::run(counted, State::Counted(Entered::of(is_right), tries))
             }
-            "right" | "wrong" => match pins::verdict(turn, state == "right", tries) {
+            State::Counted(pin, tries) => match pins::verdict(turn, pin == Entered::Right, tries) {
                 Verdict::Enters => ask_number(turn),
                 Verdict::TriesAgain => ask_pin(turn, prompt(turn, "conf-bad_pin"), tries + 1),
-                Verdict::Leaves => say(turn, "vm-goodbye", "over"),
+                Verdict::Leaves => say(turn, "vm-goodbye", State::Over),
             },
             // Star codes would let the caller pick up calls, or listen to a room by intercom.
-            "number" if !digits.is_empty() && digits.bytes().all(|key| key.is_ascii_digit()) => {
+            State::AskedNumber
+                if !digits.is_empty() && digits.bytes().all(|key| key.is_ascii_digit()) =>
+            {
                 Move::Route(meant(turn, digits), true)
             }
             _ => Move::next(),
@@ -70,12 +92,12 @@ impl Module for Disa {
 }
 
 fn has_pin(data: &Fields) -> bool {
-    data.get("pin").is_some_and(|pin| !pin.is_null() && pin != "")
+    Settings(data).pin().is_some()
 }
 
 /// The PIN in plain text. None if the node cannot decrypt it: then no PIN is right.
 fn pin(turn: &Turn<'_>) -> Option<String> {
-    match turn.data.get("pin")? {
+    match Settings(turn.data).pin()? {
         Value::String(pin) => Some(pin.clone()),
         sealed @ Value::Object(_) => {
             turn.look(Wanted::Secret(sealed.to_string())).first().map(|(pin, _)| pin.clone())
@@ -88,17 +110,17 @@ fn ask_pin(turn: &Turn<'_>, mut files: Vec<String>, time: u64) -> Move {
     files.extend(prompt(turn, "hotdesk-enter_pin"));
     let sound = question(files);
     let question = Question::new(&sound, DIGITS_MAX, FIRST_DIGIT_MS);
-    Move::run(question.application(), format!("pin {time}"))
+    Move::run(question.application(), State::AskedPin(time))
 }
 
 fn ask_number(turn: &Turn<'_>) -> Move {
-    let digits_max = number(turn.data, "max_digits").unwrap_or(DIGITS_MAX);
+    let digits_max = Settings(turn.data).digits_max();
     let mut application = Question::new(DIAL_TONE, digits_max, FIRST_DIGIT_MS).application();
-    if flag(turn.data, "use_account_caller_id") == Some(true) {
+    if Settings(turn.data).uses_account_caller_id() {
         let own = Caller::of(turn.party(None), "external");
         for (name, text) in [(CID_NAME, own.name), (CID_NUMBER, own.number)] {
             application = application.with(&format!("{PREFIX}{name}"), value(&text));
         }
     }
-    Move::run(application, "number")
+    Move::run(application, State::AskedNumber)
 }

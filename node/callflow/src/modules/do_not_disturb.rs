@@ -1,12 +1,30 @@
 //! `do_not_disturb`: switches it on or off for the caller, or for the user or device that `id`
 //! names.
 
+use fipple_model::{self as model, Device, User, words};
 use serde_json::json;
 
 use super::{Module, Refers};
-use crate::engine::{Application, Move, Node, Turn, flag, object, text};
+use crate::engine::{Application, Move, Node, Stored, Turn, states};
 use crate::sound::{playlist, prompt};
-use crate::users::user_of;
+
+words! {
+    enum Action {
+        Activate = "activate",
+        Deactivate = "deactivate",
+        Toggle = "toggle",
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        /// It has decided on the new setting.
+        On = "on",
+        Off = "off",
+        Said = "said",
+    }
+}
 
 pub(super) struct DoNotDisturb;
 
@@ -19,62 +37,64 @@ impl Module for DoNotDisturb {
         &["action", "id"]
     }
 
-    /// The memory is first the new setting, then `said`.
     fn next(&self, turn: &Turn<'_>) -> Move {
-        if turn.memory == "said" {
+        if turn.is_in(State::Said) {
             return Move::next();
         }
-        let own = text(turn.data, "id");
-        let target = if own.is_empty() { caller(turn) } else { Some(own.to_owned()) };
-        let fields = target.as_deref().and_then(|target| turn.document(target));
-        let (Some(target), Some(fields)) = (target.as_deref(), fields) else {
-            return say(turn, "dnd-not_available", "said");
+        let own = turn.node.id();
+        let target =
+            if own.is_empty() { caller(turn) } else { turn.device(own).map(Device::settings) };
+        let Some(target) = target else {
+            return say(turn, "dnd-not_available", State::Said);
         };
-        let is_on = match turn.memory {
-            "on" => true,
-            "off" => false,
+        let is_on = match turn.state() {
+            Some(State::On) => true,
+            Some(State::Off) => false,
             _ => {
-                let is_on = object(fields, "do_not_disturb").and_then(|one| flag(one, "enabled"));
-                let is_new = match text(turn.data, "action") {
-                    "activate" => true,
-                    "deactivate" => false,
-                    _ => is_on != Some(true),
+                let is_new = match Action::of(turn.node.action()) {
+                    Some(Action::Activate) => true,
+                    Some(Action::Deactivate) => false,
+                    Some(Action::Toggle) | None => !target.is_on_dnd(),
                 };
-                return remember(turn, if is_new { "on" } else { "off" });
+                return remember(turn, if is_new { State::On } else { State::Off });
             }
         };
         let words = if is_on { "dnd-activated" } else { "dnd-deactivated" };
         let change = json!({ "do_not_disturb": { "enabled": is_on } });
-        say(turn, words, "said").after_writing(target, change)
+        say(turn, words, State::Said).after_writing(target.id, change)
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "id")])
+        Refers::live([node.id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let actions = ["activate", "deactivate", "toggle"];
-        let is_valid = actions.contains(&text(&node.data, "action"));
+        let is_valid = Action::of(node.action()).is_some();
         (!is_valid).then(|| "set `action` to activate, deactivate or toggle".to_owned())
     }
 }
 
 /// The user who calls, or else the device.
-pub(super) fn caller(turn: &Turn<'_>) -> Option<String> {
-    let device = turn.facts.device.as_deref()?;
-    let user = user_of(turn.document(device)?);
-    Some(if user.is_empty() { device } else { user }.to_owned())
+pub(super) fn caller<'a>(turn: &Turn<'a>) -> Option<model::Settings<'a>> {
+    let device = turn.calling_device()?;
+    match device.user_id() {
+        Some(user) => turn.user(user).map(User::settings),
+        None => Some(device.settings()),
+    }
 }
 
 /// Stores a decision with the call, by a step that does nothing else. If the node dies afterwards,
 /// the next one does not decide again.
-pub(super) fn remember(turn: &Turn<'_>, memory: &str) -> Move {
+pub(super) fn remember<'a>(turn: &Turn<'_>, state: impl Stored<'a>) -> Move {
     let name = if turn.facts.is_answered { "eval" } else { "answer" };
-    Move::run(Application::new(name, ""), memory)
+    Move::run(Application::new(name, ""), state)
 }
 
 /// Plays a prompt.
-pub(super) fn say(turn: &Turn<'_>, words: &str, memory: &str) -> Move {
-    let application = Application::new("playback", playlist(&prompt(turn, words)));
-    Move::run(application.with("playback_terminators", "any"), memory)
+pub(super) fn say<'a>(turn: &Turn<'_>, words: &str, state: impl Stored<'a>) -> Move {
+    Move::run(playback(turn, words), state)
+}
+
+fn playback(turn: &Turn<'_>, words: &str) -> Application {
+    Application::new("playback", playlist(&prompt(turn, words))).with("playback_terminators", "any")
 }

@@ -1,20 +1,47 @@
 //! `hotdesk`: lets a user log in at somebody else's phone, which then rings for him and shows his
 //! caller ID.
 
+use fipple_model::{Device, User, words};
 use serde_json::json;
 
 use super::Module;
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::{remember, say};
-use super::pins::{self, TRIES, Verdict};
-use crate::engine::{Fields, Move, Node, Turn, Wanted, flag, object, text};
+use super::pins::{self, Entered, TRIES, Verdict};
+use crate::engine::{Move, Node, Turn, Wanted, states};
 use crate::sound::{prompt, question};
-use crate::users::guest;
 
 /// The longest number or PIN, and how long to wait for the first digit, in milliseconds.
 const DIGITS_MAX: u64 = 15;
 const FIRST_DIGIT_MS: u64 = 8_000;
+
+words! {
+    enum Action {
+        Login = "login",
+        Logout = "logout",
+        Toggle = "toggle",
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State<'a> {
+        Arrived = "",
+        Answered = "answered",
+        AskedId(time: u64) = "id ",
+        AskedPin(time: u64, user: &'a str) = "pin ",
+        /// The switch has counted a PIN.
+        Counted(pin: Entered, time: u64, user: &'a str) = "",
+        /// It has decided what to write.
+        LogsIn(user: &'a str) = "in ",
+        LogsOut = "out",
+        LoggedIn(user: &'a str) = "elsewhere ",
+        /// It has found another phone at which to log the user out.
+        Leaves(user: &'a str, device: &'a str) = "leave ",
+        Over = "over",
+    }
+}
 
 pub(super) struct Hotdesk;
 
@@ -27,60 +54,54 @@ impl Module for Hotdesk {
         &["action"]
     }
 
-    /// The memory is `id N` and `pin N USER` while the caller enters them for the Nth time, then
-    /// `right N USER` or `wrong N USER` while the switch counts the PIN, `in USER` and `out` for
-    /// what to write next, `elsewhere USER` when he has logged in, `leave USER DEVICE` for another
-    /// phone that he leaves, and `over` at the end.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let Some(id) = turn.facts.device.as_deref() else { return Move::next() };
-        let Some(device) = turn.document(id) else { return Move::next() };
-        let words: Vec<&str> = turn.memory.split(' ').collect();
-        let count = |text: &str| text.parse().unwrap_or(TRIES);
-        match words.as_slice() {
-            [""] if leaves(turn, device) => remember(turn, "out"),
-            ["" | "answered"] => {
-                answer(turn, "answered").unwrap_or_else(|| ask_for_id(turn, Vec::new(), 1))
+        let Some(device) = turn.device(id) else { return Move::next() };
+        let Some(state) = turn.state() else { return Move::next() };
+        match state {
+            State::Arrived if leaves(turn, device) => remember(turn, State::LogsOut),
+            State::Arrived | State::Answered => {
+                answer(turn, State::Answered).unwrap_or_else(|| ask_for_id(turn, Vec::new(), 1))
             }
-            ["id", time] => check_id(turn, count(time)),
-            ["pin", time, user] => check_pin(turn, count(time), user),
-            ["right", time, user] => go_on(turn, true, count(time), user),
-            ["wrong", time, user] => go_on(turn, false, count(time), user),
-            ["in", user] => {
-                let login = json!({ "hotdesk": { "users": { *user: {} } } });
-                say(turn, "hotdesk-logged_in", &format!("elsewhere {user}"))
+            State::AskedId(time) => check_id(turn, time),
+            State::AskedPin(time, user) => check_pin(turn, time, user),
+            State::Counted(pin, time, user) => go_on(turn, pin == Entered::Right, time, user),
+            State::LogsIn(user) => {
+                let login = json!({ "hotdesk": { "users": { user: {} } } });
+                say(turn, "hotdesk-logged_in", State::LoggedIn(user))
                     .after_writing(id, login)
                     .after_writing(id, json!({ "hotdesk": null }))
             }
-            ["out"] => say(turn, "hotdesk-logged_out", "over")
+            State::LogsOut => say(turn, "hotdesk-logged_out", State::Over)
                 .after_writing(id, json!({ "hotdesk": null })),
-            ["elsewhere", user] => leave_next(turn, user, id),
-            ["leave", user, device] => remember(turn, &format!("elsewhere {user}"))
+            State::LoggedIn(user) => leave_next(turn, user, id),
+            State::Leaves(user, device) => remember(turn, State::LoggedIn(user))
                 .after_writing(device, json!({ "hotdesk": null })),
-            _ => Move::next(),
+            State::Over => Move::next(),
         }
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = ["login", "logout", "toggle"].contains(&text(&node.data, "action"));
+        let is_valid = Action::of(node.action()).is_some();
         (!is_valid).then(|| "set `action` to login, logout or toggle".to_owned())
     }
 }
 
-fn leaves(turn: &Turn<'_>, device: &Fields) -> bool {
-    match text(turn.data, "action") {
-        "logout" => true,
-        "toggle" => guest(device).is_some(),
+fn leaves(turn: &Turn<'_>, device: Device<'_>) -> bool {
+    match Action::of(turn.node.action()) {
+        Some(Action::Logout) => true,
+        Some(Action::Toggle) => device.guest_id().is_some(),
         _ => false,
     }
 }
 
-fn ask(turn: &Turn<'_>, mut files: Vec<String>, words: &str, memory: String) -> Move {
+fn ask(turn: &Turn<'_>, mut files: Vec<String>, words: &str, state: State<'_>) -> Move {
     files.extend(prompt(turn, words));
-    Move::run(Question::new(&question(files), DIGITS_MAX, FIRST_DIGIT_MS).application(), memory)
+    Move::run(Question::new(&question(files), DIGITS_MAX, FIRST_DIGIT_MS).application(), state)
 }
 
 fn ask_for_id(turn: &Turn<'_>, files: Vec<String>, time: u64) -> Move {
-    ask(turn, files, "hotdesk-enter_id", format!("id {time}"))
+    ask(turn, files, "hotdesk-enter_id", State::AskedId(time))
 }
 
 fn check_id(turn: &Turn<'_>, time: u64) -> Move {
@@ -88,52 +109,47 @@ fn check_id(turn: &Turn<'_>, time: u64) -> Move {
     let found =
         if digits.is_empty() { None } else { turn.look(Wanted::Hotdesk(digits.clone())).first() };
     match found {
-        Some((user, fields)) if pin(fields).is_some() => {
-            ask(turn, Vec::new(), "hotdesk-enter_pin", format!("pin 1 {user}"))
+        Some((user, fields)) if pin(User::new(user, fields)).is_some() => {
+            ask(turn, Vec::new(), "hotdesk-enter_pin", State::AskedPin(1, user))
         }
-        Some((user, _)) => remember(turn, &format!("in {user}")),
+        Some((user, _)) => remember(turn, State::LogsIn(user)),
         None if time < TRIES => ask_for_id(turn, prompt(turn, "hotdesk-invalid_entry"), time + 1),
-        None => say(turn, "hotdesk-abort", "over"),
+        None => say(turn, "hotdesk-abort", State::Over),
     }
 }
 
 /// The PIN of a user who needs one.
-fn pin(user: &Fields) -> Option<&str> {
-    let hotdesk = object(user, "hotdesk")?;
-    let is_needed = flag(hotdesk, "require_pin") != Some(false);
-    Some(text(hotdesk, "pin")).filter(|pin| is_needed && !pin.is_empty())
+fn pin(user: User<'_>) -> Option<&str> {
+    user.hotdesk().pin().filter(|_| user.hotdesk().requires_pin())
 }
 
 fn check_pin(turn: &Turn<'_>, time: u64, user: &str) -> Move {
     let digits = turn.outcome.digits.as_str();
-    let pin = turn.document(user).and_then(pin).unwrap_or_default();
+    let pin = turn.user(user).and_then(pin).unwrap_or_default();
     let is_right = pin == digits && !pin.is_empty();
-    let word = if is_right { "right" } else { "wrong" };
-    Move::run(pins::count(turn, user, &[pin], is_right), format!("{word} {time} {user}"))
+    let state = State::Counted(Entered::of(is_right), time, user);
+    Move::run(pins::count(turn, user, &[pin], is_right), state)
 }
 
 fn go_on(turn: &Turn<'_>, was_right: bool, time: u64, user: &str) -> Move {
     match pins::verdict(turn, was_right, time) {
-        Verdict::Enters => remember(turn, &format!("in {user}")),
+        Verdict::Enters => remember(turn, State::LogsIn(user)),
         Verdict::TriesAgain => {
             let wrong = prompt(turn, "hotdesk-invalid_entry");
-            ask(turn, wrong, "hotdesk-enter_pin", format!("pin {} {user}", time + 1))
+            ask(turn, wrong, "hotdesk-enter_pin", State::AskedPin(time + 1, user))
         }
-        Verdict::Leaves => say(turn, "hotdesk-abort", "over"),
+        Verdict::Leaves => say(turn, "hotdesk-abort", State::Over),
     }
 }
 
 /// Logs the user out at the next phone where he still is, unless he wants to stay there.
 fn leave_next(turn: &Turn<'_>, user: &str, here: &str) -> Move {
-    let stays = turn
-        .document(user)
-        .and_then(|user| flag(object(user, "hotdesk")?, "keep_logged_in_elsewhere"));
+    let stays = turn.user(user).is_some_and(|user| user.hotdesk().stays_logged_in_elsewhere());
     let mut devices = turn.look(Wanted::DevicesOf(user.to_owned())).iter();
-    let other = devices.find(|(id, device)| id != here && guest(device) == Some(user));
+    let other =
+        devices.find(|(id, device)| id != here && Device::new(id, device).guest_id() == Some(user));
     match other {
-        Some((device, _)) if stays != Some(true) => {
-            remember(turn, &format!("leave {user} {device}"))
-        }
+        Some((device, _)) if !stays => remember(turn, State::Leaves(user, device)),
         _ => Move::next(),
     }
 }

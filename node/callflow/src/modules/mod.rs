@@ -1,5 +1,6 @@
 //! What a callflow can do, one file for each module. To add one, write its file and name it in
-//! [`MODULES`].
+//! [`MODULES`]. A module reads its settings through a `view!`, and declares what it remembers with
+//! `states!`.
 
 mod answer;
 mod branch_variable;
@@ -48,6 +49,7 @@ use crate::is_cause;
 
 pub use caller_list::LIST_ENTRIES;
 pub use conference::{has_conference_number, room_name};
+pub(crate) use pivot::twiml_problem;
 pub use queue::{QUEUE, agent_change, queue_name};
 pub use receive_fax::FAX;
 pub use record_call::RECORDING;
@@ -198,7 +200,7 @@ fn is_failure(branch: &str) -> bool {
 
 /// Reports a missing `id`.
 fn needs_id(node: &Node, what: &str) -> Option<String> {
-    let is_missing = crate::engine::text(&node.data, "id").is_empty();
+    let is_missing = node.id().is_empty();
     is_missing.then(|| format!("it names no {what}: set `id`"))
 }
 

@@ -1,14 +1,40 @@
 //! `page_group`: speaks to several phones at once, which answer by themselves. The switch brings
 //! them together in a conference that ends when the caller hangs up.
 
+use fipple_model::{view, words};
+
 use super::answer::answer;
 use super::ring_group::{members, needs_members, refers};
 use super::{Module, Refers};
 use crate::caller::Caller;
-use crate::engine::{Application, Move, Node, Turn, text};
+use crate::engine::{Application, Move, Node, Turn, states};
 use crate::phones::{Member, ringing};
 use crate::privacy::Privacy;
 use crate::text::is_plain;
+
+view! {
+    struct Settings {
+        audio: Talkback = "audio" or Talkback::OneWay;
+    }
+}
+
+words! {
+    enum Talkback {
+        OneWay = "one-way",
+        TwoWay = "two-way",
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        Arrived = "",
+        Answered = "answered",
+        /// The switch knows whom to call.
+        Called = "called",
+        Over = "over",
+    }
+}
 
 pub(super) struct PageGroup;
 
@@ -21,14 +47,15 @@ impl Module for PageGroup {
         &["audio", "endpoints"]
     }
 
-    /// The memory is `called` when the switch knows whom to call, and `over` at the end.
     fn next(&self, turn: &Turn<'_>) -> Move {
-        match turn.memory {
-            "called" if is_plain(&turn.facts.call, "-") => {
+        match turn.state().unwrap_or(State::Over) {
+            State::Called if is_plain(&turn.facts.call, "-") => {
                 let room = format!("fipple-page-{}@default+flags{{endconf}}", turn.facts.call);
-                Some(Move::run(Application::new("conference", room), "over"))
+                Some(Move::run(Application::new("conference", room), State::Over))
             }
-            "" | "answered" => answer(turn, "answered").or_else(|| call(turn)),
+            State::Arrived | State::Answered => {
+                answer(turn, State::Answered).or_else(|| call(turn))
+            }
             _ => None,
         }
         .unwrap_or_else(Move::next)
@@ -51,7 +78,7 @@ fn call(turn: &Turn<'_>) -> Option<Move> {
     let phones = ringing(turn, &members, false, 0).legs;
     let phones: Vec<_> = phones.iter().filter_map(|leg| leg.target.phone(realm)).collect();
     let Caller { name, number } = Privacy::of_caller(turn).hide(Caller::inside(turn));
-    let flags = if text(turn.data, "audio") == "two-way" { "" } else { "mute" };
+    let flags = if Settings(turn.data).audio() == Talkback::TwoWay { "" } else { "mute" };
     let application = Application::new("conference_set_auto_outcall", phones.join(","))
         // These phones have no caller. If one of them forwards the call, the switch would otherwise
         // call whatever server it names.
@@ -62,5 +89,5 @@ fn call(turn: &Turn<'_>) -> Option<Move> {
         .with("conference_utils_auto_outcall_flags", flags)
         .with("conference_auto_outcall_caller_id_name", name)
         .with("conference_auto_outcall_caller_id_number", number);
-    (!phones.is_empty()).then(|| Move::run(application, "called"))
+    (!phones.is_empty()).then(|| Move::run(application, State::Called))
 }

@@ -1,11 +1,13 @@
 //! `park`: holds a caller in a numbered slot until somebody dials it. The switch manages the slots,
 //! and rings back the phone that parked the call (`fipple_park.lua`).
 
+use fipple_model::{view, words};
+
 use super::answer::answer;
 use super::transfer::capture;
 use super::{Module, Refers};
 use crate::dial::Target;
-use crate::engine::{Application, Move, Node, Turn, number, object, text};
+use crate::engine::{Application, Move, Node, Turn, states};
 use crate::music::{HOLD_MUSIC, account_music};
 use crate::text::is_plain;
 
@@ -18,6 +20,32 @@ const LAST: &str = "99";
 const REMINDS_MS: u64 = 45_000;
 const RINGS_MS: u64 = 30_000;
 
+view! {
+    struct Settings {
+        slot: &'a str = "slot";
+        ringback_after_ms: u64 = "default_ringback_timeout" or REMINDS_MS;
+        ringback_ms: u64 = "default_callback_timeout" or RINGS_MS;
+    }
+}
+
+words! {
+    enum Action {
+        Auto = "auto",
+        Park = "park",
+        Retrieve = "retrieve",
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        Answered = "answered",
+        /// The switch's script has ended.
+        Kept = "kept",
+        Parked = "parked",
+    }
+}
+
 pub(super) struct Park;
 
 impl Module for Park {
@@ -29,40 +57,42 @@ impl Module for Park {
         &["action", "default_callback_timeout", "default_ringback_timeout", "slot"]
     }
 
-    /// The memory is `kept` when the switch's script has ended, and `parked` at the end.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let realm = &turn.program.account.realm;
-        let has_script = turn.memory == "kept" && !turn.outcome.digits.is_empty();
-        if turn.memory == "parked" || has_script || !is_plain(realm, "._-") {
+        let has_script = turn.is_in(State::Kept) && !turn.outcome.digits.is_empty();
+        if turn.is_in(State::Parked) || has_script || !is_plain(realm, "._-") {
             return Move::next();
         }
-        if let Some(answer) = answer(turn, "answered") {
+        if let Some(answer) = answer(turn, State::Answered) {
             return answer;
         }
-        let slot = match text(turn.data, "slot") {
+        let slot = match Settings(turn.data).slot() {
             "" => capture(turn).unwrap_or_default(),
             slot => slot.to_owned(),
         };
         let is_slot = !slot.is_empty() && slot.bytes().all(|byte| byte.is_ascii_digit());
         let (first, last) = if is_slot { (slot.as_str(), slot.as_str()) } else { (FIRST, LAST) };
-        let place = match text(turn.data, "action") {
-            "park" => format!("auto in {first} {last}"),
-            "retrieve" => format!("auto out {first} {last}"),
+        let place = match Action::of(turn.node.action()) {
+            Some(Action::Park) => format!("auto in {first} {last}"),
+            Some(Action::Retrieve) => format!("auto out {first} {last}"),
             // Dialling an occupied slot picks up the caller there.
             _ if is_slot => slot,
             _ => format!("auto in {first} {last}"),
         };
         // Lamps show `park@REALM`.
         let lot = format!("park@{realm}");
-        if turn.memory == "kept" {
+        if turn.is_in(State::Kept) {
             // A switch of an earlier release lacks the script.
-            return Move::run(Application::new("valet_park", format!("{lot} {place}")), "parked");
+            return Move::run(
+                Application::new("valet_park", format!("{lot} {place}")),
+                State::Parked,
+            );
         }
         let place = place.replace(' ', ".");
         let reminder = reminder(turn).unwrap_or_default();
         let music = account_music(turn);
         let argument = format!("fipple_park.lua keep {lot} {place}{reminder}");
-        Move::run(Application::new("lua", argument).with_some(HOLD_MUSIC, music), "kept")
+        Move::run(Application::new("lua", argument).with_some(HOLD_MUSIC, music), State::Kept)
     }
 
     fn refers(&self, _: &Node) -> Refers {
@@ -70,19 +100,17 @@ impl Module for Park {
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = ["", "auto", "park", "retrieve"].contains(&text(&node.data, "action"));
+        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
         (!is_valid).then(|| "set `action` to auto, park or retrieve".to_owned())
     }
 }
 
 /// When to ring whom. None if no phone has parked the caller.
 fn reminder(turn: &Turn<'_>) -> Option<String> {
-    let seconds = |setting, usual| number(turn.data, setting).unwrap_or(usual).div_ceil(1_000);
-    let reminds = seconds("default_ringback_timeout", REMINDS_MS);
-    let rings = seconds("default_callback_timeout", RINGS_MS).max(1);
+    let reminds = Settings(turn.data).ringback_after_ms().div_ceil(1_000);
+    let rings = Settings(turn.data).ringback_ms().div_ceil(1_000).max(1);
     let parker = turn.acting_device()?;
-    let device = turn.document(parker)?;
-    let username = text(object(device, "sip")?, "username").to_owned();
+    let username = turn.device(parker)?.sip_username()?.to_owned();
     let phone = Target::Phone(username).phone(&turn.program.account.realm)?;
     let phone = phone.strip_prefix("user/")?;
     // The phone that makes the call can connect another caller with the place.

@@ -1,7 +1,7 @@
 //! Wrong PINs of hot desks, conferences and DISA. They count over many calls, because an attacker
 //! would hang up and call again. The switch remembers them (`fipple_pins.lua`).
 
-use crate::engine::{Application, Turn};
+use crate::engine::{Application, Stored, Turn, states};
 use crate::text::is_plain;
 
 /// How often a caller may enter a PIN in one call.
@@ -19,6 +19,20 @@ const CALLER_EVERYWHERE: (u64, u64) = (20, 900);
 /// For everybody at one door, because callers from outside can change their number. The pause is
 /// short: others have to wait too. All PINs of four digits still take a week, and of six two years.
 const EVERYBODY_HERE: (u64, u64) = (20, 60);
+
+states! {
+    /// What a PIN was.
+    pub(super) enum Entered {
+        Right = "right",
+        Wrong = "wrong",
+    }
+}
+
+impl Entered {
+    pub(super) fn of(is_right: bool) -> Self {
+        if is_right { Self::Right } else { Self::Wrong }
+    }
+}
 
 /// What follows a PIN.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +57,7 @@ pub(super) fn count(turn: &Turn<'_>, door: &str, pins: &[&str], is_right: bool) 
     ];
     let names = names.iter().filter(|(name, _)| is_plain(name, "-_"));
     let names = names.map(|(name, (free, longest))| format!(" {name}:{free}:{longest}"));
-    let word = if is_right { "right" } else { "wrong" };
+    let word = Entered::of(is_right).stored();
     Application::new("lua", format!("fipple_pins.lua {word}{}", names.collect::<String>()))
 }
 

@@ -1,16 +1,47 @@
 //! `pivot`: asks a web server what the call does next. The request has Kazoo's fields.
 
+use fipple_model::{Device, view, words};
 use serde_json::{Map, Value, json};
 
 use super::Module;
 use super::collect_dtmf::{DEFAULT_COLLECTION, collections};
-use crate::engine::{Application, Fields, Move, NO_TWIML, Node, Turn, Wanted, number, text};
-use crate::users::user_of;
+use crate::engine::{Application, Fields, Move, Node, Turn, Wanted, states};
 
 /// How long the server may take, in milliseconds: as in Kazoo, and at most. The caller hears
 /// nothing meanwhile.
 const TIMEOUT_MS: u64 = 5_000;
 const TIMEOUT_MAX_MS: u64 = 10_000;
+
+view! {
+    struct Settings {
+        url: &'a str = "voice_url";
+        method: &'a str = "method";
+        body_format: BodyFormat = "req_body_format" or BodyFormat::Form;
+        dialect: Dialect = "req_format" or Dialect::Kazoo;
+        timeout_ms: u64 = "req_timeout_ms" or TIMEOUT_MS;
+    }
+}
+
+words! {
+    enum BodyFormat {
+        Form = "form",
+        Json = "json",
+    }
+}
+
+words! {
+    enum Dialect {
+        Kazoo = "kazoo",
+        Twiml = "twiml",
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        Ready = "ask",
+    }
+}
 
 pub(super) struct Pivot;
 
@@ -26,7 +57,7 @@ impl Module for Pivot {
     /// The request is a decision of its own, so that the switch knows that a node has the call.
     fn next(&self, turn: &Turn<'_>) -> Move {
         if turn.is_first() {
-            return Move::run(Application::new("eval", ""), "ask");
+            return Move::run(Application::new("eval", ""), State::Ready);
         }
         let request = request(turn).to_string();
         // The server is asked once, so it has to wait for the complete request.
@@ -41,20 +72,26 @@ impl Module for Pivot {
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let url = text(&node.data, "voice_url");
+        let url = Settings(&node.data).url();
         if !url.starts_with("https://") && !url.starts_with("http://") {
             return Some("it asks no server: set `voice_url` to https://…".to_owned());
         }
-        (text(&node.data, "req_format") == "twiml").then(|| NO_TWIML.to_owned())
+        twiml_problem(&node.data)
     }
 }
 
+pub(crate) fn twiml_problem(data: &Fields) -> Option<String> {
+    let why = "fipple reads no TwiML: let the server answer with a callflow, and set `req_format` \
+               to `kazoo`";
+    (Settings(data).dialect() == Dialect::Twiml).then(|| why.to_owned())
+}
+
 fn request(turn: &Turn<'_>) -> Value {
-    let is_post = text(turn.data, "method").eq_ignore_ascii_case("post");
-    let is_json = is_post && text(turn.data, "req_body_format") == "json";
-    let timeout_ms = number(turn.data, "req_timeout_ms").unwrap_or(TIMEOUT_MS);
+    let is_post = Settings(turn.data).method().eq_ignore_ascii_case("post");
+    let is_json = is_post && Settings(turn.data).body_format() == BodyFormat::Json;
+    let timeout_ms = Settings(turn.data).timeout_ms();
     json!({
-        "uri": text(turn.data, "voice_url"),
+        "uri": Settings(turn.data).url(),
         "http_verb": if is_post { "post" } else { "get" },
         "format": if is_json { "json" } else { "form-data" },
         "timeout_ms": timeout_ms.min(TIMEOUT_MAX_MS),
@@ -65,7 +102,7 @@ fn request(turn: &Turn<'_>) -> Value {
 /// What the server learns about the call.
 fn fields(turn: &Turn<'_>) -> Fields {
     let (facts, account, dialled) = (turn.facts, &turn.program.account, &turn.route.number);
-    let device = facts.device.as_deref().and_then(|device| turn.document(device));
+    let party = turn.calling_party();
     let (mut digits, mut variables) = (Map::new(), Map::new());
     for (name, value) in facts.variables.iter().filter(|(_, value)| !value.is_empty()) {
         let is_collected = collections(turn.program).any(|collection| collection == name);
@@ -87,12 +124,12 @@ fn fields(turn: &Turn<'_>) -> Fields {
         "Direction": "inbound",
         "From": facts.caller_number,
         "From-Realm": account.realm,
-        "Language": text(&account.fields, "language"),
+        "Language": party.language().unwrap_or_default(),
         "Request": dialled,
         "Request-Realm": account.realm,
         "To": dialled,
         "To-Realm": account.realm,
-        "User-ID": device.map_or("", user_of),
+        "User-ID": party.device.and_then(Device::user_id).unwrap_or_default(),
     });
     let mut all = all.as_object().cloned().unwrap_or_default();
     all.retain(|_, value| *value != "" && *value != json!({}));

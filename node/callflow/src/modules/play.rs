@@ -1,12 +1,24 @@
 //! `play`: plays a media of the account, a tone or silence.
 
+use fipple_model::{List, is_media_id, view};
+
 use super::answer::answer;
 use super::{Module, Refers, needs_id};
-use crate::engine::{Application, Fields, Move, Node, Turn, flag, number, text, texts};
-use crate::sound::{is_stored, sound};
+use crate::engine::{Application, Fields, Last, Move, Node, Turn};
+use crate::sound::sound;
 
 /// The most repetitions. Nobody listens to more.
 const LOOPS_MAX: u64 = 1_000;
+
+view! {
+    pub(super) struct Settings {
+        answers: bool = "answer" or true;
+        is_endless: bool = "endless_playback";
+        loops: u64 = "loop_count" or 1;
+        /// The keys that stop it; any key if unset.
+        terminators: Option<List<'a, &'a str>> = "terminators";
+    }
+}
 
 pub(super) struct Play;
 
@@ -21,13 +33,13 @@ impl Module for Play {
 
     fn next(&self, turn: &Turn<'_>) -> Move {
         let data = turn.data;
-        if turn.memory == "played" {
+        if turn.is_in(Last::Played) {
             return Move::next();
         }
-        let Some(file) = sound(turn, text(data, "id")) else { return Move::next() };
+        let Some(file) = sound(turn, turn.node.id()) else { return Move::next() };
         // A call that is not answered may hear nothing: some carriers cut early sound.
-        if flag(data, "answer") != Some(false)
-            && let Some(answer) = answer(turn, "answered")
+        if Settings(data).answers()
+            && let Some(answer) = answer(turn, Last::Answered)
         {
             return answer;
         }
@@ -39,7 +51,7 @@ impl Module for Play {
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live(Some(text(&node.data, "id")).filter(|id| is_stored(id)))
+        Refers::live(Some(node.id()).filter(|id| is_media_id(id)))
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -49,20 +61,19 @@ impl Module for Play {
 
 /// Plays a sound as the settings of a step say, and remembers `played`.
 pub(super) fn play(data: &Fields, file: String) -> Move {
-    let keys: String = texts(data, "terminators").filter(|key| is_key(key)).collect();
+    let terminators = Settings(data).terminators();
+    let keys: String = terminators.clone().unwrap_or_default().filter(|key| is_key(key)).collect();
     let keys = match keys.as_str() {
-        "" if data.contains_key("terminators") => "none",
+        "" if terminators.is_some() => "none",
         "" => "any",
         keys => keys,
     };
-    let application = match number(data, "loop_count").unwrap_or(1).clamp(1, LOOPS_MAX) {
-        _ if flag(data, "endless_playback") == Some(true) => {
-            Application::new("endless_playback", file)
-        }
+    let application = match Settings(data).loops().clamp(1, LOOPS_MAX) {
+        _ if Settings(data).is_endless() => Application::new("endless_playback", file),
         1 => Application::new("playback", file),
         loops => Application::new("loop_playback", format!("+{loops} {file}")),
     };
-    Move::run(application.with("playback_terminators", keys), "played")
+    Move::run(application.with("playback_terminators", keys), Last::Played)
 }
 
 /// Whether this is one key of a phone.

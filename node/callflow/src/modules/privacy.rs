@@ -1,10 +1,27 @@
 //! `privacy`: withholds the caller's name or number, for all steps that follow.
 
+use fipple_model::{view, words};
+
 use super::Module;
 use super::set_variables::set;
 use super::transfer::dial_captured;
-use crate::engine::{Move, Turn, text};
+use crate::engine::{Move, Turn};
 use crate::privacy::PRIVACY;
+
+view! {
+    struct Settings {
+        /// A mode that nobody knows must not reveal the caller.
+        mode: Mode = "mode" or Mode::Full;
+    }
+}
+
+words! {
+    enum Mode {
+        Full = "full",
+        Name = "name",
+        Number = "number",
+    }
+}
 
 pub(super) struct Privacy;
 
@@ -21,8 +38,6 @@ impl Module for Privacy {
         if !turn.is_first() {
             return if turn.node.children.is_empty() { dial_captured(turn) } else { Move::next() };
         }
-        // A mode that nobody knows must not reveal the caller.
-        let mode = Some(text(turn.data, "mode")).filter(|mode| ["name", "number"].contains(mode));
-        set(turn, [(PRIVACY, mode.unwrap_or("full").to_owned())])
+        set(turn, [(PRIVACY, Settings(turn.data).mode().word().to_owned())])
     }
 }

@@ -1,30 +1,16 @@
 //! `acdc_member`, `acdc_queue` and `acdc_agent`: callers wait in a queue until an agent is free.
 //! The switch has the queue, in mod_fifo, so that it works on while nodes die.
 
+use fipple_model::{Queue, words};
+
 use super::answer::answer;
 use super::do_not_disturb::{remember, say};
 use super::{Module, Refers, needs_id};
 use crate::dial::Target;
-use crate::engine::{Application, Fields, Move, Node, Turn, flag, number, object, text, texts};
+use crate::engine::{Application, Fields, Last, Move, Node, Turn, states};
 use crate::music::account_music;
 use crate::sound::sound;
 use crate::text::is_plain;
-use crate::users::user_of;
-
-/// How long an agent's phone rings, and how long it has peace after a call, in seconds, as in
-/// Kazoo.
-const RINGS_S: u64 = 15;
-const REST_S: u64 = 0;
-
-/// After how many calls in a row that he has not answered an agent is logged out, as in Kazoo. An
-/// account can set another number as `max_connect_failures`, and 0 for no limit.
-const MISSES: u64 = 3;
-
-/// How long a caller waits at most, in seconds, as in Kazoo.
-const WAITS_S: u64 = 3_600;
-
-/// How often callers hear their position, in seconds, as in Kazoo.
-const INTERVAL_S: u64 = 30;
 
 /// As many queues as fit into one step.
 const QUEUES_MAX: usize = 50;
@@ -32,6 +18,25 @@ const QUEUES_MAX: usize = 50;
 /// The channel variable with the ID of the caller's last queue, a colon, and the Unix time at which
 /// he entered it. The record of the call has it.
 pub const QUEUE: &str = "fipple_queue";
+
+words! {
+    enum Action {
+        Login = "login",
+        Logout = "logout",
+        Pause = "pause",
+        Resume = "resume",
+    }
+}
+
+states! {
+    /// What an agent's step has done last.
+    enum State {
+        Arrived = "",
+        Answered = "answered",
+        Told = "told",
+        Over = "over",
+    }
+}
 
 /// A caller who waits.
 pub(super) struct Member;
@@ -46,16 +51,16 @@ impl Module for Member {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let queue = turn.document(text(turn.data, "id"));
-        let name = queue_name(&turn.program.account.id, text(turn.data, "id"));
-        let Some((queue, name)) = queue.zip(name).filter(|_| turn.memory != "waited") else {
+        let queue = turn.document(turn.node.id());
+        let name = queue_name(&turn.program.account.id, turn.node.id());
+        let Some((queue, name)) = queue.zip(name).filter(|_| !turn.is_in(Last::Waited)) else {
             return Move::next();
         };
-        answer(turn, "answered").unwrap_or_else(|| wait(turn, queue, &name))
+        answer(turn, Last::Answered).unwrap_or_else(|| wait(turn, Queue(queue), &name))
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "id")])
+        Refers::live([node.id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -63,32 +68,32 @@ impl Module for Member {
     }
 }
 
-fn wait(turn: &Turn<'_>, queue: &Fields, name: &str) -> Move {
-    let announced = object(queue, "announcements");
-    let is_told =
-        announced.is_some_and(|one| flag(one, "position_announcements_enabled") == Some(true));
-    let interval = announced.and_then(|one| number(one, "interval")).unwrap_or(INTERVAL_S);
-    let interval = if is_told { interval.max(10) } else { 0 };
-    let most = number(queue, "max_queue_size").unwrap_or(0);
-    let needs_agent = match flag(queue, "enter_when_empty") {
+fn wait(turn: &Turn<'_>, queue: Queue<'_>, name: &str) -> Move {
+    let interval =
+        if queue.announces_position() { queue.announcement_seconds().max(10) } else { 0 };
+    let most = queue.capacity();
+    let needs_agent = match queue.admits_when_empty() {
         Some(false) => "agent",
         Some(true) => "always",
         None => "any",
     };
-    let music = sound(turn, text(queue, "moh")).or_else(|| account_music(turn));
+    let music = sound(turn, queue.music_id()).or_else(|| account_music(turn));
     let music = music.unwrap_or_else(|| "-".to_owned());
-    let longest = number(queue, "connection_timeout").filter(|seconds| *seconds > 0);
+    let longest = match queue.wait_seconds() {
+        0 => Queue::default().wait_seconds(),
+        seconds => seconds,
+    };
     let mut argument =
         format!("fipple_queue.lua wait {name} {interval} {most} {needs_agent} {music}");
     // For the lamps that watch the queue.
     let realm = Some(turn.program.account.realm.as_str()).filter(|realm| is_plain(realm, "._-"));
-    let misses = number(&turn.program.account.fields, "max_connect_failures").unwrap_or(MISSES);
+    let misses = turn.program.account.view().agent_misses_max();
     argument += &format!(" {} {misses}", realm.unwrap_or("-"));
     let application = Application::new("lua", argument)
         // The caller continues here after that time.
-        .with("fifo_orbit_exten", format!("_continue_:{}", longest.unwrap_or(WAITS_S)))
-        .with(QUEUE, format!("{}:{}", text(turn.data, "id"), turn.facts.now_ms / 1_000));
-    Move::run(application, "waited")
+        .with("fifo_orbit_exten", format!("_continue_:{longest}"))
+        .with(QUEUE, format!("{}:{}", turn.node.id(), turn.facts.now_ms / 1_000));
+    Move::run(application, Last::Waited)
 }
 
 /// The caller's phone as an agent: in the queue that `id` names (`acdc_queue`), or in all queues of
@@ -104,34 +109,33 @@ impl Module for Agent {
         if self.has_id() { &["action", "id"] } else { &["action"] }
     }
 
-    /// The memory is `answered`, `told` when the agent knows, and `over` when the switch does. The
-    /// switch comes last, because it may call the phone at once.
+    /// The switch comes last, because it may call the phone at once.
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let action = text(turn.data, "action");
+        let action = Action::of(turn.node.action());
         let change = change(turn, &self.queues(turn), action);
-        match (turn.memory, change) {
-            ("", _) => remember(turn, "answered"),
-            ("answered", None) => say(turn, "agent-not_call_center_agent", "over"),
-            ("answered", Some(_)) => {
+        match (turn.state().unwrap_or(State::Over), change) {
+            (State::Arrived, _) => remember(turn, State::Answered),
+            (State::Answered, None) => say(turn, "agent-not_call_center_agent", State::Over),
+            (State::Answered, Some(_)) => {
                 let words = match action {
-                    "logout" => "agent-logged_out",
-                    "pause" => "agent-pause",
-                    "resume" => "agent-resume",
+                    Some(Action::Logout) => "agent-logged_out",
+                    Some(Action::Pause) => "agent-pause",
+                    Some(Action::Resume) => "agent-resume",
                     _ => "agent-logged_in",
                 };
-                say(turn, words, "told")
+                say(turn, words, State::Told)
             }
-            ("told", Some(change)) => Move::run(change, "over"),
+            (State::Told, Some(change)) => Move::run(change, State::Over),
             _ => Move::next(),
         }
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "id")])
+        Refers::live([node.id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = ["login", "logout", "pause", "resume"].contains(&text(&node.data, "action"));
+        let is_valid = Action::of(node.action()).is_some();
         if !is_valid {
             return Some("set `action` to login, logout, pause or resume".to_owned());
         }
@@ -146,23 +150,21 @@ impl Agent {
 
     fn queues(&self, turn: &Turn<'_>) -> Vec<String> {
         if self.has_id() {
-            return vec![text(turn.data, "id").to_owned()];
+            return vec![turn.node.id().to_owned()];
         }
-        let device = turn.facts.device.as_deref().and_then(|device| turn.document(device));
-        let user = device.and_then(|device| turn.document(user_of(device)));
-        let queues = user.map(|user| texts(user, "queues").map(str::to_owned).collect());
+        let queues =
+            turn.calling_party().user.map(|user| user.queue_ids().map(str::to_owned).collect());
         queues.unwrap_or_default()
     }
 }
 
 /// Tells the switch where the caller's phone takes calls; none if that is nowhere.
-fn change(turn: &Turn<'_>, queues: &[String], action: &str) -> Option<Application> {
-    let device = turn.document(turn.facts.device.as_deref()?)?;
-    let username = text(object(device, "sip")?, "username");
+fn change(turn: &Turn<'_>, queues: &[String], action: Option<Action>) -> Option<Application> {
+    let username = turn.calling_device()?.sip_username()?;
     let queues: Vec<_> =
         queues.iter().filter_map(|id| Some((id.as_str(), turn.document(id)?))).collect();
     let account = (turn.program.account.id.as_str(), turn.program.account.realm.as_str());
-    let is_there = matches!(action, "login" | "resume");
+    let is_there = matches!(action, Some(Action::Login | Action::Resume));
     Some(Application::new("lua", agent_change(account, username, &queues, is_there)?))
 }
 
@@ -177,9 +179,7 @@ pub fn agent_change(
     let phone = Target::Phone(username.to_owned()).phone(realm)?;
     let words = queues.iter().take(QUEUES_MAX).filter_map(|(id, queue)| {
         let name = queue_name(account, id)?;
-        let seconds = |setting, usual| number(queue, setting).unwrap_or(usual);
-        let (rings, rests) =
-            (seconds("agent_ring_timeout", RINGS_S), seconds("agent_wrapup_time", REST_S));
+        let (rings, rests) = (Queue(queue).ring_seconds(), Queue(queue).wrapup_seconds());
         Some(format!("{name}:{}:{rests}", rings.max(1)))
     });
     let words: Vec<String> = words.collect();

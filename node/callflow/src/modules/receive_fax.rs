@@ -1,7 +1,9 @@
 //! `receive_fax`: receives a fax, for a user and for email addresses.
 
+use fipple_model::{List, view};
+
 use super::{Module, Nature, Refers};
-use crate::engine::{Application, Move, Node, Turn, flag, object, text, texts};
+use crate::engine::{Application, Move, Node, Turn, states};
 use crate::sound::folder;
 use crate::text::is_plain;
 
@@ -15,6 +17,25 @@ const ADDRESSES_MAX: usize = 10;
 /// Fax tones survive only G.711, so it wins over the caller's preference. The others are for
 /// callers without it, which can still switch to T.38.
 const CODECS: &str = "PCMA,PCMU,G729,G722,OPUS,GSM";
+
+view! {
+    struct Settings {
+        owner_id: &'a str = "owner_id";
+        emails: List<'a, &'a str> = "emails";
+        offers_t38: bool = "media.fax_option" or true;
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        Arrived = "",
+        Answered = "answered",
+        /// The folder exists.
+        Ready = "ready",
+        Done = "done",
+    }
+}
 
 pub(super) struct ReceiveFax;
 
@@ -34,41 +55,42 @@ impl Module for ReceiveFax {
     fn next(&self, turn: &Turn<'_>) -> Move {
         let path = folder(turn).filter(|_| is_plain(&turn.facts.call, "-"));
         let Some(folder) = path.map(|path| format!("{path}/faxes")) else { return Move::next() };
-        match turn.memory {
-            "" if !turn.facts.is_answered => {
+        match turn.state().unwrap_or(State::Done) {
+            State::Arrived if !turn.facts.is_answered => {
                 let answer = Application::new("answer", "")
                     .with("absolute_codec_string", CODECS)
                     .with("rtp_codec_negotiation", "greedy");
-                Move::run(answer, "answered")
+                Move::run(answer, State::Answered)
             }
-            "" | "answered" => Move::run(Application::new("mkdir", folder), "ready"),
-            "ready" => {
+            State::Arrived | State::Answered => {
+                Move::run(Application::new("mkdir", folder), State::Ready)
+            }
+            State::Ready => {
                 let path = format!("{folder}/{}.tif", turn.facts.call);
-                let owner = Some(text(turn.data, "owner_id")).filter(|id| is_plain(id, "-_."));
-                let addresses = texts(turn.data, "emails").filter(|one| is_address(one));
+                let owner = Some(Settings(turn.data).owner_id()).filter(|id| is_plain(id, "-_."));
+                let addresses = Settings(turn.data).emails().filter(|one| is_address(one));
                 let words = [&path, owner.unwrap_or("-")].into_iter();
                 let words: Vec<_> = words.chain(addresses.take(ADDRESSES_MAX)).collect();
-                let option = object(turn.data, "media").and_then(|media| flag(media, "fax_option"));
                 // If the carrier refuses T.38, the fax goes on as sound.
-                let t38 = if option == Some(false) { "false" } else { "true" };
+                let t38 = if Settings(turn.data).offers_t38() { "true" } else { "false" };
                 let own = Some(&*turn.route.number).filter(|number| is_plain(number, "+"));
                 let application = Application::new("rxfax", &*path)
                     .with(FAX, words.join(" "))
                     .with("fax_enable_t38", t38)
                     .with("fax_enable_t38_request", t38)
                     .with("fax_ident", own.unwrap_or_default());
-                Move::run(application, "done")
+                Move::run(application, State::Done)
             }
-            _ => Move::HangUp("NORMAL_CLEARING".to_owned()),
+            State::Done => Move::HangUp("NORMAL_CLEARING".to_owned()),
         }
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "owner_id")])
+        Refers::live([Settings(&node.data).owner_id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let mut all = texts(&node.data, "emails").enumerate();
+        let mut all = Settings(&node.data).emails().enumerate();
         let wrong = all.any(|(count, one)| count == ADDRESSES_MAX || !is_address(one));
         wrong.then(|| format!("set `emails` to a list of up to {ADDRESSES_MAX} email addresses"))
     }

@@ -1,9 +1,11 @@
 //! `record_call`: records a call from here on, or stops that.
 
+use fipple_model::{RecordingRule, words};
+
 use super::answer::answer;
 use super::do_not_disturb::say;
 use super::{Module, Refers};
-use crate::engine::{Application, Move, Node, Turn, flag, text};
+use crate::engine::{Application, Move, Node, Turn, states};
 use crate::recording::script;
 use crate::sound::folder;
 use crate::text::is_plain;
@@ -11,6 +13,25 @@ use crate::text::is_plain;
 /// A channel variable for each recording: this name and the step, with the path of the file. The
 /// record of the call has it.
 pub const RECORDING: &str = "fipple_recording_";
+
+words! {
+    enum Action {
+        Start = "start",
+        Stop = "stop",
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        Arrived = "",
+        Answered = "answered",
+        Announced = "announced",
+        /// The folder exists. The step names the file.
+        Ready(step: u64) = "ready ",
+        Done = "done",
+    }
+}
 
 pub(super) struct RecordCall;
 
@@ -23,34 +44,31 @@ impl Module for RecordCall {
         &["action", "announce", "time_limit"]
     }
 
-    /// The memory is what was done last: `answered`, `announced`, and `ready STEP` when the folder
-    /// exists.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let path = folder(turn).filter(|_| is_plain(&turn.facts.call, "-"));
         let Some(folder) = path.map(|path| format!("{path}/recordings")) else {
             return Move::next();
         };
-        let is_announced = flag(turn.data, "announce") == Some(true);
-        match turn.memory.split_once(' ').unwrap_or((turn.memory, "")) {
-            ("", _) if text(turn.data, "action") == "stop" => {
+        let rule = RecordingRule(turn.data);
+        match turn.state().unwrap_or(State::Done) {
+            State::Arrived if Action::of(turn.node.action()) == Some(Action::Stop) => {
                 let stop = Application::new("stop_record_session", "all");
                 // So that the call can be recorded again.
-                Move::run(stop.with("fipple_recorded", ""), "done")
+                Move::run(stop.with("fipple_recorded", ""), State::Done)
             }
-            ("", _) if is_announced => {
-                answer(turn, "answered").unwrap_or_else(|| say(turn, "call-recorded", "announced"))
-            }
-            ("answered", _) => say(turn, "call-recorded", "announced"),
-            ("" | "announced", _) => {
+            State::Arrived if rule.is_announced() => answer(turn, State::Answered)
+                .unwrap_or_else(|| say(turn, "call-recorded", State::Announced)),
+            State::Answered => say(turn, "call-recorded", State::Announced),
+            State::Arrived | State::Announced => {
                 // The folder's step comes first.
                 let step = turn.facts.step + 1;
-                Move::run(Application::new("mkdir", folder), format!("ready {step}"))
+                Move::run(Application::new("mkdir", folder), State::Ready(step.into()))
             }
-            ("ready", step) => {
+            State::Ready(step) => {
                 let path = format!("{folder}/{}-{step}", turn.facts.call);
-                Move::run(Application::new("lua", script(&path, turn.data, "- -")), "done")
+                Move::run(Application::new("lua", script(&path, rule, "- -")), State::Done)
             }
-            _ => Move::next(),
+            State::Done => Move::next(),
         }
     }
 
@@ -59,7 +77,7 @@ impl Module for RecordCall {
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = ["", "start", "stop"].contains(&text(&node.data, "action"));
+        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
         (!is_valid).then(|| "set `action` to start or stop".to_owned())
     }
 }

@@ -7,12 +7,27 @@ use super::Module;
 use super::answer::answer;
 use super::do_not_disturb::say;
 use super::voicemail::{folder_of, make_folder, menu, record};
-use crate::engine::{Move, Turn, text};
+use crate::engine::{Move, Stored, Turn, states};
 use crate::sound::prompt;
 use crate::time::{GREGORIAN_1970_S, local_time};
 
 /// How long a greeting can be, in seconds. Callers do not listen for longer.
 const GREETING_MAX_S: u64 = 120;
+
+states! {
+    /// What the step has done last.
+    pub(super) enum State {
+        Arrived = "",
+        Answered = "answered",
+        Told = "told",
+        /// The folder exists.
+        Ready = "ready",
+        Spoken = "spoken",
+        /// The caller has chosen to save, hear or repeat the recording.
+        Asked = "asked",
+        Over = "over",
+    }
+}
 
 pub(super) struct RecordGreeting;
 
@@ -22,9 +37,9 @@ impl Module for RecordGreeting {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let phone = turn.facts.device.as_deref().and_then(|device| turn.document(device));
-        let greeting = phone.and_then(|phone| Greeting::new(turn, text(phone, "name"), ""));
-        greeting.and_then(|greeting| greeting.next(turn, turn.memory)).unwrap_or_else(Move::next)
+        let phone = turn.calling_device();
+        let greeting = phone.and_then(|phone| Greeting::new(turn, phone.name(), State::stored));
+        greeting.and_then(|greeting| greeting.next(turn, turn.state()?)).unwrap_or_else(Move::next)
     }
 }
 
@@ -34,36 +49,35 @@ pub(super) struct Greeting<'a> {
     pub(super) media: String,
     name: &'a str,
     folder: String,
-    /// How the memory of the step begins meanwhile.
-    prefix: &'a str,
+    /// How the step that records stores these states among its own.
+    store: fn(State) -> String,
 }
 
 impl<'a> Greeting<'a> {
     /// None if the switch has no folder for it.
-    pub(super) fn new(turn: &Turn<'_>, name: &'a str, prefix: &'a str) -> Option<Self> {
+    pub(super) fn new(turn: &Turn<'_>, name: &'a str, store: fn(State) -> String) -> Option<Self> {
         let media = format!("greeting-{}-{}", turn.facts.call, turn.route.hops);
-        Some(Self { media, name, folder: folder_of(turn, "greetings")?, prefix })
+        Some(Self { media, name, folder: folder_of(turn, "greetings")?, store })
     }
 
-    /// The memory is what was done last: `answered`, `told`, `ready`, `spoken`, `asked` and `over`.
     /// None at the end.
-    pub(super) fn next(&self, turn: &Turn<'_>, memory: &str) -> Option<Move> {
+    pub(super) fn next(&self, turn: &Turn<'_>, state: State) -> Option<Move> {
         let file = format!("{}/{}.wav", self.folder, self.media);
-        let done = |what: &str| format!("{}{what}", self.prefix);
+        let done = self.store;
         let ask = |mut files: Vec<String>| {
             files.extend(prompt(turn, "vm-review_recording"));
-            menu(files, done("asked"))
+            menu(files, &*done(State::Asked))
         };
-        Some(match (memory, turn.outcome.digits.as_str()) {
-            ("" | "answered", _) => answer(turn, &done("answered"))
-                .unwrap_or_else(|| say(turn, "vm-record_greeting", &done("told"))),
-            ("told", _) => make_folder(self.folder.clone(), done("ready")),
-            ("ready", _) | ("asked", "3") => {
-                Move::run(record(&file, GREETING_MAX_S), done("spoken"))
+        Some(match (state, turn.outcome.digits.as_str()) {
+            (State::Arrived | State::Answered, _) => answer(turn, &*done(State::Answered))
+                .unwrap_or_else(|| say(turn, "vm-record_greeting", &*done(State::Told))),
+            (State::Told, _) => make_folder(self.folder.clone(), &*done(State::Ready)),
+            (State::Ready, _) | (State::Asked, "3") => {
+                Move::run(record(&file, GREETING_MAX_S), &*done(State::Spoken))
             }
-            ("spoken", _) => ask(Vec::new()),
-            ("asked", "2") => ask(vec![file]),
-            ("asked", _) => {
+            (State::Spoken, _) => ask(Vec::new()),
+            (State::Asked, "2") => ask(vec![file]),
+            (State::Asked, _) => {
                 let now_s = turn.facts.now_ms / 1_000 + GREGORIAN_1970_S;
                 let time = local_time(now_s, &turn.program.account.timezone);
                 let name: String = self.name.chars().take(64).collect();
@@ -75,9 +89,10 @@ impl<'a> Greeting<'a> {
                     "uncollected": turn.facts.switch,
                     "path": file,
                 });
-                say(turn, "vm-recording_saved", &done("over")).after_creating(&self.media, fields)
+                say(turn, "vm-recording_saved", &*done(State::Over))
+                    .after_creating(&self.media, fields)
             }
-            _ => return None,
+            (State::Over, _) => return None,
         })
     }
 }

@@ -1,42 +1,34 @@
 //! `resources`: calls a number in the public telephone network, through the account's carriers.
 
-use fipple_model::fields::nonempty;
+use fipple_model::{List, is_media_id, view};
 
 use super::{Module, is_failure};
 use crate::carriers::{NO_CREDIT, is_final};
 use crate::dial::Bridge;
-use crate::engine::{Application, Move, Node, Turn, flag, number, text, texts};
+use crate::engine::{Application, Move, Node, Turn, states};
 use crate::policy::{Actor, Call, Permit, Purpose, Verdict, ask};
-use crate::sound::{is_stored, playlist, prompt, sound};
+use crate::sound::{playlist, prompt, sound};
 
-/// What the module has done last. Nodes of earlier releases use the same words in the cursor.
-#[derive(Clone, Copy)]
-enum State {
-    Arrived,
-    /// It has tried the permit's route with this index.
-    Tried(usize),
-    /// It has announced that the credit is used up.
-    Told,
-    /// It has responded with 402.
-    Refused,
+view! {
+    struct Settings {
+        caller_id_type: Option<&'a str> = "caller_id_type";
+        ignores_early_media: bool = "ignore_early_media";
+        flags: List<'a, &'a str> = "outbound_flags";
+        ringback: &'a str = "ringback";
+        ring_seconds: u64 = "timeout" or Permit::TIMEOUT_S;
+    }
 }
 
-impl State {
-    fn of(memory: &str) -> Self {
-        match memory {
-            "told" => Self::Told,
-            "refused" => Self::Refused,
-            index => index.parse().map_or(Self::Arrived, Self::Tried),
-        }
-    }
-
-    fn memory(self) -> String {
-        match self {
-            Self::Arrived => String::new(),
-            Self::Tried(index) => index.to_string(),
-            Self::Told => "told".to_owned(),
-            Self::Refused => "refused".to_owned(),
-        }
+states! {
+    /// What the step has done last.
+    enum State {
+        Arrived = "",
+        /// It has tried the permit's route with this index.
+        Tried(route: usize) = "",
+        /// It has announced that the credit is used up.
+        Told = "told",
+        /// It has responded with 402.
+        Refused = "refused",
     }
 }
 
@@ -58,23 +50,23 @@ impl Module for Resources {
             return Move::HangUp("NORMAL_CLEARING".to_owned());
         }
         let lacks_credit = outcome.disposition == NO_CREDIT && outcome.status.is_none();
-        match State::of(turn.memory) {
+        match turn.state().unwrap_or(State::Arrived) {
             State::Arrived => dial(turn, None),
             State::Tried(_) if lacks_credit && turn.node.child(NO_CREDIT).is_none() => {
                 let prompt = playlist(&prompt(turn, "no_credit"));
-                Move::run(Application::new("playback", prompt), State::Told.memory())
+                Move::run(Application::new("playback", prompt), State::Told)
             }
             State::Tried(index) => dial(turn, Some(index)),
             State::Told if !turn.facts.is_answered => {
                 let response = Application::new("respond", "402 Payment Required");
-                Move::run(response, State::Refused.memory())
+                Move::run(response, State::Refused)
             }
             State::Told | State::Refused => Move::HangUp(NO_CREDIT.to_owned()),
         }
     }
 
     fn refers(&self, node: &Node) -> super::Refers {
-        super::Refers::live(Some(text(&node.data, "ringback")).filter(|id| is_stored(id)))
+        super::Refers::live(Some(Settings(&node.data).ringback()).filter(|id| is_media_id(id)))
     }
 
     fn can_choose(&self, _: &Node, branch: &str) -> bool {
@@ -83,7 +75,7 @@ impl Module for Resources {
 }
 
 fn verdict(turn: &Turn<'_>) -> Verdict {
-    let fixed = nonempty(turn.data, "to_did");
+    let fixed = turn.node.settings().fixed_number();
     let actor = match turn.acting_device() {
         Some(device) => Actor::Member(device),
         None if fixed.is_some() || turn.route.is_trusted => Actor::Account,
@@ -93,8 +85,8 @@ fn verdict(turn: &Turn<'_>) -> Verdict {
         Some(number) => Call::new(actor, Purpose::Fixed, number),
         None => Call::new(actor, Purpose::Dialed, &turn.route.number),
     };
-    let flags: Vec<_> = texts(turn.data, "outbound_flags").collect();
-    ask(turn, Call { flags: &flags, caller_id_type: nonempty(turn.data, "caller_id_type"), ..call })
+    let flags: Vec<_> = Settings(turn.data).flags().collect();
+    ask(turn, Call { flags: &flags, caller_id_type: Settings(turn.data).caller_id_type(), ..call })
 }
 
 /// Tries the route after the one that has failed.
@@ -104,7 +96,7 @@ fn dial(turn: &Turn<'_>, failed: Option<usize>) -> Move {
         Err(denial) => return Move::Failed(denial.cause().to_owned()),
     };
     let (outcome, is_emergency) = (turn.outcome, permit.is_emergency());
-    let timeout = number(turn.data, "timeout").unwrap_or(Permit::TIMEOUT_S);
+    let timeout = Settings(turn.data).ring_seconds();
     let last = failed.and_then(|index| permit.leg(index, timeout));
     // Whatever one gateway says, the next one may reach emergency services.
     if !is_emergency && last.is_some_and(|leg| is_final(outcome, &leg.codes)) {
@@ -118,13 +110,13 @@ fn dial(turn: &Turn<'_>, failed: Option<usize>) -> Move {
         let bridge = Bridge {
             caller,
             legs: vec![leg],
-            ringback: if is_emergency { None } else { sound(turn, text(turn.data, "ringback")) },
-            hears_network: is_emergency || flag(turn.data, "ignore_early_media") != Some(true),
+            ringback: if is_emergency { None } else { sound(turn, Settings(turn.data).ringback()) },
+            hears_network: is_emergency || !Settings(turn.data).ignores_early_media(),
             fails_on_reject: false,
             answers_itself: false,
             is_emergency,
         };
-        Some(Move::run(bridge.application(turn)?, State::Tried(index).memory()))
+        Some(Move::run(bridge.application(turn)?, State::Tried(index)))
     });
     next.unwrap_or_else(|| match outcome.disposition.as_str() {
         "" => Move::Failed("NO_ROUTE_DESTINATION".to_owned()),

@@ -1,9 +1,19 @@
 //! `response`: rejects the call with a SIP status, after an optional announcement.
 
+use fipple_model::{is_media_id, view};
+
 use super::{Module, Nature, Refers};
-use crate::engine::{Application, Fields, Move, Node, Turn, number, text};
+use crate::engine::{Application, Fields, Last, Move, Node, Turn};
 use crate::is_cause;
-use crate::sound::{is_stored, sound};
+use crate::sound::sound;
+
+view! {
+    struct Settings {
+        code: u64 = "code" or 486;
+        media: &'a str = "media";
+        message: &'a str = "message";
+    }
+}
 
 pub(super) struct Response;
 
@@ -18,15 +28,15 @@ impl Module for Response {
 
     fn next(&self, turn: &Turn<'_>) -> Move {
         if turn.is_first()
-            && let Some(file) = sound(turn, text(turn.data, "media"))
+            && let Some(file) = sound(turn, Settings(turn.data).media())
         {
-            return Move::run(Application::new("playback", file), "played");
+            return Move::run(Application::new("playback", file), Last::Played);
         }
         Move::HangUp(cause(turn.data))
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live(Some(text(&node.data, "media")).filter(|id| is_stored(id)))
+        Refers::live(Some(Settings(&node.data).media()).filter(|id| is_media_id(id)))
     }
 
     fn nature(&self, _: &Node) -> Nature {
@@ -36,11 +46,11 @@ impl Module for Response {
 
 /// The cause that the switch turns into the wanted SIP status.
 fn cause(data: &Fields) -> String {
-    let message = text(data, "message").to_ascii_uppercase();
+    let message = Settings(data).message().to_ascii_uppercase();
     if is_cause(&message) {
         return message;
     }
-    let cause = match number(data, "code").unwrap_or(486) {
+    let cause = match Settings(data).code() {
         403 | 603 => "CALL_REJECTED",
         404 => "UNALLOCATED_NUMBER",
         408 => "RECOVERY_ON_TIMER_EXPIRE",

@@ -1,11 +1,11 @@
 //! `ring_group`: calls several devices, users and groups, together or one after the other.
 
-use serde_json::Value;
+use fipple_model::{Endpoint, EndpointKind, Group, StepData};
 
-use super::device::timeout;
+use super::device::{Settings, Strategy, timeout};
 use super::{Module, Refers, is_failure};
 use crate::attempts::Attempts;
-use crate::engine::{Fields, Move, Node, Turn, flag, number, object, text};
+use crate::engine::{Fields, Move, Node, Turn};
 use crate::phones::{Member, devices_of};
 use crate::sound::sound;
 
@@ -15,9 +15,6 @@ const REPEATS_MAX: u64 = 180;
 /// How deep groups can contain each other. People do not keep track of more, and a group may
 /// contain itself.
 const DEPTH_MAX: usize = 5;
-
-/// The weight of members without one, as in Kazoo.
-const WEIGHT: u64 = 20;
 
 pub(super) struct RingGroup;
 
@@ -32,19 +29,19 @@ impl Module for RingGroup {
 
     fn next(&self, turn: &Turn<'_>) -> Move {
         let mut members = members(turn, turn.data);
-        let groups = match text(turn.data, "strategy") {
-            "single" => members.into_iter().map(|(_, member)| vec![member]).collect(),
-            "weighted_random" => {
+        let groups = match Settings(turn.data).strategy() {
+            Strategy::Single => members.into_iter().map(|(_, member)| vec![member]).collect(),
+            Strategy::WeightedRandom => {
                 members.sort_by_key(|(weight, member)| draw(turn, member, *weight));
                 members.into_iter().map(|(_, member)| vec![member]).collect()
             }
-            _ => vec![members.into_iter().map(|(_, member)| member).collect()],
+            Strategy::Simultaneous => vec![members.into_iter().map(|(_, member)| member).collect()],
         };
         Attempts {
             groups,
-            repeats: number(turn.data, "repeats").unwrap_or(1).clamp(1, REPEATS_MAX) as usize,
-            ringback: sound(turn, text(turn.data, "ringback")),
-            fails_on_reject: flag(turn.data, "fail_on_single_reject") == Some(true),
+            repeats: Settings(turn.data).repeats().clamp(1, REPEATS_MAX) as usize,
+            ringback: sound(turn, Settings(turn.data).ringback()),
+            fails_on_reject: Settings(turn.data).fails_on_reject(),
             ..Attempts::default()
         }
         .next(turn)
@@ -66,10 +63,10 @@ impl Module for RingGroup {
 /// The devices of all members, with their weights.
 pub(super) fn members(turn: &Turn<'_>, data: &Fields) -> Vec<(u64, Member)> {
     let mut members = Vec::new();
-    for endpoint in endpoints(data) {
-        let (kind, id) = (text(endpoint, "endpoint_type"), text(endpoint, "id"));
-        let settings = (number(endpoint, "delay").unwrap_or(0), timeout(endpoint));
-        let weight = number(endpoint, "weight").unwrap_or(WEIGHT).clamp(1, 100);
+    for endpoint in StepData(data).endpoints() {
+        let (kind, id) = (endpoint.kind_in_step(), endpoint.id());
+        let settings = (endpoint.delay_seconds().unwrap_or(0), timeout(endpoint));
+        let weight = endpoint.weight().clamp(1, 100);
         let mut devices = Vec::new();
         add(turn, &mut devices, (kind, id), settings, 0);
         members.extend(devices.into_iter().map(|member| (weight, member)));
@@ -78,7 +75,7 @@ pub(super) fn members(turn: &Turn<'_>, data: &Fields) -> Vec<(u64, Member)> {
 }
 
 /// The devices of one device, user or group.
-pub(super) fn devices_behind(turn: &Turn<'_>, kind: &str, id: &str) -> Vec<String> {
+pub(super) fn devices_behind(turn: &Turn<'_>, kind: EndpointKind, id: &str) -> Vec<String> {
     let mut members = Vec::new();
     add(turn, &mut members, (kind, id), (0, 0), 0);
     members.into_iter().map(|member| member.device).collect()
@@ -86,47 +83,38 @@ pub(super) fn devices_behind(turn: &Turn<'_>, kind: &str, id: &str) -> Vec<Strin
 
 /// The members by their IDs.
 pub(super) fn refers(node: &Node) -> Refers {
-    Refers::live(endpoints(&node.data).map(|endpoint| text(endpoint, "id")))
+    Refers::live(node.settings().endpoints().map(Endpoint::id))
 }
 
 /// Reports a step without members.
 pub(super) fn needs_members(node: &Node) -> Option<String> {
-    let is_empty = endpoints(&node.data).next().is_none();
+    let is_empty = node.settings().endpoints().next().is_none();
     is_empty.then(|| "it calls nobody: add members to `endpoints`".to_owned())
-}
-
-fn endpoints(data: &Fields) -> impl Iterator<Item = &Fields> {
-    let list = data.get("endpoints").and_then(Value::as_array).into_iter().flatten();
-    list.filter_map(Value::as_object)
 }
 
 /// Adds the devices behind one member, each once.
 fn add(
     turn: &Turn<'_>,
     devices: &mut Vec<Member>,
-    (kind, id): (&str, &str),
+    (kind, id): (EndpointKind, &str),
     (delay, timeout): (u64, u64),
     depth: usize,
 ) {
     let found = match kind {
-        "user" => devices_of(turn, id),
-        "group" if depth < DEPTH_MAX => {
-            let group = turn.document(id).and_then(|group| object(group, "endpoints"));
-            let mut members: Vec<_> = group
-                .into_iter()
-                .flatten()
-                .filter_map(|(id, settings)| Some((id.as_str(), settings.as_object()?)))
-                .collect();
-            members.sort_by_key(|(_, settings)| number(settings, "weight").unwrap_or(WEIGHT));
+        EndpointKind::User => devices_of(turn, id),
+        EndpointKind::Group if depth < DEPTH_MAX => {
+            let group = turn.document(id).map(Group).unwrap_or_default();
+            let mut members: Vec<_> = group.members().collect();
+            members.sort_by_key(|(_, settings)| settings.weight());
             for (id, settings) in members {
-                let own = |name, usual| number(settings, name).unwrap_or(usual);
-                let settings_here = (own("delay", delay), own("timeout", timeout).max(1));
-                add(turn, devices, (text(settings, "type"), id), settings_here, depth + 1);
+                let delay = settings.delay_seconds().unwrap_or(delay);
+                let timeout = settings.ring_seconds().unwrap_or(timeout).max(1);
+                add(turn, devices, (settings.kind_in_group(), id), (delay, timeout), depth + 1);
             }
             return;
         }
-        "group" => return,
-        _ => vec![id.to_owned()],
+        EndpointKind::Group => return,
+        EndpointKind::Device => vec![id.to_owned()],
     };
     for device in found {
         if !devices.iter().any(|member| member.device == device) {

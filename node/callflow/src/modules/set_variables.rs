@@ -1,10 +1,11 @@
 //! `set_variable` and `set_variables`: set channel variables that later steps, call records and the
 //! switch itself can use.
 
+use fipple_model::view;
 use serde_json::Value;
 
 use super::{Module, Nature};
-use crate::engine::{Application, Move, Node, Turn, object, text};
+use crate::engine::{Application, Fields, Last, Move, Node, Turn};
 use crate::text::{is_plain, value};
 
 /// What the names of these channel variables begin with, so that a tenant cannot change what fipple
@@ -13,6 +14,14 @@ pub const PREFIX: &str = "account_";
 
 /// The longest name of a variable, in bytes.
 const NAME_MAX_BYTES: usize = 64;
+
+view! {
+    struct Settings {
+        variable: &'a str = "variable";
+        value: &'a str = "value";
+        variables: Option<&'a Fields> = "custom_application_vars";
+    }
+}
 
 pub(super) struct SetVariable;
 pub(super) struct SetVariables;
@@ -27,12 +36,12 @@ impl Module for SetVariable {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let (name, value) = (text(turn.data, "variable"), text(turn.data, "value"));
+        let (name, value) = (Settings(turn.data).variable(), Settings(turn.data).value());
         set(turn, [(name, value.to_owned())])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = is_name(text(&node.data, "variable"));
+        let is_valid = is_name(Settings(&node.data).variable());
         (!is_valid).then(|| "use only letters, digits and _ in `variable`".to_owned())
     }
 
@@ -51,13 +60,13 @@ impl Module for SetVariables {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let variables = object(turn.data, "custom_application_vars").into_iter().flatten();
+        let variables = Settings(turn.data).variables().into_iter().flatten();
         let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         set(turn, variables.map(|(name, value)| (name.as_str(), plain(value))))
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let mut names = object(&node.data, "custom_application_vars")?.keys();
+        let mut names = Settings(&node.data).variables()?.keys();
         let wrong = names.find(|name| !is_name(name))?;
         Some(format!("use only letters, digits and _ in the name `{wrong}`"))
     }
@@ -80,7 +89,7 @@ pub(super) fn set<'a>(
     for (name, text) in variables.into_iter().filter(|(name, _)| is_name(name)) {
         application = application.with(&format!("{PREFIX}{name}"), value(&text));
     }
-    Move::run(application, "set")
+    Move::run(application, Last::Set)
 }
 
 /// Whether this can be the name of a channel variable.

@@ -1,10 +1,19 @@
 //! `sleep`: waits, then continues.
 
+use fipple_model::view;
+
 use super::{Module, Nature};
-use crate::engine::{Application, Fields, Move, Node, Turn, number, text};
+use crate::engine::{Application, Fields, Last, Move, Node, Turn};
 
 /// The longest wait, in milliseconds. A day is longer than any caller waits.
 const SLEEP_MAX_MS: u64 = 86_400_000;
+
+view! {
+    struct Settings {
+        duration: u64 = "duration";
+        unit: &'a str = "unit" or "s";
+    }
+}
 
 pub(super) struct Sleep;
 
@@ -20,7 +29,7 @@ impl Module for Sleep {
     fn next(&self, turn: &Turn<'_>) -> Move {
         match duration_ms(turn.data) {
             Some(ms) if turn.is_first() && ms > 0 => {
-                Move::run(Application::new("sleep", ms.to_string()), "slept")
+                Move::run(Application::new("sleep", ms.to_string()), Last::Slept)
             }
             _ => Move::next(),
         }
@@ -41,12 +50,12 @@ impl Module for Sleep {
 }
 
 fn duration_ms(data: &Fields) -> Option<u64> {
-    let unit_ms = match text(data, "unit") {
+    let unit_ms = match Settings(data).unit() {
         "ms" => 1,
-        "" | "s" => 1_000,
+        "s" => 1_000,
         "m" => 60_000,
         "h" => 3_600_000,
         _ => return None,
     };
-    Some(number(data, "duration").unwrap_or_default().saturating_mul(unit_ms).min(SLEEP_MAX_MS))
+    Some(Settings(data).duration().saturating_mul(unit_ms).min(SLEEP_MAX_MS))
 }

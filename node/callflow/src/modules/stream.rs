@@ -1,13 +1,14 @@
 //! `stream` lets the caller talk to a program, and `listen` lets a program hear the call.
 
+use fipple_model::{is_media_id, view};
 use serde_json::Value;
 
 use super::answer::answer;
 use super::{Module, Nature, Refers};
-use crate::engine::{Application, Fields, Move, Node, Turn, Wanted, text};
+use crate::engine::{Application, Fields, Last, Move, Node, Turn, Wanted, states};
 use crate::music::account_music;
-use crate::sound::{is_stored, sound};
-use crate::stream::{STREAM_SCRIPT, listen_argument, stream_wish};
+use crate::sound::sound;
+use crate::stream::{STREAM_SCRIPT, StreamSettings, listen_argument, stream_wish};
 use crate::text::is_plain;
 
 /// The child for a program that cannot be reached.
@@ -17,6 +18,21 @@ const FAILED: &str = "failed";
 /// them.
 const BRANCHES_MAX: usize = 20;
 const BRANCH_MAX_BYTES: usize = 32;
+
+view! {
+    struct Settings {
+        play_before: &'a str = "play_before";
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        Answered = "answered",
+        Played = "played",
+        Talked = "talked",
+    }
+}
 
 /// Whether a program can hand the caller over to this child.
 fn is_branch(name: &str) -> bool {
@@ -49,7 +65,7 @@ impl Module for Stream {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        if turn.memory == "talked" {
+        if turn.is_in(State::Talked) {
             return match turn.outcome.digits.as_str() {
                 _ if !turn.outcome.was_answered() => failed(turn),
                 "" => Move::next(),
@@ -57,13 +73,13 @@ impl Module for Stream {
             };
         }
         let before =
-            sound(turn, text(turn.data, "play_before")).filter(|_| turn.memory != "played");
-        if let Some(answer) = answer(turn, "answered") {
+            sound(turn, Settings(turn.data).play_before()).filter(|_| !turn.is_in(State::Played));
+        if let Some(answer) = answer(turn, State::Answered) {
             return answer;
         } else if let Some(file) = before {
             // It may say that a machine answers, so no key stops it.
             let play = Application::new("playback", file).with("playback_terminators", "none");
-            return Move::run(play, "played");
+            return Move::run(play, State::Played);
         }
         let Some(mut wish) = wish(turn, false) else { return failed(turn) };
         let branches = turn.node.children.keys().filter(|name| is_branch(name)).take(BRANCHES_MAX);
@@ -71,12 +87,12 @@ impl Module for Stream {
         let music = account_music(turn).unwrap_or_else(|| "-".to_owned());
         let Some(ticket) = ticket(turn, &wish) else { return failed(turn) };
         let argument = format!("{STREAM_SCRIPT} talk {ticket} {music}");
-        Move::run(Application::new("lua", argument), "talked")
+        Move::run(Application::new("lua", argument), State::Talked)
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        let sound = Some(text(&node.data, "play_before")).filter(|id| is_stored(id));
-        Refers::live(sound.into_iter().chain([text(&node.data, "api_key_id")]))
+        let sound = Some(Settings(&node.data).play_before()).filter(|id| is_media_id(id));
+        Refers::live(sound.into_iter().chain([StreamSettings(&node.data).api_key_id()]))
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -111,11 +127,11 @@ impl Module for Listen {
     fn next(&self, turn: &Turn<'_>) -> Move {
         let wish = wish(turn, true).filter(|_| turn.is_first());
         let argument = wish.and_then(|wish| Some(listen_argument(ticket(turn, &wish)?, &wish)));
-        argument.map_or_else(Move::next, |it| Move::run(Application::new("lua", it), "listens"))
+        argument.map_or_else(Move::next, |it| Move::run(Application::new("lua", it), Last::Listens))
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "api_key_id")])
+        Refers::live([StreamSettings(&node.data).api_key_id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {

@@ -1,10 +1,20 @@
 //! `transfer`: sends the call to another extension or phone number.
 
+use fipple_model::view;
+
 use super::{Module, Nature};
 use crate::carriers::meant;
 use crate::dialplan::{self, outside_number};
-use crate::engine::{Fields, Move, Node, Turn, text};
+use crate::engine::{Move, Node, Turn};
 use crate::policy::{Actor, Call, Purpose, ask};
+
+view! {
+    /// Kazoo's settings that fipple does not support.
+    struct Settings {
+        leg: &'a str = "leg";
+        transfer_type: &'a str = "transfer_type";
+    }
+}
 
 pub(super) struct Transfer;
 
@@ -18,17 +28,16 @@ impl Module for Transfer {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let target = text(turn.data, "target");
-        if !target.is_empty() {
+        if let Some(target) = turn.node.settings().target() {
             return Move::Route(meant(turn, target), true);
         }
         dial_captured(turn)
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        if text(&node.data, "leg") == "bleg" {
+        if Settings(&node.data).leg() == "bleg" {
             Some("it can only transfer the caller: remove `leg`".to_owned())
-        } else if text(&node.data, "transfer_type") == "attended" {
+        } else if Settings(&node.data).transfer_type() == "attended" {
             Some("callflows transfer calls blind: remove `transfer_type`".to_owned())
         } else {
             None
@@ -36,7 +45,7 @@ impl Module for Transfer {
     }
 
     fn nature(&self, node: &Node) -> Nature {
-        if has_target(&node.data) { Nature::Ends } else { Nature::Acts }
+        if node.settings().target().is_some() { Nature::Ends } else { Nature::Acts }
     }
 }
 
@@ -56,10 +65,6 @@ pub(super) fn dial_captured(turn: &Turn<'_>) -> Move {
         }
     }
     Move::Route(number, is_trusted)
-}
-
-fn has_target(data: &Fields) -> bool {
-    !text(data, "target").is_empty()
 }
 
 /// The part of the dialled number that the callflow's pattern captures: `101` in `*72101`.

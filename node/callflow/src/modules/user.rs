@@ -1,9 +1,9 @@
 //! `user`: calls all phones of a user.
 
-use super::device::member;
+use super::device::{Settings, Strategy, member};
 use super::{Module, Refers, is_failure, needs_id};
 use crate::attempts::Attempts;
-use crate::engine::{Move, Node, Turn, flag, text};
+use crate::engine::{Move, Node, Turn};
 use crate::phones::devices_of;
 
 pub(super) struct User;
@@ -18,24 +18,24 @@ impl Module for User {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let devices = devices_of(turn, text(turn.data, "id"));
+        let devices = devices_of(turn, turn.node.id());
         let members = devices.iter().map(|device| member(device, turn.data));
-        let groups = if text(turn.data, "strategy") == "single" {
+        let groups = if Settings(turn.data).strategy() == Strategy::Single {
             members.map(|member| vec![member]).collect()
         } else {
             vec![members.collect()]
         };
         Attempts {
             groups,
-            fails_on_reject: flag(turn.data, "fail_on_single_reject") == Some(true),
-            hides_caller: flag(turn.data, "suppress_clid") == Some(true),
+            fails_on_reject: Settings(turn.data).fails_on_reject(),
+            hides_caller: Settings(turn.data).hides_caller(),
             ..Attempts::default()
         }
         .next(turn)
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "id")])
+        Refers::live([node.id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {

@@ -1,11 +1,11 @@
 //! Gathers the policy's input for a callflow step.
 
-use fipple_model::Trunk;
+use fipple_model::{Callflow, Trunk};
 
 use super::destination::{Destination, singles_out};
 use super::{Actor, Call, Chain, Identity, Rates, Reason, Request, Verdict, authorize};
 use crate::carriers::meant;
-use crate::dialplan::{Callflow, is_emergency_call};
+use crate::dialplan::{dials_outside, is_emergency_call};
 use crate::engine::{Turn, Wanted};
 use crate::number::{country, is_emergency, with_area_code, withheld, without_end_key};
 use crate::privacy::Privacy;
@@ -88,7 +88,7 @@ fn has_own_route(turn: &Turn<'_>, number: &str) -> bool {
     let is_route = |callflow: Callflow<'_>| {
         let is_named = callflow.has_number(number)
             || callflow.patterns().any(|pattern| singles_out(pattern, number));
-        is_named && callflow.dials_outside(turn)
+        is_named && dials_outside(turn, callflow)
     };
-    Callflow::of(turn, number).is_some_and(is_route)
+    turn.callflow(number).is_some_and(is_route)
 }

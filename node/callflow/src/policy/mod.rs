@@ -35,6 +35,7 @@ pub use originating::{Originated, Origination, originate};
 pub(crate) use permit::Outside;
 pub use permit::{CallLimit, Permit, TrunkRoute};
 pub use ranges::Ranges;
+pub use rating::Quote;
 pub use rights::{Chain, check};
 
 /// What the policy decides.

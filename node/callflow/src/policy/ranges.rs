@@ -1,10 +1,10 @@
 //! Extension ranges, such as `^9\d{3}$` for another PBX, that overlap emergency numbers. An alias
 //! yields to such a range, and a real emergency number does not.
 
-use fipple_model::Trunk;
+use fipple_model::{Callflow, Trunk};
 
 use super::destination::singles_out;
-use crate::engine::{Fields, texts};
+use crate::engine::Fields;
 use crate::number::{emergency_meant, is_emergency};
 use crate::routing::{Routing, captured, pattern};
 
@@ -37,7 +37,7 @@ impl Ranges {
     pub fn including(&self, number: &str) -> Option<&str> {
         let selected = self.routing.select(number, false).map(|it| it.callflow);
         let callflow = self.callflows.iter().filter(|(id, _)| Some(id) == selected.as_ref());
-        let patterns = callflow.flat_map(|(_, fields)| texts(fields, "patterns"));
+        let patterns = callflow.flat_map(|(_, fields)| Callflow(fields).patterns());
         let mut all = patterns.chain(self.rules.iter().map(String::as_str));
         all.find(|rule| includes(rule, number, &self.country))
     }

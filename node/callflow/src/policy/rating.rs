@@ -1,7 +1,6 @@
 //! What a call costs, and who pays.
 
-use fipple_model::fields::text;
-use fipple_model::{Fields, Trunk};
+use fipple_model::{Fields, Trunk, view};
 use fipple_rates::Tariff;
 
 use super::Reason;
@@ -9,6 +8,23 @@ use super::destination::Destination;
 use crate::carriers::{COST, PRICE, RATED_NUMBER};
 use crate::number::Class;
 use crate::text::{is_plain, number};
+
+view! {
+    /// One entry of the answer to [`Wanted::Tariffs`](crate::engine::Wanted::Tariffs).
+    pub struct Quote {
+        /// The tariff as text.
+        written: &'a str = "tariff";
+        /// The prepaid accounts that pay, as `fipple_credit.lua` reads them.
+        payers: &'a str = "payers";
+    }
+}
+
+impl Quote<'_> {
+    /// None if the rate deck lacks the number.
+    pub fn tariff(self) -> Option<Tariff> {
+        self.written().parse().ok()
+    }
+}
 
 /// The answer to [`Wanted::Tariffs`](crate::engine::Wanted::Tariffs).
 #[derive(Clone, Copy, Debug)]
@@ -25,10 +41,10 @@ pub(super) struct Charge<'a> {
 
 impl<'a> Rates<'a> {
     pub(super) fn charge(self, to: &Destination, trunk: Trunk<'_>) -> Result<Charge<'a>, Reason> {
-        let deck = |key: &str| self.0.iter().find(|(id, _)| id == key).map(|(_, found)| found);
-        let tariff = |found: &Fields| text(found, "tariff").parse::<Tariff>().ok();
+        let deck =
+            |key: &str| self.0.iter().find(|(id, _)| id == key).map(|(_, found)| Quote(found));
         let (prices, costs) = (deck(""), deck(trunk.id));
-        let (price, cost) = (prices.and_then(tariff), costs.and_then(tariff));
+        let (price, cost) = (prices.and_then(Quote::tariff), costs.and_then(Quote::tariff));
         if prices.is_some() && price.is_none() && !to.may_be_unrated() {
             return Err(Reason::NoPrice);
         }
@@ -36,7 +52,7 @@ impl<'a> Rates<'a> {
         if costs.is_some() && cost.is_none() && !to.may_be_unrated() && !to.is_short() {
             return Err(Reason::NoCost(trunk.name().to_owned()));
         }
-        let payers = prices.map_or("", |found| text(found, "payers"));
+        let payers = prices.map_or("", Quote::payers);
         if to.class() == Class::TollFree && !payers.is_empty() {
             // The call needs no credit, so its CDR must not show a price.
             return Ok(Charge { cost, ..Charge::default() });

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use fipple_model::fields::text;
+use fipple_model::view;
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -29,10 +29,17 @@ const REPAIR_INTERVAL: Duration = Duration::from_secs(60);
 /// The originals that this node has compared with their copies, by account.
 type Compared = BTreeMap<String, Option<Arc<Level>>>;
 
+view! {
+    struct PolicyCopy {
+        /// A [`Level`] as JSON.
+        level: &'a str = "policy";
+    }
+}
+
 impl Chains {
     pub(super) async fn copy(&self, account: &str) -> Result<Option<Level>, Error> {
         let entry = self.documents.get(CLUSTER_DATABASE, &format!("{COPY}.{account}")).await?;
-        Ok(entry.and_then(|entry| serde_json::from_str(text(&entry.fields(), "policy")).ok()))
+        Ok(entry.and_then(|entry| serde_json::from_str(PolicyCopy(&entry.fields()).level()).ok()))
     }
 
     /// Whether this node has neither the original nor a copy of some ancestor's policy.

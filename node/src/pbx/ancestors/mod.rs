@@ -6,12 +6,11 @@ mod copies;
 
 use std::sync::Arc;
 
-use fipple_model::fields::{nonempty, object, text};
-use fipple_model::{Account, Fields, FraudAlarm, Limits};
+use fipple_model::{Account, Callflow, Document, Fields, FraudAlarm, Limits, Step};
 use serde::{Deserialize, Serialize};
 
 use crate::Error;
-use crate::store::documents::{Documents, PerAccount, TYPE_INDEX, database_of};
+use crate::store::documents::{Documents, PerAccount, database_of};
 
 /// How many accounts are cached: as many as there are compiled callflows.
 const LEVELS_KEPT: usize = 1_024;
@@ -99,13 +98,14 @@ impl Chains {
         let alarm = self.fields(id, FraudAlarm::ID).await?.unwrap_or_default();
         let found = self.documents.find_all(&database, "number", "no_match").await?;
         let mut found = found.iter().map(|entry| entry.fields());
-        let callflow = found.find(|fields| text(fields, TYPE_INDEX) == "callflow");
+        let callflow = found.find(|fields| Document(fields).kind() == "callflow");
         Ok(Some(Level {
             is_deleted: false,
             account: only(account, &["enabled", "call_restriction"]),
             limits: only(limits, &["resource_consuming_calls"]),
             alarm: only(alarm, &["stops"]),
-            default_route: callflow.and_then(|callflow| trunk_step(object(&callflow, "flow")?)),
+            default_route: callflow
+                .and_then(|callflow| trunk_step(Callflow(&callflow).first_step()?)),
         }))
     }
 
@@ -135,13 +135,12 @@ fn only(mut fields: Fields, names: &[&str]) -> Fields {
 
 /// The settings of the step that sends the dialed number to a trunk. Other steps and `ringback`
 /// refer to their own account's documents, so they cannot be inherited.
-fn trunk_step(step: &Fields) -> Option<Fields> {
-    let data = object(step, "data").cloned().unwrap_or_default();
-    if !["resources", "offnet"].contains(&text(step, "module")) {
-        return trunk_step(object(object(step, "children")?, "_")?);
+fn trunk_step(step: Step<'_>) -> Option<Fields> {
+    if !Step::is_trunk_module(step.module()) {
+        return trunk_step(step.next()?);
     }
     let inherited = ["caller_id_type", "ignore_early_media", "outbound_flags", "timeout"];
-    nonempty(&data, "to_did").is_none().then(|| only(data, &inherited))
+    step.dials_outside().then(|| only(step.data().0.clone(), &inherited))
 }
 
 #[cfg(test)]
@@ -152,7 +151,7 @@ mod tests {
 
     #[test]
     fn only_a_step_that_dials_the_number_is_inherited() {
-        let inherited = |flow: Value| json!(trunk_step(flow.as_object().unwrap()));
+        let inherited = |flow: Value| json!(trunk_step(Step::of(&flow)));
         let trunk = json!({ "module": "offnet", "data": { "timeout": 40, "ringback": "jingle" } });
         let prepared = json!({ "module": "set_cid", "children": { "_": trunk } });
         assert_eq!(inherited(prepared), json!({ "timeout": 40 }));

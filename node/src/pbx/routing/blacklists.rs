@@ -3,7 +3,7 @@
 use fipple_callflow::Privacy;
 use fipple_callflow::engine::{Account, Fields};
 use fipple_callflow::number::normalized;
-use serde_json::Value;
+use fipple_model::Blacklist;
 
 use super::Router;
 use crate::Error;
@@ -22,9 +22,7 @@ impl Router {
         call: Option<&AccountCall<'_>>,
     ) -> Result<bool, Error> {
         let database = database_of(&account.id);
-        let lists =
-            account.fields.get("blacklists").and_then(Value::as_array).into_iter().flatten();
-        for id in lists.filter_map(Value::as_str) {
+        for id in account.view().blacklist_ids() {
             let list = self.documents.get(&database, id).await?;
             let list = list.map(|list| list.fields()).unwrap_or_default();
             if blocks(&list, caller, &account.country) {
@@ -44,11 +42,10 @@ impl Router {
 
 fn blocks(list: &Fields, caller: &str, country: &str) -> bool {
     if ANONYMOUS.contains(&caller.to_ascii_lowercase().as_str()) {
-        return list.get("should_block_anonymous") == Some(&Value::Bool(true));
+        return Blacklist(list).blocks_anonymous();
     }
     let caller = normalized(caller, country);
-    let numbers = list.get("numbers").and_then(Value::as_object).into_iter().flatten();
-    { numbers }.any(|(number, _)| normalized(number, country) == caller)
+    Blacklist(list).numbers().keys().any(|number| normalized(number, country) == caller)
 }
 
 #[cfg(test)]

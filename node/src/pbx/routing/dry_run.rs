@@ -4,8 +4,9 @@
 //! server.
 
 use fipple_callflow::PREFIX;
-use fipple_callflow::engine::{Account, Cursor, Facts, Outcome, Route, Then, Wanted, text};
-use fipple_callflow::policy::Verdict;
+use fipple_callflow::engine::{Account, Cursor, Facts, Outcome, Route, Then, Wanted};
+use fipple_callflow::policy::{Quote, Verdict};
+use fipple_model::Step;
 
 use super::selection::{Rule, Selection};
 use super::{PHONE_CONTEXT, Router, decide};
@@ -129,8 +130,8 @@ impl Router {
                 Then::Run(application, at) => {
                     if let Some(node) = program.nodes.get(at.node as usize) {
                         run.module.clone_from(&node.module);
-                        text(&node.data, "id").clone_into(&mut run.document);
-                        run.has_fixed_number = !text(&node.data, "to_did").is_empty();
+                        node.id().clone_into(&mut run.document);
+                        run.has_fixed_number = node.settings().fixed_number().is_some();
                     }
                     let name = application.name.as_str();
                     if ["hangup", "respond"].contains(&name) {
@@ -161,7 +162,7 @@ impl Router {
 impl DryRun {
     /// Whether the last step calls a trunk, and no phone with it.
     pub(crate) fn is_at_trunk(&self) -> bool {
-        ["resources", "offnet"].contains(&&*self.module)
+        Step::is_trunk_module(&self.module)
     }
 
     /// Whether the last verdict is about the dialed number, which the policy may have respelled.
@@ -176,7 +177,7 @@ impl DryRun {
 
 fn payers(facts: &Facts) -> Vec<String> {
     let tariffs = facts.live.iter().filter(|(wanted, _)| matches!(wanted, Wanted::Tariffs(_)));
-    let lists = tariffs.flat_map(|(_, found)| found).map(|(_, fields)| text(fields, "payers"));
+    let lists = tariffs.flat_map(|(_, found)| found).map(|(_, fields)| Quote(fields).payers());
     let payers = lists.flat_map(|list| list.split('+'));
     payers.filter_map(|payer| Some(payer.split_once('/')?.0.to_owned())).collect()
 }

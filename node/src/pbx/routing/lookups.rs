@@ -2,6 +2,7 @@
 
 use fipple_callflow::engine::{Account, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
+use fipple_model::{Audio, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
 use serde_json::Value;
 
@@ -9,7 +10,7 @@ use super::Router;
 use crate::Error;
 use crate::control::calls::AccountCall;
 use crate::pbx::media::SoundId;
-use crate::pbx::rates::{Found, RATEDECK_ID, takes_calls};
+use crate::pbx::rates::{Found, takes_calls};
 use crate::pbx::stream_ticket::{SCRIPT_FEATURE, seal};
 use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 
@@ -91,12 +92,6 @@ impl Router {
     ) -> Result<Vec<(String, Fields)>, Error> {
         let switch = call.map_or("", |call| call.channel.switch.as_str());
         let database = database_of(&account.id);
-        let all = |kind, field: &'static str, value: &str| {
-            let value = value.to_owned();
-            self.all(&database, kind, move |fields| {
-                fields.get(field).is_some_and(|found| *found == value)
-            })
-        };
         let mut found = match wanted {
             Wanted::Document(id) => {
                 let entry = self.documents.get(&database, id).await?;
@@ -107,28 +102,34 @@ impl Router {
             }
             Wanted::Hotdesk(number) => {
                 let logs_in = |fields: &Fields| {
-                    let hotdesk = fields.get("hotdesk");
-                    hotdesk.is_some_and(|one| one["id"] == **number && one["enabled"] != false)
+                    let hotdesk = User::new("", fields).hotdesk();
+                    hotdesk.id() == Some(number) && hotdesk.is_enabled()
                 };
                 self.all(&database, "user", logs_in).await?
             }
             Wanted::Listed(directory) => {
-                let is_listed = |fields: &Fields| {
-                    fields.get("directories").is_some_and(|all| all.get(directory).is_some())
-                };
+                let is_listed =
+                    |fields: &Fields| User::new("", fields).directories().get(directory).is_some();
                 self.all(&database, "user", is_listed).await?
             }
-            Wanted::MailboxesOf(user) => all("vmbox", "owner_id", user).await?,
+            Wanted::MailboxesOf(user) => {
+                let is_owned = |one: &Fields| Mailbox::new("", one).owner_id() == Some(user);
+                self.all(&database, "vmbox", is_owned).await?
+            }
             Wanted::Conference(number) => {
                 self.all(&database, "conference", |one| has_conference_number(one, number)).await?
             }
-            Wanted::Mailbox(number) => all("vmbox", "mailbox", number).await?,
+            Wanted::Mailbox(number) => {
+                self.all(&database, "vmbox", |one| Mailbox::new("", one).number() == number).await?
+            }
             Wanted::MessagesOf(mailbox) => {
                 let found = self.documents.find_all(&database, MAILBOX_INDEX, mailbox);
                 let found = found.await?;
                 found.iter().map(|entry| (entry.document.clone(), entry.fields())).collect()
             }
-            Wanted::Prompt(name) => all("media", "prompt_id", name).await?,
+            Wanted::Prompt(name) => {
+                self.all(&database, "media", |one| Media(one).prompt_id() == Some(name)).await?
+            }
             Wanted::Sound(_)
             | Wanted::Variable(_)
             | Wanted::Ticket(_)
@@ -158,7 +159,7 @@ impl Router {
         for (_, fields) in &mut found {
             self.open_pin(&database, fields).await?;
             // A file on another switch cannot be played here.
-            if fields.get("switch").is_some_and(|there| there != switch) {
+            if Audio(fields).switch().is_some_and(|there| there != switch) {
                 fields.remove("path");
             }
         }
@@ -212,8 +213,7 @@ impl Router {
         call: Option<&AccountCall<'_>>,
     ) -> Result<Vec<(String, Fields)>, Error> {
         let carriers = self.carriers(account).await?;
-        let text = |fields: &Fields, name: &str| Some(fields.get(name)?.as_str()?.to_owned());
-        let seller = carriers.first().and_then(|(_, first)| text(first, "pvt_account_id"));
+        let seller = carriers.first().and_then(|(id, first)| Trunk::new(id, first).owner_id());
         let seller = seller.unwrap_or_default();
         let line: Vec<_> = line_of(account).into_iter().skip_while(|id| *id != seller).collect();
         let payers = self.payers(&line, number, call).await?;
@@ -222,9 +222,9 @@ impl Router {
             None => Found::NotListed,
         };
         let mut found = vec![(String::new(), price)];
-        for (id, carrier) in carriers {
-            let list = text(&carrier, RATEDECK_ID).unwrap_or_default();
-            found.push((id, self.rates.listed(&seller, &list, number).await?));
+        for (id, carrier) in &carriers {
+            let list = Trunk::new(id, carrier).ratedeck_id().unwrap_or_default();
+            found.push((id.clone(), self.rates.listed(seller, list, number).await?));
         }
         let fields = |found: Found| match found {
             Found::NoList => None,
@@ -293,6 +293,5 @@ impl Router {
 
 /// The IDs of the accounts above an account, from the top, and its own.
 fn line_of(account: &Account) -> Vec<&str> {
-    let above = account.fields.get("pvt_tree").and_then(Value::as_array).into_iter().flatten();
-    above.filter_map(Value::as_str).chain([account.id.as_str()]).collect()
+    account.view().ancestors().chain([account.id.as_str()]).collect()
 }

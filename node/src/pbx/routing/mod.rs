@@ -31,6 +31,7 @@ use fipple_callflow::engine::{
 };
 use fipple_callflow::policy::Verdict;
 use fipple_callflow::{PREFIX, Routing, user_of};
+use fipple_model::{Device, Party};
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::peer::Refusal;
@@ -330,10 +331,8 @@ impl Router {
         let database = database_of(&account.id);
         let fields = self.documents.get(&database, device).await?;
         let fields = fields.map(|entry| entry.fields()).unwrap_or_default();
-        let text =
-            |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or_default().to_owned();
-        let number = fields.get("sip").and_then(|sip| sip.get("username"));
-        Ok((text(number), text(fields.get("name"))))
+        let device = Device::new(device, &fields);
+        Ok((device.sip_username().unwrap_or_default().to_owned(), device.name().to_owned()))
     }
 
     /// The folder for fipple's recordings on the call's switch.
@@ -348,17 +347,13 @@ impl Router {
         Ok(folder)
     }
 
-    /// The folder with the sounds in the caller's language: that of the device, its user or the
-    /// account, whichever has one first.
+    /// The folder with the sounds in the caller's language.
     async fn voice(
         &self,
         call: &AccountCall<'_>,
         account: &Account,
     ) -> Result<Option<String>, Error> {
         let database = database_of(&account.id);
-        let text = |fields: &Fields, name: &str| {
-            fields.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
-        };
         let read = async |document: &str| {
             let entry = match document {
                 "" => None,
@@ -367,14 +362,10 @@ impl Router {
             Ok::<_, Error>(entry.map(|entry| entry.fields()).unwrap_or_default())
         };
         let device = read(&call.origin.device).await?;
-        let mut language = text(&device, "language");
-        if language.is_empty() {
-            language = text(&read(user_of(&device)).await?, "language");
-        }
-        if language.is_empty() {
-            language = text(&account.fields, "language");
-        }
-        Ok(self.voices.folder(&call.channel.switch, &call.switch, &language).await?)
+        let user = read(user_of(&device)).await?;
+        let language = Party::of(&device, Some(&user), &account.fields).language();
+        let language = language.unwrap_or_default();
+        Ok(self.voices.folder(&call.channel.switch, &call.switch, language).await?)
     }
 
     /// Carries out a change that a callflow makes, such as switching on do not disturb. Repeating
@@ -471,7 +462,7 @@ fn result_of(program: &Program, cursor: &Cursor, outcome: &Outcome) -> Note {
 /// Adds where in its callflow the call is.
 fn note_at(program: &Program, cursor: &Cursor, result: Note) -> Note {
     let Some(at) = program.nodes.get(cursor.node as usize) else { return result };
-    let document = at.data.get("id").and_then(Value::as_str).unwrap_or_default().to_owned();
+    let document = at.id().to_owned();
     Note { module: at.module.clone(), document, ..result }
 }
 

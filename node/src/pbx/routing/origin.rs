@@ -7,7 +7,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_callflow::engine::Account;
 use fipple_callflow::number::{country_of, normalized};
-use serde_json::Value;
 
 use super::Router;
 use crate::Error;
@@ -115,19 +114,13 @@ impl Router {
         let entry = self.documents.get(&database_of(id), id).await?;
         let entry = entry.ok_or_else(|| Rejection::Unknown(format!("account {id:?}")))?;
         let fields = entry.fields();
-        let text = |name: &str| {
-            fields.get(name).and_then(|value| value.as_str()).unwrap_or_default().to_owned()
-        };
-        // A private field: only the accounts above this one can write it.
-        let allowed = fields.get("pvt_allowed_classes").and_then(|classes| classes.as_array());
-        let allowed = allowed.into_iter().flatten().filter_map(|class| class.as_str());
-        let (timezone, country) = (text("timezone"), text("country"));
+        let view = fipple_model::Account::new(id, &fields);
         Ok(Account {
             id: id.to_owned(),
-            realm: text("realm"),
-            country: if country.is_empty() { country_of(&timezone) } else { country },
-            timezone,
-            allowed: allowed.map(str::to_owned).collect(),
+            realm: view.realm().to_owned(),
+            country: country_of(view.place()),
+            timezone: view.settings().timezone().unwrap_or_default().to_owned(),
+            allowed: view.allowed_classes().map(str::to_owned).collect(),
             fields,
         })
     }
@@ -158,8 +151,7 @@ impl Numbers for Router {
 
 /// Whether an account is this one or below it.
 fn is_within(account: &Account, top: &Account) -> bool {
-    let above = account.fields.get("pvt_tree").and_then(Value::as_array).into_iter().flatten();
-    account.id == top.id || above.into_iter().any(|above| *above == top.id)
+    account.id == top.id || account.view().ancestors().any(|above| above == top.id)
 }
 
 /// Whether a list of addresses and networks, separated by commas, has this address.

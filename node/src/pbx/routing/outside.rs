@@ -2,7 +2,7 @@
 
 use fipple_callflow::NO_CREDIT;
 use fipple_callflow::engine::Facts;
-use fipple_callflow::policy::{Denial, Originated, Origination, originate};
+use fipple_callflow::policy::{Denial, Originated, Origination, Quote, originate};
 use fipple_rates::Tariff;
 
 use super::Router;
@@ -77,7 +77,7 @@ impl Router {
         let tariffs = self.tariffs(&self.account(call.account).await?, call.to, None).await?;
         let of = |payee: &str| {
             let (_, found) = tariffs.iter().find(|(id, _)| id == payee)?;
-            found.get("tariff")?.as_str()?.parse().ok()
+            Quote(found).tariff()
         };
         Ok(of(call.through).or_else(|| of("")))
     }

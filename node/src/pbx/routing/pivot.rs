@@ -7,7 +7,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use fipple_callflow::engine::Fields;
-use serde_json::{Value, json};
+use fipple_model::{Step, view};
+use serde_json::json;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout};
 
@@ -42,6 +43,14 @@ pub(crate) trait PivotClient: Send + Sync {
 
 /// The first step of a server's answer; none if the request has failed.
 type FirstStep = Arc<OnceCell<Option<Fields>>>;
+
+view! {
+    /// What the module `pivot` wants to send.
+    struct Request {
+        fields: Option<&'a Fields> = "fields";
+        timeout_ms: u64 = "timeout_ms";
+    }
+}
 
 /// The requests of the last seconds. The owner of a call decides again if a step takes long, and
 /// the server must not hear the same question twice.
@@ -90,8 +99,8 @@ impl Pivots {
         let client =
             self.client.get().ok_or_else(|| Problem::Later("the node is still starting".into()))?;
         let request: Fields = serde_json::from_str(request).unwrap_or_default();
-        let fields = request.get("fields").and_then(Value::as_object).cloned().unwrap_or_default();
-        let limit = request.get("timeout_ms").and_then(Value::as_u64).unwrap_or_default();
+        let fields = Request(&request).fields().cloned().unwrap_or_default();
+        let limit = Request(&request).timeout_ms();
         let asked = client.ask(account, &request, id, &fields);
         let body = timeout(Duration::from_millis(limit), asked).await;
         let body = body.map_err(|_| Problem::TimedOut)??;
@@ -140,7 +149,7 @@ fn first_step(body: &[u8]) -> Result<Fields, String> {
     }
     let step: Fields = serde_json::from_slice(body)
         .map_err(|error| format!("the answer is not a callflow in JSON: {error}"))?;
-    if step.is_empty() || step.get("module").is_some_and(Value::is_string) {
+    if step.is_empty() || !Step(&step).module().is_empty() {
         return Ok(step);
     }
     Err("the answer has no `module`".to_owned())

@@ -1,6 +1,7 @@
 //! Bugs that the simulator plants here, to test its checkers.
 
-use serde_json::{Map, Value, json};
+use fipple_model::{Fields, User};
+use serde_json::json;
 
 use crate::Error;
 use crate::cluster::planted::Planted;
@@ -12,13 +13,13 @@ pub(super) async fn written(
     host: &Host,
     documents: &Documents,
     (database, document): (&str, &str),
-    mut fields: Map<String, Value>,
-) -> Result<Map<String, Value>, Error> {
+    mut fields: Fields,
+) -> Result<Fields, Error> {
     const SETTING: &str = "do_not_disturb";
     if host.bugs().has(Planted::TogglesTwice) && fields.contains_key(SETTING) {
         let entry = documents.get(database, document).await?;
         let present = entry.map(|entry| entry.fields()).unwrap_or_default();
-        let is_on = present.get(SETTING).is_some_and(|one| one["enabled"] == true);
+        let is_on = User::new(document, &present).settings().is_on_dnd();
         fields.insert(SETTING.to_owned(), json!({ "enabled": !is_on }));
     }
     Ok(fields)

@@ -39,10 +39,9 @@ impl Router {
             return Ok(Selection { rule, program, number: selected.number });
         }
         let number = normalized(without_end_key(dialed), &account.country);
-        let own = fipple_model::Account::new(&account.id, &account.fields);
         if is_trusted
             && is_routable(&number, &account.country)
-            && let Some(data) = self.chains.inherited_route(own).await?
+            && let Some(data) = self.chains.inherited_route(account.view()).await?
         {
             let flow = json!({ "module": "resources", "data": data });
             let callflow = Fields::from_iter([("flow".to_owned(), flow)]);

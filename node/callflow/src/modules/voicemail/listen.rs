@@ -1,14 +1,13 @@
 //! Plays the messages of a mailbox, and does with them what the owner wants.
-//!
-//! The memory is `menu MAILBOX TIMES` in the main menu, which was played so often, and after a
-//! message `at` with a [`PlayedMessage`].
 
+use fipple_model::{Folder, Message};
 use serde_json::{Value, json};
 
 use super::super::do_not_disturb::say;
-use super::{DONE, TRIES, forward, mailbox, menu, settings};
+use super::State::Done;
+use super::{TRIES, forward, mailbox, menu, settings};
 use crate::carriers::meant;
-use crate::engine::{Fields, Move, Turn, Wanted, number, text};
+use crate::engine::{Fields, Move, Stored, Turn, Wanted, fields_after, states};
 use crate::sound::{file, has_recording, prompt, recording};
 use crate::spoken;
 
@@ -16,73 +15,71 @@ use crate::spoken;
 const FOLDER: &str = "folder";
 const HEARD: &str = "heard";
 
-/// Which messages the owner listens to: `new` or `saved`.
-type List<'a> = &'a str;
+states! {
+    /// What the step has done last.
+    enum State<'a> {
+        MainMenu(mailbox: &'a str, times: u64) = "listen menu ",
+        Played(message: PlayedMessage<'a>) = "listen at ",
+    }
+}
 
 /// A message that was played: its mailbox, the list, whether it was deleted then, its time and ID.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PlayedMessage<'a> {
     pub(super) mailbox: &'a str,
-    list: List<'a>,
+    list: Folder,
     is_deleted: bool,
     time: u64,
     pub(super) message: &'a str,
 }
 
-impl<'a> PlayedMessage<'a> {
-    pub(super) fn read(words: &[&'a str]) -> Option<Self> {
-        let [mailbox, list, state, time, message] = words else { return None };
-        let (is_deleted, time) = (*state == "deleted", time.parse().ok()?);
-        Some(Self { mailbox, list, is_deleted, time, message })
+impl<'a> Stored<'a> for PlayedMessage<'a> {
+    fn parse(text: &'a str) -> Option<Self> {
+        let [mailbox, list, fate, time, message] = fields_after("", text)?;
+        let (list, time) = (Folder::of(list)?, time.parse().ok()?);
+        Some(Self { mailbox, list, is_deleted: fate == "deleted", time, message })
     }
-}
 
-impl std::fmt::Display for PlayedMessage<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+    fn stored(self) -> String {
         let Self { mailbox, list, is_deleted, time, message } = self;
-        let state = if *is_deleted { "deleted" } else { "kept" };
-        write!(f, "{mailbox} {list} {state} {time} {message}")
+        let fate = if is_deleted { "deleted" } else { "kept" };
+        format!("{mailbox} {} {fate} {time} {message}", list.word())
     }
 }
 
 /// How many messages there are in a mailbox.
 pub(super) fn count(turn: &Turn<'_>, mailbox: &str) -> usize {
     let messages = turn.look(Wanted::MessagesOf(mailbox.to_owned())).iter();
-    messages.filter(|(_, message)| text(message, FOLDER) != "deleted").count()
+    messages.filter(|(_, message)| Message(message).folder() != Folder::Deleted).count()
 }
 
 /// The messages of a list, the newest first. Those that this call has moved elsewhere are still
 /// among them, so that the owner can go back.
-fn messages<'a>(turn: &Turn<'a>, mailbox: &str, list: List<'_>) -> Vec<(u64, &'a str, &'a Fields)> {
+fn messages<'a>(turn: &Turn<'a>, mailbox: &str, list: Folder) -> Vec<(u64, &'a str, &'a Fields)> {
     let heard = heard(turn, list);
-    let is_listed = |message: &Fields| match text(message, FOLDER) {
-        _ if text(message, HEARD) == heard => true,
-        "deleted" => false,
-        "saved" => list == "saved",
-        _ => list == "new",
-    };
+    let is_listed = |message: Message<'_>| message.folder() == list || message.heard() == heard;
     let messages = turn.look(Wanted::MessagesOf(mailbox.to_owned())).iter();
     let mut listed: Vec<_> = messages
-        .filter(|(_, message)| is_listed(message))
-        .map(|(id, message)| (number(message, "timestamp").unwrap_or(0), id.as_str(), message))
+        .filter(|(_, message)| is_listed(Message(message)))
+        .map(|(id, message)| (Message(message).timestamp(), id.as_str(), message))
         .collect();
     listed.sort_by(|a, b| (b.0, b.1).cmp(&(a.0, a.1)));
     listed
 }
 
-fn heard(turn: &Turn<'_>, list: List<'_>) -> String {
-    format!("{list} {}", turn.facts.call)
+fn heard(turn: &Turn<'_>, list: Folder) -> String {
+    format!("{} {}", list.word(), turn.facts.call)
 }
 
 /// Says how many messages there are.
 pub(super) fn arrive(turn: &Turn<'_>, mailbox: &str) -> Move {
     let mut files = Vec::new();
-    for list in ["new", "saved"] {
+    for list in [Folder::New, Folder::Saved] {
         let count = messages(turn, mailbox, list).len();
         if count > 0 {
             files.extend(if files.is_empty() { prompt(turn, "vm-you_have") } else { Vec::new() });
             files.extend(spoken::count(count));
-            files.extend(prompt(turn, &format!("vm-{list}")));
+            files.extend(prompt(turn, &format!("vm-{}", list.word())));
             files.extend(prompt(turn, if count == 1 { "vm-message" } else { "vm-messages" }));
         }
     }
@@ -99,26 +96,24 @@ pub(super) fn main_menu(
     times: u64,
 ) -> Move {
     files.extend(prompt(turn, "vm-main_menu"));
-    menu(files, format!("listen menu {mailbox} {times}"))
+    menu(files, State::MainMenu(mailbox, times))
 }
 
-pub(super) fn next(turn: &Turn<'_>, words: &[&str]) -> Option<Move> {
-    match words {
-        ["menu", id, times] => {
+pub(super) fn next(turn: &Turn<'_>) -> Option<Move> {
+    match turn.state()? {
+        State::MainMenu(id, times) => {
             mailbox(turn, id)?;
-            let times = times.parse().unwrap_or(TRIES);
             Some(match turn.outcome.digits.as_str() {
-                "1" => play(turn, id, "new", Vec::new(), first),
-                "2" => play(turn, id, "saved", Vec::new(), first),
+                "1" => play(turn, id, Folder::New, Vec::new(), first),
+                "2" => play(turn, id, Folder::Saved, Vec::new(), first),
                 "5" => settings::menu(turn, id, Vec::new(), 1),
-                "#" | "*" => say(turn, "vm-goodbye", DONE),
-                _ if times >= TRIES => say(turn, "vm-goodbye", DONE),
+                "#" | "*" => say(turn, "vm-goodbye", Done),
+                _ if times >= TRIES => say(turn, "vm-goodbye", Done),
                 "" => main_menu(turn, id, Vec::new(), times + 1),
                 _ => main_menu(turn, id, prompt(turn, "menu-invalid_entry"), times + 1),
             })
         }
-        ["at", place @ ..] => Some(answer(turn, PlayedMessage::read(place)?)),
-        _ => None,
+        State::Played(place) => Some(answer(turn, place)),
     }
 }
 
@@ -133,7 +128,7 @@ fn first<'a>(all: &[Key<'a>]) -> Option<Key<'a>> {
 fn play(
     turn: &Turn<'_>,
     mailbox_id: &str,
-    list: List<'_>,
+    list: Folder,
     mut files: Vec<String>,
     choose: impl for<'a> Fn(&[Key<'a>]) -> Option<Key<'a>>,
 ) -> Move {
@@ -146,19 +141,20 @@ fn play(
         files.extend(prompt(turn, "vm-no_more_messages"));
         return main_menu(turn, mailbox_id, files, 1);
     };
-    files.extend(file(turn, text(message, "introduction")));
-    let caller: Vec<_> = spoken::digits(text(message, "caller_number")).collect();
+    files.extend(file(turn, Message(message).introduction()));
+    let caller: Vec<_> = spoken::digits(Message(message).caller_number()).collect();
     if !caller.is_empty() {
         files.extend(prompt(turn, "vm-message_from"));
         files.extend(caller);
     }
-    let timezone = mailbox(turn, mailbox_id).map_or("", |(_, mailbox)| text(mailbox, "timezone"));
+    let usual = turn.program.account.timezone.as_str();
+    let timezone = mailbox(turn, mailbox_id).map_or(usual, |mailbox| mailbox.timezone(usual));
     files.extend(spoken::received(turn, *time, timezone));
     files.extend(recording(turn, message));
     files.extend(prompt(turn, "vm-message_menu"));
-    let is_deleted = text(message, FOLDER) == "deleted";
+    let is_deleted = Message(message).folder() == Folder::Deleted;
     let place = PlayedMessage { mailbox: mailbox_id, list, is_deleted, time: *time, message: id };
-    menu(files, format!("listen at {place}"))
+    menu(files, State::Played(place))
 }
 
 /// Plays the next older message of the list.
@@ -178,23 +174,23 @@ pub(super) fn play_again(turn: &Turn<'_>, place: PlayedMessage<'_>, files: Vec<S
 /// Does what the owner wants after a message. One that was heard counts as saved.
 fn answer(turn: &Turn<'_>, place: PlayedMessage<'_>) -> Move {
     let last = (place.time, place.message);
-    let moved = |folder: &str| json!({ FOLDER: folder, HEARD: heard(turn, place.list) });
+    let moved = |folder: Folder| json!({ FOLDER: folder.word(), HEARD: heard(turn, place.list) });
     let save = |then: Move| match place.is_deleted {
         true => then,
-        false => then.after_writing(place.message, moved("saved")),
+        false => then.after_writing(place.message, moved(Folder::Saved)),
     };
     let say_and_go_on = |words| play_next(turn, place, prompt(turn, words));
     match turn.outcome.digits.as_str() {
-        "1" => say_and_go_on("vm-message_saved").after_writing(place.message, moved("saved")),
+        "1" => say_and_go_on("vm-message_saved").after_writing(place.message, moved(Folder::Saved)),
         "2" => play_again(turn, place, Vec::new()),
         "3" => save(forward::ask(turn, place)),
         "4" => save(play(turn, place.mailbox, place.list, Vec::new(), |all| {
             all.iter().rev().find(|one| **one > last).copied()
         })),
         "7" if place.is_deleted => {
-            say_and_go_on("vm-undeleted").after_writing(place.message, moved("saved"))
+            say_and_go_on("vm-undeleted").after_writing(place.message, moved(Folder::Saved))
         }
-        "7" => say_and_go_on("vm-deleted").after_writing(place.message, moved("deleted")),
+        "7" => say_and_go_on("vm-deleted").after_writing(place.message, moved(Folder::Deleted)),
         "8" => match caller(turn, place.message) {
             Some(number) => save(Move::Route(number, false)),
             None => play_again(turn, place, prompt(turn, "menu-invalid_entry")),
@@ -208,7 +204,7 @@ fn answer(turn: &Turn<'_>, place: PlayedMessage<'_>) -> Move {
 /// PIN must not make calls at the account's expense.
 fn caller(turn: &Turn<'_>, message: &str) -> Option<String> {
     turn.facts.device.as_ref()?;
-    let number = text(turn.document(message)?, "caller_number");
+    let number = Message(turn.document(message)?).caller_number();
     (!number.is_empty()).then(|| meant(turn, number))
 }
 
@@ -217,7 +213,7 @@ pub(super) fn copy(message: &Fields, mailbox: &str, introduction: Option<&str>) 
     let mut copy = message.clone();
     copy.remove(HEARD);
     copy.remove("introduction");
-    copy.insert(FOLDER.to_owned(), "new".into());
+    copy.insert(FOLDER.to_owned(), Folder::New.word().into());
     copy.insert("mailbox_id".to_owned(), mailbox.into());
     copy.insert("notify".to_owned(), "email".into());
     copy.extend(introduction.map(|path| ("introduction".to_owned(), path.into())));

@@ -1,6 +1,6 @@
 //! `voicemail`: takes a message, or plays the messages of a mailbox.
 //!
-//! The memory begins with the name of the file below that decides next.
+//! Each file below has its own states, which are stored with its name in front.
 
 mod check;
 mod compose;
@@ -8,10 +8,12 @@ mod forward;
 mod listen;
 mod settings;
 
+use fipple_model::{Mailbox, words};
+
 use super::collect_dtmf::Question;
 use super::transfer::capture;
 use super::{Module, Refers};
-use crate::engine::{Application, Fields, Move, Node, Turn, Wanted, text};
+use crate::engine::{Application, Move, Node, Stored, Turn, Wanted, states};
 use crate::sound::{folder, question};
 use crate::text::is_plain;
 
@@ -36,8 +38,20 @@ const DIGITS_MAX: u64 = 30;
 /// answers it wrongly, as in Kazoo.
 const TRIES: u64 = 3;
 
-/// What the module remembers when the caller is finished.
-const DONE: &str = "done";
+words! {
+    enum Action {
+        Check = "check",
+        Compose = "compose",
+    }
+}
+
+states! {
+    /// What the step has done last.
+    enum State {
+        /// The caller is finished.
+        Done = "done",
+    }
+}
 
 pub(super) struct Voicemail;
 
@@ -51,43 +65,35 @@ impl Module for Voicemail {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let mut words = turn.memory.split(' ');
-        let file = words.next().unwrap_or_default();
-        let words: Vec<_> = words.collect();
-        let decided = match file {
-            "" if text(turn.data, "action") == "check" => Some(check::arrive(turn)),
-            "" => compose::arrive(turn),
-            "compose" => compose::next(turn, &words),
-            "check" => check::next(turn, &words),
-            "listen" => listen::next(turn, &words),
-            "forward" => forward::next(turn, &words),
-            "settings" => settings::next(turn, &words),
-            _ => None,
+        let decided = if !turn.is_first() {
+            let parts = [compose::next, check::next, listen::next, forward::next, settings::next];
+            parts.into_iter().find_map(|next| next(turn))
+        } else if Action::of(turn.node.action()) == Some(Action::Check) {
+            Some(check::arrive(turn))
+        } else {
+            compose::arrive(turn)
         };
         decided.unwrap_or_else(Move::next)
     }
 
     fn refers(&self, node: &Node) -> Refers {
-        Refers::live([text(&node.data, "id")])
+        Refers::live([node.id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = ["", "check", "compose"].contains(&text(&node.data, "action"));
+        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
         (!is_valid).then(|| "set `action` to compose or check".to_owned())
     }
 }
 
-/// A mailbox, with its ID.
-type Mailbox<'a> = (&'a str, &'a Fields);
-
 fn mailbox<'a>(turn: &Turn<'a>, id: &'a str) -> Option<Mailbox<'a>> {
-    Some((id, turn.document(id)?))
+    Some(Mailbox::new(id, turn.document(id)?))
 }
 
 /// The mailbox that the step names, or else the one whose number the caller has dialled after a
 /// star code.
 fn named<'a>(turn: &Turn<'a>) -> Option<Mailbox<'a>> {
-    let id = text(turn.data, "id");
+    let id = turn.node.id();
     if id.is_empty() { numbered(turn, &capture(turn)?) } else { mailbox(turn, id) }
 }
 
@@ -96,21 +102,21 @@ fn numbered<'a>(turn: &Turn<'a>, number: &str) -> Option<Mailbox<'a>> {
         return None;
     }
     let found = turn.look(Wanted::Mailbox(number.to_owned())).first();
-    found.map(|(id, fields)| (id.as_str(), fields))
+    found.map(|(id, fields)| Mailbox::new(id, fields))
 }
 
 /// Plays files, and waits for one key.
-pub(super) fn menu(files: Vec<String>, memory: impl Into<String>) -> Move {
+pub(super) fn menu<'a>(files: Vec<String>, state: impl Stored<'a>) -> Move {
     let sound = question(files);
     let mut question = Question::new(&sound, 1, FIRST_DIGIT_MS);
     question.terminators = "none";
-    Move::run(question.application(), memory)
+    Move::run(question.application(), state)
 }
 
 /// Plays files, and waits for a number that `#` ends.
-fn ask_for_number(files: Vec<String>, memory: impl Into<String>) -> Move {
+fn ask_for_number<'a>(files: Vec<String>, state: impl Stored<'a>) -> Move {
     let sound = question(files);
-    Move::run(Question::new(&sound, DIGITS_MAX, FIRST_DIGIT_MS).application(), memory)
+    Move::run(Question::new(&sound, DIGITS_MAX, FIRST_DIGIT_MS).application(), state)
 }
 
 /// The folder for the recordings of a mailbox.
@@ -120,8 +126,8 @@ pub(super) fn folder_of(turn: &Turn<'_>, mailbox: &str) -> Option<String> {
 }
 
 /// Creates a folder. The switch hangs up if it cannot write a recording.
-pub(super) fn make_folder(folder: String, memory: impl Into<String>) -> Move {
-    Move::run(Application::new("mkdir", folder), memory)
+pub(super) fn make_folder<'a>(folder: String, state: impl Stored<'a>) -> Move {
+    Move::run(Application::new("mkdir", folder), state)
 }
 
 /// Records until the caller is silent or presses a key. The beep is a part of the step: without it,
