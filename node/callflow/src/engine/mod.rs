@@ -167,11 +167,12 @@ pub struct Decision {
 
 /// Whether steps depend on [`Facts::variables`]. Otherwise, the node can leave them empty.
 pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
-    const USERS: [&str; 10] = [
+    const USERS: [&str; 11] = [
         "branch_variable",
         "collect_dtmf",
         "disa",
         "dynamic_cid",
+        "lookupcidname",
         "pivot",
         "prepend_cid",
         "privacy",

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use fipple_callflow::Routing;
 use fipple_callflow::engine::{
     Account, Application, Compiler, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then,
-    Wanted, Write, next, planned_after,
+    Wanted, Write, next, planned_after, uses_variables,
 };
 use serde_json::{Value, json};
 
@@ -174,6 +174,9 @@ impl World {
         facts: &Facts,
     ) -> (Decision, Facts) {
         let mut facts = facts.clone();
+        if !uses_variables(program, cursor) {
+            facts.variables.clear();
+        }
         for _ in 0..20 {
             let decision = next(program, cursor, outcome, &facts);
             let Then::Look(wanted) = &decision.then else { return (decision, facts) };
