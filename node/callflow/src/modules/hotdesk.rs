@@ -1,7 +1,7 @@
 //! `hotdesk`: lets a user log in at somebody else's phone, which then rings for him and shows his
 //! caller ID.
 
-use fipple_model::{Device, User, words};
+use fipple_model::{Device, User, view, words};
 use serde_json::json;
 
 use super::Module;
@@ -9,12 +9,19 @@ use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::{remember, say};
 use super::pins::{self, Entered, TRIES, Verdict};
-use crate::engine::{Move, Node, Turn, Wanted, states};
+use crate::engine::{Fields, Move, Node, Turn, Wanted, states};
 use crate::sound::{prompt, question};
 
 /// The longest number or PIN, and how long to wait for the first digit, in milliseconds.
 const DIGITS_MAX: u64 = 15;
 const FIRST_DIGIT_MS: u64 = 8_000;
+
+view! {
+    /// What the node could not decrypt in a user's document.
+    struct Sealed {
+        pin: Option<&'a Fields> = "hotdesk.pin";
+    }
+}
 
 words! {
     enum Action {
@@ -118,9 +125,10 @@ fn check_id(turn: &Turn<'_>, time: u64) -> Move {
     }
 }
 
-/// The PIN of a user who needs one.
+/// The PIN of a user who needs one. Empty if it cannot be decrypted: then no PIN is right.
 fn pin(user: User<'_>) -> Option<&str> {
-    user.hotdesk().pin().filter(|_| user.hotdesk().requires_pin())
+    let pin = user.hotdesk().pin().or_else(|| Sealed(user.fields).pin().map(|_| ""));
+    pin.filter(|_| user.hotdesk().requires_pin())
 }
 
 fn check_pin(turn: &Turn<'_>, time: u64, user: &str) -> Move {

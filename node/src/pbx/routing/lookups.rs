@@ -274,17 +274,17 @@ impl Router {
         Ok(Some(payers.join("+")))
     }
 
-    /// PINs are sealed in documents; the engine compares what the caller presses.
+    /// PINs are sealed in documents; the engine compares what the caller presses. One that cannot
+    /// be opened stays sealed, so that it is not mistaken for no PIN.
     async fn open_pin(&self, database: &str, fields: &mut Fields) -> Result<(), Error> {
         if let Some(Value::Object(hotdesk)) = fields.get_mut("hotdesk") {
             Box::pin(self.open_pin(database, hotdesk)).await?;
         }
         for name in ["pin", "record_pin"] {
-            if let Some(sealed) = fields.get(name).filter(|pin| pin.is_object()) {
-                match self.documents.open_secret(database, sealed).await? {
-                    Some(pin) => fields.insert(name.to_owned(), pin),
-                    None => fields.remove(name),
-                };
+            if let Some(sealed) = fields.get(name).filter(|pin| pin.is_object())
+                && let Some(pin) = self.documents.open_secret(database, sealed).await?
+            {
+                fields.insert(name.to_owned(), pin);
             }
         }
         Ok(())
