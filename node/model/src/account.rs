@@ -24,6 +24,16 @@ impl<'a> Account<'a> {
         Settings { kind: "account", id: self.id, fields: self.fields }
     }
 
+    /// The gateway that the operator has chosen for its emergency calls.
+    pub fn emergency_gateway(self) -> Option<&'a str> {
+        self.settings().emergency_gateway()
+    }
+
+    /// What Kazoo's clients take for its reseller: its parent, or else itself.
+    pub fn reseller_id(self) -> &'a str {
+        self.ancestors().last().unwrap_or(self.id)
+    }
+
     /// Its time zone, such as `America/Chicago`.
     pub fn timezone(self) -> &'a str {
         self.settings().timezone().unwrap_or("UTC")
@@ -45,10 +55,10 @@ view! {
         country: Option<&'a str> = "country";
         /// The IDs of the accounts above it, from the top.
         ancestors: List<'a, &'a str> = "pvt_tree";
-        /// The gateway that the operator has chosen for its emergency calls.
-        emergency_gateway: Option<&'a str> = "pvt_emergency_gateway";
         /// The expensive number classes that the operator has unblocked.
         allowed_classes: List<'a, &'a str> = "pvt_allowed_classes";
+        /// Whether its admins may add any DID.
+        may_add_numbers: bool = "wnm_allow_additions";
         /// The addresses of its other sites, by name.
         emergency_sites: Entries<'a, Address<'a>> = "emergency_sites";
         /// The users whom an emergency call alerts.
@@ -73,6 +83,8 @@ view! {
         backup_registrar: Option<&'a str> = "provision.backup_registrar";
         /// The domain with SRV records for both.
         srv_domain: Option<&'a str> = "provision.srv_domain";
+        /// When an admin last updated the phones that are set up by hand, in Unix milliseconds.
+        phones_updated_ms: u64 = "provision.phones_updated_ms";
         /// The key for new phones, sealed.
         provisioning_secret: Option<&'a Value> = "provision.secret";
     }

@@ -17,6 +17,10 @@ view! {
         first_step: Option<Step<'a>> = "flow";
         /// The feature, if it is a feature code.
         feature_name: Option<&'a str> = "featurecode.name";
+        /// What is dialed after the star.
+        feature_number: Option<&'a str> = "featurecode.number";
+        /// Both, as the client wrote them.
+        feature_code: Option<&'a serde_json::Value> = "featurecode";
     }
 }
 
@@ -34,6 +38,8 @@ view! {
         module: &'a str = "module";
         /// Its settings.
         data: StepData<'a> = "data";
+        /// The same; none if they were left out.
+        written_data: Option<&'a crate::Fields> = "data";
         /// The steps that can follow, by branch.
         children: Entries<'a, Step<'a>> = "children";
         /// The default branch.
@@ -73,5 +79,7 @@ view! {
         fixed_number: Option<&'a str> = "to_did";
         /// Where `transfer` sends the call.
         target: Option<&'a str> = "target";
+        /// The number that `set_cid` presents.
+        caller_id_number: &'a str = "caller_id_number";
     }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::{Entries, Fields, Settings, view, words};
+use crate::{ComboKey, Entries, Fields, Settings, User, view, words};
 
 /// A desk phone, a softphone or a PBX that registers.
 #[derive(Clone, Copy, Debug)]
@@ -22,6 +22,29 @@ impl<'a> Device<'a> {
     /// The settings that devices, users and accounts have in common.
     pub fn settings(self) -> Settings<'a> {
         Settings { kind: "device", id: self.id, fields: self.fields }
+    }
+
+    /// The username that it registers with; none if it does not authenticate by password.
+    pub fn login(self) -> Option<&'a str> {
+        self.sip_username().filter(|_| self.sip_method() == "password")
+    }
+
+    /// Whether its calls need SRTP.
+    pub fn requires_encryption(self) -> bool {
+        self.encryption_choice() == Some(true)
+    }
+
+    /// Its own zone, or else its owner's; none for the main zone. A hot desk's guest does not
+    /// count, who may be visiting from another site.
+    pub fn zone(self, owner: Option<User<'a>>) -> Option<&'a str> {
+        self.settings().zone().or_else(|| owner?.settings().zone())
+    }
+
+    /// The switches where it is registered, in the order in which calls try them.
+    pub fn switches(self) -> Vec<&'a str> {
+        let first = self.last_switch();
+        let all = first.into_iter().chain(self.sightings().keys().filter(|it| Some(*it) != first));
+        all.filter(|it| self.sightings().get(it) != Some(false)).collect()
     }
 
     /// The ID of the user who is hot desking there.
@@ -44,7 +67,7 @@ view! {
         /// Who is hot desking there, by user ID.
         guests: Entries<'a, &'a Value> = "hotdesk.users";
         /// Such as `softphone`.
-        device_type: &'a str = "device_type";
+        device_type: &'a str = "device_type" or "sip_device";
         /// Its MAC address, as it was entered.
         mac_address: Option<&'a str> = "mac_address";
         /// Its SIP username.
@@ -59,8 +82,12 @@ view! {
         invite_format: InviteFormat = "sip.invite_format" or InviteFormat::Contact;
         /// How long its registrations last.
         expire_seconds: Option<u64> = "sip.expire_seconds";
-        /// Whether its calls need SRTP.
-        requires_encryption: bool = "media.encryption.enforce_security";
+        /// The switch where it last arrived.
+        last_switch: Option<&'a str> = "pvt_switch";
+        /// For each switch that has seen it, whether it is still there.
+        sightings: Entries<'a, bool> = "pvt_switches";
+        /// Whether its calls need SRTP, if that was chosen either way.
+        encryption_choice: Option<bool> = "media.encryption.enforce_security";
         /// Whether it gets MWI without a subscription.
         wants_unsolicited_mwi: bool = "mwi_unsolicited_updates" or true;
         /// Its make, for provisioning.
@@ -68,7 +95,7 @@ view! {
         /// Its model, for provisioning.
         model: Option<&'a str> = "provision.endpoint_model";
         /// Its programmable keys, by number.
-        combo_keys: Entries<'a, &'a Value> = "provision.combo_keys";
+        combo_keys: Entries<'a, ComboKey<'a>> = "provision.combo_keys";
         /// Its own provisioning key, sealed.
         provisioning_secret: Option<&'a Value> = "provision.secret";
         /// When it got that key, in Unix milliseconds.

@@ -1,5 +1,6 @@
 //! What documents of all types have.
 
+use crate::fields::{flag, is_enabled, object};
 use crate::{User, view};
 
 view! {
@@ -20,9 +21,24 @@ view! {
         /// When it was last changed, in Gregorian seconds.
         modified: Option<u64> = "pvt_modified";
     }
+
+    /// A document in a dump of Kazoo's CouchDB.
+    pub struct CouchDocument {
+        /// Its ID.
+        id: Option<&'a str> = "_id";
+        /// Whether Kazoo has marked it as deleted.
+        is_deleted: bool = "pvt_deleted";
+    }
 }
 
 impl Document<'_> {
+    /// Whether Kazoo's lists show this field as a feature: a flag that is on, or settings that are
+    /// not off.
+    pub fn has_feature(self, field: &str) -> bool {
+        flag(self.0, field) == Some(true)
+            || object(self.0, field).is_some_and(|own| !own.is_empty() && is_enabled(own))
+    }
+
     /// Its name, or a user's full name.
     pub fn display_name(self) -> String {
         match self.name() {

@@ -41,6 +41,8 @@ view! {
         sort_by: SortBy = "sort_by" or SortBy::LastName;
         /// Whether callers confirm even a single match.
         confirms_match: bool = "confirm_match";
+        /// The users that it lists.
+        user_ids: crate::List<'a, &'a str> = "users";
     }
 }
 

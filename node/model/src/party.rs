@@ -82,12 +82,20 @@ impl<'a> Party<'a> {
 
     /// The language of its prompts.
     pub fn language(self) -> Option<&'a str> {
-        self.levels().find_map(Settings::language)
+        self.levels().filter_map(Settings::language).find(|language| *language != "inherit")
     }
 
-    /// The zone whose switches it uses.
+    /// The zone of its device. While a guest is logged in there, only [`Device::zone`] can take
+    /// the owner's into account.
     pub fn zone(self) -> Option<&'a str> {
-        self.personal_levels().find_map(Settings::zone)
+        let device = self.device?;
+        device.zone(self.user.filter(|_| device.user_id() == device.owner_id()))
+    }
+
+    /// Its user's full name, or else its device's name.
+    pub fn display_name(self) -> String {
+        let name = self.user.map(User::full_name).filter(|name| !name.is_empty());
+        name.unwrap_or_else(|| self.device.map_or("", Device::name).to_owned())
     }
 
     /// What BLF keys watch, without the realm that it may end with.
@@ -125,7 +133,7 @@ impl<'a> Party<'a> {
         })
     }
 
-    fn personal_levels(self) -> impl Iterator<Item = Settings<'a>> {
+    pub(crate) fn personal_levels(self) -> impl Iterator<Item = Settings<'a>> {
         self.device.map(Device::settings).into_iter().chain(self.user.map(User::settings))
     }
 }

@@ -13,6 +13,8 @@ view! {
     pub struct Recording {
         /// The caller ID number.
         caller_number: &'a str = "caller_number";
+        /// The caller's name.
+        caller_name: &'a str = "caller_name";
         /// The number that the caller dialed.
         dialed_number: &'a str = "dialled_number";
     }

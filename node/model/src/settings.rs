@@ -3,7 +3,7 @@
 
 use crate::fields::{at, is_enabled, object};
 use crate::spelling::{class_meant, denied};
-use crate::{Entries, Fields, List, Step, view, words};
+use crate::{Address, Entries, Fields, List, Step, view, words};
 
 /// What devices, users and accounts have in common.
 #[derive(Clone, Copy, Debug)]
@@ -21,6 +21,10 @@ view! {
         language: Option<&'a str> = "language";
         /// The zone whose switches its phones use.
         zone: Option<&'a str> = "zone";
+        /// The gateway that the operator has chosen for its emergency calls.
+        emergency_gateway: Option<&'a str> = "pvt_emergency_gateway";
+        /// An account's main address, or a device's site or own address.
+        emergency_location: Address<'a> = "emergency_location";
         /// What BLF keys watch.
         presence_id: Option<&'a str> = "presence_id";
         /// Its music on hold.

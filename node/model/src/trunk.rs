@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::fields::{Fields, flag, is_enabled, list, nonempty, number, object, text, texts};
-use crate::{Entries, List, Read, view};
+use crate::{Entries, List, Read, Registration, view};
 
 /// A SIP trunk to a carrier or another PBX.
 #[derive(Clone, Copy, Debug)]
@@ -41,6 +41,11 @@ impl<'a> Trunk<'a> {
     /// The country whose number formats it expects, if that is not the caller's.
     pub fn country(self) -> Option<&'a str> {
         nonempty(self.fields, "country")
+    }
+
+    /// Whether it is not only for SMS. One that is does not make its account the seller of calls.
+    pub fn takes_calls(self) -> bool {
+        self.smpp().is_none() || self.gateways().next().is_some()
     }
 
     /// Whether it is marked for emergency calls.
@@ -153,6 +158,12 @@ view! {
         ratedeck_id: Option<&'a str> = "ratedeck_id";
         /// The switches that use it; all if there are none.
         switches: List<'a, &'a str> = "switches";
+        /// Which of them register it, if that was chosen.
+        registration: Option<Registration> = "registration";
+        /// The addresses, networks and servers that the operator trusts without a registration.
+        trusted_addresses: List<'a, &'a str> = "pvt_addresses";
+        /// The servers that have accepted a registration.
+        verified_servers: List<'a, &'a str> = "pvt_verified_servers";
         /// Its rewrite rules, by what they rewrite.
         formatters: Entries<'a, &'a Value> = "formatters";
         /// Its settings by number class.
@@ -251,8 +262,6 @@ view! {
         password: Option<&'a Value> = "password";
         /// Its SIP domain, if that is not the server.
         realm: Option<&'a str> = "realm";
-        /// Whether the switch sends it OPTIONS pings.
-        is_pinged: bool = "ping" or true;
     }
 }
 

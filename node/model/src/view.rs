@@ -169,6 +169,28 @@ impl Read<'_> for i64 {
     }
 }
 
+impl Read<'_> for u16 {
+    fn read(value: &Value) -> Option<Self> {
+        u64::read(value)?.try_into().ok()
+    }
+}
+
+impl Read<'_> for f64 {
+    fn read(value: &Value) -> Option<Self> {
+        value.as_f64().or_else(|| value.as_str()?.trim().parse().ok()).filter(|it| it.is_finite())
+    }
+}
+
+/// For digits that clients send as a number or as text.
+impl Read<'_> for String {
+    fn read(value: &Value) -> Option<Self> {
+        match value {
+            Value::Number(number) => Some(number.to_string()),
+            other => other.as_str().map(str::to_owned),
+        }
+    }
+}
+
 /// For a field with several forms, such as a secret that may be sealed.
 impl<'a> Read<'a> for &'a Value {
     fn read(value: &'a Value) -> Option<Self> {

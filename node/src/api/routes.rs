@@ -33,6 +33,7 @@ pub(super) fn all() -> Vec<Route> {
         super::data::restore::routes(),
         #[cfg(feature = "server")]
         super::data::backup_contents::routes(),
+        super::accounts::logins::routes(),
         super::accounts::handlers::routes(),
         super::phones::account_switches::routes(),
         super::calls::dry_run::routes(),

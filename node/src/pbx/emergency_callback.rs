@@ -3,8 +3,8 @@
 //! Each such phone has one document, because the callback may arrive at any switch and node. It is
 //! not the device's own: changing that would evict the phone from the switch's cache.
 
-use fipple_callflow::engine::Fields;
 use fipple_crdt::{Edit, Write};
+use fipple_model::Fields;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

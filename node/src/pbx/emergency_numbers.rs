@@ -5,6 +5,7 @@ use fipple_callflow::number::{
     ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, country_of, emergency_meant,
 };
 use fipple_callflow::policy::Ranges;
+use fipple_model::{Account, Callflow, Trunk};
 use serde_json::{Map, Value};
 
 use crate::Error;
@@ -19,11 +20,8 @@ pub(crate) const EVERYWHERE: [&str; 6] = {
 
 /// The country of an account, such as `US`; empty if neither its country nor its time zone tells.
 pub(crate) fn country(account: &Map<String, Value>) -> String {
-    let text = |name: &str| account.get(name).and_then(Value::as_str).unwrap_or_default();
-    match text("country") {
-        "" => country_of(text("timezone")),
-        country => country.to_owned(),
-    }
+    let account = Account::new("", account);
+    account.country().map_or_else(|| country_of(account.place()), str::to_owned)
 }
 
 /// Whether this is an emergency number, or an alias such as 0110, which an extension may have.
@@ -38,12 +36,11 @@ pub(crate) async fn ranges(
     country: &str,
 ) -> Result<Ranges, Error> {
     let (database, mut callflows, mut trunks) = (database_of(account), Vec::new(), Vec::new());
-    for (kind, list, found) in
-        [("callflow", "patterns", &mut callflows), ("resource", "rules", &mut trunks)]
-    {
+    for (kind, found) in [("callflow", &mut callflows), ("resource", &mut trunks)] {
         for entry in documents.find_all(&database, TYPE_INDEX, kind).await? {
             let fields = entry.fields();
-            if fields.get(list).is_some_and(|it| it.get(0).is_some()) {
+            if Callflow(&fields).patterns().chain(Trunk::new("", &fields).rules()).next().is_some()
+            {
                 found.push((entry.document.clone(), fields));
             }
         }

@@ -1,15 +1,9 @@
 //! Where a phone is: its dispatchable address, and the number that a dispatcher calls back.
-//!
-//! Only the phone's own account counts. A parent account is in another building, and a user takes
-//! no address along to a hot desk.
 
-use fipple_callflow::engine::{Fields, text};
 use fipple_callflow::number::{is_possible, normalized};
-use fipple_callflow::user_of;
+use fipple_model::{Account, Address, Fields, Party};
 use serde::Serialize;
 use serde_json::Value;
-
-use crate::pbx::catalog::preference::zone_of_phone;
 
 /// The field with an account's main address, or with a device's site or own address.
 pub(crate) const LOCATION: &str = "emergency_location";
@@ -37,58 +31,13 @@ pub(crate) fn is_callable(number: &str, country: &str) -> bool {
     normalized(number, country).bytes().filter(u8::is_ascii_digit).count() >= NUMBER_DIGITS
 }
 
-fn object<'a>(fields: &'a Fields, name: &str) -> Option<&'a Fields> {
-    fields.get(name)?.as_object()
-}
-
-fn filled<'a>(fields: &'a Fields, name: &str) -> Option<&'a str> {
-    Some(text(fields, name)).filter(|text| !text.trim().is_empty())
-}
-
-fn has_street(address: &&Fields) -> bool {
-    filled(address, "street_address").is_some()
-}
-
-/// The site that a device names, or else the one that is named after its zone.
-fn site_of<'a>(device: &'a Fields, owner: Option<&'a Fields>, account: &Fields) -> Option<&'a str> {
-    let own = object(device, LOCATION);
-    let owner = owner.filter(|_| user_of(device) == text(device, "owner_id"));
-    let is_site = |zone: &&str| object(account, SITES).is_some_and(|all| all.contains_key(*zone));
-    let zone = zone_of_phone(device, owner).filter(is_site);
-    own.and_then(|own| filled(own, "site")).or(zone).filter(|_| own.filter(has_street).is_none())
-}
-
-/// The address that a device was given: its site's, or its own.
-fn assigned<'a>(device: &'a Fields, site: Option<&str>, account: &'a Fields) -> Option<&'a Fields> {
-    match site {
-        Some(site) => object(object(account, SITES)?, site),
-        None => object(device, LOCATION).filter(has_street),
-    }
-}
-
-fn caller_id<'a>(fields: &'a Fields, which: &str) -> Option<&'a str> {
-    filled(object(object(fields, "caller_id")?, which)?, "number")
-}
-
-fn callback_in(address: Option<&Fields>) -> Option<&str> {
-    filled(address?, "callback_number")
-}
-
 /// The caller ID of a phone's emergency calls. Carriers look up the address by it.
 pub(crate) fn callback_number(
     device: &Fields,
     owner: Option<&Fields>,
     account: &Fields,
 ) -> Option<String> {
-    let mut levels = [Some(device), owner, Some(account)].into_iter().flatten();
-    callback_in(object(device, LOCATION))
-        .or_else(|| callback_in(assigned(device, site_of(device, owner, account), account)))
-        .or_else(|| caller_id(device, "emergency"))
-        .or_else(|| caller_id(owner?, "emergency"))
-        .or_else(|| callback_in(object(account, LOCATION)))
-        .or_else(|| caller_id(account, "emergency"))
-        .or_else(|| levels.find_map(|fields| caller_id(fields, "external")))
-        .map(str::to_owned)
+    Party::of(device, owner, account).callback_number().map(str::to_owned)
 }
 
 /// Where a phone is whose callback number is `number`, in E.164. `e911` is that field of the
@@ -100,43 +49,18 @@ pub(crate) fn locate(
     number: &str,
     e911: Option<&Fields>,
 ) -> Location {
-    let own = object(device, LOCATION);
-    let main = object(account, LOCATION).filter(has_street).map(|main| ("", main));
-    let site = site_of(device, owner, account);
-    let found = match (site, assigned(device, site, account)) {
-        (site, Some(address)) => Some((site.unwrap_or_default(), address)),
-        // The site was deleted. No address is better than the wrong one.
-        (Some(_), None) => None,
-        (None, None) => {
-            let sites = object(account, SITES).into_iter().flatten();
-            let sites = sites.filter_map(|(name, site)| Some((name.as_str(), site.as_object()?)));
-            let mut all = main.into_iter().chain(sites);
-            all.find(|(_, address)| text(address, "callback_number") == number)
-                .or(e911.filter(has_street).map(|address| ("", address)))
-                .or(main)
-        }
-    };
-    let room = own.and_then(|own| filled(own, "extended_address"));
+    let found = Party::of(device, owner, account).location(number, e911.map(Address));
     Location {
-        site: found.map(|(site, _)| site.to_owned()).unwrap_or_default(),
-        address: found.map(|(_, address)| one_line(address, room)).unwrap_or_default(),
+        site: found.site.to_owned(),
+        address: found.address,
         callback_number: number.to_owned(),
-        is_main: found == main,
+        is_main: found.is_main,
     }
-}
-
-fn one_line(address: &Fields, room: Option<&str>) -> String {
-    let [street, floor, city, region, code] =
-        ["street_address", "extended_address", "locality", "region", "postal_code"]
-            .map(|name| filled(address, name));
-    let parts = [street, floor, room.filter(|_| room != floor), city, region, code];
-    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 /// The callback numbers of an account's main address and sites.
 pub(crate) fn callback_numbers(account: &Fields) -> Vec<&str> {
-    let sites = object(account, SITES).into_iter().flat_map(Fields::values);
-    sites.chain(account.get(LOCATION)).filter_map(|it| callback_in(it.as_object())).collect()
+    Account::new("", account).callback_numbers().collect()
 }
 
 /// Rewrites the callback numbers of an account or device in E.164.
@@ -157,24 +81,27 @@ pub(crate) fn problem(before: &Value, after: &Value) -> Option<(String, &'static
     let sites = sites.map(|(name, new)| (format!("{SITES}.{name}"), &before[SITES][name], new));
     let all = sites.chain([(LOCATION.to_owned(), &before[LOCATION], &after[LOCATION])]);
     all.filter(|(_, old, new)| old != new).find_map(|(path, _, new)| {
-        let (field, why) = address_problem(new.as_object()?, path != LOCATION)?;
+        let (field, why) = address_problem(Address(new.as_object()?), path != LOCATION)?;
         Some((format!("{path}.{field}"), why))
     })
 }
 
-fn address_problem(address: &Fields, is_site: bool) -> Option<(&'static str, &'static str)> {
-    let has = |name: &str| filled(address, name).is_some();
-    if has("callback_number") && !is_possible(text(address, "callback_number")) {
+fn address_problem(address: Address<'_>, is_site: bool) -> Option<(&'static str, &'static str)> {
+    let has = |text: &str| !text.trim().is_empty();
+    let (street, city) = (address.street(), address.locality());
+    let number = address.callback_number().unwrap_or_default();
+    if has(number) && !is_possible(number) {
         return Some(("callback_number", "is not a valid phone number: check its digits"));
     }
-    if !is_site && !["street_address", "locality", "region", "postal_code"].into_iter().any(has) {
+    if !is_site && ![street, city, address.region(), address.postal_code()].into_iter().any(has) {
         return None;
     }
-    if has("site") {
+    if address.site().is_some_and(has) {
         return Some(("site", "a phone has either a site or its own address"));
     }
-    let missing = ["street_address", "locality", "callback_number"].into_iter().find(|it| !has(it));
-    Some((missing?, "an address needs a street, a city and a callback number"))
+    let required = [("street_address", street), ("locality", city), ("callback_number", number)];
+    let (missing, _) = required.into_iter().find(|(_, text)| !has(text))?;
+    Some((missing, "an address needs a street, a city and a callback number"))
 }
 
 #[cfg(test)]

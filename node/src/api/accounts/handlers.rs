@@ -1,11 +1,11 @@
-//! The handlers of `/v2/accounts`, logins and `/v2/schemas`. These routes follow Kazoo's Crossbar.
+//! The handlers of `/v2/accounts` and `/v2/schemas`. These routes follow Kazoo's Crossbar.
 //!
 //! `router` checks who sends a request before it calls them.
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use fipple_model::{Account, Device, Document};
+use serde_json::{Map, json};
 
 use super::request::AccountRequest;
 use crate::api::crossbar::recovery::Welcome;
@@ -15,12 +15,8 @@ use crate::api::http::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open}
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{LIST, Route, account_route};
 use crate::api::phones::registered::registered_devices;
-use crate::api::state::ApiState;
 use crate::pbx::accounts::types::{TYPES, Type, type_of_collection};
-use crate::pbx::accounts::{
-    Below, Caller, Edit, Login, Place, Rejection, Session, Shown, UserLogin, checked,
-};
-use crate::store::documents::database_of;
+use crate::pbx::accounts::{Below, Caller, Edit, Place, Rejection, Shown, checked};
 
 pub(crate) fn routes() -> Vec<Route> {
     const ACCOUNT: &str = "/v2/accounts/{account_id}";
@@ -29,18 +25,6 @@ pub(crate) fn routes() -> Vec<Route> {
         account_route(Method::GET, &path, AccountAdmin, ancestors, what).returns(List("Summary"))
     };
     vec![
-        account_route(Method::PUT, "/v2/user_auth", Open, log_in, "Log in as a user")
-            .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
-            .takes("UserLogin")
-            .creates("Session"),
-        account_route(Method::PUT, "/v2/api_auth", Open, log_in_with_key, "Log in with an API key")
-            .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
-            .takes("KeyLogin")
-            .creates("Session"),
-        account_route(Method::GET, "/v2/token_auth", LoggedIn, session, "Get your session")
-            .returns(Data("Session")),
-        account_route(Method::DELETE, "/v2/token_auth", LoggedIn, log_out, "Log out on all nodes")
-            .returns(Data("Empty")),
         account_route(Method::GET, "/v2/schemas", Open, schemas, "List the kinds of documents")
             .returns(List("CollectionName")),
         account_route(
@@ -142,85 +126,6 @@ fn created(shown: Shown) -> Result<Response, Failure> {
     Ok(success.status(StatusCode::CREATED).into_response())
 }
 
-/// `PUT /v2/user_auth`
-async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
-    let login: UserLogin = request.data()?;
-    let login = request.state.accounts.log_in(&login, &request.address).await?;
-    logged_in(&request.state, login).await
-}
-
-/// `PUT /v2/api_auth`
-async fn log_in_with_key(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct KeyLogin {
-        api_key: String,
-    }
-    let KeyLogin { api_key } = request.data()?;
-    let login = request.state.accounts.log_in_by_key(&api_key, &request.address).await?;
-    logged_in(&request.state, login).await
-}
-
-pub(crate) async fn logged_in(state: &ApiState, login: Login) -> Result<Response, Failure> {
-    let Login { token, session, .. } = login;
-    let success = Success::ok(&described(state, &session).await?)?;
-    Ok(success.with("auth_token", token).status(StatusCode::CREATED).into_response())
-}
-
-/// A session with everything that clients of Kazoo want to know about it.
-pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Value, Failure> {
-    let account = state.accounts.account(&session.account).await?;
-    let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let database = database_of(&session.account);
-    let user = state.documents.get(&database, &session.subject).await?;
-    let user = user.map(|entry| entry.fields()).unwrap_or_default();
-    let text = |fields: &Map<String, Value>, name: &str| {
-        fields.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
-    };
-    let above = account.get("pvt_tree").and_then(Value::as_array).and_then(|tree| tree.last());
-    let language = [text(&user, "language"), text(&account, "language")];
-    let language = language.into_iter().find(|language| !language.is_empty());
-    Ok(json!({
-        "account_id": session.account,
-        "account_name": text(&account, "name"),
-        "owner_id": session.subject,
-        "is_admin": session.is_admin,
-        "expires_at_s": session.expires_s,
-        "language": language.unwrap_or_else(|| "en-US".to_owned()),
-        "apps": [],
-        // Every account can have others below it.
-        "is_reseller": session.is_admin,
-        "reseller_id": above.and_then(Value::as_str).unwrap_or(&session.account),
-        "is_master_account": false,
-        "capabilities": {
-            "voicemail": { "transcription": { "available": false, "default": false } },
-        },
-    }))
-}
-
-/// `GET /v2/token_auth`
-async fn session(request: AccountRequest) -> Result<Response, Failure> {
-    let data = match request.caller()? {
-        Caller::Operator => json!({ "method": "admin_key" }),
-        Caller::Member(session) => json!({
-            "account_id": session.account,
-            "owner_id": session.subject,
-            "is_admin": session.is_admin,
-            "expires_at_s": session.expires_s,
-        }),
-    };
-    Ok(Success::ok(&data)?.into_response())
-}
-
-/// `DELETE /v2/token_auth`
-async fn log_out(request: AccountRequest) -> Result<Response, Failure> {
-    let Caller::Member(session) = request.caller()? else {
-        let message = "The admin key has no session to end.";
-        return Err(Failure::new(StatusCode::METHOD_NOT_ALLOWED, "invalid_method", message));
-    };
-    request.state.accounts.log_out(session).await?;
-    Ok(Success::ok(&json!({}))?.into_response())
-}
-
 /// `GET /v2/schemas`
 async fn schemas(_: AccountRequest) -> Result<Response, Failure> {
     let names: Vec<_> = TYPES.iter().map(|kind| kind.collection).collect();
@@ -270,12 +175,12 @@ async fn siblings(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
     let account = accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let above = account.get("pvt_tree").and_then(|tree| tree.as_array()?.last()?.as_str());
+    let above = Account::new(request.account(), &account).ancestors().last();
     // Only those who may see the account above learn what else is below it.
     let above = above.ok_or(Rejection::Forbidden)?;
     accounts.rights(request.caller()?, above).await?;
     let mut page = accounts.accounts(Below::Children(above), &request.query()?).await?;
-    page.entries.retain(|entry| entry["id"] != request.account());
+    page.entries.retain(|entry| Document::of(entry).id() != request.account());
     request.page(&page)
 }
 
@@ -350,10 +255,12 @@ pub(crate) async fn list(
         && let Ok(registered) = registered_devices(&request).await
     {
         for device in &mut page.entries {
-            let id = device["id"].as_str().unwrap_or_default();
-            device["registered"] = registered.contains(id).into();
-            let kind = device["device_type"].as_str().unwrap_or_default();
-            device["registrable"] = (!["cellphone", "landline", "sip_uri"].contains(&kind)).into();
+            let shown = Document::of(device);
+            let (is_registered, kind) =
+                (registered.contains(shown.id()), Device::new("", shown.0).device_type());
+            let can_register = !["cellphone", "landline", "sip_uri"].contains(&kind);
+            device["registered"] = is_registered.into();
+            device["registrable"] = can_register.into();
         }
     }
     // A client may send whole documents back.

@@ -7,5 +7,6 @@ pub(super) mod feed;
 pub(super) mod handlers;
 pub(super) mod history;
 pub(super) mod kinds;
+pub(super) mod logins;
 pub(super) mod request;
 pub(super) mod star_codes;

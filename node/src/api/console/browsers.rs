@@ -2,7 +2,8 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use serde_json::{Value, json};
+use fipple_model::User;
+use serde_json::json;
 
 use crate::api::accounts::request::AccountRequest;
 use crate::api::crossbar::kind;
@@ -46,7 +47,7 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
         return Err(Rejection::Forbidden.into());
     }
     let user = state.accounts.stored(&Rights::All, place).await?;
-    let zone = user.get("zone").and_then(Value::as_str);
+    let zone = User::new(place.id, &user).settings().zone();
     let websockets = websockets(&request, zone, PHONE_PORT).await?;
     let device = state.accounts.browser_device(place.account, place.id).await?;
     let login = state.phones.lookups.directory.browser_login(place.account, &device).await?;

@@ -7,7 +7,7 @@ use axum::body::Body;
 use axum::http::Method;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::engine::text;
+use fipple_model::{Callflow, Device, Party, no_fields};
 use futures_util::{StreamExt, stream};
 use serde_json::{Value, json};
 
@@ -185,18 +185,15 @@ async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Cal
     for call in &mut calls {
         for leg in &mut call.legs {
             let Some(device) = read(&leg.device_id).await else { continue };
-            leg.user_id = fipple_callflow::user_of(&device).to_owned();
+            let device = Device::new("", &device);
+            leg.user_id = device.user_id().unwrap_or_default().to_owned();
             let user = read(&leg.user_id).await;
-            let sip = device.get("sip").and_then(Value::as_object);
-            let number = fipple_callflow::presence_id(&device, user.as_ref());
-            leg.number = number.or(sip.map(|sip| text(sip, "username"))).unwrap_or("").to_owned();
-            leg.name = match &user {
-                Some(user) => format!("{} {}", text(user, "first_name"), text(user, "last_name")),
-                None => text(&device, "name").to_owned(),
-            };
+            let party = Party::of(device.fields, user.as_ref(), no_fields());
+            leg.number = party.presence_id().or(device.sip_username()).unwrap_or("").to_owned();
+            leg.name = party.display_name();
         }
         let callflows = documents.find_entries(&database, "number", &call.dialled, None, 1).await?;
-        let name = callflows.first().map(|entry| text(&entry.fields(), "name").to_owned());
+        let name = callflows.first().map(|entry| Callflow(&entry.fields()).name().to_owned());
         call.dialled_name = name.unwrap_or_default();
     }
     if let Rights::Own(user) = request.rights()? {

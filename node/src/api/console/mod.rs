@@ -20,6 +20,7 @@ mod webhooks;
 
 use std::collections::BTreeMap;
 
+use fipple_model::Account;
 use serde_json::{Map, Value};
 
 use super::accounts::request::AccountRequest;
@@ -59,5 +60,5 @@ async fn all_of(
 async fn timezone(request: &AccountRequest) -> Result<String, Failure> {
     let place = Place::of_account(request.account());
     let account = request.state.accounts.stored(&Rights::All, place).await?;
-    Ok(account.get("timezone").and_then(Value::as_str).unwrap_or("UTC").to_owned())
+    Ok(Account::new(request.account(), &account).timezone().to_owned())
 }

@@ -3,6 +3,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_model::Device;
 use serde_json::json;
 
 use super::all_of;
@@ -44,7 +45,7 @@ async fn waiting(request: AccountRequest) -> Result<Response, Failure> {
         let known = devices.iter().find(|(_, device)| mac_address(device).as_ref() == Some(&mac));
         if let Some((id, device)) = known {
             // Without a key of its own, it was accepted, and gets its configuration next time.
-            device.get("provision")?.get("secret")?;
+            Device::new(id, device).provisioning_secret()?;
             phone["device_id"] = id.as_str().into();
         }
         phone["mac_address"] = mac.into();

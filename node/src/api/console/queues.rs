@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::{queue_name, user_of};
+use fipple_callflow::queue_name;
+use fipple_model::{Device, Document, User};
 use fipple_protocol::peer::ChannelInfo;
 use jiff::Timestamp;
 use jiff::civil::DateTime;
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::{all_of, kind, timezone};
 use crate::api::accounts::request::AccountRequest;
-use crate::api::crossbar::agents::{phones_in, queues_of, username};
+use crate::api::crossbar::agents::phones_in;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::Data;
@@ -22,7 +23,6 @@ use crate::api::http::route::{Route, account_route};
 use crate::api::switches::broadcast::{ask_all, ask_attached};
 use crate::pbx::accounts::{Rejection, Rights};
 use crate::pbx::records::words;
-use crate::services::outbox::text;
 use crate::store::journal::Search;
 
 /// How many pages of 1,000 records count for a day. A wallboard asks every few seconds.
@@ -44,7 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
 async fn board(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("queues")?));
     let mut agents = all_of(&request, "users").await?;
-    agents.retain(|_, user| queues_of(user).contains(&place.id));
+    agents.retain(|id, user| User::new(id, user).queue_ids().any(|queue| queue == place.id));
     let unknown = || Rejection::Unknown(format!("queue {:?}", place.id));
     if matches!(request.rights()?, Rights::Own(user) if !agents.contains_key(user)) {
         return Err(unknown().into());
@@ -72,21 +72,25 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
     let members: BTreeSet<_> = lists.iter().flat_map(|(_, list)| phones_in(list)).collect();
     let devices = all_of(&request, "devices").await?;
     let agents = agents.iter().map(|(id, user)| {
-        let phones = || devices.iter().filter(|(_, device)| user_of(device) == id);
-        let is_there = phones().any(|(_, phone)| members.contains(username(phone)));
-        let is_own = |leg: &&&ChannelInfo| phones().any(|(id, _)| leg.device.as_ref() == Some(id));
+        let phones = || {
+            let all = devices.iter().map(|(id, fields)| Device::new(id, fields));
+            all.filter(|device| device.user_id() == Some(id))
+        };
+        let is_there = phones().filter_map(Device::sip_username).any(|name| members.contains(name));
+        let is_own =
+            |leg: &&&ChannelInfo| phones().any(|phone| leg.device.as_deref() == Some(phone.id));
         let status = match own.iter().filter(is_own).map(|leg| leg.answered_at_ms).max() {
             Some(Some(_)) => "talking",
             _ if !is_there => "logged_out",
             Some(None) => "ringing",
             None => "ready",
         };
-        let name = format!("{} {}", text(user, "first_name"), text(user, "last_name"));
+        let name = User::new(id, user).full_name();
         json!({ "id": id, "name": name, "status": status })
     });
     let agents: Vec<Value> = agents.collect();
     let today = today(&request, place.id).await?;
-    let name = text(&queue, "name");
+    let name = Document(&queue).name();
     let board = json!({ "name": name, "waiting": waiting, "agents": agents, "today": today });
     Ok(Success::ok(&board)?.into_response())
 }

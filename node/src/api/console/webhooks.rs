@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_model::Webhook;
 use serde_json::json;
 
 use super::kind;
@@ -11,7 +12,7 @@ use crate::api::http::route::Access::AccountAdmin;
 use crate::api::http::route::Content::Data;
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::webhook_events::{NOTICE, sample};
-use crate::services::outbox::{Outbox, text};
+use crate::services::outbox::Outbox;
 use crate::services::webhooks::WebClient;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -27,7 +28,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("webhooks")?));
     let webhook = state.accounts.stored(request.rights()?, place).await?;
     let now_ms = state.host.clock.unix_ms();
-    let event = sample(text(&webhook, "hook"), now_ms).or_else(|| sample(NOTICE, now_ms));
+    let event = sample(Webhook(&webhook).hook(), now_ms).or_else(|| sample(NOTICE, now_ms));
     let mut event = event.and_then(|event| event.as_object().cloned()).unwrap_or_default();
     event.insert("account_id".into(), place.account.into());
     event.insert("test".into(), true.into());

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::registrations::{devices, owned_by};
 use super::{below, kind};
-use crate::api::accounts::handlers::logged_in;
+use crate::api::accounts::logins::logged_in;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::{AccountAdmin, AccountUser};

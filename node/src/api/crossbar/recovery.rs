@@ -7,7 +7,7 @@ use fipple_model::{Document, User};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::api::accounts::handlers::logged_in;
+use crate::api::accounts::logins::logged_in;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::Open;

@@ -1,5 +1,6 @@
 //! The changes in an account as they happen, in the form of CouchDB's `_changes`.
 
+use fipple_model::Document;
 use serde::Serialize;
 use serde_json::Value;
 use tokio::time::{Instant, timeout_at};
@@ -8,10 +9,10 @@ use super::audit::AUDIT_DOCUMENT;
 use super::collections::{Place, Shown};
 use super::sessions::SESSIONS;
 use super::types::TYPES;
-use super::{Accounts, Rejection, Rights, text_in};
+use super::{Accounts, Rejection, Rights};
 use crate::Error;
 use crate::base::fair_share::{Share, Who};
-use crate::store::documents::{TYPE_INDEX, database_of};
+use crate::store::documents::database_of;
 
 /// How many clients can wait for changes. Each change makes all clients of its account read it.
 pub const FEEDS_MAX: usize = 1_024;
@@ -129,7 +130,7 @@ impl Feed {
             return Ok(gone);
         };
         let fields = entry.fields();
-        let kind = TYPES.iter().find(|kind| kind.name == text_in(&fields, TYPE_INDEX));
+        let kind = TYPES.iter().find(|kind| kind.name == Document(&fields).kind());
         let shown = match kind.filter(|_| self.with_documents) {
             Some(kind) => {
                 accounts.read(&Rights::All, Place { account, kind, id: &gone.id }).await.ok()

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use fipple_callflow::carrier_problems;
 use fipple_callflow::engine::useless_step;
 use fipple_crdt::{Entry, Revision, Write};
+use fipple_model::{Account, Callflow, Document, PhoneNumber, Step};
 use serde_json::{Map, Value, json};
 
 use super::lists::summary;
-use super::numbers::{MAY_ADD, PROVISIONAL, is_provisional, number_of};
+use super::numbers::{MAY_ADD, PROVISIONAL, number_of};
 use super::rights::check_from_above;
 use super::types::{
     ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES, Type,
@@ -17,7 +18,7 @@ use super::types::{
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
-    Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Rejection, Requester, Rights, is_id, text_in,
+    Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Rejection, Requester, Rights, is_id,
     webhook_login,
 };
 use crate::Error;
@@ -86,13 +87,11 @@ const COMPUTED_FOR_ACCOUNTS: [&str; 5] =
 /// The document as clients see it.
 pub(super) fn show(id: &str, mut fields: Map<String, Value>) -> Value {
     webhook_login::hide(&mut fields);
-    let times =
-        json!({ "created": fields.get("pvt_created"), "modified": fields.get("pvt_modified") });
-    let of_account = (text_in(&fields, TYPE_INDEX) == ACCOUNT).then(|| {
-        let above = fields.get("pvt_tree").and_then(|tree| tree.as_array()?.last()?.as_str());
-        let reseller = above.unwrap_or(id).to_owned();
-        let created = fields.get("pvt_created").cloned().unwrap_or_default();
-        [Value::from("manual"), created, true.into(), reseller.into(), false.into()]
+    let (created, modified) = (Document(&fields).created(), Document(&fields).modified());
+    let times = json!({ "created": created, "modified": modified });
+    let of_account = (Document(&fields).kind() == ACCOUNT).then(|| {
+        let reseller = Account::new(id, &fields).reseller_id();
+        [Value::from("manual"), created.into(), true.into(), reseller.into(), false.into()]
     });
     let public = fields.into_iter().filter(|(name, _)| !is_private(name));
     let mut shown: Map<_, _> = public.map(|(name, value)| (name, redacted(value))).collect();
@@ -169,7 +168,7 @@ impl Accounts {
             return Ok(None);
         }
         let entry = self.documents().get(&database_of(place.account), place.id).await?;
-        Ok(entry.filter(|entry| text_in(&entry.fields(), TYPE_INDEX) == place.kind.name))
+        Ok(entry.filter(|entry| Document(&entry.fields()).kind() == place.kind.name))
     }
 
     /// Reads a document.
@@ -179,7 +178,7 @@ impl Accounts {
     pub async fn read(&self, rights: &Rights, place: Place<'_>) -> Result<Shown, Error> {
         if let Some(entry) = self.documents().get(&database_of(place.account), place.id).await? {
             let fields = entry.fields();
-            if text_in(&fields, TYPE_INDEX) == place.kind.name
+            if Document(&fields).kind() == place.kind.name
                 && rights.covers(place.kind.name, place.id, &fields)
             {
                 let data = show(place.id, fields);
@@ -287,7 +286,7 @@ impl Accounts {
             self.check_may_add_numbers(&requester.caller).await?;
         }
         self.count_new(&requester.caller, &data)?;
-        if let Some(id) = id.filter(|_| kind.name == NUMBER && !is_provisional(&data))
+        if let Some(id) = id.filter(|_| kind.name == NUMBER && !PhoneNumber(&data).is_provisional())
             && let Some((holder, true)) = self.holder_of(&requester.caller, id).await?
         {
             let to = Place { account, kind, id };
@@ -509,8 +508,9 @@ fn check(
     let Some(shown) = after.as_object() else { return Ok(()) };
     let problems = validate(kind.fields, shown).only_new(Some([&before, &after])).or_none();
     let useless = || {
-        let had = useless_steps(&before["flow"]);
-        let new = useless_steps(&after["flow"]).into_iter().find(|why| !had.contains(why))?;
+        let [had, has] = [&before, &after]
+            .map(|it| useless_steps(Callflow::of(it).first_step().unwrap_or_default()));
+        let new = has.into_iter().find(|why| !had.contains(why))?;
         Some(Problems::one("flow", "invalid", new)).filter(|_| kind.name == CALLFLOW)
     };
     let ignored = || {
@@ -541,11 +541,9 @@ fn check(
 }
 
 /// Why steps of a flow can never work.
-fn useless_steps(step: &Value) -> Vec<String> {
-    let module = step["module"].as_str().unwrap_or_default();
-    let own = step["data"].as_object().and_then(|data| useless_step(module, data));
-    let children = step["children"].as_object().into_iter().flat_map(Map::values);
-    own.into_iter().chain(children.flat_map(useless_steps)).collect()
+fn useless_steps(step: Step<'_>) -> Vec<String> {
+    let own = step.written_data().and_then(|data| useless_step(step.module(), data));
+    own.into_iter().chain(step.children().flat_map(|(_, child)| useless_steps(child))).collect()
 }
 
 /// The fields whose values only one document can have: the kinds that do not declare them would

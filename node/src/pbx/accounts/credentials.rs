@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use fipple_model::is_enabled;
+use fipple_model::{Account, Mailbox, Principal, User, Whitelabel, is_enabled};
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::hmac;
 use serde_json::{Map, Value, json};
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use super::field::INHERIT;
 use super::types::{ACCOUNT, API_KEY, USER, WHITELABEL};
-use super::{Accounts, Problems, Rejection, text_in, webhook_login};
+use super::{Accounts, Problems, Rejection, webhook_login};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::net::Locked;
@@ -46,7 +46,7 @@ const ENABLED_AT: &str = "pvt_enabled_at";
 
 /// The fields by which realms and usernames are unique, in whatever case people write them.
 const PLAIN_REALM: &str = "pvt_realm";
-pub(super) const PLAIN_USERNAME: &str = "pvt_username";
+const PLAIN_USERNAME: &str = "pvt_username";
 
 /// Cached HMAC keys, by database, and when they expire.
 #[derive(Default)]
@@ -62,9 +62,14 @@ pub(super) fn whitelabel_realm(domain: &str) -> String {
     format!("{WHITELABEL} {}", domain.to_lowercase())
 }
 
-/// Sets a private field to another one in lower case.
-pub(super) fn set_plain(fields: &mut Map<String, Value>, name: &str, plain: &str) {
-    match text_in(fields, name).to_lowercase() {
+/// Copies a user's login name, in lower case, to the field that logins search.
+pub(super) fn set_plain_username(user: &mut Map<String, Value>) {
+    let username = User::new("", user).username().unwrap_or_default().to_lowercase();
+    set_unless_empty(user, PLAIN_USERNAME, username);
+}
+
+fn set_unless_empty(fields: &mut Map<String, Value>, plain: &str, text: String) {
+    match text {
         text if text.is_empty() => drop(fields.remove(plain)),
         text => drop(fields.insert(plain.into(), text.into())),
     }
@@ -137,19 +142,18 @@ impl Accounts {
         {
             after.insert(ENABLED_AT.into(), (self.now_ms()? / 1_000).into());
         }
-        if text_in(after, "timezone") == INHERIT {
-            after.remove("timezone");
-        }
+        after.retain(|name, value| name != "timezone" || *value != INHERIT);
         match kind {
             // A stored PIN is encrypted, so a text is a new one. It opens a locked mailbox.
-            "vmbox" if !["", HIDDEN].contains(&text_in(after, "pin")) => {
+            "vmbox" if Mailbox::new("", after).pin().is_some_and(|pin| pin != HIDDEN) => {
                 after.retain(|name, _| name != "locked_until" && name != "wrong_pins");
             }
             "webhook" => webhook_login::store(before, after)?,
             ACCOUNT => {
-                let name = plain_name(text_in(after, "name"));
+                let account = Account::new(account, after);
+                let (name, realm) = (plain_name(account.name()), account.realm().to_lowercase());
                 after.insert(ACCOUNT_NAME.into(), name.into());
-                set_plain(after, "realm", PLAIN_REALM);
+                set_unless_empty(after, PLAIN_REALM, realm);
             }
             USER => {
                 let password = after.remove("password");
@@ -157,9 +161,9 @@ impl Accounts {
                     .as_ref()
                     .and_then(Value::as_str)
                     .filter(|password| *password != HIDDEN);
-                set_plain(after, "username", PLAIN_USERNAME);
-                let username = text_in(after, "username").to_owned();
-                let was = before.map(|before| text_in(before, "username")).unwrap_or_default();
+                set_plain_username(after);
+                let username = User::new("", after).username().unwrap_or_default().to_owned();
+                let was = before.and_then(|it| User::new("", it).username()).unwrap_or_default();
                 match password {
                     Some(_) if username.is_empty() => {
                         return Err(needed("username", "a password needs a username"));
@@ -173,7 +177,7 @@ impl Accounts {
                     None if username.is_empty() => {
                         [LOGIN, PRINTS].iter().for_each(|name| drop(after.remove(*name)));
                     }
-                    None if after.contains_key(LOGIN) => {
+                    None if Principal(after).login().is_some() => {
                         return Err(needed(
                             "password",
                             "send the password again to change the username",
@@ -183,7 +187,7 @@ impl Accounts {
                 }
             }
             WHITELABEL => {
-                let domain = whitelabel_realm(text_in(after, "domain"));
+                let domain = whitelabel_realm(Whitelabel(after).domain());
                 after.insert(PLAIN_REALM.into(), domain.into());
             }
             API_KEY if before.is_none() => {

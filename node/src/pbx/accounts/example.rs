@@ -1,13 +1,14 @@
 //! An example company: a main number with hours, holidays, night service, a menu and a mailbox.
 
 use fipple_callflow::REGIONS;
+use fipple_model::Account;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::numbers::is_number;
 use super::people::draft::Draft;
 use super::types::type_of_collection;
-use super::{Accounts, Place, Problems, Rejection, Requester, Rights, text_in};
+use super::{Accounts, Place, Problems, Rejection, Requester, Rights};
 use crate::Error;
 
 /// The star codes that switch night service on and off.
@@ -77,8 +78,8 @@ impl Accounts {
             users: self.all_of(&Rights::All, account, kind("users")?).await?.into_keys().collect(),
             is_german: language
                 .as_deref()
-                .unwrap_or(text_in(&fields, "language"))
-                .starts_with("de"),
+                .or(Account::new(account, &fields).settings().language())
+                .is_some_and(|tag| tag.starts_with("de")),
         };
         let mut draft = Draft::new(self, requester, account);
         let written = company.write(&mut draft).await;

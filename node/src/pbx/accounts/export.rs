@@ -1,17 +1,18 @@
 //! Exports an account, and imports one from an export or from Kazoo's CouchDB.
 
 use fipple_crdt::{Edit, Entry, Write};
+use fipple_model::{CouchDocument, Document, Principal};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::audit::AUDIT_DOCUMENT;
 use super::collections::{LIST_BATCH_ROWS, Place};
-use super::credentials::{KEY_PRINTS, LOGIN, PLAIN_USERNAME, PRINTS, set_plain};
+use super::credentials::{KEY_PRINTS, LOGIN, PRINTS, set_plain_username};
 use super::numbers::{MAY_ADD, emergency_numbers, is_number};
 use super::sessions::SESSIONS;
 use super::types::{ACCOUNT, API_KEY, CALLFLOW, NUMBER, TYPES, USER};
 use super::validation::{correct, validate};
-use super::{Accounts, PRIVATE, Rejection, Requester, is_id, text_in};
+use super::{Accounts, PRIVATE, Rejection, Requester, is_id};
 use crate::Error;
 use crate::pbx::emergency_numbers;
 use crate::store::documents::{HIDDEN, PAYMENT_DOCUMENT, TYPE_INDEX, database_of, redacted};
@@ -96,7 +97,7 @@ impl Accounts {
         let (deleted, documents): (Vec<_>, Vec<_>) =
             documents.into_iter().partition(is_deleted_in_kazoo);
         let deleted = deleted.iter().map(|document| Imported {
-            id: document["_id"].as_str().unwrap_or_default().to_owned(),
+            id: CouchDocument::of(document).id().unwrap_or_default().to_owned(),
             outcome: "skipped",
             note: None,
         });
@@ -147,7 +148,7 @@ impl Accounts {
         }
         let present = self.documents().get(&database, id).await?.map(|entry| entry.fields());
         self.index(account, id, present.as_ref(), &mut fields).await?;
-        let kind = TYPES.iter().find(|kind| kind.name == text_in(&fields, TYPE_INDEX));
+        let kind = TYPES.iter().find(|kind| kind.name == Document(&fields).kind());
         if let Some(kind) = kind {
             correct(kind.fields, &mut fields);
         }
@@ -158,7 +159,7 @@ impl Accounts {
             _ => None,
         };
         // Better an extension that nobody reaches than a lost call flow.
-        let unreachable = (text_in(&fields, TYPE_INDEX) == CALLFLOW)
+        let unreachable = (Document(&fields).kind() == CALLFLOW)
             .then(|| emergency_numbers(&Map::new(), &fields, country))
             .flatten();
         let problems: Vec<_> =
@@ -185,20 +186,19 @@ impl Accounts {
         present: Option<&Map<String, Value>>,
         fields: &mut Map<String, Value>,
     ) -> Result<(), Error> {
-        match text_in(fields, TYPE_INDEX) {
+        match Document(fields).kind() {
             ACCOUNT => return self.complete(account, ACCOUNT, present, fields).await,
             NUMBER if is_number(id) => drop(fields.insert("pvt_number".into(), id.into())),
             USER => {
-                set_plain(fields, "username", PLAIN_USERNAME);
-                let secret = fields.get(LOGIN).and_then(|login| login["secret"].as_str());
+                set_plain_username(fields);
+                let secret = Principal(fields).digests();
                 if let Some(secret) = secret.filter(|secret| *secret != HIDDEN).map(str::to_owned) {
                     let digests: Vec<_> = secret.split(' ').collect();
                     return self.set_login(account, fields, &digests).await;
                 }
             }
             API_KEY => {
-                let key =
-                    Some(text_in(fields, API_KEY)).filter(|key| !key.is_empty() && *key != HIDDEN);
+                let key = Principal(fields).api_key().filter(|key| *key != HIDDEN);
                 if let Some(key) = key.map(str::to_owned) {
                     return self.set_key(fields, &key).await;
                 }
@@ -267,12 +267,13 @@ fn read(document: Value) -> Vec<(String, Map<String, Value>)> {
 
 /// Whether a document from Kazoo's CouchDB was deleted there. Kazoo only marks it.
 fn is_deleted_in_kazoo(document: &Value) -> bool {
-    document["_id"].is_string() && document["pvt_deleted"] == true
+    let document = CouchDocument::of(document);
+    document.id().is_some() && document.is_deleted()
 }
 
 /// Converts a document from Kazoo's CouchDB. Password digests and API keys stay valid.
 fn from_couchdb(mut document: Map<String, Value>) -> Vec<(String, Map<String, Value>)> {
-    let id = text_in(&document, "_id").to_owned();
+    let id = CouchDocument(&document).id().unwrap_or_default().to_owned();
     if id.is_empty() || id.starts_with("_design/") {
         return Vec::new();
     }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::operators::operator_name;
 use super::passwords::check_password;
-use super::{Accounts, Rejection, text_in};
+use super::{Accounts, Rejection};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::base::passwords;
@@ -54,8 +54,8 @@ impl Accounts {
         let entry = self.documents().get(OPERATORS_DATABASE, INVITATION).await?;
         let entry = entry.filter(|entry| {
             let fields = entry.fields();
-            text_in(&fields, "digest") == digest_of(code)
-                && fields.get("expires_ms").and_then(|ms| ms.as_u64()) > Some(now_ms)
+            let invitation = fipple_model::Invitation(&fields);
+            invitation.digest() == digest_of(code) && invitation.expires_ms() > now_ms
         });
         let expected = Some(entry.ok_or(Rejection::WrongCredentials)?.revision);
         let hash = self.hash_of(password).await?;

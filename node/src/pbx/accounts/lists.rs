@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fipple_model::is_enabled;
+use fipple_model::{Account, Callflow, Device, Group, Media, Step, Webhook, is_enabled};
 use serde_json::{Map, Value, json};
 
 use super::types::{ACCOUNT, RATEDECK, Type, USER};
@@ -23,52 +23,45 @@ pub(super) fn summary(kind: &Type, id: &str, mut fields: Map<String, Value>) -> 
 
 /// What Kazoo computes for its lists. Monster UI relies on it.
 fn computed(kind: &str, fields: &Map<String, Value>) -> Value {
-    let field = |name: &str| fields.get(name).cloned();
+    let device = Device::new("", fields);
     match kind {
-        ACCOUNT => json!({ "tree": field("pvt_tree").unwrap_or_else(|| json!([])) }),
+        ACCOUNT => json!({ "tree": Vec::from_iter(Account::new("", fields).ancestors()) }),
         USER => json!({ "features": features(fields) }),
         "device" => json!({
-            "device_type": field("device_type").unwrap_or_else(|| "sip_device".into()),
-            "mac_address": field("mac_address").unwrap_or_else(|| "".into()),
-            "username": fields.get("sip").and_then(|sip| sip.get("username")),
+            "device_type": device.device_type(),
+            "mac_address": device.mac_address().unwrap_or_default(),
+            "username": device.sip_username(),
         }),
         "callflow" => {
-            let mut modules = BTreeSet::new();
-            fields.get("flow").into_iter().for_each(|flow| collect_modules(flow, &mut modules));
+            let (callflow, mut modules) = (Callflow(fields), BTreeSet::new());
+            collect_modules(callflow.first_step().unwrap_or_default(), &mut modules);
             json!({
-                "featurecode": field("featurecode").unwrap_or(false.into()),
+                "featurecode": callflow.feature_code().unwrap_or(&Value::Bool(false)),
                 "modules": modules,
             })
         }
         "group" => {
-            let members = fields.get("endpoints").and_then(Value::as_object).map_or(0, Map::len);
+            let members = Group(fields).members().keys().count();
             json!({ "endpoints": members, "features": features(fields) })
         }
-        "media" => json!({ "is_prompt": fields.contains_key("prompt_id") }),
+        "media" => json!({ "is_prompt": Media(fields).prompt_id().is_some() }),
         RATEDECK => Stored::shown(fields),
         "webhook" => {
-            json!({ "disable_reason": field("last_problem").filter(|_| !is_enabled(fields)) })
+            let reason = Webhook(fields).last_problem().filter(|_| !is_enabled(fields));
+            json!({ "disable_reason": reason })
         }
         _ => Value::Null,
     }
 }
 
-fn collect_modules<'a>(step: &'a Value, modules: &mut BTreeSet<&'a str>) {
-    modules.extend(step.get("module").and_then(Value::as_str));
-    let children = step.get("children").and_then(Value::as_object).into_iter().flatten();
-    children.for_each(|(_, child)| collect_modules(child, modules));
+fn collect_modules<'a>(step: Step<'a>, modules: &mut BTreeSet<&'a str>) {
+    modules.extend(Some(step.module()).filter(|module| !module.is_empty()));
+    step.children().for_each(|(_, child)| collect_modules(child, modules));
 }
 
 /// The features that are set up for a user or a group.
 fn features(fields: &Map<String, Value>) -> Vec<&'static str> {
-    let is_filled = |name: &str| match fields.get(name) {
-        Some(Value::Object(settings)) => {
-            let enabled = settings.get("enabled");
-            !settings.is_empty() && enabled.is_none_or(|enabled| *enabled == true)
-        }
-        Some(value) => *value == true,
-        None => false,
-    };
+    let is_filled = |name: &str| fipple_model::Document(fields).has_feature(name);
     let all = [
         ("call_forward", "call_forward"),
         ("call_recording", "call_recording"),

@@ -59,7 +59,6 @@ mod tests;
 use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, Mutex};
 
-use fipple_callflow::engine::text as text_in;
 use fipple_crdt::Entry;
 use fipple_protocol::NodeId;
 

@@ -1,14 +1,15 @@
 //! Phone numbers in requests: how people write them, and who may add them.
 
 use fipple_callflow::number::normalized;
+use fipple_model::{Account, Callflow, Document, PhoneNumber};
 use serde_json::{Map, Value, json};
 
 use super::collections::LIST_BATCH_ROWS;
 use super::types::CALLFLOW;
-use super::{Accounts, Caller, Place, Problems, Rejection, Requester, Rights, Shown, text_in};
+use super::{Accounts, Caller, Place, Problems, Rejection, Requester, Rights, Shown};
 use crate::Error;
 use crate::pbx::emergency_numbers;
-use crate::store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
+use crate::store::documents::{ACCOUNT_DATABASE, database_of};
 
 /// The field of an account that says whether its admins may add any phone number. Only someone
 /// above the account can change it.
@@ -49,13 +50,9 @@ pub(super) fn emergency_numbers(
     after: &Map<String, Value>,
     country: &str,
 ) -> Option<Problems> {
-    let list = |fields: &Map<String, Value>| {
-        fields.get(NUMBERS).and_then(Value::as_array).cloned().unwrap_or_default()
-    };
-    let had = list(before);
-    let new = list(after).into_iter().filter(|number| !had.contains(number));
-    { new }.find_map(|number| {
-        let why = emergency_numbers::refusal(number.as_str()?, country)?;
+    let mut new = Callflow(after).numbers().filter(|number| !Callflow(before).has_number(number));
+    new.find_map(|number| {
+        let why = emergency_numbers::refusal(number, country)?;
         Some(Problems::one(NUMBERS, "forbidden", why).caused_by(NUMBERS, "forbidden", number))
     })
 }
@@ -96,7 +93,7 @@ impl Accounts {
     ) -> Result<bool, Error> {
         let Place { account, kind, id } = to;
         let fields = self.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
-        let is_top = fipple_model::Account::new(account, &fields).ancestors().next().is_none();
+        let is_top = Account::new(account, &fields).ancestors().next().is_none();
         let mut has_trunk = false;
         self.each(account, "resource", |_, it| has_trunk |= fipple_model::is_enabled(it)).await?;
         if is_top || has_trunk {
@@ -122,7 +119,7 @@ impl Accounts {
             return Ok(None);
         }
         let entry = self.documents().get(&database_of(account), number).await?;
-        Ok(entry.map(|it| (account.to_owned(), is_provisional(&it.fields()))))
+        Ok(entry.map(|it| (account.to_owned(), PhoneNumber(&it.fields()).is_provisional())))
     }
 
     /// Moves a number here from another account that the caller may work in. Does nothing if there
@@ -173,7 +170,7 @@ impl Accounts {
             .documents()
             .find_entries(&database_of(account), NUMBER_INDEX, number, None, LIST_BATCH_ROWS)
             .await?;
-        Ok(found.iter().any(|entry| text_in(&entry.fields(), TYPE_INDEX) == CALLFLOW))
+        Ok(found.iter().any(|entry| Document(&entry.fields()).kind() == CALLFLOW))
     }
 
     /// The country of an account, such as `US`.
@@ -249,7 +246,7 @@ impl Accounts {
         }
         let present = self.documents().get(database, document).await.ok().flatten();
         let present = present.map(|entry| entry.fields()).unwrap_or_default();
-        let kind = [fields, &present].map(|fields| text_in(fields, TYPE_INDEX));
+        let kind = [fields, &present].map(|fields| Document(fields).kind());
         let kind = kind.into_iter().find(|kind| !kind.is_empty()).unwrap_or_default();
         self.check_new_numbers(account, kind, &present, fields).await
     }
@@ -279,12 +276,8 @@ impl Accounts {
     }
 }
 
-pub(super) fn is_provisional(number: &Map<String, Value>) -> bool {
-    number.get(PROVISIONAL) == Some(&Value::Bool(true))
-}
-
 fn may_add(account: &Map<String, Value>) -> bool {
-    account.get(MAY_ADD) == Some(&Value::Bool(true))
+    Account::new("", account).may_add_numbers()
 }
 
 #[cfg(test)]

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use fipple_callflow::number::normalized;
-use fipple_model::fields::{object, text, texts};
-use fipple_model::{Account, Fields, Limits, Trunk};
+use fipple_model::{Account, Callflow, ClickToCall, Fields, Limits, Step, Trunk, User};
 
 use super::Accounts;
 use super::reviews::Named;
@@ -50,10 +49,11 @@ impl Accounts {
     async fn presented_numbers(&self, account: Account<'_>) -> Result<BTreeSet<String>, Error> {
         let mut numbers = BTreeSet::new();
         let mut add = |_: &str, fields: &Fields| {
-            let external = object(fields, "caller_id").and_then(|ids| object(ids, "external"));
-            numbers.extend(external.map(|id| text(id, "number").to_owned()));
-            numbers.insert(text(fields, "caller_id_number").to_owned());
-            if let Some(flow) = object(fields, "flow") {
+            // Each type of document has only one of these.
+            numbers
+                .insert(User::new("", fields).settings().caller_id("external").number.to_owned());
+            numbers.extend(ClickToCall(fields).caller_id_number().map(str::to_owned));
+            if let Some(flow) = Callflow(fields).first_step() {
                 add_rewritten(flow, "", &mut numbers);
             }
         };
@@ -70,7 +70,7 @@ impl Accounts {
         self.each(account, NUMBER, |number, _| numbers.extend([number.to_owned()])).await?;
         if self.suppliers(account).await?.is_empty() {
             self.each(account, CALLFLOW, |_, fields| {
-                numbers.extend(texts(fields, "numbers").map(str::to_owned));
+                numbers.extend(Callflow(fields).numbers().map(str::to_owned));
             })
             .await?;
             self.each(account, "resource", |id, fields| {
@@ -83,14 +83,13 @@ impl Accounts {
 }
 
 /// Adds the numbers that `set_cid` steps pass on to a trunk.
-fn add_rewritten<'a>(step: &'a Fields, mut number: &'a str, numbers: &mut BTreeSet<String>) {
-    match (text(step, "module"), object(step, "data")) {
-        ("set_cid", Some(data)) => number = text(data, "caller_id_number"),
-        ("resources" | "offnet", _) => numbers.extend([number.to_owned()]),
-        _ => {}
+fn add_rewritten<'a>(step: Step<'a>, mut number: &'a str, numbers: &mut BTreeSet<String>) {
+    if step.module() == "set_cid" {
+        number = step.data().caller_id_number();
+    } else if Step::is_trunk_module(step.module()) {
+        numbers.insert(number.to_owned());
     }
-    let children = object(step, "children").into_iter().flatten();
-    for child in children.filter_map(|(_, child)| child.as_object()) {
+    for (_, child) in step.children() {
         add_rewritten(child, number, numbers);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fipple_model::Limits;
 use serde_json::{Map, Value, json};
 
 use super::rate_limits::size_bytes;
@@ -15,7 +16,7 @@ use crate::store::documents::{TYPE_INDEX, database_of};
 pub(super) const LIMITS: &str = "limits";
 
 /// The limit on simultaneous calls that cost money.
-pub(super) const PAID_CALLS: &str = "resource_consuming_calls";
+const PAID_CALLS: &str = "resource_consuming_calls";
 
 /// That limit for new accounts. A stolen password then costs ten calls at a time, and not as many
 /// as the carrier takes. An office with 50 phones rarely has more.
@@ -92,8 +93,7 @@ impl Accounts {
         let Some(kind) = type_of_collection(LIMITS) else { return Ok(BTreeMap::new()) };
         let place = Place { account, kind, id: LIMITS };
         let limits = self.read(&Rights::All, place).await?.data;
-        let all = limits.get("quantities").and_then(Value::as_object).into_iter().flatten();
-        Ok(all.filter_map(|(kind, most)| Some((kind.clone(), most.as_u64()?))).collect())
+        Ok(Limits::of(&limits).quantities().map(|(kind, most)| (kind.to_owned(), most)).collect())
     }
 
     /// Refuses a tenant's new document or file if the disk is nearly full.

@@ -1,14 +1,15 @@
 //! Who may use which price list. The account that has a carrier sells the calls through it, so only
 //! its own lists apply.
 
+use fipple_model::{Document, Limits, Trunk};
 use serde_json::{Map, Value};
 
 use super::quantities::LIMITS;
 use super::rights::Standing;
 use super::types::{RATEDECK, RESOURCE, type_of_collection};
-use super::{Accounts, Caller, Place, Problems, Rejection, Rights, text_in};
+use super::{Accounts, Caller, Place, Problems, Rejection, Rights};
 use crate::Error;
-use crate::pbx::rates::{RATEDECK_ID, SMS_RATEDECK_ID, Stored, takes_calls};
+use crate::pbx::rates::{RATEDECK_ID, SMS_RATEDECK_ID, Stored};
 use crate::store::documents::{TYPE_INDEX, database_of};
 
 impl Accounts {
@@ -20,9 +21,13 @@ impl Accounts {
         before: &Map<String, Value>,
         after: &Map<String, Value>,
     ) -> Result<(), Error> {
-        for field in [RATEDECK_ID, SMS_RATEDECK_ID] {
-            let id = text_in(after, field);
-            if !id.is_empty() && id != text_in(before, field) {
+        // A trunk names its deck in the same field as an account's limits.
+        let (before, after) = (Limits(before), Limits(after));
+        for (field, old, new) in [
+            (RATEDECK_ID, before.ratedeck_id(), after.ratedeck_id()),
+            (SMS_RATEDECK_ID, before.sms_ratedeck_id(), after.sms_ratedeck_id()),
+        ] {
+            if let Some(id) = new.filter(|_| new != old) {
                 self.check_list(caller, place, field, id).await?;
             }
         }
@@ -44,7 +49,7 @@ impl Accounts {
         for owner in owners {
             let found = self.documents().get(&database_of(&owner), id).await?;
             let fields = found.map(|entry| entry.fields()).unwrap_or_default();
-            if text_in(&fields, TYPE_INDEX) == RATEDECK
+            if Document(&fields).kind() == RATEDECK
                 && Stored::of(&fields).is_some()
                 && self.rights(caller, &owner).await.is_ok_and(|rights| rights == Rights::All)
             {
@@ -76,8 +81,8 @@ impl Accounts {
             let carriers =
                 self.documents().find_all(&database_of(one), TYPE_INDEX, RESOURCE).await?;
             let fits = |carrier: Map<String, Value>| match for_sms {
-                true => carrier.contains_key("smpp"),
-                false => takes_calls(&carrier),
+                true => Trunk::new("", &carrier).smpp().is_some(),
+                false => Trunk::new("", &carrier).takes_calls(),
             };
             if carriers.iter().any(|carrier| fits(carrier.fields())) {
                 return Ok(vec![one.clone()]);
@@ -108,7 +113,9 @@ impl Accounts {
         let mut users = Vec::new();
         for carrier in documents.find_all(&database_of(account), TYPE_INDEX, RESOURCE).await? {
             let fields = carrier.fields();
-            let [name, ratedeck_id] = ["name", RATEDECK_ID].map(|at| text_in(&fields, at).into());
+            let trunk = Trunk::new(&carrier.document, &fields);
+            let [name, ratedeck_id] =
+                [trunk.name(), trunk.ratedeck_id().unwrap_or_default()].map(str::to_owned);
             let (id, sms_ratedeck_id) = (carrier.document.clone(), String::new());
             users.push(User { kind: "carrier", id, name, ratedeck_id, sms_ratedeck_id });
         }
@@ -116,8 +123,8 @@ impl Accounts {
             let Some(entry) = self.account(&id).await? else { continue };
             let limits = documents.get(&database_of(&id), LIMITS).await?;
             let limits = limits.map(|limits| limits.fields()).unwrap_or_default();
-            let [ratedeck_id, sms_ratedeck_id] =
-                [RATEDECK_ID, SMS_RATEDECK_ID].map(|at| text_in(&limits, at).into());
+            let ids = [Limits(&limits).ratedeck_id(), Limits(&limits).sms_ratedeck_id()];
+            let [ratedeck_id, sms_ratedeck_id] = ids.map(|id| id.unwrap_or_default().to_owned());
             let name = Standing::of(&entry).name;
             users.push(User { kind: "account", id, name, ratedeck_id, sms_ratedeck_id });
         }

@@ -1,18 +1,21 @@
 //! Lists an account's call recordings, newest first.
 
+use fipple_model::Recording;
 use serde_json::{Map, Value};
 
 use super::collections::{LIST_BATCH_ROWS, LIST_SCANNED_MAX, show};
 use super::filters::{CREATED, Filter};
 use super::lists::summary;
 use super::types::Type;
-use super::{Accounts, Page, Place, Query, Rights, text_in};
+use super::{Accounts, Page, Place, Query, Rights};
 use crate::Error;
 use crate::store::documents::database_of;
 use crate::store::documents::recordings::Position;
 
 /// The fields that the parameter `text` searches.
-const SEARCHED: [&str; 3] = ["caller_name", "caller_number", "dialled_number"];
+fn searched(recording: Recording<'_>) -> [&str; 3] {
+    [recording.caller_name(), recording.caller_number(), recording.dialed_number()]
+}
 
 /// The filters that the store's orders can answer without reading other documents.
 struct Bounds<'a> {
@@ -75,9 +78,9 @@ impl Accounts {
                 let is_wanted = rights.covers(kind.name, id, &fields)
                     && query.admits(&fields)
                     && also(&fields)
-                    && SEARCHED
+                    && searched(Recording(&fields))
                         .iter()
-                        .any(|it| text_in(&fields, it).to_lowercase().contains(&text));
+                        .any(|it| it.to_lowercase().contains(&text));
                 if (is_wanted && entries.len() == query.page_size) || scanned == LIST_SCANNED_MAX {
                     return Ok(Page { entries, next_start_key: Some(position.to_string()) });
                 }

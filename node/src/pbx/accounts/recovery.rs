@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 
 use fipple_crdt::{Edit, Write};
-use fipple_model::is_enabled;
+use fipple_model::{Document, PasswordReset, User, is_enabled};
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::rate_limits::source;
 use super::types::USER;
-use super::{Accounts, GREGORIAN_S, Login, Rejection, UserLogin, is_id, text_in};
+use super::{Accounts, GREGORIAN_S, Login, Rejection, UserLogin, is_id};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::store::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
@@ -63,9 +63,9 @@ impl Accounts {
         let found = documents.find_entries(&database, "plain_username", &username, None, 1).await?;
         let Some(user) = found.first() else { return Ok(false) };
         let fields = user.fields();
-        if text_in(&fields, TYPE_INDEX) != USER
+        if Document(&fields).kind() != USER
             || !is_enabled(&fields)
-            || text_in(&fields, "email").is_empty()
+            || User::new("", &fields).email().is_none()
         {
             return Ok(false);
         }
@@ -91,7 +91,9 @@ impl Accounts {
         let links: BTreeMap<String, u64> = links
             .await?
             .iter()
-            .map(|entry| (entry.document.clone(), expiry(&entry.fields())))
+            .map(|entry| {
+                (entry.document.clone(), PasswordReset(&entry.fields()).expires_s().unwrap_or(0))
+            })
             .collect();
         if links.len() == LINKS_MAX && links.values().all(|until_s| *until_s > now_s) {
             return Err(Rejection::TooManyRequests.into());
@@ -133,21 +135,18 @@ impl Accounts {
         let fields = found.map(|entry| entry.fields()).unwrap_or_default();
         let now_s = self.now_ms()? / 1_000;
         // A stolen edge could leave a link behind that never expires.
-        let is_valid = (now_s + 1..=now_s + VALID_S).contains(&expiry(&fields));
-        if !is_valid || text_in(&fields, TYPE_INDEX) != RECOVERY {
+        let is_valid = (now_s + 1..=now_s + VALID_S)
+            .contains(&PasswordReset(&fields).expires_s().unwrap_or(0));
+        if !is_valid || Document(&fields).kind() != RECOVERY {
             return Err(Rejection::WrongCredentials.into());
         }
         attempt.forgive();
         self.documents().write(Write::new(database.clone(), document, Edit::Delete)).await?;
-        let user = text_in(&fields, "user");
+        let user = PasswordReset(&fields).user_id();
         let change = Map::from_iter([("require_password_update".to_owned(), true.into())]);
         self.documents().write(Write::new(database, user, Edit::Patch(change))).await?;
         self.log_in_as(account, user).await
     }
-}
-
-fn expiry(fields: &Map<String, Value>) -> u64 {
-    fields.get("expires_s").and_then(Value::as_u64).unwrap_or_default()
 }
 
 /// The ID of the document for a link. It does not reveal the secret.

@@ -8,18 +8,17 @@ use std::fmt;
 use std::sync::MutexGuard;
 
 use fipple_callflow::number::emergency_numbers;
-use fipple_callflow::user_of;
-use fipple_model::is_enabled;
+use fipple_model::{Account, Device, Fields, Party, is_enabled};
 use serde_json::{Map, Value};
 
+use super::Accounts;
 use super::collections::LIST_BATCH_ROWS;
 use super::outbound_review::OutboundReview;
-use super::quantities::{LIMITS, PAID_CALLS};
-use super::{Accounts, text_in};
+use super::quantities::LIMITS;
 use crate::Error;
 use crate::net::Locked;
 use crate::pbx::emergency_numbers;
-use crate::pbx::location::{callback_number, is_callable};
+use crate::pbx::location::is_callable;
 use crate::store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 
 /// How many accounts, phones or extensions a finding names. The rest is counted.
@@ -100,32 +99,6 @@ pub(super) struct Reviews {
     known: BTreeMap<String, (String, Review)>,
     /// The suspended accounts that have phones.
     suspended: BTreeSet<String>,
-}
-
-/// What phones inherit from their user or account.
-#[derive(Clone, Default)]
-struct Shown {
-    external: bool,
-    gateway: String,
-}
-
-impl Shown {
-    fn of(fields: &Map<String, Value>, country: &str) -> Self {
-        let has_number = |which: &str| {
-            let number =
-                fields.get("caller_id").and_then(|id| id.get(which)?.get("number")?.as_str());
-            is_callable(number.unwrap_or_default(), country)
-        };
-        Self {
-            external: has_number("external"),
-            gateway: text_in(fields, "pvt_emergency_gateway").to_owned(),
-        }
-    }
-
-    fn or(&self, above: &Self) -> Self {
-        let gateway = if self.gateway.is_empty() { &above.gateway } else { &self.gateway };
-        Self { external: self.external || above.external, gateway: gateway.clone() }
-    }
 }
 
 impl Accounts {
@@ -259,7 +232,7 @@ impl Accounts {
         let limits = self.documents().get(&database_of(id), LIMITS).await?;
         let limits = limits.map(|entry| entry.fields()).unwrap_or_default();
         review.outbound = self.review_outbound(id, &fields, &limits).await?;
-        if limits.get(PAID_CALLS).and_then(Value::as_u64).is_none() {
+        if review.outbound.concurrent_calls.is_none() {
             review.unlimited.add(String::new);
         }
         if !fipple_callflow::number::has_emergency_numbers(&country) {
@@ -275,36 +248,30 @@ impl Accounts {
                 review.emergency_extensions.add(|| format!("{number} in {range}"));
             }
         }
-        let (account, account_fields) = (Shown::of(&fields, &country), &fields);
-        let mut users = BTreeMap::new();
+        let (account, mut users) = (Account::new(id, &fields), BTreeMap::new());
+        // Kept as text: parsed, the users of a large account would take several times the memory.
         self.each(id, "user", |user, fields| {
-            let caller_id = fields.get("caller_id").map(|it| ("caller_id".to_owned(), it.clone()));
-            let caller_id: Map<_, _> = caller_id.into_iter().collect();
-            users.insert(user.to_owned(), (Shown::of(fields, &country), caller_id));
+            users.insert(user.to_owned(), Value::Object(fields.clone()).to_string());
         })
         .await?;
-        self.each(id, "device", |_, fields| {
-            let sip = fields.get("sip").and_then(|sip| sip.get("username")?.as_str());
-            let login = sip.unwrap_or_default();
-            if login.is_empty() || !is_enabled(fields) {
-                return;
-            }
+        self.each(id, "device", |id, fields| {
+            let device = Device::new(id, fields);
+            let Some(login) = device.sip_username().filter(|_| is_enabled(fields)) else { return };
             review.phones += 1;
-            let own = Shown::of(fields, &country);
-            let user = users.get(user_of(fields));
-            let shown = user.map(|(user, _)| own.or(user)).unwrap_or(own).or(&account);
-            let callback = callback_number(fields, user.map(|(_, user)| user), account_fields);
-            if !callback.is_some_and(|number| is_callable(&number, &country)) {
+            let user: Option<Fields> =
+                device.user_id().and_then(|id| serde_json::from_str(users.get(id)?).ok());
+            let party = Party::of(fields, user.as_ref(), account.fields);
+            if !party.callback_number().is_some_and(|number| is_callable(number, &country)) {
                 review.without_number.add(|| login.to_owned());
-            } else if !shown.external {
+            } else if !is_callable(party.caller_id("external").number, &country) {
                 review.without_external.add(|| login.to_owned());
             }
-            if !shown.gateway.is_empty() {
-                *review.gateways.entry(shown.gateway).or_default() += 1;
+            if let Some(gateway) = party.emergency_gateway() {
+                *review.gateways.entry(gateway.to_owned()).or_default() += 1;
             }
         })
         .await?;
-        Ok(Some((text_in(&fields, "name").to_owned(), review)))
+        Ok(Some((account.name().to_owned(), review)))
     }
 
     /// Looks at each document of a kind, a few at a time so that nobody else waits for the disk.

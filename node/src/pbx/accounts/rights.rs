@@ -5,12 +5,12 @@
 //! belongs to them. For everyone else, an account that exists looks like one that does not.
 
 use fipple_crdt::Entry;
-use serde::Deserialize;
+use fipple_model::{Account, Document, Principal};
 use serde_json::{Map, Value};
 
 use super::numbers::MAY_ADD;
 use super::types::{ACCOUNT, RATE, USER, WHITELABEL};
-use super::{Accounts, Place, Rejection, Session, text_in};
+use super::{Accounts, Place, Rejection, Session};
 use crate::Error;
 use crate::base::fair_share::Who;
 
@@ -43,33 +43,25 @@ pub enum Rights {
 }
 
 /// The fields of an account's document that matter for rights.
-#[derive(Deserialize)]
 pub(super) struct Standing {
     /// The accounts above it, starting at the top.
-    #[serde(default)]
     pub(super) pvt_tree: Vec<String>,
-    #[serde(default = "yes")]
     pub(super) enabled: bool,
     /// When it was last enabled again, in Unix seconds. Earlier sessions have ended.
-    #[serde(default)]
     pub(super) pvt_enabled_at: u64,
-    #[serde(default)]
     pub(super) name: String,
 }
 
-const fn yes() -> bool {
-    true
-}
-
 impl Standing {
-    /// Parses only the fields that it needs.
-    pub(super) fn of(account: &Entry) -> Self {
-        serde_json::from_str(&account.json).unwrap_or(Self {
-            pvt_tree: Vec::new(),
-            enabled: false,
-            pvt_enabled_at: 0,
-            name: String::new(),
-        })
+    pub(super) fn of(entry: &Entry) -> Self {
+        let fields = entry.fields();
+        let (account, principal) = (Account::new(&entry.document, &fields), Principal(&fields));
+        Self {
+            pvt_tree: account.ancestors().map(str::to_owned).collect(),
+            enabled: principal.allows_logins(),
+            pvt_enabled_at: principal.enabled_at_s(),
+            name: account.name().to_owned(),
+        }
     }
 }
 
@@ -165,7 +157,7 @@ impl Rights {
             Self::Own(user) => {
                 (kind == USER && id == user)
                     || kind == ACCOUNT
-                    || text_in(fields, "owner_id") == user
+                    || Document(fields).owner_id() == Some(user)
             }
         }
     }

@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 
 use fipple_crdt::Write;
+use fipple_model::{Document, Fields, Principal, User};
 use ring::hmac;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -90,45 +91,26 @@ pub struct UserLogin {
 /// another account, and must not keep its people out.
 const CLAIMANTS: usize = 4;
 
-/// The fields of a user or API key that matter for sessions.
-#[derive(Deserialize)]
-struct Subject {
-    pvt_type: String,
-    #[serde(default = "yes")]
-    enabled: bool,
-    #[serde(default)]
-    priv_level: String,
-    #[serde(default)]
-    username: String,
-    #[serde(default)]
-    name: String,
-    /// The prints by which a login finds it.
-    #[serde(default, alias = "pvt_key_prints")]
-    pvt_prints: Vec<String>,
-    /// When it was last enabled, in Unix seconds. Sessions that began before have ended.
-    #[serde(default)]
-    pvt_enabled_at: u64,
-}
-
-const fn yes() -> bool {
-    true
-}
+/// The document of a user or API key.
+struct Subject(Fields);
 
 impl Subject {
     fn is_admin(&self) -> bool {
-        self.pvt_type == API_KEY || self.priv_level == "admin"
+        Document(&self.0).kind() == API_KEY || User::new("", &self.0).is_admin()
     }
 
     fn may_log_in(&self) -> bool {
-        self.enabled
-            && !self.pvt_prints.is_empty()
-            && [USER, API_KEY].contains(&self.pvt_type.as_str())
+        let principal = Principal(&self.0);
+        principal.allows_logins()
+            && principal.prints().next().is_some()
+            && [USER, API_KEY].contains(&Document(&self.0).kind())
     }
 
     /// What a token's signature covers: the rest of the token, the password or key, and a
     /// salt that no revoked node knows.
     fn signed(&self, head: &str, salt: &str) -> Vec<u8> {
-        format!("{head}\n{}{salt}", self.pvt_prints.join(" ")).into_bytes()
+        let prints: Vec<_> = Principal(&self.0).prints().collect();
+        format!("{head}\n{}{salt}", prints.join(" ")).into_bytes()
     }
 }
 
@@ -360,7 +342,7 @@ impl Accounts {
         let all_until_s = ended.all_of.get(subject).copied().unwrap_or(0).max(ended.all_until_s);
         let began_s = expires_s.saturating_sub(SESSION_SECONDS);
         if expires_s <= all_until_s
-            || began_s < present.pvt_enabled_at.max(standing.pvt_enabled_at)
+            || began_s < Principal(&present.0).enabled_at_s().max(standing.pvt_enabled_at)
             || ended.ended.contains_key(id)
         {
             return Ok(None);
@@ -441,8 +423,7 @@ impl Accounts {
     /// A user or API key, if it may log in.
     async fn subject(&self, account: &str, id: &str) -> Result<Option<Subject>, Error> {
         let entry = self.documents().get(&database_of(account), id).await?;
-        let subject = entry.and_then(|entry| serde_json::from_str::<Subject>(&entry.json).ok());
-        Ok(subject.filter(Subject::may_log_in))
+        Ok(entry.map(|entry| Subject(entry.fields())).filter(Subject::may_log_in))
     }
 }
 
@@ -461,6 +442,7 @@ fn session_of(
     expires_s: u64,
     id: String,
 ) -> Session {
-    let name = if present.username.is_empty() { &present.name } else { &present.username };
-    Session { account, subject, is_admin: present.is_admin(), name: name.clone(), expires_s, id }
+    let name =
+        User::new("", &present.0).username().unwrap_or(Document(&present.0).name()).to_owned();
+    Session { account, subject, is_admin: present.is_admin(), name, expires_s, id }
 }

@@ -1,5 +1,6 @@
 //! The checks of an emergency address that need the account: its sites and its country.
 
+use fipple_model::{Account, Device};
 use serde_json::{Map, Value};
 
 use super::types::ACCOUNT;
@@ -7,10 +8,10 @@ use super::validation::Problems;
 use super::{Accounts, Place, Rejection};
 use crate::Error;
 use crate::pbx::emergency_numbers;
-use crate::pbx::location::{LOCATION, SITES, normalize};
+use crate::pbx::location::{LOCATION, normalize};
 
 fn site_of(fields: &Map<String, Value>) -> Option<&str> {
-    fields.get(LOCATION)?["site"].as_str().filter(|site| !site.is_empty())
+    Device::new("", fields).settings().emergency_location().site()
 }
 
 impl Accounts {
@@ -40,8 +41,8 @@ impl Accounts {
         let Some(site) = site_of(after).filter(|site| site_of(before) != Some(site)) else {
             return Ok(());
         };
-        let sites = self.account(account).await?.and_then(|entry| entry.fields().remove(SITES));
-        if sites.is_some_and(|sites| sites[site].is_object()) {
+        let fields = self.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
+        if Account::new(account, &fields).emergency_sites().get(site).is_some() {
             return Ok(());
         }
         let why = format!("the account has no site {site:?}: add its address first");

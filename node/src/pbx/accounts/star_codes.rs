@@ -1,5 +1,6 @@
 //! The usual star codes, as callflows.
 
+use fipple_model::Callflow;
 use serde_json::{Map, Value, json};
 
 use super::types::type_of_collection;
@@ -122,8 +123,9 @@ impl Accounts {
         let present = self.all_of(&Rights::All, account, kind).await?;
         let mut shown = Vec::new();
         for feature in &FEATURES {
-            let named =
-                present.values().find(|callflow| *label(callflow, "name") == feature.name());
+            let named = present
+                .values()
+                .find(|callflow| Callflow(callflow).feature_name() == Some(&feature.name()));
             let holder = present.iter().find(|(_, callflow)| feature.selected_by(callflow));
             let (mut code, mut state) = (feature.code.to_owned(), "existed");
             let mut fields = feature.callflow();
@@ -147,14 +149,9 @@ impl Accounts {
     }
 }
 
-/// The `name` or the `number` that SmartPBX reads in the callflow of a code.
-fn label<'a>(callflow: &'a Map<String, Value>, part: &str) -> &'a Value {
-    callflow.get("featurecode").map_or(&Value::Null, |label| &label[part])
-}
-
 /// The module and the settings with which a callflow begins.
-fn first_step(callflow: &Map<String, Value>) -> Option<(&Value, &Value)> {
-    callflow.get("flow").map(|flow| (&flow["module"], &flow["data"]))
+fn first_step(callflow: &Map<String, Value>) -> Option<(&str, &Map<String, Value>)> {
+    Callflow(callflow).first_step().map(|step| (step.module(), step.data().0))
 }
 
 impl Feature {
@@ -178,17 +175,16 @@ impl Feature {
 
     /// Whether a callflow of the account has the code.
     fn selected_by(&self, callflow: &Map<String, Value>) -> bool {
-        let all = callflow.get(self.list_name()).and_then(Value::as_array);
-        *label(callflow, "number") == self.parts().0
-            || all.into_iter().flatten().any(|one| one == self.selects)
+        let callflow = Callflow(callflow);
+        let mut all = if self.is_pattern() { callflow.patterns() } else { callflow.numbers() };
+        callflow.feature_number() == Some(self.parts().0) || all.any(|one| one == self.selects)
     }
 
     /// What people dial in an account that has this callflow for it.
     fn code_in(&self, callflow: &Map<String, Value>) -> String {
         let (usual, rest) = self.parts();
-        let patterns = callflow.get("patterns").filter(|patterns| **patterns != json!([]));
-        let number = label(callflow, "number").as_str().unwrap_or(usual);
-        format!("*{number}{}", if patterns.is_some() { rest } else { "" })
+        let number = Callflow(callflow).feature_number().unwrap_or(usual);
+        format!("*{number}{}", if Callflow(callflow).patterns().is_blank() { "" } else { rest })
     }
 
     /// The name by which SmartPBX looks for the code. It adds those that it does not find.

@@ -8,7 +8,7 @@ use super::lists::summary;
 use super::quantities::{LIMITS, limits_of_new};
 use super::rights::Standing;
 use super::types::{TYPES, Type};
-use super::{Accounts, Caller, Query, Rejection, Requester, Rights, text_in};
+use super::{Accounts, Caller, Query, Rejection, Requester, Rights};
 use crate::Error;
 use crate::store::documents::{ACCOUNT_DATABASE, database_of};
 
@@ -120,7 +120,7 @@ impl Accounts {
         let mut entries = Vec::new();
         for above in tree.into_iter().skip_while(is_hidden) {
             if let Some(entry) = self.account(&above).await? {
-                entries.push(json!({ "id": above, "name": text_in(&entry.fields(), "name") }));
+                entries.push(json!({ "id": above, "name": Standing::of(&entry).name }));
             }
         }
         Ok(entries)

@@ -1,9 +1,10 @@
 //! The password in the URL of a webhook, as in `https://pbx:PASSWORD@crm.example/calls`. It is
 //! stored encrypted beside the URL, which has `(secret)` in its place.
 
+use fipple_model::Webhook;
 use serde_json::{Map, Value, json};
 
-use super::{Problems, Rejection, text_in};
+use super::{Problems, Rejection};
 use crate::store::documents::HIDDEN;
 
 /// The field with the password, under `secret`.
@@ -21,7 +22,7 @@ pub(crate) fn split_password(url: &str) -> Option<(&str, &str, &str)> {
 
 /// Hides the password in a webhook. Earlier releases have stored it in the URL.
 pub(super) fn hide(webhook: &mut Map<String, Value>) {
-    if let Some((before, _, after)) = split_password(text_in(webhook, "uri")) {
+    if let Some((before, _, after)) = split_password(Webhook(webhook).uri()) {
         webhook.insert("uri".into(), format!("{before}{HIDDEN}{after}").into());
     }
 }
@@ -34,14 +35,14 @@ pub(super) fn store(
     before: Option<&Map<String, Value>>,
     after: &mut Map<String, Value>,
 ) -> Result<(), Rejection> {
-    let Some(new) = split_password(text_in(after, "uri")) else {
+    let Some(new) = split_password(Webhook(after).uri()) else {
         after.remove(URL_PASSWORD);
         return Ok(());
     };
     let server = |(before, _, after): (&str, &str, &str)| {
         format!("{before}{}", after.split(['/', '?', '#']).next().unwrap_or_default())
     };
-    let old = before.and_then(|before| split_password(text_in(before, "uri")));
+    let old = before.and_then(|before| split_password(Webhook(before).uri()));
     let password = match old.filter(|old| server(*old) == server(new)) {
         _ if new.1 != HIDDEN => new.1,
         Some((_, password, _)) => password,

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use fipple_model::{Account, Device, Document, Trunk};
 use fipple_rest::operator::ZoneAccount;
 use serde::Deserialize;
 
 use super::reviews::Named;
 use super::rights::Standing;
 use super::types::ACCOUNT;
-use super::{Accounts, Below, Query, Rejection, UserLogin, text_in};
+use super::{Accounts, Below, Query, Rejection, UserLogin};
 use crate::Error;
 use crate::pbx::catalog::Switches;
-use crate::pbx::rates::takes_calls;
 use crate::store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
 
 /// Accounts are given by name or ID.
@@ -43,14 +43,17 @@ impl Accounts {
     /// An account's name; its ID if this node does not have it.
     pub(crate) async fn name_or_id(&self, id: &str) -> String {
         let entry = self.account(id).await.ok().flatten();
-        entry.map_or_else(|| id.to_owned(), |entry| text_in(&entry.fields(), "name").to_owned())
+        entry.map_or_else(
+            || id.to_owned(),
+            |entry| Account::new(id, &entry.fields()).name().to_owned(),
+        )
     }
 
     /// The only account that this node has, if there is exactly one.
     pub(crate) async fn only_account(&self) -> Option<String> {
         let page = self.accounts(Below::Everything, &Query::first(1)).await;
         let page = page.ok().filter(|page| page.next_start_key.is_none())?;
-        Some(page.entries.first()?["id"].as_str()?.to_owned())
+        Some(Document::of(page.entries.first()?).id().to_owned())
     }
 
     /// The parent accounts whose trunks and rates an account's outbound calls use.
@@ -60,7 +63,7 @@ impl Accounts {
         loop {
             let database = database_of(suppliers.last().map_or(account, String::as_str));
             let trunks = self.documents().find_all(&database, TYPE_INDEX, "resource").await?;
-            if trunks.iter().any(|trunk| takes_calls(&trunk.fields())) {
+            if trunks.iter().any(|trunk| Trunk::new("", &trunk.fields()).takes_calls()) {
                 return Ok(suppliers);
             }
             let Some(parent) = parents.pop() else { return Ok(Vec::new()) };
@@ -147,11 +150,12 @@ impl Accounts {
         for device in self.documents().find_all(&database_of(account), TYPE_INDEX, "device").await?
         {
             let fields = device.fields();
-            let switch = switches.get(text_in(&fields, "pvt_switch"));
+            let device = Device::new(&device.document, &fields);
+            let switch = device.last_switch().and_then(|name| switches.get(name));
             if switch.is_some_and(|switch| switch.edge.is_some() && switch.zone == zone)
-                && !device.document.starts_with(BROWSER_DEVICE)
+                && !device.id.starts_with(BROWSER_DEVICE)
             {
-                phones.add(|| text_in(&fields, "name").to_owned());
+                phones.add(|| device.name().to_owned());
             }
         }
         if phones.count == 0 {

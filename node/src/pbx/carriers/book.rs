@@ -5,14 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use fipple_callflow::gateway_name;
-use fipple_model::fields::nonempty;
-use fipple_model::{Account, Gateway, Trunk, is_enabled};
+use fipple_model::{Account, Device, Document, Gateway, Party, Trunk, is_enabled};
 use serde_json::{Map, Value};
 
 use super::gateway::networks;
 use crate::Error;
 use crate::pbx::emergency_numbers::country;
-use crate::pbx::location::callback_number;
 use crate::store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
 
 /// The kind of documents that describe carriers.
@@ -45,7 +43,9 @@ impl Tenant {
             ancestors: account.ancestors().map(str::to_owned).collect(),
             country: country(account.fields),
             gateway: account.emergency_gateway().map(str::to_owned),
-            callback: callback_number(&Map::new(), None, account.fields),
+            callback: Party { device: None, user: None, account }
+                .callback_number()
+                .map(str::to_owned),
         }
     }
 }
@@ -126,7 +126,7 @@ impl Book {
     }
 
     fn note_named(&mut self, id: Id, fields: Option<&Map<String, Value>>) {
-        let gateway = fields.and_then(|it| nonempty(it, "pvt_emergency_gateway"));
+        let gateway = fields.and_then(|it| Device::new("", it).settings().emergency_gateway());
         self.changes += u64::from(self.named.remove(&id).as_deref() != gateway);
         self.named.extend(gateway.map(|name| (id, name.to_owned())));
     }
@@ -173,7 +173,7 @@ impl Book {
         if self.scanned.contains(&id.0) {
             self.note_named(id.clone(), fields.as_ref());
         }
-        match fields.filter(|fields| fields.get(TYPE_INDEX).is_some_and(|kind| kind == KIND)) {
+        match fields.filter(|fields| Document(fields).kind() == KIND) {
             Some(fields) => {
                 self.carriers.insert(id, fields);
                 self.changes += 1;

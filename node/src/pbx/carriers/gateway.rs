@@ -7,7 +7,7 @@ use std::fmt::Write;
 use std::net::IpAddr;
 
 use fipple_callflow::gateway_name;
-use fipple_model::is_enabled;
+use fipple_model::Trunk;
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
@@ -120,10 +120,6 @@ impl GatewayProblem {
     }
 }
 
-fn text(value: Option<&Value>) -> &str {
-    value.and_then(Value::as_str).unwrap_or_default().trim()
-}
-
 /// The server's name or address as written in a SIP URI; none if it is neither.
 fn host(text: &str) -> Option<String> {
     let address = text.trim_start_matches('[').trim_end_matches(']').parse();
@@ -155,32 +151,17 @@ fn attribute(value: &str) -> String {
 }
 
 /// Whether the operator has allowed this server for calls without a registration.
-fn is_allowed(carrier: &Map<String, Value>, server: &str) -> bool {
+fn is_allowed(trunk: Trunk<'_>, server: &str) -> bool {
     let address: Option<IpAddr> = server.trim_matches(['[', ']']).parse().ok();
-    trusted(carrier).any(|one| match (address, one.parse::<Network>()) {
+    trunk.trusted_addresses().any(|one| match (address, one.parse::<Network>()) {
         (Some(address), Ok(network)) => network.contains(address),
         _ => host(one).as_deref() == Some(server),
     })
 }
 
-/// Whether this server, `host` or `host:port`, is in [`VERIFIED`].
-pub(super) fn is_verified(carrier: &Map<String, Value>, server: &str) -> bool {
-    carrier.get(VERIFIED).and_then(Value::as_array).is_some_and(|all| all.contains(&server.into()))
-}
-
-/// What the operator has written into the carrier's document.
-fn trusted(carrier: &Map<String, Value>) -> impl Iterator<Item = &str> {
-    carrier.get(ADDRESSES).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str)
-}
-
 /// The networks from which a carrier may send calls without a registration.
 pub(super) fn networks(carrier: &Map<String, Value>) -> impl Iterator<Item = Network> {
-    trusted(carrier).filter_map(|one| one.parse().ok())
-}
-
-/// The settings of a carrier's gateways.
-pub(crate) fn gateways(carrier: &Map<String, Value>) -> impl Iterator<Item = &Value> {
-    carrier.get("gateways").and_then(Value::as_array).into_iter().flatten()
+    Trunk::new("", carrier).trusted_addresses().filter_map(|one| one.parse().ok())
 }
 
 /// A gateway's place: the IDs of the account and the carrier, and its place in the list, from 0.
@@ -205,13 +186,6 @@ impl GatewayPosition<'_> {
     }
 }
 
-/// Whether a gateway registers: if it has a login, unless its settings say otherwise.
-pub(crate) fn registers(settings: &Value) -> bool {
-    let has_login = !text(settings.get("username")).is_empty()
-        && settings.get("password").is_some_and(|password| *password != "" && !password.is_null());
-    settings.get("register").and_then(Value::as_bool).unwrap_or(has_login)
-}
-
 /// Why a switch does not get a gateway; none if it does. Without a password, the one in the
 /// document is not checked, because it may be encrypted.
 pub(crate) fn problem(
@@ -231,20 +205,18 @@ pub(super) fn gateway(
     password: Option<&str>,
     is_emergency: bool,
 ) -> Result<Gateway, GatewayProblem> {
-    let settings = gateways(carrier).nth(place.index).ok_or(GatewayProblem::Disabled)?;
-    if !is_enabled(carrier) || !settings.as_object().is_none_or(is_enabled) {
-        return Err(GatewayProblem::Disabled);
-    }
+    let trunk = Trunk::new(place.carrier, carrier);
+    let settings = trunk.gateways().find(|it| it.index == place.index && it.is_enabled());
+    let settings = settings.ok_or(GatewayProblem::Disabled)?;
     if place.index >= GATEWAYS_MAX {
         return Err(GatewayProblem::TooMany);
     }
     let name = place.name()?;
-    let wrong_server = || GatewayProblem::Server(text(settings.get("server")).to_owned());
-    let server = host(text(settings.get("server"))).ok_or_else(wrong_server)?;
-    let username = text(settings.get("username"));
-    let registers = registers(settings);
-    let sealed = settings.get("password").filter(|password| **password != "");
-    if registers && (username.is_empty() || sealed.is_none()) {
+    let wrong_server = || GatewayProblem::Server(settings.server().trim().to_owned());
+    let server = host(settings.server().trim()).ok_or_else(wrong_server)?;
+    let (username, registers) =
+        (settings.username().unwrap_or_default().trim(), settings.registers());
+    if registers && !settings.has_login() {
         return Err(GatewayProblem::NoLogin);
     }
     let is_safe = |text: &str| !text.contains(|c: char| c.is_control() || ":\"\\".contains(c));
@@ -252,18 +224,13 @@ pub(super) fn gateway(
     if !is_safe(username) || !is_safe(secret) || username.len() + secret.len() > LOGIN_MAX {
         return Err(GatewayProblem::Login);
     }
-    if !registers && !is_allowed(carrier, &server) {
+    if !registers && !is_allowed(trunk, &server) {
         return Err(GatewayProblem::NotAllowed);
     }
-    let port =
-        settings.get("port").and_then(Value::as_u64).filter(|port| (1..=65_535).contains(port));
+    let port = settings.port().filter(|port| (1..=65_535).contains(port));
     let proxy = port.map_or_else(|| server.clone(), |port| format!("{server}:{port}"));
-    let flag = |name| settings.get(name).or_else(|| carrier.get(name)).and_then(Value::as_bool);
-    let domain = [text(settings.get("from_uri_realm")), text(carrier.get("from_uri_realm"))];
-    let domain = domain.into_iter().chain([text(settings.get("realm"))]).find_map(host);
-    // Carriers that know the switch by its address know the caller by his number.
-    let shows_caller = flag("format_from_uri").unwrap_or(!registers);
-    let is_pinged = flag("ping").unwrap_or(true);
+    let domain = settings.realms().map(str::trim).find_map(host);
+    let (shows_caller, is_pinged) = (settings.has_caller_in_from(), settings.is_pinged());
     let params = |logs_in: bool, is_pinged: bool| {
         // The mark depends on their order.
         let all = [
@@ -284,11 +251,11 @@ pub(super) fn gateway(
         ];
         all.into_iter().flatten()
     };
-    let password = (sealed.unwrap_or(&Value::Null), secret);
+    let password = (settings.password().unwrap_or(&Value::Null), secret);
     let probe = (is_pinged && registers)
         .then(|| Box::new(written(&format!("{name}{PROBE}"), params(false, true), password)));
     let gateway = written(&name, params(registers, is_pinged && !registers), password);
-    let standby = (registers && is_verified(carrier, &proxy))
+    let standby = (registers && trunk.is_verified(&proxy))
         .then(|| Box::new(written(&name, params(false, false), password)));
     let passive = params(false, false).collect();
     Ok(Gateway { probe, standby, passive, server: proxy, ..gateway })
@@ -341,6 +308,17 @@ mod tests {
         });
         change.as_object().unwrap().iter().for_each(|(name, one)| settings[name] = one.clone());
         fields(json!({ "gateways": [settings] }))
+    }
+
+    #[test]
+    fn flags_and_numbers_may_be_text() {
+        let of = |change| gateway(&with_login(change), PLACE, Some("x"), false).unwrap();
+        let typed = of(json!({ "port": 5061, "ping": false, "format_from_uri": true }));
+        assert_eq!(
+            of(json!({ "port": "5061", "ping": "false", "format_from_uri": "true" })),
+            typed
+        );
+        assert_eq!(of(json!({ "port": "", "ping": null, "realm": "" })), of(json!({})));
     }
 
     fn params(xml: &str) -> Vec<(&str, &str)> {

@@ -27,6 +27,7 @@ pub(crate) mod trunk;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use fipple_model::Trunk;
 use tokio::sync::{Mutex, watch};
 
 use crate::Error;
@@ -65,7 +66,8 @@ impl Carriers {
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;
         let named = book.carriers().filter_map(|((account, carrier), fields)| {
-            let is_it = fields?.get("name")?.as_str()?.replace(' ', "-").eq_ignore_ascii_case(name);
+            let is_it =
+                Trunk::new(carrier, fields?).name().replace(' ', "-").eq_ignore_ascii_case(name);
             is_it.then(|| fipple_callflow::gateway_name(account, carrier, 0))
         });
         Ok(named.collect())

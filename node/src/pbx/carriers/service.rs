@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_callflow::gateway_name;
+use fipple_model::Trunk;
 use fipple_protocol::peer::Refusal;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
@@ -17,7 +18,7 @@ use super::Carriers;
 use super::addresses::extension;
 use super::book::Id;
 use super::emergency::HAS_SCRIPT;
-use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, gateways, networks};
+use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, networks};
 use super::lifeline::Resolved;
 use super::trunk::is_for;
 use crate::Error;
@@ -186,9 +187,9 @@ impl Carriers {
     ) -> Result<(), Error> {
         let (account, carrier) = id;
         let mut elements = String::new();
-        for (index, settings) in gateways(fields).enumerate() {
-            let mut password = None;
-            if let Some(sealed) = settings.get("password").filter(|sealed| sealed.is_object()) {
+        for settings in Trunk::new(carrier, fields).gateways() {
+            let (index, mut password) = (settings.index, None);
+            if let Some(sealed) = settings.password().filter(|sealed| sealed.is_object()) {
                 let database = database_of(account);
                 password = self.documents.open_secret(&database, sealed).await?;
                 if password.is_none() {
@@ -202,7 +203,8 @@ impl Carriers {
                 (GatewayPosition { account, carrier, index }, emergency.gateways.contains(&name));
             match gateway(fields, place, password, is_emergency) {
                 Ok(mut gateway) => {
-                    let login = (&settings["password"], password.unwrap_or_default());
+                    let login =
+                        (settings.password().unwrap_or(&Value::Null), password.unwrap_or_default());
                     let acl = emergency.resolved.acl(&name, &gateway.server);
                     let lifeline = acl.map(|acl| gateway.lifeline(acl, login));
                     let probe = gateway.probe.take().map(|probe| *probe);

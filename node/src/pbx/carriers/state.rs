@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use fipple_model::Trunk;
 use serde_json::{Map, Value, json};
 
-use super::gateway::{GatewayPosition, gateways, problem, registers};
+use super::gateway::{GatewayPosition, problem};
 use super::trunk::is_for;
 use crate::control::switch::{GatewayState, PROBE, REASONS, states_of_gateways};
 
@@ -66,11 +67,11 @@ pub(crate) fn states_of_carrier(
     switches: &Switches,
 ) -> Vec<Value> {
     let mut states = Vec::new();
-    for (index, settings) in gateways(fields).enumerate() {
+    for settings in Trunk::new(carrier, fields).gateways() {
+        let index = settings.index;
         let gateway = fipple_callflow::gateway_name(account, carrier, index);
-        let port = settings["port"].as_u64().map(|port| format!(":{port}"));
-        let server =
-            settings["server"].as_str().unwrap_or_default().to_owned() + &port.unwrap_or_default();
+        let port = settings.port().map(|port| format!(":{port}"));
+        let server = settings.server().to_owned() + &port.unwrap_or_default();
         let row = |switch: Option<&str>, state: &str, why: Option<String>| {
             json!({
                 "carrier": fields.get("name"),
@@ -94,7 +95,7 @@ pub(crate) fn states_of_carrier(
                     let why = "this switch gets it once the carrier has accepted a registration";
                     ("missing", Some(why.to_owned()))
                 }
-                found => described(found, registers(settings), is_silent),
+                found => described(found, settings.registers(), is_silent),
             };
             states.push(row(Some(switch), state, why));
         }

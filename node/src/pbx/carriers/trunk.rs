@@ -1,9 +1,10 @@
 //! Which switches use a trunk, and which of them register it. Outages do not change this.
 
+use fipple_model::Registration;
 use serde_json::{Map, Value};
 
 use super::Carriers;
-use super::gateway::{GatewayPosition, gateway, gateways, is_verified, registers};
+use super::gateway::{GatewayPosition, gateway};
 use crate::Error;
 use crate::pbx::catalog::{Catalog, Listed, Origin};
 
@@ -40,16 +41,10 @@ impl Trunk {
     }
 }
 
-/// The switches that a carrier is restricted to. Empty if all use it.
-fn named(carrier: &Map<String, Value>) -> Vec<&str> {
-    let named = carrier.get("switches").and_then(Value::as_array);
-    named.into_iter().flatten().filter_map(Value::as_str).collect()
-}
-
 /// Whether a carrier's settings let a switch use it.
 pub(super) fn is_for(switch: &str, carrier: &Map<String, Value>) -> bool {
-    let named = named(carrier);
-    named.is_empty() || named.contains(&switch)
+    let mut named = fipple_model::Trunk::new("", carrier).switches().peekable();
+    named.peek().is_none() || named.any(|name| name == switch)
 }
 
 /// Places a trunk that registers. `order` has the account's switches, best first, and `is_near`
@@ -59,7 +54,8 @@ fn place(
     order: &[&Listed],
     is_near: impl Fn(&Listed) -> bool,
 ) -> Trunk {
-    let is_restricted = !named(carrier).is_empty();
+    let settings = fipple_model::Trunk::new("", carrier);
+    let is_restricted = settings.switches().next().is_some();
     let all: Vec<_> = order.iter().copied().filter(|it| is_for(&it.name, carrier)).collect();
     let first = all.iter().find(|it| is_restricted || is_near(it));
     // A branch cannot tell a dead headquarters from its own broken link to it.
@@ -67,10 +63,10 @@ fn place(
         let is_peer = first.is_some_and(|first| first.edge.is_some() && first.zone == it.zone);
         (is_restricted || is_near(it)) && (it.edge.is_none() || is_peer)
     };
-    let is_active = |it: &Listed| match carrier.get("registration").and_then(Value::as_str) {
+    let is_active = |it: &Listed| match settings.registration() {
         _ if first.is_some_and(|first| first.name == it.name) => true,
-        Some("single") => false,
-        Some("every") => true,
+        Some(Registration::Single) => false,
+        Some(Registration::Every) => true,
         // These have always registered, and nodes of earlier releases may control them.
         _ => is_restricted || it.origin == Origin::Configured,
     };
@@ -108,16 +104,16 @@ fn trunks_of(
     let placed = place(fields, &preference.order(None), |switch| {
         preference.main_zone() == Some(&switch.zone) || for_phones.contains(&switch)
     });
-    let usable = gateways(fields).enumerate().filter_map(|(index, settings)| {
-        let position = GatewayPosition { account, carrier, index };
+    let usable = fipple_model::Trunk::new(carrier, fields).gateways().filter_map(|settings| {
+        let position = GatewayPosition { account, carrier, index: settings.index };
         let gateway = gateway(fields, position, None, false).ok()?;
         Some(Trunk {
             account: account.to_owned(),
             carrier: carrier.to_owned(),
             gateway: gateway.name,
-            is_verified: is_verified(fields, &gateway.server),
+            is_verified: settings.trunk.is_verified(&gateway.server),
             server: gateway.server,
-            active: if registers(settings) { &placed.active } else { &placed.switches }.clone(),
+            active: if settings.registers() { &placed.active } else { &placed.switches }.clone(),
             ..placed.clone()
         })
     });

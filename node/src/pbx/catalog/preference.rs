@@ -6,10 +6,11 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use serde_json::{Map, Value};
+use fipple_model::{Device, User};
 
 use super::{Catalog, Listed, Sip, Switches};
-use crate::store::documents::database_of;
+use crate::Error;
+use crate::store::documents::{Documents, database_of};
 
 /// One account's view of the switches. A `zone` of none stands for its main zone.
 pub(crate) struct Preference {
@@ -113,13 +114,20 @@ impl Preference {
     }
 }
 
-/// The zone that a phone is in: its own `zone`, or else its owner's. None for the main zone.
-pub(crate) fn zone_of_phone<'a>(
-    device: &'a Map<String, Value>,
-    user: Option<&'a Map<String, Value>>,
-) -> Option<&'a str> {
-    let levels = [Some(device), user].into_iter().flatten();
-    levels.filter_map(|fields| fields.get("zone")?.as_str()).find(|zone| !zone.is_empty())
+/// Reads a phone's owner to find its zone: see [`Device::zone`].
+pub(crate) async fn zone_of(
+    documents: &Documents,
+    database: &str,
+    device: Device<'_>,
+) -> Result<Option<String>, Error> {
+    let owner = match device.owner_id() {
+        Some(id) => match documents.get(database, id).await {
+            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => None,
+            found => found?.map(|entry| entry.fields()),
+        },
+        None => None,
+    };
+    Ok(device.zone(owner.as_ref().map(|owner| User::new("", owner))).map(str::to_owned))
 }
 
 /// Whether phones are given a host name or a public address for this switch.

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_crdt::{Claimant, Entry};
+use fipple_model::{Account, Document};
 
 use super::name_of_device;
 use super::realms::Realms;
@@ -75,7 +76,8 @@ impl Book {
             found => found?,
         };
         let fields = entry.map(|entry| entry.fields()).unwrap_or_default();
-        self.realms.set(account, fields.get("realm").and_then(|realm| realm.as_str()));
+        let realm = Account::new(account, &fields).realm();
+        self.realms.set(account, Some(realm).filter(|realm| !realm.is_empty()));
         Ok(())
     }
 
@@ -151,8 +153,7 @@ async fn devices_named(
     {
         let entry = documents.get(&database, &document).await?;
         let is_device = |entry: &Entry| {
-            entry.fields().get(TYPE_INDEX).is_some_and(|kind| kind == "device")
-                && name_of(entry).is_some()
+            Document(&entry.fields()).kind() == "device" && name_of(entry).is_some()
         };
         if entry.is_some_and(|entry| is_device(&entry)) {
             devices.push(document);

@@ -3,9 +3,7 @@
 //! No node stores them. A login says what it is for and when it ends, and its password follows from
 //! that and a key of the account. So no device's password leaves the node.
 
-use fipple_callflow::engine::text;
-use fipple_callflow::number::country_of;
-use fipple_model::is_enabled;
+use fipple_model::{Account, CallButton, Document, Principal, is_enabled};
 use ring::hmac;
 use serde::Serialize;
 use serde_json::Value;
@@ -16,8 +14,8 @@ use super::phone::{a1_hash, shown};
 use super::{Directory, Entry, Found};
 use crate::Error;
 use crate::base::hex::to_hex;
-use crate::pbx::emergency_numbers::is_emergency;
-use crate::store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
+use crate::pbx::emergency_numbers::{country, is_emergency};
+use crate::store::documents::{BROWSER_DEVICE, database_of};
 
 /// A user's login is `web.PERIOD.DEVICE`, and is valid in that period and the next. With so few
 /// names, the switch can cache them for times when no node answers, and a node can flush them.
@@ -28,9 +26,6 @@ const VISIT_S: u64 = 600;
 
 /// The only SIP profile in which visitors can log in: see `deploy/freeswitch/visitors.xml`.
 const VISITORS_PROFILE: &str = "fipple_visitors";
-
-/// How many visitors can call with one button at the same time, unless it says otherwise.
-const BUTTON_CALLS: u64 = 5;
 
 /// What a browser logs in with.
 #[derive(Debug, Serialize)]
@@ -61,8 +56,8 @@ impl Directory {
 
     /// It changes with the passwords of the device and of its user.
     async fn password_of(&self, found: &Found, username: &str) -> Result<String, Error> {
-        let own = found.device_fields.get("sip").map(|sip| &sip["password"]);
-        let users = found.owner.as_ref().and_then(|user| user.get("pvt_login"));
+        let own = found.device().sip_password();
+        let users = found.owner.as_ref().and_then(|user| Principal(user).login());
         let secrets = [own, users].map(|secret| secret.map(Value::to_string).unwrap_or_default());
         self.password(&found.account, &format!("{username} {}", secrets.join(" "))).await
     }
@@ -82,7 +77,7 @@ impl Directory {
             return Ok(None);
         };
         Ok(Some(BrowserLogin {
-            realm: text(&found.account_fields, "realm").to_owned(),
+            realm: found.account().realm().to_owned(),
             password: self.password_of(&found, &username).await?,
             username,
             expires_in_s: 2 * PERIOD_S - now_s % PERIOD_S,
@@ -150,7 +145,7 @@ impl Directory {
         entry.parameters.retain(|(name, _)| *name != "a1-hash");
         entry.parameters.push(("a1-hash", hash));
         let is_ambiguous = self.book.lock().await.realms.is_ambiguous(login.1);
-        Ok(Some((entry, text(&found.account_fields, "realm") == login.1 && !is_ambiguous)))
+        Ok(Some((entry, found.account().realm() == login.1 && !is_ambiguous)))
     }
 
     async fn visit_entry(
@@ -178,29 +173,26 @@ impl Directory {
         let database = database_of(account);
         let read = async |id: &str, kind: &str| {
             let fields = self.documents.get(&database, id).await?.map(|entry| entry.fields());
-            Ok::<_, Error>(fields.filter(|it| text(it, TYPE_INDEX) == kind && is_enabled(it)))
+            Ok::<_, Error>(fields.filter(|it| Document(it).kind() == kind && is_enabled(it)))
         };
         let found = read(account, "account").await?.zip(read(id, "call_button").await?);
         let Some((account, button)) = found else { return Ok(None) };
-        let country = match text(&account, "country") {
-            "" => country_of(text(&account, "timezone")),
-            country => country.to_owned(),
-        };
-        let (named, mut numbers) = (button.get("numbers").and_then(Value::as_array), Vec::new());
-        for number in named.into_iter().flatten().filter_map(Value::as_str) {
+        let (account, button) = (Account::new("", &account), CallButton(&button));
+        let (country, mut numbers) = (country(account.fields), Vec::new());
+        for number in button.numbers() {
             let digits = number.strip_prefix('+').unwrap_or(number);
             let found = self.documents.find_all(&database, NUMBER_INDEX, number).await?;
             if digits.bytes().all(|byte| byte.is_ascii_digit())
                 && !is_emergency(number, &country)
-                && found.iter().any(|entry| text(&entry.fields(), TYPE_INDEX) == "callflow")
+                && found.iter().any(|entry| Document(&entry.fields()).kind() == "callflow")
             {
                 numbers.push(number.to_owned());
             }
         }
         Ok((!numbers.is_empty()).then(|| Button {
-            realm: text(&account, "realm").to_owned(),
-            name: shown(text(&button, "name")),
-            calls: button.get("max_calls").and_then(Value::as_u64).unwrap_or(BUTTON_CALLS),
+            realm: account.realm().to_owned(),
+            name: shown(button.name()),
+            calls: button.concurrent_calls(),
             numbers,
         }))
     }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use fipple_callflow::user_of;
+use fipple_model::Device;
 use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
@@ -214,7 +214,7 @@ impl Directory {
             let Some(last) = page.last() else { return Ok(devices) };
             after = Some(last.document.clone());
             let is_owned = |fields: &serde_json::Map<String, Value>| {
-                owner.is_none_or(|owner| user_of(fields) == owner)
+                owner.is_none_or(|owner| Device::new("", fields).user_id() == Some(owner))
             };
             let owned = page.iter().filter(|device| is_owned(&device.fields()));
             devices.extend(owned.map(|device| device.document.clone()));

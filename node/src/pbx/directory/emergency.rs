@@ -2,7 +2,7 @@
 //! phone, so that they work while no node does.
 
 use fipple_callflow::number::{EmergencyAliases, emergency_numbers};
-use fipple_model::is_enabled;
+use fipple_model::{Document, is_enabled};
 use serde_json::{Map, Value};
 
 use super::guessing::Attempt;
@@ -12,7 +12,7 @@ use crate::Error;
 use crate::pbx::carriers::emergency::standard_test_number;
 use crate::pbx::emergency_callback::EmergencyCaller;
 use crate::pbx::emergency_numbers;
-use crate::store::documents::{TYPE_INDEX, database_of};
+use crate::store::documents::database_of;
 
 /// The index of the numbers of call flows, and how many documents with one of them are looked at: a
 /// blacklist can have the same number.
@@ -106,10 +106,7 @@ impl Directory {
         let database = database_of(account);
         let found =
             self.documents.find_entries(&database, NUMBER_INDEX, number, None, LOOKED_AT).await?;
-        let is_callflow = |fields: Map<String, Value>| {
-            fields.get(TYPE_INDEX).is_some_and(|kind| kind == "callflow")
-        };
-        Ok(found.iter().any(|entry| is_callflow(entry.fields())))
+        Ok(found.iter().any(|entry| Document(&entry.fields()).kind() == "callflow"))
     }
 
     /// Whether a callflow or trunk has or had an emergency number, or a pattern that may include

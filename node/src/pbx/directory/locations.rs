@@ -18,7 +18,7 @@ use super::{Directory, admission, device_of_registration};
 use crate::Error;
 use crate::control::switch::service::{SwitchApi, SwitchService};
 use crate::net::Locked;
-use crate::pbx::catalog::preference::zone_of_phone;
+use crate::pbx::catalog::preference::zone_of;
 use crate::store::documents::database_of;
 
 /// Twice the phones of a large switch. Further ones are noticed when there is room.
@@ -88,9 +88,10 @@ impl Locations {
             found => found?,
         };
         let Some(found) = found else { return Ok(()) };
+        let zone = zone_of(documents, &database_of(account), found.device()).await?;
         let outranks = |other: &str| {
             let preference = routes.catalog.preference(account);
-            let order = preference.order(zone_of_phone(&found.device_fields, found.owner.as_ref()));
+            let order = preference.order(zone.as_deref());
             let first = order.iter().find(|it| it.name == switch || it.name == other);
             first.is_some_and(|it| it.name == switch) || !routes.is_alive(other)
         };

@@ -30,7 +30,7 @@ mod tickets;
 
 use std::sync::Arc;
 
-use fipple_callflow::user_of;
+use fipple_model::{Account, Device};
 use serde_json::{Map, Value};
 use tokio::sync::{Mutex, watch};
 
@@ -104,19 +104,24 @@ impl Entry {
 }
 
 impl Found {
+    fn account(&self) -> Account<'_> {
+        Account::new(&self.account, &self.account_fields)
+    }
+
+    fn device(&self) -> Device<'_> {
+        Device::new(&self.device, &self.device_fields)
+    }
+
     fn phone(&self) -> Phone<'_> {
-        Phone {
-            account: (&self.account, &self.account_fields),
-            owner: self.owner.as_ref(),
-            device: (&self.device, &self.device_fields),
-        }
+        let user = self.owner.as_ref().map(|user| fipple_model::User::new("", user));
+        Phone { account: self.account(), user, device: self.device() }
     }
 
     fn subscriber(&self) -> Option<Subscriber> {
-        let owner = Some(user_of(&self.device_fields)).filter(|user| !user.is_empty())?.to_owned();
+        let owner = self.device().user_id()?.to_owned();
         let (user, realm) = self.login()?;
         let mut addresses = vec![format!("{user}@{realm}")];
-        if self.device_fields.get("mwi_unsolicited_updates") != Some(&Value::Bool(false)) {
+        if self.device().wants_unsolicited_mwi() {
             addresses.extend(registered_name(&self.account, &self.device));
         }
         Some(Subscriber { account: self.account.clone(), owner, addresses })
@@ -124,7 +129,7 @@ impl Found {
 
     /// The username and the realm as the documents have them; none if the device cannot register.
     fn login(&self) -> Option<(&str, &str)> {
-        let realm = self.account_fields.get("realm")?.as_str().filter(|realm| is_name(realm))?;
+        let realm = Some(self.account().realm()).filter(|realm| is_name(realm))?;
         Some((name_of_device(&self.device_fields)?, realm))
     }
 }
@@ -219,7 +224,7 @@ impl Directory {
         elsewhere: Option<Route>,
     ) -> Result<Option<Entry>, Error> {
         let phone = found.phone();
-        let sealed = found.device_fields.get("sip").and_then(|sip| sip.get("password"));
+        let sealed = found.device().sip_password();
         let Some(sealed) = sealed.filter(|_| phone.is_enabled() && found.login().is_some()) else {
             return Ok(None);
         };
@@ -332,9 +337,9 @@ impl Directory {
         else {
             return Ok(None);
         };
-        let owner = match user_of(&device_fields) {
-            "" => None,
-            user => read(user).await?,
+        let owner = match Device::new(device, &device_fields).user_id() {
+            None => None,
+            Some(user) => read(user).await?,
         };
         let (account, device) = (account.to_owned(), device.to_owned());
         Ok(Some(Found { account, account_fields, owner, device, device_fields }))

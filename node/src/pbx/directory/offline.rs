@@ -41,7 +41,7 @@ impl Directory {
                 if is_suspended {
                     entry.suspend();
                 }
-                let is_away = found.device_fields.get("pvt_switch").is_none_or(|it| it != switch);
+                let is_away = found.device().last_switch() != Some(switch);
                 entries.push((user.to_owned(), realm.to_owned(), entry, is_away));
             }
         }

@@ -1,12 +1,11 @@
 //! A phone's directory entry for FreeSWITCH.
 
-use fipple_callflow::{lamp, presence_id, queue_recording};
-use serde_json::{Map, Value};
+use fipple_callflow::{lamp, queue_recording};
+use fipple_model::{Account, Device, Fields, InviteFormat, Party, User};
 
 use super::admission::leg_variables;
 use super::routes::Route;
 use super::tickets::{self, ticket};
-use crate::pbx::location::callback_number;
 
 /// The dialplan context in which the calls of phones begin: see `deploy/freeswitch/phones.xml`.
 const CONTEXT: &str = "fipple_phones";
@@ -22,10 +21,10 @@ const TEXT_MAX_CHARACTERS: usize = 128;
 
 /// A device and the documents that it inherits settings from.
 pub(super) struct Phone<'a> {
-    pub(super) account: (&'a str, &'a Map<String, Value>),
-    /// The user that the device belongs to, if it belongs to one.
-    pub(super) owner: Option<&'a Map<String, Value>>,
-    pub(super) device: (&'a str, &'a Map<String, Value>),
+    pub(super) account: Account<'a>,
+    /// Its current user.
+    pub(super) user: Option<User<'a>>,
+    pub(super) device: Device<'a>,
 }
 
 /// The name under which the switch keeps the registrations of a device. No other device has it. So
@@ -42,23 +41,14 @@ pub(crate) fn device_of_registration(name: &str) -> Option<(&str, &str)> {
 }
 
 /// The username that a device registers with; none if it cannot register.
-pub(super) fn name_of_device(device: &Map<String, Value>) -> Option<&str> {
-    let sip = device.get("sip")?;
-    let logs_in =
-        sip.get("method").and_then(Value::as_str).is_none_or(|method| method == "password");
-    sip.get("username")?.as_str().filter(|name| logs_in && is_name(name) && !name.ends_with('.'))
+pub(super) fn name_of_device(device: &Fields) -> Option<&str> {
+    Device::new("", device).login().filter(|name| is_name(name) && !name.ends_with('.'))
 }
 
 /// Whether a username or realm has only characters that the switch leaves as they are.
 pub(super) fn is_name(text: &str) -> bool {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"+@.-_".contains(&byte);
     !text.is_empty() && text.len() <= 253 && text.bytes().all(fits)
-}
-
-fn text<'a>(fields: &'a Map<String, Value>, path: &[&str]) -> Option<&'a str> {
-    let (first, rest) = path.split_first()?;
-    let value = rest.iter().try_fold(fields.get(*first)?, |value, name| value.get(*name))?;
-    value.as_str().filter(|text| !text.is_empty())
 }
 
 /// A text that people have written, as a value for a channel variable. FreeSWITCH refuses values
@@ -75,22 +65,17 @@ pub(super) fn a1_hash((user, realm): (&str, &str), password: &str) -> String {
 impl Phone<'_> {
     /// Whether the account, the user and the device are all enabled.
     pub(super) fn is_enabled(&self) -> bool {
-        [self.account.1, self.device.1].into_iter().chain(self.owner).all(fipple_model::is_enabled)
+        self.party().is_enabled()
     }
 
-    /// A setting of the device, or else of its user, or else of the account.
-    fn setting(&self, path: &[&str]) -> Option<String> {
-        let levels = [Some(self.device.1), self.owner, Some(self.account.1)];
-        levels.into_iter().flatten().find_map(|fields| text(fields, path)).map(shown)
+    fn party(&self) -> Party<'_> {
+        Party { device: Some(self.device), user: self.user, account: self.account }
     }
 
     /// The networks from which the phone may register, if they are limited. The switch takes what
     /// has no `/` for the name of a list.
     fn networks(&self) -> Option<String> {
-        let lists = [self.device.1, self.account.1].into_iter().find_map(|fields| {
-            fields.get("access_lists")?.get("cidrs")?.as_array().filter(|all| !all.is_empty())
-        });
-        let networks = lists?.iter().filter_map(Value::as_str).map(|network| {
+        let networks = self.party().networks()?.map(|network| {
             let length = if network.contains(':') { "/128" } else { "/32" };
             format!("{network}{}", if network.contains('/') { "" } else { length })
         });
@@ -100,48 +85,38 @@ impl Phone<'_> {
     /// The address that lamps watch, if somebody has chosen one. Otherwise, the switch takes the
     /// phone's own.
     fn lamp(&self) -> Option<String> {
-        presence_id(self.device.1, self.owner)?;
-        lamp(self.device.1, self.owner, text(self.account.1, &["realm"])?)
-    }
-
-    fn needs_encryption(&self) -> bool {
-        let media = self.device.1.get("media");
-        media.is_some_and(|media| media["encryption"]["enforce_security"] == true)
+        self.party().presence_id()?;
+        lamp(self.device.fields, self.user.map(|user| user.fields), self.account.realm())
     }
 
     /// The variables that the phone's calls carry.
     pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
-        let caller = |which, what| self.setting(&["caller_id", which, what]);
-        let owner_name = || {
-            let names = ["first_name", "last_name"].map(|name| text(self.owner?, &[name]));
-            let names: Vec<_> = names.into_iter().flatten().collect();
-            Some(shown(&names.join(" "))).filter(|name| !name.is_empty())
-        };
+        let (party, user) = (self.party(), self.user.map(|user| user.fields));
+        let set = |text: &str| Some(shown(text)).filter(|text| !text.is_empty());
+        let internal = party.caller_id("internal");
+        let user_name = || set(&self.user?.full_name());
         // A phone could write any number into its From header.
-        let number = || name_of_device(self.device.1).map(str::to_owned);
+        let number = || name_of_device(self.device.fields).map(str::to_owned);
         let optional = [
-            ("effective_caller_id_name", caller("internal", "name").or_else(owner_name)),
-            ("effective_caller_id_number", caller("internal", "number").or_else(number)),
-            (
-                "emergency_caller_id_name",
-                caller("emergency", "name").or_else(|| caller("external", "name")),
-            ),
-            (
-                "emergency_caller_id_number",
-                callback_number(self.device.1, self.owner, self.account.1).as_deref().map(shown),
-            ),
+            ("effective_caller_id_name", set(internal.name).or_else(user_name)),
+            ("effective_caller_id_number", set(internal.number).or_else(number)),
+            ("emergency_caller_id_name", set(party.emergency_caller_name())),
+            ("emergency_caller_id_number", party.callback_number().map(shown)),
             (
                 "fipple_emergency_gateway",
-                self.setting(&["pvt_emergency_gateway"]).filter(|name| is_name(name)),
+                party.emergency_gateway().map(shown).filter(|name| is_name(name)),
             ),
-            ("timezone", self.setting(&["timezone"])),
+            ("timezone", party.timezone().map(shown)),
             ("presence_id", self.lamp()),
-            (SECURE_MEDIA, self.needs_encryption().then(|| "mandatory".to_owned())),
-            ("fipple_call_recording", queue_recording(self.device.1, self.owner, self.account.1)),
+            (SECURE_MEDIA, self.device.requires_encryption().then(|| "mandatory".to_owned())),
+            (
+                "fipple_call_recording",
+                queue_recording(self.device.fields, user, self.account.fields),
+            ),
         ];
         let fixed = [
-            ("fipple_account", self.account.0.to_owned()),
-            ("fipple_device", self.device.0.to_owned()),
+            ("fipple_account", self.account.id.to_owned()),
+            ("fipple_device", self.device.id.to_owned()),
             ("user_context", CONTEXT.to_owned()),
             ("force_transfer_context", CONTEXT.to_owned()),
             // mod_voicemail would look for a mailbox of its own each time that the phone registers.
@@ -153,17 +128,17 @@ impl Phone<'_> {
 
     /// How a switch calls the phone: here, or at another switch.
     fn dial_string(&self, elsewhere: Option<Route>, ticket: &str) -> Option<String> {
-        let name = registered_name(self.account.0, self.device.0)?;
+        let name = registered_name(self.account.id, self.device.id)?;
         let lamp = self.lamp().map(|lamp| format!("presence_id={lamp}"));
-        let srtp = self.needs_encryption().then(|| format!("{SECURE_MEDIA}=mandatory"));
+        let srtp = self.device.requires_encryption().then(|| format!("{SECURE_MEDIA}=mandatory"));
         let variables = lamp.iter().cloned().chain(srtp).collect::<Vec<_>>().join(",");
         let here = if variables.is_empty() { variables } else { format!("{{{variables}}}") };
         let Some(route) = elsewhere else {
             return Some(here + &self.addressed(format!("${{sofia_contact(*/{name})}}")));
         };
-        let realm = text(self.account.1, &["realm"]).filter(|realm| is_name(realm));
+        let realm = Some(self.account.realm()).filter(|realm| is_name(realm));
         let mut variables = Vec::from_iter(lamp);
-        variables.extend(leg_variables(name_of_device(self.device.1).zip(realm), ticket));
+        variables.extend(leg_variables(name_of_device(self.device.fields).zip(realm), ticket));
         variables.extend(self.called_number().map(|it| format!("sip_h_X-fipple-number={it}")));
         Some(route.dial_string(&name, &variables.join(","), &here))
     }
@@ -171,10 +146,10 @@ impl Phone<'_> {
     /// What the switch turns into the number that was called, if the device needs it: a telephone
     /// system has many.
     fn called_number(&self) -> Option<String> {
-        let digits = match text(self.device.1, &["sip", "invite_format"])? {
-            "e164" => r"^(\+?[0-9*#]{1,36})$",
-            "1npan" => r"^\+?([0-9*#]{1,36})$",
-            "npan" => r"^(?:\+?1(?=[0-9]{10}$))?\+?([0-9*#]{1,36})$",
+        let digits = match self.device.invite_format() {
+            InviteFormat::E164 => r"^(\+?[0-9*#]{1,36})$",
+            InviteFormat::OneNpan => r"^\+?([0-9*#]{1,36})$",
+            InviteFormat::Npan => r"^(?:\+?1(?=[0-9]{10}$))?\+?([0-9*#]{1,36})$",
             _ => return None,
         };
         Some(format!("${{regex(${{destination_number}}|{digits}|%1|n)}}"))
@@ -196,9 +171,9 @@ impl Phone<'_> {
         password: &str,
         elsewhere: Option<Route>,
     ) -> Option<Vec<(&'static str, String)>> {
-        let name = registered_name(self.account.0, self.device.0)?;
+        let name = registered_name(self.account.id, self.device.id)?;
         let ticket = ticket(&name, password);
-        let seconds = self.device.1.get("sip").and_then(|sip| sip.get("expire_seconds")?.as_u64());
+        let seconds = self.device.expire_seconds();
         let mut parameters = vec![
             // An MD5 hash: it works only while the profile leaves the RFC 8760 algorithms unset.
             ("a1-hash", a1_hash(login, password)),
@@ -216,20 +191,42 @@ impl Phone<'_> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 
-    fn fields(value: Value) -> Map<String, Value> {
+    fn fields(value: Value) -> Fields {
         value.as_object().unwrap().clone()
     }
 
     #[test]
     fn a_phone_that_must_encrypt_does_so_in_both_directions() {
         let device = fields(json!({ "media": { "encryption": { "enforce_security": true } } }));
-        let phone = Phone { account: ("a", &Map::new()), owner: None, device: ("d", &device) };
+        let phone = Phone {
+            account: Account::new("a", fipple_model::no_fields()),
+            user: None,
+            device: Device::new("d", &device),
+        };
         assert!(phone.variables().contains(&(SECURE_MEDIA, "mandatory".to_owned())));
         assert!(phone.dial_string(None, "").unwrap().starts_with("{rtp_secure_media=mandatory}"));
+    }
+
+    #[test]
+    fn flags_and_numbers_may_be_text_and_inherit_is_no_time_zone() {
+        let account = fields(json!({ "timezone": "America/Chicago" }));
+        let device = fields(json!({
+            "timezone": "inherit", "sip": { "expire_seconds": "90" },
+            "media": { "encryption": { "enforce_security": "true" } },
+        }));
+        let phone = Phone {
+            account: Account::new("a", &account),
+            user: None,
+            device: Device::new("d", &device),
+        };
+        assert!(phone.variables().contains(&(SECURE_MEDIA, "mandatory".to_owned())));
+        assert!(phone.variables().contains(&("timezone", "America/Chicago".to_owned())));
+        let parameters = phone.parameters(("101", "acme.example"), "secret", None).unwrap();
+        assert!(parameters.contains(&("sip-force-expires", "90".to_owned())));
     }
 
     #[test]
@@ -243,7 +240,11 @@ mod tests {
             "timezone": "Europe/Berlin", "sip": { "username": "101" },
             "caller_id": { "external": { "name": "" } },
         }));
-        let phone = Phone { account: ("a", &account), owner: Some(&owner), device: ("d", &device) };
+        let phone = Phone {
+            account: Account::new("a", &account),
+            user: Some(User::new("u", &owner)),
+            device: Device::new("d", &device),
+        };
         let variables = phone.variables();
         let value = |name: &str| {
             variables.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str())
@@ -275,8 +276,12 @@ mod tests {
 
     #[test]
     fn the_hash_is_the_one_that_phones_compute() {
-        let empty = Map::new();
-        let phone = Phone { account: ("a", &empty), owner: None, device: ("d", &empty) };
+        let empty = Fields::new();
+        let phone = Phone {
+            account: Account::new("a", &empty),
+            user: None,
+            device: Device::new("d", &empty),
+        };
         // printf '101:acme.example:secret' | md5sum
         let expected = ("a1-hash", "0359e11c19ec37536cf1b00883c9d1ec".to_owned());
         let parameters = phone.parameters(("101", "acme.example"), "secret", None).unwrap();
@@ -284,12 +289,12 @@ mod tests {
         assert!(!parameters.iter().any(|(name, _)| *name == "auth-acl"));
         let lists = json!({ "access_lists": { "cidrs": ["192.0.2.0/24", "198.51.100.7"] } });
         let limited = fields(lists);
-        let phone = Phone { account: ("a", &limited), ..phone };
+        let phone = Phone { account: Account::new("a", &limited), ..phone };
         let parameters = phone.parameters(("101", "acme.example"), "secret", None).unwrap();
         assert!(parameters.contains(&("auth-acl", "192.0.2.0/24,198.51.100.7/32".to_owned())));
         assert!(!parameters.iter().any(|(_, value)| value.contains("secret")));
         let system = fields(json!({ "sip": { "invite_format": "e164" } }));
-        let phone = Phone { device: ("d", &system), ..phone };
+        let phone = Phone { device: Device::new("d", &system), ..phone };
         let expected = r"${regex(${sofia_contact(*/d*a)}|^(.*):[^:@]+(@.*)$|%1:${regex(${destination_number}|^(\+?[0-9*#]{1,36})$|%1|n)}%2)}";
         assert_eq!(phone.dial_string(None, "").as_deref(), Some(expected));
         let far = phone.dial_string("192.0.2.2:5080".parse().ok().map(Route::Direct), "").unwrap();

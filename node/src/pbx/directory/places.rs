@@ -4,6 +4,7 @@
 //! registrations cause no traffic between nodes. A table in memory would not do: a node that starts
 //! while a site is cut off still has to know where the site's phones are.
 
+use fipple_model::Device;
 use serde_json::{Map, Value, json};
 
 /// The switch that rings the phone. Nodes of an earlier release know only this field.
@@ -23,16 +24,6 @@ pub(super) enum Sighting {
     Arrived,
 }
 
-/// In the order in which calls try them.
-pub(crate) fn places(device: &Map<String, Value>) -> Vec<&str> {
-    let all = device.get(ALL).and_then(Value::as_object);
-    let has_left = |switch: &str| all.and_then(|all| all.get(switch)) == Some(&Value::Bool(false));
-    let first = device.get(FIRST).and_then(Value::as_str).filter(|it| !it.is_empty());
-    let others = all.into_iter().flat_map(Map::keys).map(String::as_str);
-    let all = first.into_iter().chain(others.filter(|it| Some(*it) != first));
-    all.filter(|it| !has_left(it)).collect()
-}
-
 /// The patch for a device, if it needs one. A phone that keeps refreshing at two switches belongs
 /// to the one that `outranks` the other.
 pub(super) fn patch(
@@ -41,8 +32,9 @@ pub(super) fn patch(
     sighting: Sighting,
     outranks: impl Fn(&str) -> bool,
 ) -> Option<Value> {
-    let places = places(device);
-    let first = places.first().copied().filter(|it| device.get(FIRST) == Some(&json!(it)));
+    let device = Device::new("", device);
+    let places = device.switches();
+    let first = places.first().copied().filter(|it| device.last_switch() == Some(it));
     let is_listed = places.contains(&switch);
     match sighting {
         Sighting::Left => {
@@ -56,8 +48,8 @@ pub(super) fn patch(
         }
         _ => {
             // A roaming phone must not collect switches. Any that still has it will say so.
-            let known = device.get(ALL).and_then(Value::as_object).into_iter().flat_map(Map::keys);
-            let mut all: Map<_, _> = known.map(|name| (name.clone(), Value::Null)).collect();
+            let known = device.sightings().keys();
+            let mut all: Map<_, _> = known.map(|name| (name.to_owned(), Value::Null)).collect();
             all.extend(first.into_iter().chain([switch]).map(|it| (it.to_owned(), true.into())));
             Some(json!({ FIRST: switch, ALL: all }))
         }
@@ -80,7 +72,7 @@ mod tests {
             device.insert(ALL.into(), all.clone().into());
             writes += 1;
         }
-        (places(&device).concat(), writes)
+        (Device::new("", &device).switches().concat(), writes)
     }
 
     #[test]

@@ -8,10 +8,10 @@ use std::future::pending;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 
+use fipple_model::Device;
 use serde_json::{Map, Value};
 use tokio::sync::watch;
 
-use super::places::places;
 use crate::cluster::{Cluster, MemberState, Members, SwitchLink};
 use crate::pbx::catalog::{Catalog, Listed};
 use crate::pbx::dispatcher::is_alive;
@@ -102,7 +102,7 @@ impl Routes {
         device: &Map<String, Value>,
         is_alive: impl Fn(&str) -> bool,
     ) -> Option<Route> {
-        let mut places = places(device);
+        let mut places = Device::new("", device).switches();
         places.retain(|to| *to == from || self.between(from, to).is_some());
         places.sort_by_cached_key(|to| *to != from && !is_alive(to));
         places.truncate(PLACES_MAX);

@@ -17,15 +17,15 @@ mod waiting;
 
 use std::sync::Arc;
 
-use fipple_callflow::user_of;
 use fipple_crdt::{Edit, Write};
+use fipple_model::{Account, Device, Fields, Party};
 use ring::digest::{SHA256, digest};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::net::Host;
-use crate::pbx::catalog::preference::zone_of_phone;
+use crate::pbx::catalog::preference::zone_of;
 use crate::store::documents::{Documents, PerAccount, database_of};
 use brands::{BOOK, Brand};
 use clock::Clock;
@@ -43,8 +43,6 @@ const KEY_BYTES: usize = 16;
 
 /// How many accounts' [`Office`] is cached. The phones of one site start together.
 const OFFICES_CACHED: usize = 32;
-
-type Fields = Map<String, Value>;
 
 /// Knows the phones and their keys.
 #[derive(Clone)]
@@ -130,8 +128,8 @@ impl Provisioning {
     pub(crate) async fn placement(&self, account: &str, device: &str) -> Result<Placement, Error> {
         let database = database_of(account);
         let device = self.read(&database, device).await?.unwrap_or_default();
-        let account = self.read(&database, account).await?.unwrap_or_default();
-        self.place(&database, account, &device).await
+        let fields = self.read(&database, account).await?.unwrap_or_default();
+        self.place(&database, fields, &device).await
     }
 
     async fn place(
@@ -140,11 +138,9 @@ impl Provisioning {
         account: Fields,
         device: &Fields,
     ) -> Result<Placement, Error> {
-        // Not the user of a hot desk, who may be visiting from another site.
-        let owner = device.get("owner_id").and_then(Value::as_str).unwrap_or_default();
-        let owner = self.read(database, owner).await?;
-        let zone = zone_of_phone(device, owner.as_ref()).map(str::to_owned);
-        Ok(Placement { account, zone, enforces_security: transport::is_enforced(device) })
+        let device = Device::new("", device);
+        let zone = zone_of(&self.documents, database, device).await?;
+        Ok(Placement { account, zone, enforces_security: device.encryption_choice() })
     }
 
     /// The device that a phone with the account's key is, and its own key if it may learn that.
@@ -185,24 +181,24 @@ impl Provisioning {
     ) -> Result<Option<Holder>, Error> {
         let (device, secret) = key.split_once('.').map_or(("", key), |parts| parts);
         if device.is_empty() {
-            let is_right = self.has_secret(database, account, secret).await?;
+            let sealed = Account::new("", account).provisioning_secret();
+            let is_right = self.has_secret(database, sealed, secret).await?;
             return Ok(is_right.then_some(Holder::Account));
         }
         let Some(fields) = self.read(database, device).await? else { return Ok(None) };
-        let is_right = self.has_secret(database, &fields, secret).await?;
+        let sealed = Device::new(device, &fields).provisioning_secret();
+        let is_right = self.has_secret(database, sealed, secret).await?;
         Ok(is_right.then(|| Holder::Device(device.to_owned())))
     }
 
     async fn has_secret(
         &self,
         database: &str,
-        fields: &Fields,
+        sealed: Option<&Value>,
         given: &str,
     ) -> Result<bool, Error> {
-        let known = match fields.get("provision").and_then(|one| one.get("secret")) {
-            Some(sealed) if !sealed.is_null() => self.open(database, sealed).await?,
-            _ => return Ok(false),
-        };
+        let Some(sealed) = sealed else { return Ok(false) };
+        let known = self.open(database, sealed).await?;
         // The time that this takes tells nothing about the secret.
         let hash = |text: &str| digest(&SHA256, text.as_bytes()).as_ref().to_vec();
         Ok(!known.is_empty() && hash(&known) == hash(given))
@@ -216,10 +212,10 @@ impl Provisioning {
         fields: &Fields,
     ) -> Result<Option<String>, Error> {
         let own = |secret: &str| format!("{device}.{secret}");
-        let known = fields.get("provision");
+        let known = Device::new(device, fields);
         let now_ms = self.documents.now_ms().unwrap_or_default();
-        if let Some(sealed) = known.and_then(|one| one.get("secret")).filter(|one| !one.is_null()) {
-            let since_ms = known.and_then(|one| one.get("since_ms")?.as_u64()).unwrap_or_default();
+        if let Some(sealed) = known.provisioning_secret() {
+            let since_ms = known.provisioned_ms().unwrap_or_default();
             let is_new = now_ms.saturating_sub(since_ms) < ENROLMENT_MS;
             return Ok(if is_new { Some(own(&self.open(database, sealed).await?)) } else { None });
         }
@@ -240,40 +236,26 @@ impl Provisioning {
         key: &str,
     ) -> Result<Option<Phone>, Error> {
         let (account, database) = (request.account, &database_of(request.account));
-        let text = |fields: &Fields, path: [&str; 2]| {
-            fields.get(path[0]).and_then(|one| one.get(path[1])?.as_str()).map(str::to_owned)
+        let device = Device::new("", fields);
+        let Some((username, sealed)) = device.sip_username().zip(device.sip_password()) else {
+            return Ok(None);
         };
-        let realm = account_fields.get("realm").and_then(Value::as_str).unwrap_or_default();
-        let Some(username) = text(fields, ["sip", "username"]) else { return Ok(None) };
-        let password = match fields.get("sip").and_then(|sip| sip.get("password")) {
-            Some(sealed) => self.open(database, sealed).await?,
-            None => return Ok(None),
-        };
-        let user = self.read(database, user_of(fields)).await?;
-        let inherited = |name: &str| {
-            let levels = [Some(fields), user.as_ref(), Some(account_fields)].into_iter().flatten();
-            let mut values = levels.filter_map(|level| level.get(name)?.as_str());
-            values.find(|value| !["", "inherit"].contains(value)).unwrap_or_default()
-        };
-        let language = inherited("language").split(['-', '_']).next().unwrap_or_default();
-        let model = text(fields, ["provision", "endpoint_model"]);
-        let names = user.as_ref().map(|user| {
-            let part = |name: &str| user.get(name).and_then(Value::as_str).unwrap_or_default();
-            format!("{} {}", part("first_name"), part("last_name")).trim().to_owned()
-        });
-        let own = || fields.get("name").and_then(Value::as_str).map(str::to_owned);
-        let base = text(account_fields, ["provision", "url"]).unwrap_or_default();
+        let password = self.open(database, sealed).await?;
+        let user = self.read(database, device.user_id().unwrap_or_default()).await?;
+        let party = Party::of(fields, user.as_ref(), account_fields);
+        let language = party.language().and_then(|tag| tag.split(['-', '_']).next());
+        let base = party.account.provisioning_url().unwrap_or_default();
         let office = self.office(account).await?;
         Ok(Some(Phone {
-            name: names.filter(|name| !name.is_empty()).or_else(own).unwrap_or_default(),
-            username,
+            name: party.display_name(),
+            username: username.to_owned(),
             password,
-            realm: realm.to_owned(),
+            realm: party.account.realm().to_owned(),
             transport: Transport::default(),
             url: format!("{}/provision/{account}/{key}/", base.trim_end_matches('/')),
-            model: model.as_deref().unwrap_or(request.agent).to_ascii_uppercase(),
-            language: language.to_ascii_lowercase(),
-            clock: Clock::of(inherited("timezone"), self.host.clock.unix_ms()),
+            model: device.model().unwrap_or(request.agent).to_ascii_uppercase(),
+            language: language.unwrap_or_default().to_ascii_lowercase(),
+            clock: Clock::of(party.timezone().unwrap_or_default(), self.host.clock.unix_ms()),
             keys: keys(account, fields),
             pickup: office.pickup.clone(),
             book: office.book.clone(),

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use fipple_model::{Callflow, Fields};
 
-use super::{Fields, mac_address};
+use super::mac_address;
 use crate::Error;
 use crate::store::documents::{Documents, TYPE_INDEX};
 
@@ -45,9 +45,9 @@ impl Office {
 
 /// SmartPBX has `*87` for pickup, and sends `**` to the mailbox.
 fn pickup(callflows: &[Fields]) -> String {
-    let mut codes = callflows.iter().filter_map(|callflow| callflow.get("featurecode"));
-    let code = codes.find(|code| code["name"] == "directed_ext_pickup");
-    format!("*{}", code.and_then(|code| code["number"].as_str()).unwrap_or("*"))
+    let code =
+        callflows.iter().map(Callflow).find(|it| it.feature_name() == Some("directed_ext_pickup"));
+    format!("*{}", code.and_then(Callflow::feature_number).unwrap_or("*"))
 }
 
 /// The callflows with a name and an extension: people, groups and rooms.
@@ -55,13 +55,13 @@ fn book(callflows: &[Fields]) -> Vec<(String, String)> {
     let is_extension = |number: &&str| {
         number.len() <= EXTENSION_MAX && number.bytes().all(|byte| byte.is_ascii_digit())
     };
-    let entry = |callflow: &Fields| {
-        let numbers = callflow.get("numbers")?.as_array()?.iter().filter_map(Value::as_str);
-        let extension = numbers.filter(is_extension).min_by_key(|one| (one.len(), *one))?;
-        let name = callflow.get("name")?.as_str().filter(|name| !name.is_empty())?;
+    let entry = |callflow: Callflow<'_>| {
+        let extension =
+            callflow.numbers().filter(is_extension).min_by_key(|one| (one.len(), *one))?;
+        let name = Some(callflow.name()).filter(|name| !name.is_empty())?;
         Some((name.to_owned(), extension.to_owned()))
     };
-    let mut book: Vec<_> = callflows.iter().filter_map(entry).collect();
+    let mut book: Vec<_> = callflows.iter().map(Callflow).filter_map(entry).collect();
     book.sort_unstable();
     book.truncate(BOOK_MAX);
     book

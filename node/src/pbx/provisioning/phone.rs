@@ -1,6 +1,7 @@
 //! What every desk phone needs to know, whatever its brand.
 
 use fipple_callflow::{queue_name, room_name};
+use fipple_model::{ComboKey, Device, KeyKind};
 use serde_json::{Map, Value};
 
 use super::clock::Clock;
@@ -73,7 +74,7 @@ impl Key {
 
 /// The MAC address of a device, as 12 lower-case digits.
 pub(crate) fn mac_address(device: &Map<String, Value>) -> Option<String> {
-    mac(device.get("mac_address")?.as_str()?)
+    mac(Device::new("", device).mac_address()?)
 }
 
 /// The MAC address in the name of a file, such as `cfg000b82123456.xml`. Files for all phones of a
@@ -86,26 +87,18 @@ pub(super) fn mac_in(name: &str) -> Option<String> {
 /// The keys of a device, in Kazoo's format: `{"provision": {"combo_keys": {"2": {"type":
 /// "presence", "value": "102"}}}}`.
 pub(super) fn keys(account: &str, device: &Map<String, Value>) -> Vec<Key> {
-    let all = device.get("provision").and_then(|one| one.get("combo_keys")?.as_object());
-    let key = |(place, setting): (&String, &Value)| {
+    let key = |(place, setting): (&str, ComboKey<'_>)| {
         let place = place.parse().ok().filter(|place| (1..=KEYS_MAX).contains(place))?;
-        let text = |value: &Value| match value {
-            Value::Number(number) => Some(number.to_string()),
-            other => other.as_str().map(str::to_owned),
-        };
-        let value = &setting["value"];
-        let written = text(value).or_else(|| text(&value["value"]));
-        let label = text(&value["label"]).or(written.clone()).unwrap_or_default();
-        let (function, target) = match (setting["type"].as_str()?, written) {
-            ("presence", Some(written)) => (Function::Lamp, watched(account, written)?),
-            ("parking", Some(place)) => (Function::Lamp, format!("park+{place}")),
-            ("speed_dial", Some(number)) => (Function::SpeedDial, number),
-            ("none", _) => (Function::None, String::new()),
+        let (function, target) = match (setting.kind()?, setting.target()) {
+            (KeyKind::Presence, Some(written)) => (Function::Lamp, watched(account, written)?),
+            (KeyKind::Parking, Some(place)) => (Function::Lamp, format!("park+{place}")),
+            (KeyKind::SpeedDial, Some(number)) => (Function::SpeedDial, number),
+            (KeyKind::Cleared, _) => (Function::None, String::new()),
             _ => return None,
         };
-        Some(Key { place, function, target, label })
+        Some(Key { place, function, target, label: setting.label() })
     };
-    let mut keys: Vec<_> = all.into_iter().flatten().filter_map(key).collect();
+    let mut keys: Vec<_> = Device::new("", device).combo_keys().filter_map(key).collect();
     keys.sort_by_key(|key| key.place);
     keys
 }

@@ -2,10 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use fipple_model::is_enabled;
-use serde_json::Value;
+use fipple_model::{Account, Device, Document, Fields};
 
-use super::Fields;
 use super::transport::host_and_port;
 use crate::pbx::accounts::GREGORIAN_S;
 use crate::pbx::catalog::Listed;
@@ -93,17 +91,15 @@ impl Server {
 impl Servers {
     /// The account's own settings are for its main zone: a branch must work without it.
     pub(crate) fn of(preference: &Preference, account: &Fields, zone: Option<&str>) -> Self {
-        let settings = account.get("provision").unwrap_or(&Value::Null);
-        let setting = |name: &str| {
-            settings[name].as_str().filter(|text| !text.is_empty() && preference.is_main(zone))
-        };
+        let (account, is_main) = (Account::new("", account), preference.is_main(zone));
         let (all, own) = (preference.order(zone), preference.for_phones(zone));
         let listed = |server: &Server| {
             all.iter().copied().find(|switch| Some(&switch.name) == server.switch.as_ref())
         };
-        let entered = |name: &str| setting(name).map(|address| Server::entered(address, &all));
-        let primary = entered("registrar").or_else(|| Server::of(own.first()?));
-        let backup = entered("backup_registrar").or_else(|| {
+        let entered =
+            |address: Option<&str>| address.filter(|_| is_main).map(|it| Server::entered(it, &all));
+        let primary = entered(account.registrar()).or_else(|| Server::of(own.first()?));
+        let backup = entered(account.backup_registrar()).or_else(|| {
             let Some(primary) = &primary else { return Server::of(own.get(1)?) };
             // Phones must not bypass a proxy.
             let first = listed(primary)?;
@@ -114,7 +110,7 @@ impl Servers {
             primary.as_ref().is_some_and(|it| host_and_port(&it.address) == address)
         };
         let backup = backup.filter(|backup| !is_primary(backup));
-        let updated_ms = settings["phones_updated_ms"].as_u64().unwrap_or_default();
+        let updated_ms = account.phones_updated_ms();
         let joined_ms = |it: &Option<Server>| {
             it.as_ref().and_then(listed).map(|it| it.since_ms.max(it.sip.moved_ms))
         };
@@ -122,7 +118,7 @@ impl Servers {
         Self {
             primary,
             backup,
-            srv_domain: setting("srv_domain").map(str::to_owned),
+            srv_domain: account.srv_domain().filter(|_| is_main).map(str::to_owned),
             backup_since_ms: since_ms.filter(|since_ms| *since_ms > updated_ms),
         }
     }
@@ -136,12 +132,10 @@ impl Servers {
 
     /// Whether a phone was set up by hand before one of the two joined or moved, and so lacks it.
     pub(crate) fn is_unknown_to(&self, id: &str, device: &Fields) -> bool {
-        let field = |name: &str| device.get(name).unwrap_or(&Value::Null);
-        let created_s = field("pvt_created").as_u64().unwrap_or(0).saturating_sub(GREGORIAN_S);
-        let fetches = id.starts_with(BROWSER_DEVICE) || !field("provision")["secret"].is_null();
-        let registers = field("sip")["username"].is_string()
-            && field("sip")["method"] != "ip"
-            && is_enabled(device);
+        let created_s = Document(device).created().unwrap_or(0).saturating_sub(GREGORIAN_S);
+        let device = Device::new(id, device);
+        let fetches = id.starts_with(BROWSER_DEVICE) || device.provisioning_secret().is_some();
+        let registers = device.login().is_some() && device.settings().is_enabled();
         registers && !fetches && self.backup_since_ms.is_some_and(|ms| created_s <= ms / 1_000)
     }
 
@@ -154,7 +148,7 @@ impl Servers {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
     use crate::pbx::catalog::preference::tests::{preference, switch};

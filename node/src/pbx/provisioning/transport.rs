@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use serde_json::{Map, Value};
-
 use super::servers::{Server, Servers};
 
 const SIP_PORT: u16 = 5060;
@@ -114,11 +112,6 @@ impl Security {
     pub(super) fn has_tls(self) -> bool {
         matches!(self, Self::Tls(_))
     }
-}
-
-/// A device's `enforce_security`, if it is set.
-pub(super) fn is_enforced(device: &Map<String, Value>) -> Option<bool> {
-    device.get("media")?["encryption"]["enforce_security"].as_bool()
 }
 
 /// The host and the port for a registrar that is written as `HOST` or `HOST:PORT`.

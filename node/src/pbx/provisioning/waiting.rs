@@ -2,9 +2,10 @@
 //! account until an admin accepts them.
 
 use fipple_crdt::{Edit, Write};
+use fipple_model::{Fields, WaitingPhone, WaitingPhones};
 use serde_json::{Map, Value, json};
 
-use super::{Fields, FileRequest, Provisioning};
+use super::{FileRequest, Provisioning};
 use crate::Error;
 use crate::store::documents::{TYPE_INDEX, database_of};
 
@@ -23,13 +24,12 @@ impl Provisioning {
     /// The phones that wait, by their MAC addresses, also those that are not listed any more.
     async fn noted(&self, database: &str) -> Result<Option<Fields>, Error> {
         let document = self.read(database, DOCUMENT).await?;
-        Ok(document.map(|fields| {
-            fields.get("phones").and_then(Value::as_object).cloned().unwrap_or_default()
-        }))
+        Ok(document
+            .map(|fields| WaitingPhones(&fields).by_mac_address().cloned().unwrap_or_default()))
     }
 
     fn is_listed(&self, phone: &Value) -> bool {
-        let since_ms = phone["since_ms"].as_u64().unwrap_or_default();
+        let since_ms = WaitingPhone::of(phone).since_ms();
         self.documents.now_ms().unwrap_or_default().saturating_sub(since_ms) < LISTED_MS
     }
 

@@ -12,9 +12,8 @@ mod stored;
 
 use std::sync::Mutex;
 
-use fipple_callflow::engine::text;
+use fipple_model::{Fields, Limits};
 use fipple_rates::{Deck, Price, Tariff};
-use serde_json::{Map, Value};
 use tokio::sync::oneshot;
 
 use crate::base::fair_share::Shares;
@@ -35,8 +34,6 @@ pub(crate) const SMS_RATEDECK_ID: &str = "sms_ratedeck_id";
 
 /// The field of an account's limits that makes it pay before it calls.
 pub(crate) const PREPAID: &str = "prepaid";
-
-type Fields = Map<String, Value>;
 
 /// The prices in the documents. Cloning is cheap: clones share the lists in memory.
 #[derive(Clone)]
@@ -90,8 +87,8 @@ impl Rates {
             if depth <= 1 && exception.is_none() {
                 exception = self.exception(account, number).await?;
             }
-            let limits = self.fields(account, "limits").await?;
-            let own = text(&limits, RATEDECK_ID);
+            let limits = self.fields(account, Limits::ID).await?;
+            let own = Limits(&limits).ratedeck_id().unwrap_or_default();
             // It may name a list of an account whose carriers it has used before.
             if id.is_empty() && !own.is_empty() && self.stored(seller, own).await?.is_some() {
                 own.clone_into(&mut id);
@@ -119,7 +116,7 @@ impl Rates {
     ) -> Result<Vec<(String, Found)>, Error> {
         let mut payers = Vec::new();
         for (depth, account) in line.iter().enumerate().rev() {
-            if self.fields(account, "limits").await?.get(PREPAID) == Some(&Value::Bool(true)) {
+            if Limits(&self.fields(account, Limits::ID).await?).is_prepaid() {
                 payers.push(((*account).to_owned(), self.price(&line[..=depth], number).await?));
             }
         }
@@ -134,9 +131,11 @@ impl Rates {
     pub(crate) async fn currency(&self, account: &str) -> Result<String, Error> {
         let line = self.line_of(account).await?;
         for (depth, customer) in line.iter().enumerate().rev() {
-            let limits = self.fields(customer, "limits").await?;
+            let limits = self.fields(customer, Limits::ID).await?;
             for seller in &line[..=depth] {
-                if let Some(list) = self.stored(seller, text(&limits, RATEDECK_ID)).await? {
+                if let Some(list) =
+                    self.stored(seller, Limits(&limits).ratedeck_id().unwrap_or_default()).await?
+                {
                     return Ok(list.currency);
                 }
             }
@@ -151,8 +150,8 @@ impl Rates {
     #[cfg(feature = "stewards")]
     pub(crate) async fn line_of(&self, account: &str) -> Result<Vec<String>, Error> {
         let own = self.fields(account, account).await?;
-        let above = own.get("pvt_tree").and_then(Value::as_array).into_iter().flatten();
-        Ok(above.filter_map(Value::as_str).chain([account]).map(str::to_owned).collect())
+        let above = fipple_model::Account::new(account, &own).ancestors();
+        Ok(above.chain([account]).map(str::to_owned).collect())
     }
 
     /// What a price list says about a number in international form.
@@ -190,13 +189,6 @@ impl Rates {
         self.inner.host.store_thread.hash(job).map_err(|_| Error::StoreBusy)?;
         Ok(deck.await.ok().flatten())
     }
-}
-
-/// Whether a carrier is not only for SMS. One that is does not make its account the seller of
-/// calls.
-pub(crate) fn takes_calls(carrier: &Fields) -> bool {
-    let gateways = carrier.get("gateways").and_then(Value::as_array);
-    !carrier.contains_key("smpp") || gateways.is_some_and(|all| !all.is_empty())
 }
 
 /// Nothing, in place of what this node does not keep.

@@ -5,10 +5,11 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_crdt::{Edit, Write};
+use fipple_model::{Fields, RateDeck, RateDeckPart};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Fields, Rates, text};
+use super::Rates;
 use crate::Error;
 use crate::store::documents::{Documents, TYPE_INDEX, database_of};
 
@@ -36,7 +37,7 @@ pub(crate) struct Stored {
 impl Stored {
     /// None if nothing has been imported into this list.
     pub(crate) fn of(fields: &Fields) -> Option<Self> {
-        serde_json::from_str(text(fields, LIST)).ok()
+        serde_json::from_str(RateDeck(fields).manifest()).ok()
     }
 
     /// What clients see of it.
@@ -64,7 +65,9 @@ impl Rates {
         let mut bytes = Vec::new();
         for number in 0..list.parts {
             let part = self.fields(owner, &format!("{}{number}", list.stem(id))).await?;
-            if part.is_empty() || STANDARD.decode_vec(text(&part, "data"), &mut bytes).is_err() {
+            if part.is_empty()
+                || STANDARD.decode_vec(RateDeckPart(&part).base64(), &mut bytes).is_err()
+            {
                 return Ok(None);
             }
         }

@@ -10,7 +10,7 @@ use super::Router;
 use crate::Error;
 use crate::control::calls::AccountCall;
 use crate::pbx::media::SoundId;
-use crate::pbx::rates::{Found, takes_calls};
+use crate::pbx::rates::Found;
 use crate::pbx::stream_ticket::{SCRIPT_FEATURE, seal};
 use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 
@@ -196,7 +196,7 @@ impl Router {
                     fields.insert("pvt_account_id".to_owned(), id.into());
                     (entry.document.clone(), fields)
                 })
-                .filter(|(_, fields)| takes_calls(fields))
+                .filter(|(id, fields)| Trunk::new(id, fields).takes_calls())
                 .collect();
             if !found.is_empty() {
                 return Ok(found);

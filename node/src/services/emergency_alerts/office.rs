@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::Error;
 use crate::base::email_address::{addresses, is_address};
-use crate::pbx::catalog::preference::zone_of_phone;
+use crate::pbx::catalog::preference::zone_of;
 use crate::pbx::emergency_numbers::country;
 use crate::pbx::location::{Location, callback_number, is_callable, locate};
 use crate::store::documents::{Documents, TYPE_INDEX, database_of};
@@ -98,7 +98,7 @@ impl<'a> Office<'a> {
             name: Device::new(id, device).name().to_owned(),
             user_name: User::new("", &user).full_name(),
             location: locate(device, Some(&user), &self.fields, &number, registered),
-            zone: zone_of_phone(device, Some(&user)).map(str::to_owned),
+            zone: zone_of(&self.documents, &self.database, Device::new(id, device)).await?,
             contacts: did.alerted_emails().map(str::to_owned).collect(),
         })
     }

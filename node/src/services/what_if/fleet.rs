@@ -3,17 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use fipple_callflow::user_of;
-use fipple_model::is_enabled;
-use serde_json::{Map, Value};
+use fipple_model::{Account, Device, Fields, Party, User, is_enabled};
 
 use super::facts::Phones;
 use crate::Error;
 use crate::net::Locked;
 use crate::pbx::accounts::reviews::Named;
 use crate::pbx::catalog::Catalog;
-use crate::pbx::catalog::preference::{Preference, zone_of_phone};
-use crate::pbx::directory::places::places;
+use crate::pbx::catalog::preference::Preference;
 use crate::pbx::provisioning::servers::{Server, Servers};
 use crate::store::documents::{BROWSER_DEVICE, Documents, PerAccount, TYPE_INDEX, database_of};
 
@@ -22,8 +19,6 @@ const ACCOUNTS_CACHED: usize = 10_000;
 
 /// How often provisioned phones fetch their settings.
 const REFETCH_MS: u64 = 3_600_000;
-
-type Fields = Map<String, Value>;
 
 pub(super) struct Fleets {
     documents: Documents,
@@ -69,12 +64,14 @@ impl Offer {
         }
     }
 
-    fn is_known_to(&self, id: &str, device: &Fields) -> bool {
-        let provisioned_ms = device.get("provision").and_then(|it| it["since_ms"].as_u64());
+    fn is_known_to(&self, device: Device<'_>) -> bool {
+        let provisioned_ms = device.provisioned_ms();
         let is_pending = provisioned_ms.is_some() && provisioned_ms < self.recent_ms;
-        let is_on_both = self.switches.iter().all(|it| places(device).contains(&it.as_str()));
+        let is_on_both = self.switches.iter().all(|it| device.switches().contains(&it.as_str()));
         is_on_both && !self.has_moved
-            || self.is_direct && !is_pending && !self.servers.is_unknown_to(id, device)
+            || self.is_direct
+                && !is_pending
+                && !self.servers.is_unknown_to(device.id, device.fields)
     }
 }
 
@@ -107,25 +104,28 @@ impl Fleets {
         let now_ms = self.documents.now_ms().unwrap_or_default();
         let (mut offers, mut groups) = (BTreeMap::new(), BTreeMap::new());
         for entry in self.documents.find_all(&database, TYPE_INDEX, "device").await? {
-            let (id, device) = (&entry.document, entry.fields());
-            let login = device.get("sip").and_then(|sip| sip["username"].as_str());
-            let login = login.filter(|_| is_enabled(&device) && !id.starts_with(BROWSER_DEVICE));
+            let (id, fields) = (&entry.document, entry.fields());
+            let device = Device::new(id, &fields);
+            let login =
+                device.login().filter(|_| is_enabled(&fields) && !id.starts_with(BROWSER_DEVICE));
             let Some(login) = login else { continue };
-            let user = users.get(user_of(&device)).map(|user| user.fields());
-            let zone = zone_of_phone(&device, user.as_ref());
+            let [owner, user] =
+                [device.owner_id(), device.user_id()].map(|id| Some(users.get(id?)?.fields()));
+            let zone = device.zone(owner.as_ref().map(|owner| User::new("", owner)));
             let offer = offers.entry(zone.map(str::to_owned));
             let offer = offer.or_insert_with(|| Offer::of(preference, &account, zone, now_ms));
-            let last = places(&device).into_iter().find(|it| self.catalog.now().get(it).is_some());
+            let last =
+                device.switches().into_iter().find(|it| self.catalog.now().get(it).is_some());
             let last = last.map(str::to_owned);
             let Some(switch) = last.or_else(|| offer.switches.first().cloned()) else { continue };
-            let mut levels = [Some(&device), user.as_ref(), Some(&account)].into_iter().flatten();
-            let gateway = levels.find_map(|fields| text(fields, "pvt_emergency_gateway"));
-            let is_given = offer.is_known_to(id, &device);
+            let party = Party::of(&fields, user.as_ref(), &account);
+            let gateway = party.emergency_gateway().map(str::to_owned);
+            let is_given = offer.is_known_to(device);
             let key = (switch, offer.switches.clone(), is_given, gateway);
             let names: &mut Named = groups.entry(key).or_default();
-            names.add(|| text(&device, "name").unwrap_or_else(|| login.to_owned()));
+            names.add(|| if device.name().is_empty() { login } else { device.name() }.to_owned());
         }
-        let name = text(&account, "name").unwrap_or_default();
+        let name = Account::new(id, &account).name().to_owned();
         let group = |((switch, offered, is_given, gateway), names)| Phones {
             account: name.clone(),
             names,
@@ -137,8 +137,4 @@ impl Fleets {
         };
         Ok(Arc::new(Fleet { groups: groups.into_iter().map(group).collect(), account, offers }))
     }
-}
-
-fn text(fields: &Fields, name: &str) -> Option<String> {
-    fields.get(name)?.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
+use fipple_model::{Account, Limits};
 use futures_util::{StreamExt, stream};
 use tokio::time::timeout;
 
@@ -18,7 +19,6 @@ use crate::cluster::{MemberState, Role};
 use crate::control::switch::is_trunk;
 use crate::pbx::carriers::Carriers;
 use crate::pbx::catalog::Control;
-use crate::pbx::rates::PREPAID;
 use crate::pbx::sip_health::Report;
 use crate::services::credit::Credit;
 use crate::services::notices::Notices;
@@ -152,12 +152,16 @@ impl Failover {
     /// None if the account is no longer prepaid.
     async fn prepaid(&self, id: String) -> Result<Option<Prepaid>, Error> {
         let database = database_of(&id);
-        if self.notices.field(&database, "limits", PREPAID).await != true {
+        let read = async |id: &str| {
+            let entry = self.notices.documents.get(&database, id).await.ok().flatten();
+            entry.map(|entry| entry.fields()).unwrap_or_default()
+        };
+        if !Limits(&read(Limits::ID).await).is_prepaid() {
             return Ok(None);
         }
-        let name = self.notices.field(&database, &id, "name").await;
+        let name = Account::new(&id, &read(&id).await).name().to_owned();
         let free = self.credit.balance(&id).await?.free_by_switch();
-        Ok(Some(Prepaid { account: name.as_str().unwrap_or(&id).to_owned(), free }))
+        Ok(Some(Prepaid { account: if name.is_empty() { id } else { name }, free }))
     }
 }
 

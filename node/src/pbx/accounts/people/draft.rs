@@ -1,10 +1,11 @@
 //! Writes several documents, and takes them back if a later one is refused.
 
 use fipple_crdt::Write;
+use fipple_model::Fields;
 use serde_json::Value;
 
+use super::kind;
 use super::office::Document;
-use super::{Fields, kind};
 use crate::Error;
 use crate::pbx::accounts::types::Type;
 use crate::pbx::accounts::{Accounts, Edit, Place, Requester, Rights};
@@ -47,7 +48,7 @@ impl<'a> Draft<'a> {
             }
             None => accounts.create(requester, all, account, kind, None, change).await?,
         };
-        let id = shown.data["id"].as_str().unwrap_or_default().to_owned();
+        let id = fipple_model::Document::of(&shown.data).id().to_owned();
         self.written.push((kind, id.clone(), present.map(|(_, before)| before.clone())));
         Ok(id)
     }

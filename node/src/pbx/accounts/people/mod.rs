@@ -12,7 +12,8 @@ mod saving;
 #[cfg(test)]
 mod tests;
 
-use serde_json::{Map, Value, json};
+use fipple_model::Document;
+use serde_json::{Value, json};
 
 use super::types::{Type, type_of_collection};
 use super::{Accounts, Page, Query, Rejection, Rights};
@@ -21,8 +22,6 @@ use office::Office;
 
 pub(crate) use phones::PhoneLogin;
 pub(crate) use saving::{PersonChange, Saved};
-
-type Fields = Map<String, Value>;
 
 fn kind(collection: &str) -> Result<&'static Type, Rejection> {
     type_of_collection(collection).ok_or_else(|| Rejection::Unknown(collection.to_owned()))
@@ -33,12 +32,6 @@ pub(crate) fn split_name(name: &str) -> Option<(&str, &str)> {
     let reversed = name.split_once(',').map(|(last, first)| (first, last));
     let (first, last) = reversed.or_else(|| name.trim().rsplit_once(' '))?;
     Some((first.trim(), last.trim()))
-}
-
-/// The value at a path of fields; null if there is none.
-fn at<'a>(fields: &'a Fields, path: &[&str]) -> &'a Value {
-    let first = path.first().and_then(|name| fields.get(*name)).unwrap_or(&Value::Null);
-    path.iter().skip(1).fold(first, |value, name| &value[name])
 }
 
 impl Accounts {
@@ -54,7 +47,7 @@ impl Accounts {
     ) -> Result<Page, Error> {
         let page = self.list(rights, account, kind("users")?, query).await?;
         let office = Office::read(self, account).await?;
-        let ids = page.entries.iter().filter_map(|user| user["id"].as_str());
+        let ids = page.entries.iter().map(|user| Document::of(user).id());
         let entries = ids.filter_map(|id| Some(office.person(id).ok()?.shown())).collect();
         Ok(Page { entries, ..page })
     }

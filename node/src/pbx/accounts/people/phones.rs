@@ -1,16 +1,17 @@
 //! The phones of people, and what has to be entered on them.
 
 use fipple_crdt::{Edit, Write};
+use fipple_model::{Account, Device};
 use serde::Serialize;
 use serde_json::{Map, json};
 
 use super::draft::Draft;
-use super::office::{Office, full_name};
+use super::kind;
+use super::office::Office;
 use super::saving::{invalid, label};
-use super::{at, kind};
 use crate::Error;
 use crate::base::passwords;
-use crate::pbx::accounts::{Accounts, Place, Rejection, Requester, Rights, text_in};
+use crate::pbx::accounts::{Accounts, Place, Rejection, Requester, Rights};
 use crate::store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
 
 /// What a phone logs in with.
@@ -66,7 +67,7 @@ impl Accounts {
         let Some(phone) = phone else {
             let missing = || invalid("extension", "required", "a phone or a mailbox needs one");
             let extension = person.extension().ok_or_else(missing)?;
-            let name = label(&full_name(person.user));
+            let name = label(&person.user.full_name());
             return draft.add_phone(&office, (id, &name), extension, None).await;
         };
         let present = person.phones.iter().find(|(own, _)| *own == phone);
@@ -84,16 +85,19 @@ impl Accounts {
         let (person, id) = (office.person(user)?, format!("{BROWSER_DEVICE}{user}"));
         let (documents, database) = (self.documents(), database_of(account));
         // Other phones show what was entered on them.
-        let own = |what| at(person.user, &["caller_id", "internal", what]).as_str();
-        let mut shown =
-            json!({ "name": own("name").map_or(label(&full_name(person.user)), label) });
-        if let Some(number) = own("number").or(person.extension()) {
+        let own = person.user.settings().caller_id("internal");
+        let name =
+            if own.name.is_empty() { label(&person.user.full_name()) } else { label(own.name) };
+        let number = Some(own.number).filter(|it| !it.is_empty()).or(person.extension());
+        let mut shown = json!({ "name": name });
+        if let Some(number) = number {
             shown["number"] = number.into();
         }
         let caller_id = json!({ "internal": shown });
         let present = documents.get(&database, &id).await?.map(|entry| entry.fields());
         if let Some(present) = present {
-            if *at(&present, &["caller_id", "internal"]) != shown {
+            let has = Device::new(&id, &present).settings().caller_id("internal");
+            if has.name != name || number.is_some_and(|number| has.number != number) {
                 let change = Map::from_iter([("caller_id".to_owned(), caller_id)]);
                 documents.write(Write::new(database, &id, Edit::Patch(change))).await?;
             }
@@ -119,18 +123,17 @@ impl Accounts {
         let device =
             self.stored(&Rights::All, Place { account, kind: kind("devices")?, id }).await?;
         let fields = self.stored(&Rights::All, Place::of_account(account)).await?;
-        let sealed = at(&device, &["sip", "password"]);
-        if sealed.is_null() {
-            return Err(Rejection::Unknown(format!("password for the phone {id:?}")).into());
-        }
+        let device = Device::new(id, &device);
+        let missing = || Rejection::Unknown(format!("password for the phone {id:?}"));
+        let sealed = device.sip_password().ok_or_else(missing)?;
         let password = self.documents().open_secret(&database_of(account), sealed).await?;
         let password = password.ok_or(Error::SecretsLocked)?;
         Ok(PhoneLogin {
             id: id.to_owned(),
-            name: text_in(&device, "name").to_owned(),
-            username: at(&device, &["sip", "username"]).as_str().unwrap_or_default().to_owned(),
+            name: device.name().to_owned(),
+            username: device.sip_username().unwrap_or_default().to_owned(),
             password: password.as_str().unwrap_or_default().to_owned(),
-            realm: text_in(&fields, "realm").to_owned(),
+            realm: Account::new(account, &fields).realm().to_owned(),
         })
     }
 }

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use fipple_crdt::Write;
+use fipple_model::{Callflow, Device, Directory, Document, Endpoint, Fields, Group, Mailbox, User};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::office::{Office, Person, numbers_of, owned};
-use super::{Fields, at, kind};
+use super::kind;
+use super::office::{Office, Person, owned};
 use crate::Error;
-use crate::pbx::accounts::{Accounts, Edit, Place, Rejection, Requester, Rights, text_in};
+use crate::pbx::accounts::{Accounts, Edit, Place, Rejection, Requester, Rights};
 use crate::store::documents::{MAILBOX_INDEX, database_of};
 
 /// A document of somebody else that names a person, or something of his.
@@ -40,12 +41,8 @@ pub(crate) struct Removed {
 type Ids<'a> = BTreeSet<&'a str>;
 
 fn name_of(id: &str, document: &Fields) -> String {
-    let names = [text_in(document, "name")].into_iter().chain(numbers_of(document));
+    let names = [Document(document).name()].into_iter().chain(Callflow(document).numbers());
     { names }.find(|name| !name.is_empty()).unwrap_or(id).to_owned()
-}
-
-fn is_among(value: &Value, ids: &Ids<'_>) -> bool {
-    value.as_str().is_some_and(|id| ids.contains(id))
 }
 
 /// Whether one of the IDs occurs anywhere in a flow.
@@ -53,7 +50,7 @@ fn names(value: &Value, ids: &Ids<'_>) -> bool {
     match value {
         Value::Array(elements) => elements.iter().any(|element| names(element, ids)),
         Value::Object(fields) => fields.values().any(|field| names(field, ids)),
-        other => is_among(other, ids),
+        other => other.as_str().is_some_and(|id| ids.contains(id)),
     }
 }
 
@@ -61,9 +58,9 @@ fn names(value: &Value, ids: &Ids<'_>) -> bool {
 /// decide who rings instead.
 fn without_members(mut step: Value, ids: &Ids<'_>) -> Value {
     if let Some(Value::Array(members)) = step.pointer_mut("/data/endpoints")
-        && !members.iter().all(|member| is_among(&member["id"], ids))
+        && !members.iter().all(|member| ids.contains(Endpoint::of(member).id()))
     {
-        members.retain(|member| !is_among(&member["id"], ids));
+        members.retain(|member| !ids.contains(Endpoint::of(member).id()));
     }
     if let Some(Value::Object(children)) = step.get_mut("children") {
         children.values_mut().for_each(|child| *child = without_members(child.take(), ids));
@@ -72,9 +69,9 @@ fn without_members(mut step: Value, ids: &Ids<'_>) -> Value {
 }
 
 /// The patch that removes these keys from an object; none if it has none of them.
-fn without_keys(object: &Value, ids: &Ids<'_>) -> Option<Value> {
-    let keys = object.as_object()?.keys().filter(|key| ids.contains(key.as_str()));
-    let patch: Fields = keys.map(|key| (key.clone(), Value::Null)).collect();
+fn without_keys<'a>(keys: impl Iterator<Item = &'a str>, ids: &Ids<'_>) -> Option<Value> {
+    let keys = keys.filter(|key| ids.contains(*key));
+    let patch: Fields = keys.map(|key| (key.to_owned(), Value::Null)).collect();
     (!patch.is_empty()).then_some(Value::Object(patch))
 }
 
@@ -100,17 +97,16 @@ impl Accounts {
         let ids: Ids<'_> = own.map(|(id, _)| id.as_str()).chain([person.id]).collect();
         let mut found = Vec::new();
         for (id, group) in all("groups").await? {
-            let members = at(&group, &["endpoints"]);
-            let Some(patch) = without_keys(members, &ids) else { continue };
-            let count = |object: &Value| object.as_object().map(Fields::len);
-            let needs_attention = count(members) == count(&patch);
+            let members = || Group(&group).members().keys();
+            let Some(patch) = without_keys(members(), &ids) else { continue };
+            let needs_attention = members().all(|member| ids.contains(member));
             let mention = Mention::new("groups", &id, &group, Some(json!({ "endpoints": patch })));
             found.push(Mention { needs_attention, ..mention });
         }
         // A queue does not list its agents: each user lists his queues.
         for (id, queue) in all("queues").await? {
-            let is_agent = |user: &Fields| names(at(user, &["queues"]), &Ids::from([id.as_str()]));
-            if is_agent(person.user) {
+            let is_agent = |user: &Fields| User::new("", user).queue_ids().any(|own| own == id);
+            if is_agent(person.user.fields) {
                 let needs_attention =
                     office.users.values().filter(|one| is_agent(one)).count() == 1;
                 found
@@ -118,20 +114,21 @@ impl Accounts {
             }
         }
         for (id, directory) in all("directories").await? {
-            let users = at(&directory, &["users"]);
-            let others = users.as_array().into_iter().flatten().filter(|user| *user != person.id);
-            let patch = names(users, &ids).then(|| json!({ "users": others.collect::<Vec<_>>() }));
-            if patch.is_some() || !at(person.user, &["directories", &id]).is_null() {
+            let mut users = Directory(&directory).user_ids();
+            let others: Vec<_> = users.clone().filter(|user| *user != person.id).collect();
+            let patch = users.any(|user| user == person.id).then(|| json!({ "users": others }));
+            if patch.is_some() || person.user.directories().keys().any(|own| own == id) {
                 found.push(Mention::new("directories", &id, &directory, patch));
             }
         }
         for (id, device) in office.devices.iter().filter(|(id, _)| !ids.contains(id.as_str())) {
-            let guests = without_keys(at(device, &["hotdesk", "users"]), &ids);
+            let guests = without_keys(Device::new(id, device).guests().keys(), &ids);
             let patch = guests.map(|guests| json!({ "hotdesk": { "users": guests } }));
             found.extend(patch.map(|patch| Mention::new("devices", id, device, Some(patch))));
         }
         for (id, callflow) in office.callflows.iter().filter(|(id, _)| !ids.contains(id.as_str())) {
-            let flow = at(callflow, &["flow"]);
+            let flow =
+                &Value::Object(Callflow(callflow).first_step().unwrap_or_default().0.clone());
             if names(flow, &ids) {
                 let rest = without_members(flow.clone(), &ids);
                 let needs_attention = names(&rest, &ids);
@@ -220,8 +217,7 @@ impl Accounts {
                 others.filter(|(other, _)| *other != id).flat_map(|(_, one)| one.values());
             values.any(|value| names(value, &Ids::from([greeting])))
         };
-        let greetings = at(mailbox, &["media"]).as_object().into_iter().flat_map(Fields::values);
-        let greetings = greetings.filter_map(Value::as_str);
+        let greetings = Mailbox::new(id, mailbox).greetings().map(|(_, media)| media);
         Ok(greetings.filter(|greeting| !is_shared(greeting)).map(str::to_owned).collect())
     }
 }

@@ -1,10 +1,9 @@
 //! Whom a person may call, as three choices instead of the classes of `call_restriction`.
 
 use fipple_callflow::number::Class;
+use fipple_model::{Fields, User};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-
-use super::{Fields, at};
 
 /// Emergency numbers can always be called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,8 +19,7 @@ pub(super) enum MayCall {
 
 impl MayCall {
     pub(super) fn of(user: &Fields) -> Self {
-        let is_denied =
-            |class: Class| at(user, &["call_restriction", class.name(), "action"]) == "deny";
+        let is_denied = |class: Class| User::new("", user).settings().denies(class.name());
         match (is_denied(Class::National), is_denied(Class::International)) {
             (true, _) => Self::Inside,
             (false, true) => Self::National,

@@ -1,17 +1,18 @@
 //! Adds and changes people.
 
+use fipple_model::{Document, Fields, Mailbox, User, full_name};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::draft::Draft;
-use super::office::{Office, Person, full_name, is_outside, rings};
+use super::kind;
+use super::office::{Office, Person, is_outside, rings};
 use super::restriction::MayCall;
-use super::{Fields, at, kind};
 use crate::Error;
 use crate::base::passwords;
 use crate::pbx::accounts::numbers::is_number;
 use crate::pbx::accounts::passwords::check_password;
-use crate::pbx::accounts::{Accounts, Place, Problems, Rejection, Requester, text_in};
+use crate::pbx::accounts::{Accounts, Place, Problems, Rejection, Requester};
 use crate::pbx::emergency_numbers;
 
 /// The extensions from which a new person gets the first free one.
@@ -214,7 +215,7 @@ impl Saving<'_> {
             return Err(invalid("phone", "forbidden", "to remove a phone, delete its device"));
         }
         let is_plain = person.callflow.is_none_or(|(_, callflow)| rings(callflow, person.id))
-            && (person.unanswered().is_null() || person.has_voicemail());
+            && (person.unanswered().is_none() || person.has_voicemail());
         if self.has_voicemail() != person.has_voicemail() && !is_plain {
             let why = "the callflow of this person has other steps: change it there";
             return Err(invalid("voicemail", "forbidden", why));
@@ -255,19 +256,18 @@ impl Saving<'_> {
     }
 
     fn name(&self) -> String {
-        let part = |wanted: &Option<String>, field: &str| {
-            let present = self.person.as_ref().map_or("", |person| text_in(person.user, field));
-            wanted.as_deref().map_or(present, str::trim).to_owned()
-        };
-        let PersonChange { first_name, last_name, .. } = &self.wanted;
-        label(&format!("{} {}", part(first_name, "first_name"), part(last_name, "last_name")))
+        let present = self.person.as_ref().map(|person| person.user);
+        let first =
+            self.wanted.first_name.as_deref().map(str::trim).or(present.map(User::first_name));
+        let last = self.wanted.last_name.as_deref().map(str::trim).or(present.map(User::last_name));
+        label(&full_name(first.unwrap_or_default(), last.unwrap_or_default()))
     }
 
     /// The new name of a document that was named after the person.
     fn renamed(&self, document: &Fields) -> Option<String> {
-        let (former, name) = (full_name(self.person.as_ref()?.user), self.name());
-        let rest = text_in(document, "name").strip_prefix(&former)?;
-        (former != name).then(|| label(&format!("{name}{rest}")))
+        let (former, name) = (self.person.as_ref()?.user.full_name(), self.name());
+        let rest = Document(document).name().strip_prefix(&former)?;
+        (!former.is_empty() && former != name).then(|| label(&format!("{name}{rest}")))
     }
 
     /// The patch for the user.
@@ -287,7 +287,7 @@ impl Saving<'_> {
             user["priv_level"] = if is_admin { "admin" } else { "user" }.into();
         }
         let person = self.person.as_ref();
-        let present = person.map_or(MayCall::Everywhere, |person| MayCall::of(person.user));
+        let present = person.map_or(MayCall::Everywhere, |person| MayCall::of(person.user.fields));
         if let Some(may_call) = self.wanted.may_call.filter(|may_call| *may_call != present) {
             user["call_restriction"] = may_call.restriction();
         }
@@ -297,10 +297,9 @@ impl Saving<'_> {
             user["presence_id"] = json!(extension);
             user["caller_id"]["internal"]["number"] = json!(extension);
         }
-        let shown =
-            person.and_then(|one| at(one.user, &["caller_id", "external", "number"]).as_str());
+        let shown = person.map(|one| one.user.settings().caller_id("external").number);
         let was_own = |shown: &str| person.is_some_and(|one| one.numbers().any(|own| own == shown));
-        let follows_numbers = match shown {
+        let follows_numbers = match shown.filter(|number| !number.is_empty()) {
             Some(shown) => was_own(shown) && !outside.iter().any(|own| own == shown),
             None => outside.iter().any(|own| !was_own(own)),
         };
@@ -322,9 +321,7 @@ impl Saving<'_> {
             Some((_, mailbox)) => {
                 let mut change = json!({});
                 self.renamed(mailbox).into_iter().for_each(|name| change["name"] = name.into());
-                if mailbox.get("mailbox").and_then(Value::as_str)
-                    == person.and_then(Person::extension)
-                {
+                if Some(Mailbox::new("", mailbox).number()) == person.and_then(Person::extension) {
                     change["mailbox"] = json!(extension);
                 }
                 change

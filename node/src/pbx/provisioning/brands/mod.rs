@@ -7,6 +7,7 @@ mod snom;
 mod tests;
 mod yealink;
 
+use fipple_model::Device;
 use serde_json::{Map, Value};
 
 use super::File;
@@ -61,7 +62,7 @@ impl Brand {
     /// The brand in the device's settings, or else the maker of its network interface, or else what
     /// the phone calls itself.
     pub(super) fn of(device: &Map<String, Value>, mac: &str, agent: &str) -> Option<Self> {
-        let named = device.get("provision").and_then(|one| one.get("endpoint_brand")?.as_str());
+        let named = Device::new("", device).brand();
         let maker = MAKERS.iter().find(|(start, _)| mac.starts_with(start));
         named.and_then(Self::named_in).or(maker.map(|(_, brand)| *brand)).or(Self::named_in(agent))
     }

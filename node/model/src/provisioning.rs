@@ -1,0 +1,46 @@
+//! Desk phones' programmable keys, and the phones that wait to be accepted.
+
+use crate::fields::at;
+use crate::{Fields, view, words};
+
+view! {
+    /// A programmable key. Its `value` is the target, or an object with `value` and `label`.
+    pub struct ComboKey {
+        /// What it does. Other kinds are left to the phone.
+        kind: Option<KeyKind> = "type";
+    }
+
+    /// The unknown phones that have asked an account for their configuration.
+    pub struct WaitingPhones {
+        /// Each is a [`WaitingPhone`].
+        by_mac_address: Option<&'a Fields> = "phones";
+    }
+
+    /// One of them.
+    pub struct WaitingPhone {
+        /// When it asked, in Unix milliseconds.
+        since_ms: u64 = "since_ms";
+    }
+}
+
+words! {
+    /// What a programmable key does.
+    pub enum KeyKind {
+        Presence = "presence",
+        Parking = "parking",
+        SpeedDial = "speed_dial",
+        Cleared = "none",
+    }
+}
+
+impl ComboKey<'_> {
+    /// What it dials or watches.
+    pub fn target(self) -> Option<String> {
+        at(self.0, "value").or_else(|| at(self.0, "value.value"))
+    }
+
+    /// What the display shows beside it.
+    pub fn label(self) -> String {
+        at(self.0, "value.label").or_else(|| self.target()).unwrap_or_default()
+    }
+}
