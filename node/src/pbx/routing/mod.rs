@@ -31,6 +31,7 @@ use fipple_callflow::engine::{
 };
 use fipple_callflow::policy::Verdict;
 use fipple_callflow::{PREFIX, Routing, user_of};
+use fipple_crdt::Error::{Storage, WritesRefused};
 use fipple_model::{Device, Party};
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
@@ -237,7 +238,14 @@ impl Router {
                 result.denial = format!("{number} {denial}");
             }
             for write in writes {
-                self.write(&program.account.id, write).await?;
+                match self.write(&program.account.id, write).await {
+                    // Retrying would leave the caller in silence until somebody fixes the disk.
+                    Err(Error::Documents(error @ (WritesRefused { .. } | Storage { .. }))) => {
+                        tracing::warn!(call = facts.call, %error, "cannot save a caller's change");
+                        return Ok(hang_up(&cursor, "NORMAL_TEMPORARY_FAILURE"));
+                    }
+                    written => written?,
+                }
             }
             match then {
                 Then::Run(application, cursor) => {
