@@ -11,7 +11,8 @@ fn fields(value: &Value) -> &Fields {
 
 #[test]
 fn the_callback_number_follows_the_documented_order() {
-    let id = |emergency: &str, external: &str| json!({ "emergency": { "number": emergency }, "external": { "number": external } });
+    let shows = |number: &str| json!({ "number": number });
+    let id = |sos, other| json!({ "emergency": shows(sos), "external": shows(other) });
     let order = [
         "/0/emergency_location/callback_number",
         "/2/emergency_sites/west/callback_number",
