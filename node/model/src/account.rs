@@ -135,9 +135,9 @@ view! {
         /// None if the alarm only warns, or has been cleared.
         stops: Option<Stop> = "stops";
         /// What has raised it.
-        reason: &'a str = "reason";
+        reason: Option<&'a str> = "reason";
         /// When, in Unix milliseconds.
-        since_ms: u64 = "since_ms";
+        since_ms: Option<u64> = "since_ms";
     }
 }
 

@@ -13,6 +13,11 @@ pub fn read_data<'a, T: Deserialize<'a>>(response: &'a Value) -> Result<T, Unrea
     read(&response["data"])
 }
 
+/// The list in the `data` of a whole response, with all the fields that the node sent.
+pub fn entries(response: &Value) -> &[Value] {
+    response["data"].as_array().map_or(&[], Vec::as_slice)
+}
+
 /// The fields next to `data` that many routes have.
 #[derive(Deserialize)]
 pub struct Envelope {

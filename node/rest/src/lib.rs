@@ -15,5 +15,5 @@ mod reader;
 #[cfg(all(test, feature = "schemas"))]
 mod schemas;
 
-pub use envelope::{Envelope, UnansweredNode, read_data};
+pub use envelope::{Envelope, UnansweredNode, entries, read_data};
 pub use reader::{Unreadable, read};

@@ -9,15 +9,17 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
+use fipple_rest::read;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
 use super::account_audio::Assembler;
 use super::files::open;
-use super::listings::text;
 use crate::Error;
-use crate::pbx::accounts::export_format::{AudioChunk, AudioReference, MissingAudio, Trailer};
+use crate::pbx::accounts::export_format::{
+    AudioChunk, AudioReference, EXPORT_FORMAT, Header, MissingAudio, Trailer,
+};
 
 /// How much of the first line is read to recognise an export, in bytes. CouchDB's answer can be one
 /// line.
@@ -44,6 +46,25 @@ pub(super) struct AccountFile {
     others: BufWriter<File>,
 }
 
+/// What identifies a line of an export, or a CouchDB document.
+#[derive(Default, Deserialize)]
+struct Outline {
+    id: Value,
+    #[serde(rename = "_id")]
+    couchdb_id: Value,
+    pvt_type: Value,
+    #[serde(rename = "_attachments")]
+    attachments: Value,
+    /// A number in the trailer.
+    documents: Value,
+}
+
+/// One of CouchDB's rows.
+#[derive(Default, Deserialize)]
+struct Row {
+    doc: Value,
+}
+
 impl AccountFile {
     /// Reads and checks a whole file.
     pub(super) fn read(path: &Path) -> Result<Self, Error> {
@@ -67,8 +88,9 @@ impl AccountFile {
             own: None,
             others,
         };
-        let problem = if head["fipple_export"] == 1 {
-            account.id = text(&head["account_id"]);
+        let header: Header = read(&head).unwrap_or_default();
+        let problem = if header.fipple_export == EXPORT_FORMAT {
+            account.id = header.account_id;
             account.read_export(file.lines().map(|line| line.map_err(unreadable())))?
         } else {
             account.read_couchdb(BufReader::new(first.chain(file)))
@@ -133,7 +155,8 @@ impl AccountFile {
                 Ok(document) => document,
                 Err(error) => return Ok(Some(format!("line {number}: {error}"))),
             };
-            if document["documents"].is_u64() {
+            let outline: Outline = read(&document).unwrap_or_default();
+            if outline.documents.is_u64() {
                 let trailer = Trailer::deserialize(document).unwrap_or_default();
                 self.left_out = trailer.left_out;
                 let is_whole =
@@ -153,9 +176,9 @@ impl AccountFile {
                 continue;
             }
             if !std::mem::take(&mut follows_audio) && AudioReference::of(&document).is_some() {
-                self.missing_audio.add(&document["id"]);
+                self.missing_audio.add(&outline.id);
             }
-            let is_own = document["id"] == self.id || document["_id"] == self.id;
+            let is_own = outline.id == self.id || outline.couchdb_id == self.id;
             self.add(line, is_own).map_err(no_room)?;
         }
         Ok(Some("it is incomplete: the end is missing".to_owned()))
@@ -211,13 +234,14 @@ impl<'de> Visitor<'de> for Rows<'_> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut rows: A) -> Result<(), A::Error> {
         while let Some(row) = rows.next_element::<Value>()? {
-            let document = &row["doc"];
-            let own = document["_id"].as_str().filter(|_| document["pvt_type"] == "account");
+            let Row { doc: document } = read(&row).unwrap_or_default();
+            let outline: Outline = read(&document).unwrap_or_default();
+            let own = outline.couchdb_id.as_str().filter(|_| outline.pvt_type == "account");
             if let Some(id) = own.filter(|_| self.0.own.is_none()) {
                 id.clone_into(&mut self.0.id);
             }
-            if document["_attachments"].as_object().is_some_and(|all| !all.is_empty()) {
-                self.0.missing_audio.add(&document["_id"]);
+            if outline.attachments.as_object().is_some_and(|all| !all.is_empty()) {
+                self.0.missing_audio.add(&outline.couchdb_id);
             }
             if document.is_object() {
                 let added = self.0.add(document.to_string(), own.is_some());

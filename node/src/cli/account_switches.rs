@@ -1,12 +1,14 @@
 //! `fipple account switches` and `fipple account dns`: the servers of an account's phones.
 
 use clap::Args;
-use serde_json::{Map, Value, json};
+use fipple_model::{Account, Document};
+use fipple_rest::account::{AccountSwitches, PhoneServer, ZoneServers};
+use fipple_rest::read;
+use serde_json::{Map, json};
 
 use super::client::{Client, segment};
-use super::listings::list;
+use super::lookup::{find_account, quoted};
 use super::output::{print, print_json};
-use super::phones::{find_account, quoted, text};
 use super::table::Table;
 use crate::Error;
 
@@ -58,14 +60,10 @@ fn address(text: &str) -> Result<String, String> {
     parsed.map(|_| text.to_owned()).ok_or_else(|| "write it like 192.0.2.10:5060".to_owned())
 }
 
-async fn path_of(client: &Client, account: &str) -> Result<String, Error> {
-    Ok(format!("/v2/accounts/{}", segment(text(&find_account(client, account).await?, "id"))))
-}
-
 pub(super) async fn switches(client: &Client, wanted: Switches, json: bool) -> Result<(), Error> {
     let Switches { account, prefer, registrar, backup_registrar, srv_domain, phones_updated } =
         wanted;
-    let path = path_of(client, &account).await?;
+    let path = find_account(client, &account).await?.path();
     let moves = prefer.is_some() || registrar.is_some() || backup_registrar.is_some();
     if let Some(names) = prefer {
         let names = if names == [DEFAULT] { Vec::new() } else { names };
@@ -88,15 +86,16 @@ pub(super) async fn switches(client: &Client, wanted: Switches, json: bool) -> R
     if json {
         return print_json(&shown);
     }
+    let AccountSwitches { zones, .. } = read(&shown)?;
     let command = format!("fipple account switches {}", quoted(&account));
-    let mut lines = vec![table(&shown)];
-    if !text(&fields["provision"], "registrar").is_empty() {
+    let mut lines = vec![table(&zones)];
+    if Account::new("", Document::of(&fields).0).registrar().is_some() {
         lines.push(format!(
             "The account has its own address for the primary. To follow the switches instead:\n  \
              {command} --registrar default"
         ));
     }
-    lines.extend(list(&shown["zones"]).filter_map(|zone| outdated(zone, &command)));
+    lines.extend(zones.iter().filter_map(|zone| outdated(zone, &command)));
     if moves {
         let advice = "Desk phones follow within an hour. Update other phones and SRV records.";
         lines.push(advice.to_owned());
@@ -104,26 +103,22 @@ pub(super) async fn switches(client: &Client, wanted: Switches, json: bool) -> R
     print(&lines.join("\n\n"))
 }
 
-fn table(shown: &Value) -> String {
+fn table(zones: &[ZoneServers]) -> String {
     let mut table = Table::new(["ZONE", "PRIMARY", "BACKUP"]);
-    for zone in list(&shown["zones"]) {
-        let server = |role: &str, missing: &str| match (
-            zone[role]["address"].as_str(),
-            zone[role]["switch"].as_str(),
-        ) {
-            (Some(address), Some(switch)) => format!("{address} ({switch})"),
-            (address, _) => address.unwrap_or(missing).to_owned(),
-        };
-        let name = text(zone, "zone").to_owned();
-        table.row([name, server("primary", "unknown"), server("backup", "none")]);
+    let server = |server: &Option<PhoneServer>, missing: &str| match server {
+        Some(PhoneServer { address, switch: Some(switch) }) => format!("{address} ({switch})"),
+        Some(proxy) => proxy.address.clone(),
+        None => missing.to_owned(),
+    };
+    for ZoneServers { zone, primary, backup, .. } in zones {
+        table.row([zone.clone(), server(primary, "unknown"), server(backup, "none")]);
     }
     table.render().trim_end().to_owned()
 }
 
-fn outdated(zone: &Value, command: &str) -> Option<String> {
-    let phones: Vec<_> = list(&zone["outdated_phones"]).filter_map(Value::as_str).collect();
-    let [primary, backup] = ["primary", "backup"].map(|role| text(&zone[role], "address"));
-    let seconds = &zone["expiry_seconds"];
+fn outdated(zone: &ZoneServers, command: &str) -> Option<String> {
+    let (phones, seconds) = (&zone.outdated_phones, zone.expiry_seconds);
+    let [primary, backup] = zone.addresses().map(Option::unwrap_or_default);
     (!phones.is_empty()).then(|| {
         format!(
             "These phones were set up before a server joined or moved: {}\nEnter the outbound \
@@ -136,25 +131,26 @@ fn outdated(zone: &Value, command: &str) -> Option<String> {
 
 /// Prints a zone file, with the advice in comments.
 pub(super) async fn dns(client: &Client, wanted: Dns, json: bool) -> Result<(), Error> {
-    let (path, word) = (path_of(client, &wanted.account).await?, quoted(&wanted.account));
+    let path = find_account(client, &wanted.account).await?.path();
     let query = wanted.domain.map(|it| format!("?domain={}", segment(&it))).unwrap_or_default();
     let shown = client.get(&format!("{path}/switches{query}")).await?;
-    if shown["zones"][0]["primary"].is_null() {
+    let AccountSwitches { zones, .. } = read(&shown)?;
+    let Some(main) = zones.first().filter(|main| main.primary.is_some()) else {
         let why = "the primary switch's address is unknown: see `fipple switches`";
         return Err(Error::Usage(why.to_owned()));
-    }
+    };
     if json {
-        return print_json(&shown["zones"]);
+        return print_json(AccountSwitches::zones_as_sent(&shown));
     }
     let mut lines = Vec::new();
-    for zone in list(&shown["zones"]) {
-        let (name, domain) = (text(zone, "zone"), text(zone, "domain"));
-        lines.push(format!("; Zone {name}: the outbound proxy is {domain}, without a port."));
-        lines.extend(list(&zone["dns_records"]).filter_map(|it| Some(it.as_str()?.to_owned())));
+    for ZoneServers { zone, domain, dns_records, .. } in &zones {
+        lines.push(format!("; Zone {zone}: the outbound proxy is {domain}, without a port."));
+        lines.extend_from_slice(dns_records);
     }
     lines.push(format!(
-        "; Once they are published:  fipple account switches {word} --srv-domain {}",
-        text(&shown["zones"][0], "domain")
+        "; Once they are published:  fipple account switches {} --srv-domain {}",
+        quoted(&wanted.account),
+        main.domain
     ));
     print(&lines.join("\n"))
 }
@@ -164,20 +160,18 @@ pub(super) async fn place_phone(
     client: &Client,
     path: &str,
     zone: Option<String>,
-) -> Result<(Option<String>, Value), Error> {
+) -> Result<(Option<String>, ZoneServers), Error> {
     let shown = match client.get(&format!("{path}/switches")).await {
         // The node may be of an earlier release.
-        Err(Error::Answer { status: 404, .. }) => Value::Null,
-        shown => shown?,
+        Err(Error::Answer { status: 404, .. }) => AccountSwitches::default(),
+        shown => read(&shown?)?,
     };
-    let Some(zone) = zone.or(shown["default_zone"].as_str().map(str::to_owned)) else {
-        return Ok((None, shown["zones"][0].clone()));
+    let mut zones = shown.zones.into_iter();
+    let Some(zone) = zone.or(shown.default_zone) else {
+        return Ok((None, zones.next().unwrap_or_default()));
     };
-    let servers =
-        list(&shown["zones"]).find(|it| it["zone"] == zone).cloned().ok_or_else(|| {
-            Error::Usage(format!(
-                "the account has no switch in zone {zone:?}: see `fipple switches`"
-            ))
-        })?;
+    let servers = zones.find(|it| it.zone == zone).ok_or_else(|| {
+        Error::Usage(format!("the account has no switch in zone {zone:?}: see `fipple switches`"))
+    })?;
     Ok((Some(zone), servers))
 }

@@ -5,14 +5,15 @@ use std::mem::take;
 use std::path::PathBuf;
 
 use clap::Args;
+use fipple_rest::account::{ImportedAudio, ImportedDocument};
+use fipple_rest::read;
 use serde_json::{Value, json};
 
 use super::account_file::AccountFile;
 use super::client::{Client, segment};
 use super::files::Saving;
-use super::listings::{list, text};
 use super::output::{print, print_json};
-use super::table::counted;
+use super::table::{cell, counted};
 use crate::Error;
 use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
 use crate::pbx::accounts::export_format::MissingAudio;
@@ -110,7 +111,7 @@ pub(super) async fn import(client: &Client, import: Import, json: bool) -> Resul
             let before = sent;
             (sent, size_bytes) = (sent + part.len() as u64, 0);
             let answer = client.post(&path, json!({ "documents": take(&mut part) })).await?;
-            list(&answer).try_for_each(|outcome| report.add(outcome))?;
+            read::<Vec<Value>>(&answer)?.iter().try_for_each(|outcome| report.add(outcome))?;
             if before / PROGRESS_DOCUMENTS != sent / PROGRESS_DOCUMENTS {
                 eprintln!("{sent} of {total} documents");
             }
@@ -119,7 +120,7 @@ pub(super) async fn import(client: &Client, import: Import, json: bool) -> Resul
     let mut audio_files = 0;
     for audio in file.audio()? {
         let answer = client.upload(&format!("{path}/raw"), audio?.into()).await?;
-        audio_files += u64::from(answer["is_stored"] == true);
+        audio_files += u64::from(read::<ImportedAudio>(&answer)?.is_stored);
     }
     if audio_files < file.audio_files {
         let skipped = counted(file.audio_files - audio_files, "audio file");
@@ -157,13 +158,14 @@ struct Report {
 impl Report {
     const START: &str = "{\n  \"documents\": [";
 
-    fn add(&mut self, outcome: &Value) -> Result<(), Error> {
-        *self.counts.entry(text(&outcome["outcome"])).or_default() += 1;
+    fn add(&mut self, sent: &Value) -> Result<(), Error> {
+        let ImportedDocument { id, outcome, note } = read(sent)?;
+        *self.counts.entry(outcome).or_default() += 1;
         if self.json {
-            let before = self.held.replace(format!("    {outcome}"));
+            let before = self.held.replace(format!("    {sent}"));
             print(&before.map_or(Self::START.to_owned(), |line| line + ","))
-        } else if let Some(note) = outcome["note"].as_str() {
-            print(&format!("{}: {note}", text(&outcome["id"])))
+        } else if let Some(note) = note {
+            print(&format!("{}: {note}", cell(&id)))
         } else {
             Ok(())
         }

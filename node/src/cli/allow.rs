@@ -3,12 +3,13 @@
 use std::net::SocketAddr;
 
 use clap::Args;
+use fipple_rest::account::AllowedAddresses;
+use fipple_rest::read;
 use serde_json::json;
 
-use super::client::{Client, segment};
-use super::listings::list;
+use super::client::Client;
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::{find_account, text};
 use crate::Error;
 
 pub(super) const HELP: &str = "\
@@ -34,13 +35,11 @@ pub(super) struct Allow {
 pub(super) async fn run(client: &Client, wanted: Allow, json: bool) -> Result<(), Error> {
     let Allow { account, addresses, undo } = wanted;
     let account = find_account(client, &account).await?;
-    let path = format!("/v2/accounts/{}/allowed_addresses", segment(text(&account, "id")));
-    let read = |allowed: &serde_json::Value| -> Vec<String> {
-        list(&allowed["addresses"]).filter_map(|one| Some(one.as_str()?.to_owned())).collect()
-    };
+    let path = format!("{}/allowed_addresses", account.path());
     let mut allowed = client.get(&path).await?;
     if !addresses.is_empty() {
-        let (mut all, named) = (read(&allowed), addresses.iter().map(SocketAddr::to_string));
+        let AllowedAddresses { addresses: mut all } = read(&allowed)?;
+        let named = addresses.iter().map(SocketAddr::to_string);
         all.retain(|one| !named.clone().any(|address| address == *one));
         all.extend(named.filter(|_| !undo));
         allowed = client.post(&path, json!({ "addresses": all })).await?;
@@ -48,7 +47,7 @@ pub(super) async fn run(client: &Client, wanted: Allow, json: bool) -> Result<()
     if json {
         return print_json(&allowed);
     }
-    print(&match (text(&account, "name"), read(&allowed).join(", ")) {
+    print(&match (&account.name, read::<AllowedAddresses>(&allowed)?.addresses.join(", ")) {
         (name, all) if all.is_empty() => format!("{name} reaches public addresses only."),
         (name, all) => format!("{name} reaches public addresses, and {all}."),
     })

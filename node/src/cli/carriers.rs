@@ -3,15 +3,18 @@
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use fipple_model::{Callflow, Document, Party, Summary, no_fields};
+use fipple_rest::account::GatewayState;
+use fipple_rest::operator::{ManagedSwitch, Switch, SwitchApiResult};
+use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::client::{Client, segment};
-use super::listings::list;
+use super::lookup::{ListedAccount, find_account, list_accounts, quoted};
 use super::output::{print, print_json};
-use super::phones::{find_account, quoted, text};
-use super::table::{Table, or_dash};
+use super::table::{Table, cell, or_dash};
 use crate::Error;
 use crate::net::Host;
 use crate::pbx::carriers::state::{
@@ -120,8 +123,7 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
         return Err(Error::Usage(detail.to_owned()));
     }
     let account = find_account(client, &add.account).await?;
-    let id = text(&account, "id");
-    let path = format!("/v2/accounts/{}", segment(id));
+    let (id, path) = (&account.id, account.path());
     let (server, port) = server(&add.server)?;
     let addresses = addresses(host, &add, server, port).await?;
     let mut gateway = json!({ "server": server });
@@ -156,7 +158,7 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
         return Err(Error::Usage(problem.to_string()));
     }
     let created = client.put(&format!("{path}/resources"), carrier).await?;
-    let carrier = text(&created, "id");
+    let carrier = Summary::of(&created).id();
     if !addresses.is_empty() {
         let document = document_path(id, carrier);
         let allowed = json!({ ADDRESSES: addresses });
@@ -166,21 +168,22 @@ async fn create(client: &Client, host: &Host, add: Add, json: bool) -> Result<()
     let mut states = Vec::new();
     for _ in 0..STATE_LOOKS {
         states = states_of(client, std::slice::from_ref(&account), Some(carrier)).await?;
-        if states.iter().all(|one| !["missing", "registering"].contains(&text(one, "state"))) {
+        if !states.iter().any(|(_, gateway)| gateway.is_pending()) {
             break;
         }
         sleep(STATE_PAUSE).await;
     }
     if json {
-        return print_json(&json!({ "id": carrier, "gateways": states }));
+        return print_json(&json!({ "id": carrier, "gateways": as_json(&states) }));
     }
     print(&table(&states).render())?;
     if has_outside_line {
-        let name = text(&account, "name");
+        let name = &account.name;
         print(&format!("The phones of {name} can call outside numbers."))?;
     }
     let settings = client.get(&path).await?;
-    if add.caller_id.is_none() && !settings["caller_id"]["external"]["number"].is_string() {
+    let party = Party::of(no_fields(), None, Document::of(&settings).0);
+    if add.caller_id.is_none() && party.caller_id("external").number.is_empty() {
         print(
             "The account has no caller ID, and many carriers refuse calls without one. Set its \
              main number on the console's page Office, or add the carrier with --caller-id.",
@@ -233,7 +236,7 @@ async fn addresses(
 /// Lets phones call numbers outside, unless a callflow decides that already. Whether it had to.
 async fn open_outside_line(client: &Client, path: &str) -> Result<bool, Error> {
     let callflows = client.get(&format!("{path}/callflows?paginate=false")).await?;
-    if list(&callflows).any(|one| list(&one["numbers"]).any(|number| number == "no_match")) {
+    if Summary::all(&callflows).any(|one| Callflow(one.0).has_number("no_match")) {
         return Ok(false);
     }
     let flow = json!({ "module": "resources", "data": {}, "children": {} });
@@ -244,32 +247,36 @@ async fn open_outside_line(client: &Client, path: &str) -> Result<bool, Error> {
 
 async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Result<(), Error> {
     let account = find_account(client, account).await?;
-    let path = format!("/v2/accounts/{}/resources", segment(text(&account, "id")));
+    let path = format!("{}/resources", account.path());
     let carriers = client.get(&format!("{path}?paginate=false")).await?;
-    let is_it = |one: &&Value| text(one, "id") == wanted || text(one, "name") == wanted;
-    let found: Vec<_> = list(&carriers).filter(is_it).collect();
+    let is_it = |one: &Summary<'_>| one.id() == wanted || one.name() == wanted;
+    let found: Vec<_> = Summary::all(&carriers).filter(is_it).collect();
     let [carrier] = found[..] else {
-        let name = quoted(text(&account, "name"));
+        let name = quoted(&account.name);
         return Err(Error::Usage(match found.len() {
             0 => format!("{name} has no carrier {wanted:?}. To list them:  fipple carriers {name}"),
             _ => format!("{name} has several carriers {wanted:?}: name one by its ID"),
         }));
     };
-    let id = segment(text(carrier, "id"));
+    let id = segment(carrier.id());
     let removed = client.send_for_data(Method::DELETE, &format!("{path}/{id}")).await?;
-    let prefix = format!("{}-{id}-", text(&account, "id"));
+    warn_of_emergency_routes(client, &format!("{}-{id}-", account.id)).await;
+    if json { print_json(&removed) } else { print(&format!("removed carrier {wanted}")) }
+}
+
+/// Warns of managed switches whose emergency gateway has this prefix.
+async fn warn_of_emergency_routes(client: &Client, prefix: &str) {
     // Routers and older nodes have no such route.
-    for switch in list(&client.get("/v2/managed_switches").await.unwrap_or_default()) {
-        let gateways = ["emergency_gateway", "second_emergency_gateway"];
-        if gateways.iter().any(|name| text(&switch["settings"], name).starts_with(&prefix)) {
+    let switches = client.get("/v2/managed_switches").await.unwrap_or_default();
+    for switch in read::<Vec<ManagedSwitch>>(&switches).unwrap_or_default() {
+        if switch.emergency_gateways().any(|gateway| gateway.starts_with(prefix)) {
+            let name = &switch.name;
             eprintln!(
-                "warning: switch {0} sent emergency calls through this carrier. Choose another \
-                 one:  fipple switch set {0} --emergency-gateway CARRIER",
-                text(switch, "name")
+                "warning: switch {name} sent emergency calls through this carrier. Choose another \
+                 one:  fipple switch set {name} --emergency-gateway CARRIER"
             );
         }
     }
-    if json { print_json(&removed) } else { print(&format!("removed carrier {wanted}")) }
 }
 
 /// `fipple carriers`
@@ -280,11 +287,11 @@ pub(super) async fn carriers(
 ) -> Result<(), Error> {
     let accounts = match &account {
         Some(account) => vec![find_account(client, account).await?],
-        None => list(&client.get("/v2/accounts?paginate=false").await?).cloned().collect(),
+        None => Summary::all(&list_accounts(client).await?).map(ListedAccount::of).collect(),
     };
     let states = states_of(client, &accounts, None).await?;
     if json {
-        return print_json(&states.into());
+        return print_json(&as_json(&states));
     }
     if states.is_empty() {
         return print(
@@ -294,35 +301,44 @@ pub(super) async fn carriers(
     print(&table(&states).render())
 }
 
-fn table(states: &[Value]) -> Table {
+/// An account's name, and the state of one of its gateways.
+type Row<'a> = (&'a str, GatewayState);
+
+fn table(states: &[Row<'_>]) -> Table {
     let mut table = Table::new(["ACCOUNT", "CARRIER", "SERVER", "SWITCH", "STATE", "WHY"]);
-    for one in states {
-        let cell = |field: &str| or_dash(one[field].as_str());
-        let [account, carrier, server] = ["account", "carrier", "server"].map(cell);
-        table.row([account, carrier, server, cell("switch"), cell("state"), cell("why")]);
+    for (account, GatewayState { carrier, server, switch, state, why, .. }) in states {
+        let [carrier, switch, why] = [carrier, switch, why].map(|it| or_dash(it.as_deref()));
+        table.row([cell(account), carrier, server.clone(), switch, state.clone(), why]);
     }
     table
 }
 
+fn as_json(states: &[Row<'_>]) -> Value {
+    let row = |(account, gateway): &Row<'_>| {
+        let mut row = json!(gateway);
+        row["account"] = (*account).into();
+        row
+    };
+    states.iter().map(row).collect()
+}
+
 /// The state of each gateway of these accounts on each switch, or only those of one carrier.
-async fn states_of(
+async fn states_of<'a>(
     client: &Client,
-    accounts: &[Value],
+    accounts: &'a [ListedAccount],
     only: Option<&str>,
-) -> Result<Vec<Value>, Error> {
+) -> Result<Vec<Row<'a>>, Error> {
     let switches = switches(client).await?;
     let mut states = Vec::new();
     for account in accounts {
-        let id = text(account, "id");
-        let path = format!("/v2/accounts/{}/resources?paginate=false", segment(id));
-        let carriers = client.get(&path).await?;
-        let carriers = list(&carriers).map(|carrier| text(carrier, "id"));
+        let id = &account.id;
+        let carriers = client.get(&format!("{}/resources?paginate=false", account.path())).await?;
+        let carriers = Summary::all(&carriers).map(Summary::id);
         for carrier in carriers.filter(|carrier| only.is_none_or(|only| only == *carrier)) {
             let fields = client.get(&document_path(id, carrier)).await?;
             let Some(fields) = fields.as_object() else { continue };
-            for mut state in states_of_carrier((id, carrier), fields, &switches) {
-                state["account"] = account["name"].clone();
-                states.push(state);
+            for state in states_of_carrier((id, carrier), fields, &switches) {
+                states.push((account.name.as_str(), state));
             }
         }
     }
@@ -338,14 +354,12 @@ fn document_path(account: &str, document: &str) -> String {
 /// Asks all attached switches for their gateways.
 async fn switches(client: &Client) -> Result<Switches, Error> {
     let mut switches = Switches::new();
-    let all = client.get("/v2/cluster/switches").await?;
-    for switch in list(&all).filter(|it| it["attached_to"].is_string() && it["is_foreign"] != true)
-    {
-        let name = text(switch, "name");
+    let all: Vec<Switch> = read(&client.get("/v2/cluster/switches").await?)?;
+    for Switch { name, .. } in all.iter().filter(|it| it.attached_to.is_some() && !it.is_foreign) {
         let path = format!("/v2/cluster/switches/{}/api", segment(name));
         let ask = async |command: String| {
             let answer = client.post(&path, json!({ "command": command })).await?;
-            Ok::<_, Error>(text(&answer, "result").trim().to_owned())
+            Ok::<_, Error>(read::<SwitchApiResult>(&answer)?.result.trim().to_owned())
         };
         let mut gateways =
             running(&ask(GATEWAYS.to_owned()).await?, &ask(FAILURES.to_owned()).await?);

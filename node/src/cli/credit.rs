@@ -2,15 +2,17 @@
 
 use clap::{Args, Subcommand};
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::Summary;
 use fipple_rates::Money;
+use fipple_rest::account::{Credit, FraudAlarm, LedgerEntry, SwitchBalance};
+use fipple_rest::{read, read_data};
 use hyper::Method;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
+use super::lookup::{ListedAccount, find_account, list_accounts};
 use super::output::{agrees, print, print_json};
-use super::phones::find_account;
-use super::table::{Table, moment};
+use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
 use crate::store::journal::time_text;
 
@@ -99,12 +101,8 @@ pub(super) enum Fraud {
 
 impl Account {
     async fn path(&self, client: &Client) -> Result<String, Error> {
-        Ok(path_of(&find_account(client, &self.account).await?))
+        Ok(find_account(client, &self.account).await?.path())
     }
-}
-
-fn path_of(account: &Value) -> String {
-    format!("/v2/accounts/{}", text(&account["id"]))
 }
 
 pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
@@ -117,7 +115,7 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
             let path = format!("{}/ledgers?page_size={limit}", account.path(client).await?);
             let page = client.get_envelope(&path).await?;
             super::copies::Completeness::new(partial).check(&page)?;
-            return ledger(&page["data"], json);
+            return if json { print_json(&read_data(&page)?) } else { ledger(read_data(&page)?) };
         }
         Some(Command::Pay { payment, at }) => {
             return record(client, payment, "credit", at, json).await;
@@ -133,62 +131,71 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
     if let Some(is_prepaid) = change {
         client.patch(&format!("{path}/limits"), json!({ "prepaid": is_prepaid })).await?;
     }
-    let credit = client.get(&format!("{path}/credit")).await?;
-    if credit["prepaid"] == true && credit["currency"] == "" {
+    let sent = client.get(&format!("{path}/credit")).await?;
+    let credit: Credit = read(&sent)?;
+    if credit.prepaid && credit.currency.is_empty() {
         eprintln!(
             "warning: the account has no price list, and cannot call numbers without a price"
         );
     }
-    if json { print_json(&credit) } else { show(&credit, client.now_ms()) }
+    if json { print_json(&sent) } else { show(&credit, client.now_ms()) }
 }
 
-fn amount(credit: &Value, name: &str) -> String {
-    let currency = credit["currency"].as_str().unwrap_or_default();
-    format!("{} {currency}", text(&credit[name])).trim_end().to_owned()
+fn amount(credit: &Credit, money: Money) -> String {
+    format!("{money} {}", credit.currency).trim_end().to_owned()
 }
 
 /// When the figures of a pot were true. One that was never opened has no copy.
-fn as_of(pot: &Value, now_ms: u64) -> String {
-    let at_ms = pot["as_of_ms"].as_u64().filter(|at_ms| *at_ms > 0);
-    at_ms.map_or("-".to_owned(), |at_ms| moment(at_ms, now_ms))
+fn as_of(pot: &SwitchBalance, now_ms: u64) -> String {
+    or_dash((pot.as_of_ms > 0).then(|| moment(pot.as_of_ms, now_ms)))
 }
 
-fn show(credit: &Value, now_ms: u64) -> Result<(), Error> {
-    let state = if credit["prepaid"] == true { "prepaid" } else { "not prepaid" };
+fn show(credit: &Credit, now_ms: u64) -> Result<(), Error> {
+    let state = if credit.prepaid { "prepaid" } else { "not prepaid" };
     let [balance, reserved, paid, spent, withdrawn] =
-        ["balance", "reserved", "paid", "spent", "withdrawn"].map(|name| amount(credit, name));
+        [credit.balance, credit.reserved, credit.paid, credit.spent, credit.withdrawn]
+            .map(|money| amount(credit, money));
     print(&format!(
         "{state}: {balance}, of which running calls have reserved {reserved}\npaid {paid}, spent \
          {spent}, withdrawn {withdrawn}"
     ))?;
     let mut table = Table::new(["switch", "state", "free", "reserved", "as of"]);
-    for pot in list(&credit["pots"]) {
-        let [switch, state, free, reserved] =
-            ["switch", "state", "free", "reserved"].map(|name| text(&pot[name]));
-        table.row([switch, state.replace('_', " "), free, reserved, as_of(pot, now_ms)]);
+    for pot in &credit.pots {
+        let (state, as_of) = (pot.state.replace('_', " "), as_of(pot, now_ms));
+        let [free, reserved] = [pot.free, pot.reserved].map(|money| money.to_string());
+        table.row([pot.switch.clone(), state, free, reserved, as_of]);
     }
-    if list(&credit["pots"]).next().is_none() { Ok(()) } else { print(&table.render()) }
+    if credit.pots.is_empty() { Ok(()) } else { print(&table.render()) }
 }
 
-/// Each account that is prepaid or has had money, with its credit.
-async fn all(client: &Client) -> Result<Vec<(Value, Value)>, Error> {
-    let mut found = Vec::new();
-    for (count, account) in list(&client.get("/v2/accounts?paginate=false").await?).enumerate() {
+/// An account that is prepaid or has had money.
+struct Customer {
+    account: ListedAccount,
+    credit: Credit,
+    /// The credit as the node sent it.
+    sent: Value,
+}
+
+async fn all(client: &Client) -> Result<Vec<Customer>, Error> {
+    let (accounts, mut found) = (list_accounts(client).await?, Vec::new());
+    for (count, account) in Summary::all(&accounts).enumerate() {
         if count > 0 && count % 500 == 0 {
             eprintln!("read {count} accounts");
         }
-        let credit = client.get(&format!("{}/credit", path_of(account))).await?;
-        if credit["prepaid"] == true || credit["home_switch"].is_string() {
-            found.push((account.clone(), credit));
+        let account = ListedAccount::of(account);
+        let sent = client.get(&format!("{}/credit", account.path())).await?;
+        let credit: Credit = read(&sent)?;
+        if credit.prepaid || credit.home_switch.is_some() {
+            found.push(Customer { account, credit, sent });
         }
     }
     Ok(found)
 }
 
-fn named(accounts: &[(Value, Value)]) -> Value {
-    let one = |(account, credit): &(Value, Value)| {
-        let (id, name) = (&account["id"], &account["name"]);
-        json!({ "account_id": id, "name": name, "credit": credit })
+fn named(accounts: &[Customer]) -> Value {
+    let one = |Customer { account, sent, .. }: &Customer| {
+        let ListedAccount { id, name, .. } = account;
+        json!({ "account_id": id, "name": name, "credit": sent })
     };
     accounts.iter().map(one).collect()
 }
@@ -201,33 +208,33 @@ async fn list_all(client: &Client, json: bool) -> Result<(), Error> {
         return print("no account is prepaid. To make one:  fipple credit enable ACCOUNT");
     }
     let mut table = Table::new(["account", "prepaid", "balance", "reserved"]);
-    for (account, credit) in &accounts {
-        let prepaid = if credit["prepaid"] == true { "yes" } else { "no" }.to_owned();
-        let name = text(&account["name"]);
-        table.row([name, prepaid, amount(credit, "balance"), amount(credit, "reserved")]);
+    for Customer { account, credit, .. } in &accounts {
+        let prepaid = if credit.prepaid { "yes" } else { "no" }.to_owned();
+        let [balance, reserved] = [credit.balance, credit.reserved].map(|it| amount(credit, it));
+        table.row([cell(&account.name), prepaid, balance, reserved]);
     }
     print(&table.render())
 }
 
 /// The amount of a ledger's entry, with its sign.
-fn signed(entry: &Value) -> String {
-    let amount = entry["amount"].as_f64().unwrap_or(0.0);
+fn signed(&LedgerEntry { amount, .. }: &LedgerEntry) -> String {
     format!("{}{}", if amount < 0.0 { "-" } else { "" }, Money::from_number(amount.abs()))
 }
 
-fn ledger(entries: &Value, json: bool) -> Result<(), Error> {
-    if json {
-        return print_json(entries);
-    }
+fn ledger(entries: Vec<LedgerEntry>) -> Result<(), Error> {
     let mut table = Table::new(["time", "amount", "service", "seconds", "description"]);
-    for entry in list(entries) {
-        let at_s = entry["created"].as_u64().unwrap_or(0).saturating_sub(GREGORIAN_1970_S);
-        let is_call = entry["usage"]["unit"] == "sec";
-        let seconds = if is_call { entry["usage"]["quantity"].to_string() } else { "-".to_owned() };
-        let description = Some(&entry["description"]).filter(|own| **own != "");
-        let description = text(description.unwrap_or(&entry["source"]["id"]));
-        let service = text(&entry["source"]["service"]);
-        table.row([time_text(at_s * 1_000), signed(entry), service, seconds, description]);
+    for entry in entries {
+        let description = match entry.description.as_deref() {
+            Some("") => &entry.source.id,
+            own => own.unwrap_or_default(),
+        };
+        table.row([
+            time_text(entry.created.saturating_sub(GREGORIAN_1970_S) * 1_000),
+            signed(&entry),
+            cell(&entry.source.service),
+            or_dash(entry.seconds()),
+            cell(description),
+        ]);
     }
     print(&table.render())
 }
@@ -250,16 +257,17 @@ async fn record(
     if json {
         return print_json(&entry);
     }
-    let credit = client.get(&format!("{path}/credit")).await?;
-    print(&format!("booked {}; the balance is {}", signed(&entry), amount(&credit, "balance")))
+    let credit: Credit = read(&client.get(&format!("{path}/credit")).await?)?;
+    let (booked, balance) = (signed(&read(&entry)?), amount(&credit, credit.balance));
+    print(&format!("booked {booked}; the balance is {balance}"))
 }
 
 /// Writes a switch off without asking, in all accounts that have a balance there.
 #[cfg(managed)]
 pub(super) async fn write_off_all(client: &Client, switch: &str) -> Result<(), Error> {
-    for (account, credit) in all(client).await? {
-        if list(&credit["pots"]).any(|pot| pot["switch"] == switch) {
-            let path = format!("{}/credit/{}", path_of(&account), segment(switch));
+    for Customer { account, credit, .. } in all(client).await? {
+        if credit.pots.iter().any(|pot| pot.switch == switch) {
+            let path = format!("{}/credit/{}", account.path(), segment(switch));
             client.send_for_data(Method::DELETE, &path).await?;
         }
     }
@@ -267,13 +275,13 @@ pub(super) async fn write_off_all(client: &Client, switch: &str) -> Result<(), E
 }
 
 async fn write_off(client: &Client, switch: &str, yes: bool, json: bool) -> Result<(), Error> {
-    let is_lost = |pot: &&Value| pot["switch"] == switch && pot["state"] != "written_off";
+    let is_lost = |pot: &&SwitchBalance| pot.switch == switch && !pot.is_written_off();
     let mut accounts = all(client).await?;
     let mut table = Table::new(["account", "free", "reserved", "last copy"]);
-    accounts.retain(|(account, credit)| {
-        let Some(pot) = list(&credit["pots"]).find(is_lost) else { return false };
-        let [name, free, reserved] = [&account["name"], &pot["free"], &pot["reserved"]].map(text);
-        table.row([name, free, reserved, as_of(pot, client.now_ms())]);
+    accounts.retain(|Customer { account, credit, .. }| {
+        let Some(pot) = credit.pots.iter().find(is_lost) else { return false };
+        let [free, reserved] = [pot.free, pot.reserved].map(|money| money.to_string());
+        table.row([cell(&account.name), free, reserved, as_of(pot, client.now_ms())]);
         true
     });
     if accounts.is_empty() {
@@ -287,10 +295,11 @@ async fn write_off(client: &Client, switch: &str, yes: bool, json: bool) -> Resu
     if !yes && !agrees(&question, "write it off")? {
         return Ok(());
     }
-    for (account, credit) in &mut accounts {
-        let path = format!("{}/credit/{}", path_of(account), segment(switch));
-        *credit = client.send_for_data(Method::DELETE, &path).await?;
-        eprintln!("{}: {}", text(&account["name"]), amount(credit, "balance"));
+    for Customer { account, credit, sent } in &mut accounts {
+        let path = format!("{}/credit/{}", account.path(), segment(switch));
+        *sent = client.send_for_data(Method::DELETE, &path).await?;
+        *credit = read(sent)?;
+        eprintln!("{}: {}", cell(&account.name), amount(credit, credit.balance));
     }
     if json { print_json(&named(&accounts)) } else { print(&format!("{switch} is written off")) }
 }
@@ -305,9 +314,10 @@ pub(super) async fn fraud(client: &Client, command: Fraud, json: bool) -> Result
     if json {
         return print_json(&alarm);
     }
-    let Some(reason) = alarm["reason"].as_str() else { return print("no alarm") };
-    let since = time_text(alarm["since_ms"].as_u64().unwrap_or(0));
-    print(&match alarm["stops"].as_str() {
+    let FraudAlarm { reason, stops, since_ms, .. } = read(&alarm)?;
+    let Some(reason) = reason else { return print("no alarm") };
+    let since = time_text(since_ms.unwrap_or(0));
+    print(&match stops.as_deref() {
         Some("all") => format!("since {since}: {reason}. Outside calls are stopped"),
         Some(_) => format!("since {since}: {reason}. Calls abroad are stopped"),
         None => format!("since {since}: {reason}. Calls go on"),

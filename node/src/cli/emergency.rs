@@ -1,13 +1,15 @@
 //! `fipple emergency`: an account's addresses, whom it alerts, and its emergency calls.
 
 use clap::{Args, Subcommand};
+use fipple_rest::account::{EmergencyCall, EmergencyStatus, PhoneLocation};
+use fipple_rest::operator::Notice;
+use fipple_rest::read;
 use serde_json::{Value, json};
 
-use super::client::{Client, segment};
-use super::listings::list;
+use super::client::Client;
+use super::lookup::{find_account, find_phone};
 use super::output::{print, print_json};
-use super::phones::{find_account, find_phone, text};
-use super::table::{Table, or_dash};
+use super::table::{Table, cell};
 use crate::Error;
 use crate::pbx::location::{LOCATION, SITES};
 use crate::store::journal::time_text;
@@ -103,17 +105,16 @@ pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result
     | Command::Address(Address { account: named, .. })
     | Command::Notify { account: named, .. }) = &command;
     let account = find_account(client, &named.account).await?;
-    let path = format!("/v2/accounts/{}", segment(text(&account, "id")));
+    let path = account.path();
     let place_phone = async |phone: &str, location: Value| {
         let phone = find_phone(client, &account, phone).await?;
-        let path = format!("{path}/devices/{}", segment(text(&phone, "id")));
-        client.patch(&path, json!({ LOCATION: location })).await
+        client.patch(&phone.path, json!({ LOCATION: location })).await
     };
     match command {
         Command::Show(_) => {}
         Command::Calls(_) => {
             let calls = client.get(&format!("{path}/emergency_calls")).await?;
-            return if json { print_json(&calls) } else { print(&calls_text(&calls)) };
+            return if json { print_json(&calls) } else { print(&calls_text(read(&calls)?)) };
         }
         Command::Address(address) => {
             let fields = if address.remove { Value::Null } else { address.patch() };
@@ -133,25 +134,26 @@ pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result
                 recipients.into_iter().partition(|one| one.contains('@'));
             let mut users = Vec::new();
             for person in people {
-                users.push(super::people::id_of(client, text(&account, "id"), person).await?);
+                users.push(super::people::id_of(client, &account.id, person).await?);
             }
             let change = json!({ "emergency_alerts": { "emails": emails, "users": users } });
             client.patch(&path, change).await?;
         }
     }
     let status = client.get(&format!("{path}/emergency")).await?;
-    if json { print_json(&status) } else { print(&status_text(&status)) }
+    if json { print_json(&status) } else { print(&status_text(read(&status)?)) }
 }
 
 /// Warns if a change has left a callback number dead. The change stands even if this check fails.
 pub(super) async fn warn_of_callbacks(client: &Client, account: &str) {
     let Ok(account) = find_account(client, account).await else { return };
-    let path = format!("/v2/accounts/{}/emergency", segment(text(&account, "id")));
+    let path = format!("{}/emergency", account.path());
     let status = client.get(&path).await.unwrap_or_default();
-    for problem in list(&status["problems"]) {
-        let kind = text(problem, "key").split('/').next();
+    let Ok(EmergencyStatus { problems, .. }) = read(&status) else { return };
+    for Notice { key, title, effect, remedy, .. } in problems {
+        let kind = key.split('/').next();
         if matches!(kind, Some("emergency_unreachable" | "emergency_suspended")) {
-            let [title, effect, remedy] = ["title", "effect", "remedy"].map(|it| cell(problem, it));
+            let [title, effect, remedy] = [title, effect, remedy].map(printable);
             eprintln!("warning: {title}\n  {effect}\n  {remedy}");
         }
     }
@@ -182,37 +184,35 @@ impl Address {
 }
 
 /// Tenants write these texts, and a terminal obeys control characters.
-fn cell(row: &Value, field: &str) -> String {
-    or_dash(Some(text(row, field).replace(char::is_control, " ")).filter(|it| !it.is_empty()))
+fn printable(text: String) -> String {
+    cell(&text.replace(char::is_control, " "))
 }
 
-fn status_text(status: &Value) -> String {
+fn status_text(EmergencyStatus { phones, emails, problems, .. }: EmergencyStatus) -> String {
     let mut table = Table::new(["PHONE", "SITE", "CALLBACK", "ADDRESS"]);
-    for phone in list(&status["phones"]) {
-        table.row(["name", "site", "callback_number", "address"].map(|field| cell(phone, field)));
+    for PhoneLocation { name, site, callback_number, address, .. } in phones {
+        table.row([name, site, callback_number, address].map(printable));
     }
-    let emails: Vec<_> = list(&status["emails"]).filter_map(Value::as_str).collect();
     let mut paragraphs = vec![table.render()];
     paragraphs.extend((!emails.is_empty()).then(|| format!("Alerts go to {}", emails.join(", "))));
-    paragraphs.extend(list(&status["problems"]).map(|problem| {
-        let [severity, title, remedy] = ["severity", "title", "remedy"].map(|it| cell(problem, it));
-        format!("{severity}: {title}\n  {remedy}")
+    paragraphs.extend(problems.into_iter().map(|Notice { severity, title, remedy, .. }| {
+        format!("{}: {}\n  {}", severity.word(), printable(title), printable(remedy))
     }));
     paragraphs.join("\n\n")
 }
 
-fn calls_text(calls: &Value) -> String {
-    if list(calls).next().is_none() {
+fn calls_text(calls: Vec<EmergencyCall>) -> String {
+    if calls.is_empty() {
         return "No emergency calls in the last 30 days.".to_owned();
     }
     let mut table = Table::new(["TIME (UTC)", "DIALED", "PHONE", "CALLBACK", "ADDRESS"]);
-    for call in list(calls) {
+    for call in calls {
         table.row([
-            time_text(call["started_at_ms"].as_u64().unwrap_or_default()),
-            cell(call, "number") + if call["is_test"] == true { " (test)" } else { "" },
-            cell(call, "device_name"),
-            cell(call, "callback_number"),
-            cell(call, "address"),
+            time_text(call.started_at_ms),
+            printable(call.number) + if call.is_test { " (test)" } else { "" },
+            printable(call.device_name),
+            printable(call.callback_number),
+            printable(call.address),
         ]);
     }
     table.render()

@@ -1,17 +1,16 @@
 //! `fipple erase`
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use serde::Deserialize;
+use fipple_rest::account::{Erasure, ErasurePreview, ErasureProgress, KeptSetting};
+use fipple_rest::read;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::client::Client;
-use super::listings::list;
+use super::lookup::find_account;
 use super::output::{agrees, print, print_json};
-use super::phones::{find_account, text};
 use super::records::is_id;
 use super::table::Table;
 use crate::Error;
@@ -70,39 +69,6 @@ pub(super) struct Options {
     wait: u32,
 }
 
-#[derive(Default, Deserialize)]
-struct Preview {
-    counts: BTreeMap<String, u64>,
-    documents: u64,
-    is_partial: bool,
-    settings: Vec<Setting>,
-    out_of_reach: Vec<String>,
-}
-
-#[derive(Deserialize)]
-struct Setting {
-    account_id: String,
-    id: String,
-    r#type: String,
-}
-
-#[derive(Default, Deserialize)]
-struct Erasure {
-    id: String,
-    at_ms: u64,
-    account_id: String,
-    subject: String,
-    is_done: bool,
-    machines: Vec<Machine>,
-}
-
-#[derive(Deserialize)]
-struct Machine {
-    name: String,
-    kind: String,
-    reason: Option<String>,
-}
-
 pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result<(), Error> {
     let (number, account, options) = match command {
         Command::Status { id } => return status(client, id.as_deref(), 0, json).await,
@@ -110,36 +76,35 @@ pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result
         Command::Account { account, options } => (None, Some(account), options),
     };
     let account = match account {
-        Some(name) if !is_id(&name) => Some(text(&find_account(client, &name).await?, "id").into()),
+        Some(name) if !is_id(&name) => Some(find_account(client, &name).await?.id),
         id => id,
     };
     let mut wanted =
         json!({ "account_id": account, "number": number, "whole_account": number.is_none() });
     let preview = client.post(PATH, wanted.clone()).await?;
     if options.dry_run {
-        return if json { print_json(&preview) } else { print(&describe(&preview)) };
+        return if json { print_json(&preview) } else { print(&describe(read(&preview)?)) };
     } else if json {
-        eprintln!("{}", describe(&preview));
+        eprintln!("{}", describe(read(&preview)?));
     } else {
-        print(&describe(&preview))?;
+        print(&describe(read(&preview)?))?;
     }
     if !options.yes && !agrees("Erase this on all nodes? It cannot be undone.", "erase")? {
         return print("Nothing was erased.");
     }
     wanted["confirm"] = true.into();
-    let order = client.post(PATH, wanted).await?;
-    status(client, Some(text(&order, "id")), options.wait, json).await
+    let order: ErasurePreview = read(&client.post(PATH, wanted).await?)?;
+    status(client, Some(&order.id.unwrap_or_default()), options.wait, json).await
 }
 
-fn describe(preview: &Value) -> String {
-    let Preview { mut counts, documents, is_partial, settings, out_of_reach } =
-        Preview::deserialize(preview).unwrap_or_default();
+fn describe(preview: ErasurePreview) -> String {
+    let ErasurePreview { mut counts, documents, is_partial, settings, out_of_reach, .. } = preview;
     counts.extend((documents > 0).then(|| ("other documents".to_owned(), documents)));
     let mut lines = vec![format!("To be erased{}:", if is_partial { ", at least" } else { "" })];
     lines.extend(counts.iter().map(|(kind, count)| format!("  {kind}: {count}")));
     lines.extend(counts.is_empty().then(|| "  nothing was found".to_owned()));
     lines.push("Not erased:".to_owned());
-    lines.extend(settings.iter().map(|Setting { account_id, id, r#type: kind }| {
+    lines.extend(settings.iter().map(|KeptSetting { account_id, id, kind }| {
         format!("  The number in {kind} {id} of account {account_id}.")
     }));
     lines.extend(out_of_reach.iter().map(|what| format!("  {what}")));
@@ -147,11 +112,12 @@ fn describe(preview: &Value) -> String {
 }
 
 async fn status(client: &Client, id: Option<&str>, mut wait: u32, json: bool) -> Result<(), Error> {
-    let read = |one: &Value| Erasure::deserialize(one).unwrap_or_default();
     let (found, is_done) = loop {
-        let mut found: Vec<_> = list(&client.get(PATH).await?).cloned().collect();
-        found.retain(|one| id.is_none_or(|id| read(one).id == id));
-        let is_done = found.iter().all(|one| read(one).is_done);
+        let all = client.get(PATH).await?;
+        let (erasures, sent): (Vec<Erasure>, Vec<Value>) = (read(&all)?, read(&all)?);
+        let mut found: Vec<_> = erasures.into_iter().zip(sent).collect();
+        found.retain(|(erasure, _)| id.is_none_or(|id| erasure.id == id));
+        let is_done = found.iter().all(|(erasure, _)| erasure.is_done);
         if is_done || wait == 0 {
             break (found, is_done);
         }
@@ -160,9 +126,9 @@ async fn status(client: &Client, id: Option<&str>, mut wait: u32, json: bool) ->
     };
     match id {
         Some(id) if found.is_empty() => return Err(Error::Usage(format!("no erasure {id:?}"))),
-        _ if json => print_json(&found.into())?,
+        _ if json => print_json(&found.into_iter().map(|(_, sent)| sent).collect())?,
         _ if found.is_empty() => print("Nothing has been erased.")?,
-        _ => found.iter().try_for_each(|one| show(read(one), id.is_some()))?,
+        _ => found.into_iter().try_for_each(|(erasure, _)| show(erasure, id.is_some()))?,
     }
     let message = "the erasure is not done everywhere, and continues: see `fipple erase status`";
     let unfinished =
@@ -180,7 +146,7 @@ fn show(erasure: Erasure, is_detailed: bool) -> Result<(), Error> {
     let state = if is_done { "done" } else { "not done" };
     print(&format!("{id}  {}  {what}: {state}", time_text(at_ms)))?;
     let mut table = Table::new(["NAME", "KIND", "STATE"]);
-    for Machine { name, kind, reason } in machines {
+    for ErasureProgress { name, kind, reason } in machines {
         table.row([name, kind, reason.unwrap_or_else(|| "done".to_owned())]);
     }
     if is_detailed || !is_done { print(&table.render()) } else { Ok(()) }

@@ -3,7 +3,7 @@
 use clap::Args;
 
 use super::client::{Client, segment};
-use super::phones::find_account;
+use super::lookup::find_account;
 use crate::Error;
 
 pub(super) const EXAMPLES: &str = "\
@@ -43,7 +43,7 @@ pub(super) async fn listen(client: &Client, wanted: Options) -> Result<(), Error
     let mut path = "/v2/events?format=lines".to_owned();
     if let Some(account) = wanted.account {
         let account = find_account(client, &account).await?;
-        path += &format!("&account={}", segment(account["id"].as_str().unwrap_or_default()));
+        path += &format!("&account={}", segment(&account.id));
     }
     if let Some(call) = wanted.call {
         path += &format!("&call={}", segment(&call));

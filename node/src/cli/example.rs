@@ -1,11 +1,12 @@
 //! `fipple account example`.
 
 use clap::Args;
-use serde_json::{Value, json};
+use fipple_model::Callflow;
+use serde_json::json;
 
-use super::client::{Client, segment};
+use super::client::Client;
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::{find_account, text};
 use crate::Error;
 
 pub(super) const HELP: &str = "\
@@ -33,13 +34,12 @@ pub(super) struct Example {
 pub(super) async fn add(client: &Client, wanted: Example, json: bool) -> Result<(), Error> {
     let Example { account, extension, number } = wanted;
     let account = find_account(client, &account).await?;
-    let path = format!("/v2/accounts/{}/example", segment(text(&account, "id")));
+    let path = format!("{}/example", account.path());
     let callflow = client.put(&path, json!({ "extension": extension, "number": number })).await?;
     if json {
         return print_json(&callflow);
     }
-    let mut numbers =
-        callflow["numbers"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let mut numbers = Callflow::of(&callflow).numbers();
     let extension = numbers.find(|number| !number.starts_with('+')).unwrap_or_default();
     print(&format!(
         "added the main number {extension}. Dial it to try it.\nDial *80 for night service, and \

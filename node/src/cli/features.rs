@@ -1,11 +1,12 @@
 //! `fipple account features`: the usual star codes.
 
+use fipple_rest::account::StarCode;
+use fipple_rest::read;
 use serde_json::json;
 
-use super::client::{Client, segment};
-use super::listings::list;
+use super::client::Client;
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::{find_account, text};
 use super::table::Table;
 use crate::Error;
 
@@ -18,14 +19,14 @@ Examples:
 /// Adds the codes that the account does not have.
 pub(super) async fn add(client: &Client, account: &str, json: bool) -> Result<(), Error> {
     let account = find_account(client, account).await?;
-    let path = format!("/v2/accounts/{}/star_codes", segment(text(&account, "id")));
+    let path = format!("{}/star_codes", account.path());
     let codes = client.put(&path, json!({})).await?;
     if json {
         return print_json(&codes);
     }
     let mut table = Table::new(["CODE", "WHAT IT DOES", ""]);
-    for code in list(&codes) {
-        table.row(["code", "about", "state"].map(|name| text(code, name).to_owned()));
+    for StarCode { code, about, state } in read::<Vec<_>>(&codes)? {
+        table.row([code, about, state]);
     }
     print(&table.render())
 }

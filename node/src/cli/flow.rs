@@ -5,12 +5,14 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use fipple_callflow::engine::{Account, Compiler, Fields, Problem, Program, check, references};
+use fipple_model::{Callflow, Step};
+use fipple_rest::read_data;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
 use super::files;
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::find_account;
 use super::table::counted;
 use crate::Error;
 use crate::store::documents::database_of;
@@ -92,15 +94,15 @@ fn read(path: &Path) -> Result<Fields, Error> {
         return Err(damaged("a callflow is a JSON object, with a field \"flow\"".to_owned()));
     };
     // REST wraps documents like this.
-    if let Some(Value::Object(data)) = fields.get("data")
-        && data.contains_key("flow")
+    if let Ok(Value::Object(data)) = read_data(&fields.clone().into())
+        && Callflow(&data).first_step().is_some()
     {
-        fields = data.clone();
+        fields = data;
     }
-    if fields.contains_key("module") {
+    if !Step(&fields).module().is_empty() {
         fields = Fields::from_iter([("flow".to_owned(), fields.into())]);
     }
-    if fields.get("flow").is_some_and(|flow| flow["module"].is_string()) {
+    if Callflow(&fields).first_step().is_some_and(|step| !step.module().is_empty()) {
         return Ok(fields);
     }
     let detail = "it has no steps: a callflow looks like {\"numbers\": [\"100\"], \"flow\": \
@@ -116,9 +118,9 @@ struct Documents {
 
 impl Documents {
     async fn of(client: Client, account: &str) -> Result<Self, Error> {
-        let found = find_account(&client, account).await?;
-        let text = |name: &str| found[name].as_str().unwrap_or_default().to_owned();
-        let account = Account { id: text("id"), timezone: text("timezone"), ..Account::default() };
+        let account =
+            Account { id: find_account(&client, account).await?.id, ..Account::default() };
+
         Ok(Self { client, account })
     }
 

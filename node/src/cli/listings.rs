@@ -186,17 +186,3 @@ pub(super) fn print_listing(name: &str, envelope: &Value) -> Result<(), Error> {
         "truncated": envelope["truncated"],
     }))
 }
-
-pub(super) fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
-}
-
-/// The text of a cell. An empty one becomes a dash.
-pub(super) fn text(value: &Value) -> String {
-    match value {
-        Value::Null => "-".into(),
-        Value::String(text) if text.is_empty() => "-".into(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
-}

@@ -55,6 +55,7 @@ pub(crate) mod listings;
 #[doc(hidden)]
 pub mod log_filter;
 mod logging;
+mod lookup;
 #[cfg(feature = "manual")]
 mod manual;
 mod notices;
@@ -70,6 +71,7 @@ mod rabbitmq;
 #[cfg(feature = "rates")]
 mod rates;
 mod records;
+mod registrations;
 #[cfg(feature = "server")]
 mod retention;
 mod route;
@@ -261,7 +263,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             carriers::carrier(&client()?, &host, wanted, json).await
         }
         Command::Carriers { account } => carriers::carriers(&client()?, account, json).await,
-        Command::Phones { account } => phones::phones(&client()?, account, json).await,
+        Command::Phones { account } => registrations::list(&client()?, account, json).await,
         Command::Flow(wanted) => flow::run(&data_dir, wanted, json).await,
         Command::Events(wanted) => events::listen(&client()?, wanted).await,
         #[cfg(feature = "streams")]

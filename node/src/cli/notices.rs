@@ -1,6 +1,6 @@
 //! `fipple notices`
 
-use fipple_rest::operator::{Notice, Severity};
+use fipple_rest::operator::Notice;
 use fipple_rest::{Envelope, read, read_data};
 
 use super::client::Client;
@@ -25,10 +25,7 @@ pub(super) async fn show(client: &Client, json: bool) -> Result<(), Error> {
     }
     let notices: Vec<Notice> = read_data(&envelope)?;
     let paragraphs = notices.iter().map(|notice| {
-        let severity = match notice.severity {
-            Severity::Critical => "critical",
-            Severity::Warning => "warning",
-        };
+        let severity = notice.severity.word();
         // Titles can quote a customer's server, and a terminal obeys control characters.
         let [title, effect, remedy] = [&notice.title, &notice.effect, &notice.remedy]
             .map(|text| cell(text).replace(char::is_control, " "));

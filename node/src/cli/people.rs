@@ -1,14 +1,15 @@
 //! `fipple person` and `fipple people`.
 
 use clap::{Args, Subcommand};
+use fipple_rest::account::{self as rest, Mention, PhoneSettings};
+use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
-use super::listings::list;
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::{find_account, text};
-use super::table::{Table, counted, or_dash};
+use super::table::{Table, cell, counted, or_dash};
 use crate::Error;
 use crate::base::passwords;
 use crate::net::Host;
@@ -93,10 +94,12 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    fn request(self, name: Option<&str>, host: &Host) -> Result<Value, Error> {
+    /// The request, and the new console password in it.
+    fn request(self, name: Option<&str>, host: &Host) -> Result<(Value, Option<String>), Error> {
         let names = name.map(split_name).transpose()?;
         let password =
             self.login.as_ref().map(|_| passwords::password(&*host.random, PASSWORD_LENGTH));
+        let password = password.transpose()?;
         let numbers =
             self.number.map(|all| Vec::from_iter(all.into_iter().filter(|n| n != "none")));
         // The node treats null like a field that is left out.
@@ -109,14 +112,14 @@ impl Settings {
             "voicemail": self.voicemail,
             "may_call": self.may_call,
             "username": self.login,
-            "password": password.transpose()?,
+            "password": password,
             "is_admin": self.admin,
         });
         // A node of an earlier release would refuse the field.
         if let Some(zone) = self.zone {
             request["zone"] = zone.into();
         }
-        Ok(request)
+        Ok((request, password))
     }
 }
 
@@ -126,13 +129,9 @@ fn split_name(name: &str) -> Result<(&str, &str), Error> {
     people::split_name(name).ok_or(Error::Usage(advice.to_owned()))
 }
 
-fn name_of(person: &Value) -> String {
-    format!("{} {}", text(person, "first_name"), text(person, "last_name"))
-}
-
 async fn path_of(client: &Client, account: &str) -> Result<String, Error> {
     let account = find_account(client, account).await?;
-    Ok(format!("/v2/accounts/{}/people", segment(text(&account, "id"))))
+    Ok(format!("{}/people", account.path()))
 }
 
 /// The ID of the person with this ID, extension or name.
@@ -144,13 +143,13 @@ pub(super) async fn id_of(client: &Client, account: &str, person: String) -> Res
 impl Who {
     async fn path(&self, client: &Client) -> Result<String, Error> {
         let (Self { account, person }, path) = (self, path_of(client, &self.account).await?);
-        let all = client.get(&format!("{path}?paginate=false")).await?;
-        let is_meant = |one: &&Value| {
-            [text(one, "id"), text(one, "extension")].contains(&person.as_str())
-                || name_of(one).to_lowercase() == person.to_lowercase()
+        let all: Vec<rest::Person> = read(&client.get(&format!("{path}?paginate=false")).await?)?;
+        let is_meant = |one: &&rest::Person| {
+            [&one.id, &one.extension].contains(&person)
+                || one.name().to_lowercase() == person.to_lowercase()
         };
-        match list(&all).filter(is_meant).collect::<Vec<_>>()[..] {
-            [one] => Ok(format!("{path}/{}", segment(text(one, "id")))),
+        match all.iter().filter(is_meant).collect::<Vec<_>>()[..] {
+            [one] => Ok(format!("{path}/{}", segment(&one.id))),
             [] => Err(Error::Answer {
                 status: 404,
                 code: "unknown_person".to_owned(),
@@ -167,90 +166,95 @@ pub(super) async fn person(
     command: Person,
     json: bool,
 ) -> Result<(), Error> {
-    let (request, mut person) = match command {
+    let (password, mut person) = match command {
         Person::Add { account, name, no_phone, settings } => {
-            let mut request = settings.request(Some(&name), host)?;
+            let (mut request, password) = settings.request(Some(&name), host)?;
             request["phone"] = (!no_phone).into();
-            (request.clone(), client.put(&path_of(client, &account).await?, request).await?)
+            (password, client.put(&path_of(client, &account).await?, request).await?)
         }
         Person::Change { who, name, settings } => {
-            let request = settings.request(name.as_deref(), host)?;
-            (request.clone(), client.patch(&who.path(client).await?, request).await?)
+            let (request, password) = settings.request(name.as_deref(), host)?;
+            (password, client.patch(&who.path(client).await?, request).await?)
         }
         Person::Phone(who) => {
             let path = format!("{}/phones", who.path(client).await?);
             let phone = client.post(&path, json!({})).await?;
-            return if json { print_json(&phone) } else { print(&phone_lines(&phone)) };
+            return if json { print_json(&phone) } else { print(&phone_lines(read(&phone)?)) };
         }
         Person::Remove(who) => {
             let removed = client.send_for_data(Method::DELETE, &who.path(client).await?).await?;
-            if !json && list(&removed["numbers"]).next().is_some() {
+            if json {
+                return print_json(&removed);
+            }
+            let removed: rest::Person = read(&removed)?;
+            if !removed.numbers.is_empty() {
                 super::emergency::warn_of_callbacks(client, &who.account).await;
             }
-            return if json { print_json(&removed) } else { print(&removal_lines(&removed)) };
+            return print(&removal_lines(&removed));
         }
     };
-    if request["password"].is_string() {
-        person["password"] = request["password"].clone();
+    if !json {
+        return print(&person_lines(read(&person)?, password));
     }
-    if json { print_json(&person) } else { print(&person_lines(&person)) }
+    if let Some(password) = password {
+        person["password"] = password.into();
+    }
+    print_json(&person)
 }
 
-fn person_lines(person: &Value) -> String {
-    let mut lines = vec![format!("{}, extension {}", name_of(person), text(person, "extension"))];
-    lines.extend(person["pin"].as_str().map(|pin| format!("The PIN of the mailbox is {pin}.")));
-    if let Some(password) = person["password"].as_str() {
-        let name = text(person, "username");
+fn person_lines(person: rest::Person, password: Option<String>) -> String {
+    let mut lines = vec![format!("{}, extension {}", person.name(), person.extension)];
+    lines.extend(person.pin.map(|pin| format!("The PIN of the mailbox is {pin}.")));
+    if let Some(password) = password {
+        let name = person.username;
         lines.push(format!("The login to the console is {name}, with the password {password}."));
     }
-    if person["phone"].is_object() {
-        lines.push(phone_lines(&person["phone"]));
-    }
-    let unassigned = list(&person["unassigned_numbers"]).filter_map(Value::as_str);
-    lines.extend(unassigned.map(|number| {
+    lines.extend(person.phone.map(phone_lines));
+    lines.extend(person.unassigned_numbers.iter().map(|number| {
         format!("warning: {number} will not ring until it is assigned to this account")
     }));
     lines.join("\n")
 }
 
-fn phone_lines(phone: &Value) -> String {
-    let field = |name: &str| phone[name].as_str().map(str::to_owned);
-    let server = |name: &str| {
-        let others = [("local", "on the switch's LAN"), ("public", "over the internet")];
-        let other = |(side, at)| Some(format!(" ({at}: {})", field(&format!("{side}_{name}"))?));
-        Some(field(name)? + &others.into_iter().find_map(other).unwrap_or_default())
+fn phone_lines(phone: PhoneSettings) -> String {
+    let server = |address: Option<String>, local: Option<String>, public: Option<String>| {
+        let local = local.map(|it| format!(" (on the switch's LAN: {it})"));
+        let public = public.map(|it| format!(" (over the internet: {it})"));
+        Some(address? + &local.or(public).unwrap_or_default())
     };
+    let primary = server(phone.server, phone.local_server, phone.public_server);
+    let backup = server(phone.backup_server, phone.local_backup_server, phone.public_backup_server);
+    let expiry = backup.is_some().then(|| format!("{} seconds", phone.expiry_seconds));
     let rows = [
-        ("username", field("username")),
-        ("password", field("password")),
-        ("domain", field("realm")),
-        ("outbound proxy", server("server").or(Some("the address of the switch".to_owned()))),
-        ("backup proxy", server("backup_server")),
-        ("or by DNS SRV", field("srv_domain")),
-        ("expiry", field("backup_server").map(|_| format!("{} seconds", phone["expiry_seconds"]))),
+        ("username", Some(phone.username)),
+        ("password", Some(phone.password)),
+        ("domain", Some(phone.realm)),
+        ("outbound proxy", primary.or(Some("the address of the switch".to_owned()))),
+        ("backup proxy", backup),
+        ("or by DNS SRV", phone.srv_domain),
+        ("expiry", expiry),
     ];
     let rows = rows.into_iter().filter_map(|(name, it)| Some(format!("\n  {name:16}{}", it?)));
-    let link = field("link").map(|link| format!("\nOr let Linphone fetch it:  {link}"));
+    let link = phone.link.map(|link| format!("\nOr let Linphone fetch it:  {link}"));
     format!("Enter this on the phone:{}", rows.chain(link).collect::<String>())
 }
 
-fn removal_lines(removed: &Value) -> String {
-    let phones = counted(list(&removed["phones"]).count() as u64, "phone");
-    let messages = counted(removed["deleted_messages"].as_u64().unwrap_or(0), "message");
-    let mut lines = vec![format!("removed {}, with {phones} and {messages}", name_of(removed))];
-    let numbers = list(&removed["numbers"]).filter_map(Value::as_str);
-    lines.extend(numbers.map(|number| format!("{number} rings nobody")));
-    lines.extend(list(&removed["named_by"]).map(|one| {
-        let kind = match text(one, "collection") {
+fn removal_lines(removed: &rest::Person) -> String {
+    let phones = counted(removed.phones.len() as u64, "phone");
+    let messages = counted(removed.deleted_messages.unwrap_or(0), "message");
+    let mut lines = vec![format!("removed {}, with {phones} and {messages}", removed.name())];
+    lines.extend(removed.numbers.iter().map(|number| format!("{number} rings nobody")));
+    for Mention { collection, name, needs_attention, .. } in removed.named_by.iter().flatten() {
+        let kind = match collection.as_str() {
             "directories" => "directory",
             "devices" => "phone",
             other => other.trim_end_matches('s'),
         };
-        match one["needs_attention"] == true {
-            true => format!("choose somebody else in the {kind} {}", text(one, "name")),
-            false => format!("taken out of the {kind} {}", text(one, "name")),
-        }
-    }));
+        lines.push(match needs_attention {
+            true => format!("choose somebody else in the {kind} {name}"),
+            false => format!("taken out of the {kind} {name}"),
+        });
+    }
     lines.join("\n")
 }
 
@@ -260,19 +264,17 @@ pub(super) async fn people(client: &Client, account: &str, json: bool) -> Result
     if json {
         return print_json(&all);
     }
-    let mut sorted: Vec<_> = list(&all).collect();
-    sorted.sort_by_key(|person| (text(person, "extension").len(), text(person, "extension")));
+    let mut sorted: Vec<rest::Person> = read(&all)?;
+    sorted.sort_by_cached_key(|person| (person.extension.len(), person.extension.clone()));
     let mut table = Table::new(["EXTENSION", "NAME", "NUMBERS", "PHONES", "MAY CALL", "LOGIN"]);
     for person in sorted {
-        let numbers: Vec<_> = list(&person["numbers"]).filter_map(Value::as_str).collect();
-        let filled = |text: &str| or_dash(Some(text).filter(|text| !text.is_empty()));
         table.row([
-            filled(text(person, "extension")),
-            name_of(person),
-            filled(&numbers.join(" ")),
-            list(&person["phones"]).count().to_string(),
-            text(person, "may_call").to_owned(),
-            or_dash(person["username"].as_str().filter(|_| person["can_log_in"] == true)),
+            cell(&person.extension),
+            person.name(),
+            cell(&person.numbers.join(" ")),
+            person.phones.len().to_string(),
+            person.may_call,
+            or_dash(person.can_log_in.then_some(person.username)),
         ]);
     }
     print(&table.render())

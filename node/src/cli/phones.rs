@@ -1,15 +1,17 @@
-//! `fipple account create`, `fipple phone add` and `fipple phones`.
+//! `fipple account` and `fipple phone`.
 
 use clap::{Args, Subcommand};
 use fipple_callflow::number::{country_of, normalized};
 use fipple_callflow::system_timezone;
-use serde_json::{Value, json};
+use fipple_model::{Callflow, Summary};
+use fipple_rest::account::{CallRoute, RouteRefusal};
+use fipple_rest::read;
+use serde_json::json;
 
 use super::account_switches;
 use super::client::{Client, segment};
-use super::listings::list;
+use super::lookup::{find_account, find_phone, quoted};
 use super::output::{print, print_json};
-use super::table::{Table, moment, or_dash};
 use crate::Error;
 use crate::base::passwords;
 use crate::net::Host;
@@ -149,16 +151,14 @@ pub(super) async fn account(
     let timezone = timezone.unwrap_or_else(system_timezone);
     let fields = json!({ "name": name, "realm": realm, "timezone": timezone });
     let path = match parent {
-        Some(parent) => {
-            format!("/v2/accounts/{}", segment(text(&find_account(client, &parent).await?, "id")))
-        }
+        Some(parent) => find_account(client, &parent).await?.path(),
         None => "/v2/accounts".to_owned(),
     };
     let created = client.put(&path, fields).await?;
     if json {
         return print_json(&created);
     }
-    let id = text(&created, "id");
+    let id = Summary::of(&created).id();
     let place = match country_of(&timezone) {
         country if country.is_empty() => format!(
             "Its time zone, {timezone}, belongs to no country, so fipple knows neither its \
@@ -176,12 +176,12 @@ pub(super) async fn account(
 /// `fipple account limit`
 async fn limit(client: &Client, wanted: &str, calls: Calls, json: bool) -> Result<(), Error> {
     let account = find_account(client, wanted).await?;
-    let path = format!("/v2/accounts/{}/limits", segment(text(&account, "id")));
+    let path = format!("{}/limits", account.path());
     let limits = client.patch(&path, json!({ "resource_consuming_calls": calls.0 })).await?;
     if json {
         return print_json(&limits);
     }
-    let name = text(&account, "name");
+    let name = &account.name;
     print(&match calls.0 {
         Some(most) => format!("{name} can make {most} calls through carriers at the same time"),
         None => format!("{name} can make any number of calls through carriers"),
@@ -200,7 +200,7 @@ pub(super) async fn phone(
         Phone::Remove { account, phone } => return remove(client, &account, &phone, json).await,
     };
     let account = find_account(client, &account).await?;
-    let path = format!("/v2/accounts/{}", segment(text(&account, "id")));
+    let path = account.path();
     let fields = client.get(&path).await?;
     let country = fields.as_object().map(emergency_numbers::country).unwrap_or_default();
     let mut numbers = std::iter::once(&extension).chain(&number);
@@ -229,37 +229,38 @@ pub(super) async fn phone(
         device["zone"] = zone.into();
     }
     let device = client.put(&format!("{path}/devices"), device).await?;
-    let ring = json!({ "module": "device", "data": { "id": device["id"] }, "children": {} });
+    let id = Summary::of(&device).id();
+    let ring = json!({ "module": "device", "data": { "id": id }, "children": {} });
     let numbers: Vec<_> = std::iter::once(&extension).chain(&number).collect();
     let callflow = json!({ "name": extension, "numbers": numbers, "flow": ring });
     if let Err(error) = client.put(&format!("{path}/callflows"), callflow).await {
         // Without its extension, the phone would only be in the way of the next attempt.
-        let device = format!("{path}/devices/{}", segment(text(&device, "id")));
+        let device = format!("{path}/devices/{}", segment(id));
         client.send_for_data(hyper::Method::DELETE, &device).await?;
         return Err(error);
     }
     for number in &number {
         assign_number(client, &path, &normalized(number, &country)).await;
     }
-    let shown = json!({
-        "id": device["id"],
-        "username": extension,
-        "password": password,
-        "realm": account["realm"],
-        "server": servers["primary"]["address"],
-        "backup_server": servers["backup"]["address"],
-    });
+    let [server, backup] = servers.addresses();
     if json {
-        return print_json(&shown);
+        return print_json(&json!({
+            "id": id,
+            "username": extension,
+            "password": password,
+            "realm": account.realm,
+            "server": server,
+            "backup_server": backup,
+        }));
     }
-    let server = shown["server"].as_str().unwrap_or("the address of the switch");
-    let backup = shown["backup_server"].as_str().map_or_else(String::new, |backup| {
-        format!("backup     {backup}\nexpiry     {} seconds\n", servers["expiry_seconds"])
+    let server = server.unwrap_or("the address of the switch");
+    let backup = backup.map_or_else(String::new, |backup| {
+        format!("backup     {backup}\nexpiry     {} seconds\n", servers.expiry_seconds)
     });
     print(&format!(
         "username   {extension}\npassword   {password}\nrealm      {}\nregistrar  {server}, as \
          outbound proxy\n{backup}",
-        text(&shown, "realm")
+        account.realm.unwrap_or_default()
     ))
 }
 
@@ -268,8 +269,9 @@ async fn assign_number(client: &Client, path: &str, number: &str) {
     let escaped = segment(number);
     let parents = client.get(&format!("{path}/tree")).await.unwrap_or_default();
     let route = client.get(&format!("{path}/route?from=%2B1&number={escaped}")).await;
-    if list(&parents).next().is_some()
-        && route.is_ok_and(|route| route["refusal"]["code"] == "foreign_number")
+    let refusal = route.ok().and_then(|route| read::<CallRoute>(&route).ok()?.refusal);
+    if Summary::all(&parents).next().is_some()
+        && refusal.is_some_and(|refusal| refusal.code == RouteRefusal::FOREIGN_NUMBER)
         && let Err(error) = client
             .put(&format!("{path}/phone_numbers/{escaped}"), json!({ "provisional": true }))
             .await
@@ -278,187 +280,40 @@ async fn assign_number(client: &Client, path: &str, number: &str) {
     }
 }
 
-/// The device with this username, name or ID.
-pub(super) async fn find_phone(
-    client: &Client,
-    account: &Value,
-    wanted: &str,
-) -> Result<Value, Error> {
-    let path = format!("/v2/accounts/{}/devices?paginate=false", segment(text(account, "id")));
-    let devices = client.get(&path).await?;
-    let found = ["id", "username", "name"].map(|field| {
-        list(&devices).filter(|device| text(device, field) == wanted).collect::<Vec<_>>()
-    });
-    let listing = format!("To list them:  fipple phones {}", quoted(text(account, "name")));
-    match found.iter().find(|some| !some.is_empty()).map(Vec::as_slice) {
-        Some([device]) => Ok((*device).clone()),
-        Some(_) => Err(Error::Usage(format!("several phones are {wanted:?}: name the username"))),
-        None => Err(Error::Usage(format!("there is no phone {wanted:?}. {listing}"))),
-    }
-}
-
 /// `fipple phone remove`
 async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Result<(), Error> {
     let account = find_account(client, account).await?;
     let phone = find_phone(client, &account, wanted).await?;
-    let (path, id) =
-        (format!("/v2/accounts/{}", segment(text(&account, "id"))), text(&phone, "id"));
+    let (path, id) = (account.path(), phone.id.as_str());
     let delete = async |collection: &str, id: &str| {
         let path = format!("{path}/{collection}/{}", segment(id));
         client.send_for_data(hyper::Method::DELETE, &path).await
     };
     let mut removed = delete("devices", id).await?;
-    let mut lines = vec![format!("removed the phone {}", text(&phone, "name"))];
+    let mut lines = vec![format!("removed the phone {}", phone.name)];
     let callflows = client.get(&format!("{path}/callflows?paginate=false&full_docs=true")).await?;
     let (mut deleted, mut kept) = (Vec::new(), Vec::new());
-    for callflow in list(&callflows).filter(|one| one["flow"].to_string().contains(id)) {
-        let (flow, name) = (&callflow["flow"], text(callflow, "name"));
-        let is_last = flow["children"].as_object().is_none_or(serde_json::Map::is_empty);
-        if flow["module"] == "device" && is_last {
-            delete("callflows", text(callflow, "id")).await?;
-            let numbers = list(&callflow["numbers"]).filter_map(Value::as_str);
+    for listed in Summary::all(&callflows) {
+        let (callflow, name) = (Callflow(listed.0), listed.name());
+        let Some(step) = callflow.first_step() else { continue };
+        if !json!(step.0).to_string().contains(id) {
+            continue;
+        }
+        if step.module() == "device" && step.children().next().is_none() {
+            delete("callflows", listed.id()).await?;
+            let numbers = callflow.numbers();
             lines.extend(numbers.map(|number| format!("{number} rings nobody")));
-            deleted.push(text(callflow, "id"));
+            deleted.push(listed.id());
         } else {
             lines.push(format!("the callflow {name} still names it: choose another phone there"));
-            kept.push(text(callflow, "id"));
+            kept.push(listed.id());
         }
     }
     #[cfg(feature = "console")]
     if !json {
-        super::emergency::warn_of_callbacks(client, text(&account, "id")).await;
+        super::emergency::warn_of_callbacks(client, &account.id).await;
     }
-    (removed["deleted_callflows"], removed["named_by"]) = (json!(deleted), json!(kept));
+    removed["deleted_callflows"] = json!(deleted);
+    removed["named_by"] = json!(kept);
     if json { print_json(&removed) } else { print(&lines.join("\n")) }
-}
-
-/// Lists phones, and where each is registered.
-pub(super) async fn phones(
-    client: &Client,
-    account: Option<String>,
-    json: bool,
-) -> Result<(), Error> {
-    let mut query = match account {
-        Some(account) => {
-            let account = find_account(client, &account).await?;
-            Some(format!("?account={}", segment(text(&account, "id"))))
-        }
-        None => Some(String::new()),
-    };
-    let (mut phones, mut refused) = (Vec::new(), Value::Null);
-    while let Some(wanted) = query {
-        let page = client.get_envelope(&format!("/v2/phones{wanted}")).await?;
-        query = page["next"].as_str().map(|next| format!("?after={}", segment(next)));
-        refused = page["refused_logins"].clone();
-        phones.extend(list(&page["data"]).map(|phone| {
-            let now = |field: &str| Some(&phone[field]).filter(|_| phone["registered"] == true);
-            json!({
-                "account": phone["account"],
-                "name": phone["name"],
-                "username": phone["username"],
-                "id": phone["device_id"],
-                "switch": now("switch"),
-                "address": now("address"),
-                "enabled": phone["enabled"],
-                "reason": phone["reason"],
-                "problem": problem(phone, &refused, client.now_ms()),
-            })
-        }));
-    }
-    phones.sort_by_cached_key(|phone| {
-        let username = text(phone, "username");
-        (text(phone, "account").to_lowercase(), username.len(), username.to_owned())
-    });
-    if json {
-        return print_json(&phones.into());
-    }
-    let mut table = Table::new(["ACCOUNT", "PHONE", "STATE", "SWITCH", "ADDRESS", "PROBLEM"]);
-    for phone in &phones {
-        let state = match (phone["enabled"] == true, phone["switch"].is_string()) {
-            (false, _) => "disabled",
-            (true, true) => "registered",
-            (true, false) if phone["reason"] == "unreachable" => "unreachable",
-            (true, false) if phone["reason"] == "username_conflict" => "conflict",
-            (true, false) => "not registered",
-        };
-        let cell = |field: &str| or_dash(phone[field].as_str());
-        let state = state.to_owned();
-        let (switch, address) = (cell("switch"), cell("address"));
-        let name = match (text(phone, "username"), cell("name")) {
-            (username, name) if username.is_empty() || username == name => name,
-            (username, name) => format!("{username} {name}"),
-        };
-        table.row([cell("account"), name, state, switch, address, cell("problem")]);
-    }
-    print(&table.render())?;
-    for login in list(&refused) {
-        let [username, realm, address] = ["username", "realm", "address"].map(|at| text(login, at));
-        let unknown = if login["is_realm_known"] == true { "username" } else { "realm" };
-        let when = moment(login["at_ms"].as_u64().unwrap_or_default(), client.now_ms());
-        eprintln!("refused {when} from {address}: {username}@{realm} has an unknown {unknown}");
-    }
-    Ok(())
-}
-
-/// Why a phone cannot be reached, and what to do about it.
-fn problem(state: &Value, refused: &Value, now_ms: u64) -> Option<String> {
-    let when = || {
-        let since_ms = state["since_ms"].as_u64().unwrap_or_default();
-        moment(since_ms, now_ms)
-    };
-    let from = match text(state, "address") {
-        "" => String::new(),
-        address => format!(" from {address}"),
-    };
-    Some(match text(state, "reason") {
-        "refused" => format!("wrong password or username {}{from}", when()),
-        "username_conflict" => "another phone has its username and gets its calls".to_owned(),
-        "logged_out" => format!("logged out {}", when()),
-        "silent" => format!("stopped answering {}: check its power and network", when()),
-        "unreachable" => format!("stopped answering pings {}: check its power and network", when()),
-        "sip_down" => format!("SIP is down on {}: see `fipple notices`", text(state, "switch")),
-        "switch_unreachable" => format!("no node reaches its switch {}", text(state, "switch")),
-        "never_registered" => {
-            let is_it = |login: &&Value| {
-                login["username"] == state["username"] && login["is_realm_known"] == false
-            };
-            match list(refused).find(is_it) {
-                Some(login) if login["realm"] == state["realm"] => {
-                    "its branch does not serve this account: see `fipple zones`".to_owned()
-                }
-                Some(login) => format!(
-                    "a phone at {} has the wrong realm {}: enter that of the account",
-                    text(login, "address"),
-                    text(login, "realm")
-                ),
-                None => "never registered: enter the switch's address on it".to_owned(),
-            }
-        }
-        _ => return None,
-    })
-}
-
-/// The account with this name or ID.
-pub(super) async fn find_account(client: &Client, wanted: &str) -> Result<Value, Error> {
-    let accounts = client.get("/v2/accounts?paginate=false").await?;
-    let is_it = |account: &&Value| {
-        text(account, "id") == wanted || text(account, "name").eq_ignore_ascii_case(wanted)
-    };
-    list(&accounts).find(is_it).cloned().ok_or_else(|| {
-        Error::Usage(format!(
-            "there is no account {wanted:?}. To create it:  fipple account create {} --realm REALM",
-            quoted(wanted)
-        ))
-    })
-}
-
-/// A name as one word for the shell.
-pub(super) fn quoted(name: &str) -> String {
-    let is_plain = name.chars().all(|letter| letter.is_alphanumeric() || "-_.".contains(letter));
-    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
-}
-
-/// The text in a field; empty if there is none.
-pub(super) fn text<'a>(value: &'a Value, field: &str) -> &'a str {
-    value[field].as_str().unwrap_or_default()
 }

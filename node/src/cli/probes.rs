@@ -1,14 +1,16 @@
 //! `fipple probes`
 
 use clap::{Args, Subcommand};
+use fipple_model::Summary;
+use fipple_rest::account::{Probe, ProbeCost, ProbeListing, ProbeResult};
+use fipple_rest::{read, read_data};
 use hyper::Method;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::find_account;
-use super::table::{Table, moment, or_dash};
+use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
 
 pub(super) const EXAMPLES: &str = "\
@@ -85,39 +87,42 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
 }
 
 async fn url_of(client: &Client, id: &str) -> Result<String, Error> {
-    let all = client.get("/v2/probes").await?;
-    let account = list(&all).find(|probe| probe["id"] == id).map(|it| it["account_id"].as_str());
-    Ok(match account.flatten().unwrap_or_default() {
+    let all: Vec<Probe> = read(&client.get("/v2/probes").await?)?;
+    let account = all.iter().find(|probe| probe.id == id).map(|probe| probe.account_id.as_str());
+    Ok(match account.unwrap_or_default() {
         "" => format!("/v2/probes/{}", segment(id)),
         account => format!("/v2/accounts/{account}/probes/{}", segment(id)),
     })
 }
 
-fn figure(value: &Value, unit: &str) -> String {
-    or_dash(value.as_f64().map(|number| format!("{number} {unit}")))
+fn figure(value: Option<impl Into<f64>>, unit: &str) -> String {
+    or_dash(value.map(|number| format!("{} {unit}", number.into())))
 }
 
 async fn list_all(client: &Client, json: bool) -> Result<(), Error> {
     let envelope = client.get_envelope("/v2/probes").await?;
-    let (probes, uptime) = (&envelope["data"], &envelope["uptime_percent"]);
+    let uptime = read::<ProbeListing>(&envelope)?.uptime_percent;
     if json {
+        let probes: Value = read_data(&envelope)?;
         return print_json(&json!({ "probes": probes, "uptime_percent": uptime }));
     }
+    let probes: Vec<Probe> = read_data(&envelope)?;
     let mut table = Table::new(["PROBE", "PATH", "STATE", "UP-TIME", "DELAY", "LOST", "PROBLEM"]);
-    let paths = list(probes).flat_map(|probe| list(&probe["paths"]).map(move |path| (probe, path)));
+    let paths = probes.iter().flat_map(|probe| probe.paths.iter().map(move |path| (probe, path)));
     let mut paths = paths.peekable();
     if paths.peek().is_none() {
         return print("No probe has a path yet. To add one:  fipple probes add --help");
     }
     for (probe, path) in paths {
+        let last = path.last.as_ref();
         table.row([
-            text(&probe["id"]),
-            text(if path["switches"].is_null() { &probe["to"] } else { &path["path"] }),
-            text(&path["state"]),
-            figure(&path["uptime_percent"], "%"),
-            figure(&path["last"]["delay_ms"], "ms"),
-            figure(&path["last"]["lost_percent"], "%"),
-            path["last"]["reason"].as_str().unwrap_or_default().to_owned(),
+            cell(&probe.id),
+            cell(if path.switches.is_none() { &probe.to } else { &path.path }),
+            cell(&path.state),
+            figure(path.uptime_percent, "%"),
+            figure(last.and_then(|call| call.delay_ms), "ms"),
+            figure(last.and_then(|call| call.lost_percent), "%"),
+            last.map(|call| call.reason.clone()).unwrap_or_default(),
         ]);
     }
     print(&format!(
@@ -134,17 +139,17 @@ fn results(client: &Client, calls: &Value, json: bool) -> Result<(), Error> {
     let mut table = Table::new([
         "WHEN", "FROM", "VERDICT", "RANG", "ANSWERED", "DELAY", "LOST", "LEVEL", "PROBLEM",
     ]);
-    for call in list(calls) {
+    for call in read::<Vec<ProbeResult>>(calls)? {
         table.row([
-            moment(call["at_ms"].as_u64().unwrap_or_default(), client.now_ms()),
-            text(&call["from"]),
-            text(&call["verdict"]),
-            figure(&call["ring_ms"], "ms"),
-            figure(&call["answer_ms"], "ms"),
-            figure(&call["delay_ms"], "ms"),
-            figure(&call["lost_percent"], "%"),
-            figure(&call["level_db"], "dB"),
-            text(&call["reason"]),
+            moment(call.at_ms, client.now_ms()),
+            cell(&call.from),
+            call.verdict,
+            figure(call.ring_ms, "ms"),
+            figure(call.answer_ms, "ms"),
+            figure(call.delay_ms, "ms"),
+            figure(call.lost_percent, "%"),
+            figure(call.level_db, "dB"),
+            cell(&call.reason),
         ]);
     }
     print(&table.render())
@@ -153,13 +158,13 @@ fn results(client: &Client, calls: &Value, json: bool) -> Result<(), Error> {
 async fn add(client: &Client, wanted: Add, json: bool) -> Result<(), Error> {
     let Add { to, account, from, mut through, every, delay_ms, lost_percent } = wanted;
     let place = match &account {
-        Some(name) => format!("/v2/accounts/{}", text(&find_account(client, name).await?["id"])),
+        Some(name) => find_account(client, name).await?.path(),
         None => "/v2".to_owned(),
     };
     if let Some(name) = &mut through {
         let carriers = client.get(&format!("{place}/resources?paginate=false")).await?;
-        let named = list(&carriers).find(|it| text(&it["name"]).eq_ignore_ascii_case(name));
-        *name = named.map_or_else(|| name.clone(), |carrier| text(&carrier["id"]));
+        let named = Summary::all(&carriers).find(|it| it.name().eq_ignore_ascii_case(name));
+        *name = named.map_or_else(|| name.clone(), |carrier| carrier.id().to_owned());
     }
     let limits = [("delay_ms", delay_ms), ("lost_percent", lost_percent)].into_iter();
     let limits: Value = limits.filter_map(|(name, most)| Some((name, most?))).collect();
@@ -170,22 +175,18 @@ async fn add(client: &Client, wanted: Add, json: bool) -> Result<(), Error> {
     if json {
         return print_json(&probe);
     }
-    let mut lines =
-        vec![format!("added {}. `fipple probes` shows its first result soon.", text(&probe["id"]))];
+    let Probe { id, to, through, every_minutes, .. } = read(&probe)?;
+    let mut lines = vec![format!("added {id}. `fipple probes` shows its first result soon.")];
     if account.is_some() {
-        let query = ["to", "through", "every_minutes"].map(|name| {
-            let value = probe[name].as_str().map_or_else(|| probe[name].to_string(), segment);
-            format!("{name}={value}")
-        });
-        let cost = client.get(&format!("{place}/probes/cost?{}", query.join("&"))).await?;
-        let price = match cost["amount"].as_str() {
-            Some(amount) => format!("cost {amount} {}", text(&cost["currency"])),
+        let (to, through) = (segment(&to), segment(&through));
+        let query = format!("to={to}&through={through}&every_minutes={every_minutes}");
+        let cost = client.get(&format!("{place}/probes/cost?{query}")).await?;
+        let ProbeCost { calls, seconds, amount, currency } = read(&cost)?;
+        let price = match amount {
+            Some(amount) => format!("cost {amount} {}", cell(&currency.unwrap_or_default())),
             None => "the carrier bills".to_owned(),
         };
-        lines.push(format!(
-            "In 30 days it makes {} calls of {} s, which {price}.",
-            cost["calls"], cost["seconds"]
-        ));
+        lines.push(format!("In 30 days it makes {calls} calls of {seconds} s, which {price}."));
     }
     print(&lines.join("\n"))
 }

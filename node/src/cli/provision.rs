@@ -4,9 +4,9 @@
 use clap::Args;
 use serde_json::json;
 
-use super::client::{Client, segment};
+use super::client::Client;
+use super::lookup::{find_account, find_phone};
 use super::output::{print, print_json};
-use super::phones::{find_account, find_phone};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::net::Host;
@@ -68,7 +68,7 @@ pub(super) async fn site(
         return Err(Error::Usage(advice.to_owned()));
     }
     let account = find_account(client, &account).await?;
-    let id = account["id"].as_str().unwrap_or_default();
+    let id = &account.id;
     let mut key = [0; KEY_BYTES];
     host.random.fill(&mut key).map_err(Error::io("generate a key"))?;
     let key = to_hex(&key);
@@ -76,8 +76,7 @@ pub(super) async fn site(
     if let Some(registrar) = registrar {
         settings["registrar"] = registrar.into();
     }
-    let path = format!("/v2/accounts/{}", segment(id));
-    client.patch(&path, json!({ "provision": settings })).await?;
+    client.patch(&account.path(), json!({ "provision": settings })).await?;
     let address = format!("{}/provision/{id}/{key}/", url.trim_end_matches('/'));
     if json {
         return print_json(&json!({ "url": address }));
@@ -88,15 +87,12 @@ pub(super) async fn site(
 pub(super) async fn again(client: &Client, wanted: Again, json: bool) -> Result<(), Error> {
     let Again { account, phone, mac } = wanted;
     let account = find_account(client, &account).await?;
-    let path =
-        format!("/v2/accounts/{}/devices", segment(account["id"].as_str().unwrap_or_default()));
     let device = find_phone(client, &account, &phone).await?;
     let mut change = json!({ "provision": { "secret": null, "since_ms": null } });
     if let Some(mac) = mac {
         change["mac_address"] = mac.into();
     }
-    let device = format!("{path}/{}", segment(device["id"].as_str().unwrap_or_default()));
-    let changed = client.patch(&device, change).await?;
+    let changed = client.patch(&device.path, change).await?;
     if json {
         return print_json(&changed);
     }

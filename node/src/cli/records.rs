@@ -5,18 +5,20 @@ use std::time::Duration;
 
 use clap::Args;
 use fipple_callflow::{GREGORIAN_1970_S, is_timezone, local_time};
+use fipple_model::{Summary, User};
+use fipple_rest::account::RecordNews;
+use fipple_rest::{Envelope, entries, read};
 use serde_json::Value;
 use tokio::time::sleep;
 
 use super::client::{Client, segment};
 use super::copies::Completeness;
-use super::listings::{list, text};
+use super::lookup::find_account;
 use super::output::print_on;
-use super::phones::find_account;
-use super::table::{Table, or_dash};
+use super::table::{Table, cell, or_dash};
 use crate::Error;
-use crate::pbx::records::csv;
 use crate::pbx::records::export::{COLUMNS, csv_line};
+use crate::pbx::records::{Record, csv};
 use crate::store::journal::{read_time, time_text};
 
 /// How often `--follow` looks for new records. A node gets them from its switch every five seconds.
@@ -103,20 +105,20 @@ impl Options {
         let Some(account) = &mut self.account else { return Ok(()) };
         if !is_id(account) {
             match find_account(client, account).await {
-                Ok(found) => *account = text(&found["id"]),
+                Ok(found) => *account = found.id,
                 Err(_) => eprintln!("warning: no account has the name {account:?}"),
             }
         }
         let Some(user) = &mut self.user else { return Ok(()) };
         let users = format!("/v2/accounts/{}/users?paginate=false", segment(account));
         let users = client.get(&users).await?;
-        let is_it = |one: &&Value| {
-            let name = format!("{} {}", text(&one["first_name"]), text(&one["last_name"]));
-            let names = [name, text(&one["username"]), text(&one["id"])];
+        let is_it = |one: &Summary<'_>| {
+            let name = User::new(one.id(), one.0).full_name();
+            let names = [&name, one.username(), one.id()];
             names.iter().any(|name| name.to_lowercase() == user.to_lowercase())
         };
-        *user = match list(&users).filter(is_it).collect::<Vec<_>>()[..] {
-            [found] => text(&found["id"]),
+        *user = match Summary::all(&users).filter(is_it).collect::<Vec<_>>()[..] {
+            [found] => found.id().to_owned(),
             [] => return Err(Error::Usage(format!("--user: the account has no user {user:?}"))),
             _ => {
                 return Err(Error::Usage(format!(
@@ -213,8 +215,10 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
     #[cfg(feature = "rates")]
     if !wanted.by.is_empty() {
         let mut adder = super::totals::Adder::new(&wanted.by, &wanted.timezone);
-        let add = |records: &Value| {
-            list(records).for_each(|record| adder.add(record));
+        let add = |records: &[Value]| {
+            for record in records {
+                adder.add(read(record)?);
+            }
             Ok(true)
         };
         pages(client, &path, usize::MAX, wanted.partial, add).await?;
@@ -227,8 +231,7 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
     let most = if since_ms.is_some() { usize::MAX } else { limit };
     // A table is for looking something up, and a warning will do.
     let is_export = wanted.csv || json && since_ms.is_some();
-    pages(client, &path, most, wanted.partial || !is_export, |records| printer.print(list(records)))
-        .await
+    pages(client, &path, most, wanted.partial || !is_export, |records| printer.print(records)).await
 }
 
 /// Hands over the pages of a list until it has had `most` records, or `take` returns false.
@@ -237,16 +240,17 @@ async fn pages(
     path: &str,
     most: usize,
     accepts_part: bool,
-    mut take: impl FnMut(&Value) -> Result<bool, Error>,
+    mut take: impl FnMut(&[Value]) -> Result<bool, Error>,
 ) -> Result<(), Error> {
     let mut completeness = Completeness::new(accepts_part);
     let (mut count, mut after) = (0, String::new());
     loop {
         let page = client.get_envelope(&format!("{path}&after={after}")).await?;
         completeness.check(&page)?;
-        let is_open = take(&page["data"])?;
-        count += list(&page["data"]).count();
-        match page["next"].as_str() {
+        let records = entries(&page);
+        let is_open = take(records)?;
+        count += records.len();
+        match read::<Envelope>(&page)?.next.as_deref() {
             // A page can have fewer records than there are.
             Some(next) if is_open && count < most => after = segment(next),
             Some(_) if is_open => {
@@ -291,18 +295,24 @@ async fn follow(
         match client.get_envelope(&path).await {
             Ok(news) => {
                 has_answered = true;
-                let key = |record: &Value| (record["ended_at_ms"].as_u64(), text(&record["uuid"]));
-                let is_new = |record: &&Value| printed.insert(key(record));
-                if !printer.print(list(&news["data"]).filter(is_new))? {
+                let mut new = Vec::new();
+                for sent in entries(&news) {
+                    let Record { ended_at_ms, uuid, .. } = read(sent)?;
+                    if printed.insert((ended_at_ms, uuid)) {
+                        new.push(sent.clone());
+                    }
+                }
+                if !printer.print(&new)? {
                     return Ok(());
                 }
                 while printed.len() > REMEMBERED_RECORDS {
                     printed.pop_first();
                 }
-                let next = news["next"].as_str().and_then(|next| next.parse().ok());
+                let next = read::<Envelope>(&news)?.next.and_then(|next| next.parse().ok());
                 let has_advanced = next > Some(after_ms);
                 after_ms = next.unwrap_or(after_ms);
-                seen = news["seen"].as_u64().map(|ms| format!("&seen={ms}")).unwrap_or_default();
+                let RecordNews { seen: seen_ms } = read(&news)?;
+                seen = seen_ms.map(|ms| format!("&seen={ms}")).unwrap_or_default();
                 if !seen.is_empty() && has_advanced {
                     continue;
                 }
@@ -330,17 +340,17 @@ struct Printer {
 
 impl Printer {
     /// Prints records, and returns whether the output is still open.
-    fn print<'a>(&mut self, records: impl Iterator<Item = &'a Value>) -> Result<bool, Error> {
+    fn print(&mut self, records: &[Value]) -> Result<bool, Error> {
         let is_first = !std::mem::replace(&mut self.has_heading, true);
         let text = match self.form {
-            Form::Json => records.map(|record| format!("{record}\n")).collect(),
+            Form::Json => records.iter().map(|record| format!("{record}\n")).collect(),
             Form::Csv => {
                 let heading = is_first.then(|| csv::heading(&COLUMNS));
-                let lines = records.map(csv_line);
+                let lines = records.iter().map(csv_line);
                 heading.into_iter().chain(lines).collect()
             }
             Form::Table => {
-                let table = table_of(records, &self.timezone);
+                let table = table_of(records, &self.timezone)?;
                 let heading = table.find('\n').map_or(table.len(), |end| end + 1);
                 if is_first { table } else { table[heading..].to_owned() }
             }
@@ -350,42 +360,42 @@ impl Printer {
 }
 
 /// Somebody's number, and the name if it says more.
-fn person(record: &Value, whose: &str) -> String {
-    let [number, name] =
-        ["number", "name"].map(|field| text(&record[format!("{whose}_id_{field}")]));
-    if name.is_empty() || name == number { number } else { format!("{number} {name}") }
+fn person(number: &str, name: &str) -> String {
+    let (number, name) = (cell(number), cell(name));
+    if name == number { number } else { format!("{number} {name}") }
 }
 
-fn table_of<'a>(records: impl Iterator<Item = &'a Value>, timezone: &str) -> String {
+fn table_of(records: &[Value], timezone: &str) -> Result<String, Error> {
     let mut table = Table::new([
         "ENDED", "FROM", "TO", "RESULT", "RINGING", "BILLED", "CAUSE", "HUNG UP", "SOUND",
         "SWITCH", "UUID",
     ]);
-    let seconds = |value: &Value| format!("{} s", text(value));
+    let seconds = |seconds: u64| format!("{seconds} s");
     for record in records {
-        let [result, cause] = match record["ack_timeout"] == true {
-            true => ["dropped", "no ACK"].map(str::to_owned),
-            false => ["disposition", "hangup_cause"].map(|field| text(&record[field])),
+        let record: Record = read(record)?;
+        let [result, cause] = match record.ack_timeout {
+            true => ["dropped", "no ACK"],
+            false => [record.disposition.as_str(), &record.hangup_cause],
         };
         table.row([
-            match (timezone, record["ended_at_ms"].as_u64().unwrap_or_default()) {
-                ("UTC", at_ms) => time_text(at_ms),
-                (zone, at_ms) => shown(at_ms, zone),
+            match timezone {
+                "UTC" => time_text(record.ended_at_ms),
+                zone => shown(record.ended_at_ms, zone),
             },
             // With --follow, each part of the table is aligned by itself.
-            format!("{:<20}", person(record, "caller")),
-            format!("{:<20}", person(record, "callee")),
-            format!("{:<9}", result),
-            format!("{:<7}", seconds(&record["ringing_seconds"])),
-            format!("{:<7}", seconds(&record["billing_seconds"])),
-            format!("{:<17}", cause),
-            format!("{:<7}", text(&record["hung_up_by"])),
-            format!("{:<9}", or_dash(record["sound"].as_str()).replace('_', " ")),
-            text(&record["switch"]),
-            text(&record["uuid"]),
+            format!("{:<20}", person(&record.caller_id_number, &record.caller_id_name)),
+            format!("{:<20}", person(&record.callee_id_number, &record.callee_id_name)),
+            format!("{:<9}", cell(result)),
+            format!("{:<7}", seconds(record.ringing_seconds)),
+            format!("{:<7}", seconds(record.billing_seconds)),
+            format!("{:<17}", cell(cause)),
+            format!("{:<7}", cell(&record.hung_up_by)),
+            format!("{:<9}", or_dash(record.sound()).replace('_', " ")),
+            cell(&record.switch),
+            cell(&record.uuid),
         ]);
     }
-    table.render()
+    Ok(table.render())
 }
 
 #[cfg(test)]
@@ -401,7 +411,7 @@ mod tests {
         let line = csv_line(&record);
         assert!(line.starts_with("2026-12-20T10:54:43Z,a,,"), "{line}");
         assert_eq!(line.matches(',').count(), COLUMNS.len() - 1);
-        let table = table_of([&record].into_iter(), "UTC");
+        let table = table_of(&[record], "UTC").unwrap();
         assert!(table.starts_with("ENDED ") && table.lines().count() == 2, "{table}");
     }
 

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use clap::{Args, Subcommand};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use fipple_rest::account::RetentionPeriod;
+use fipple_rest::read;
+use serde_json::json;
 
-use super::client::{Client, segment};
+use super::client::Client;
+use super::lookup::find_account;
 use super::output::{agrees, print, print_json};
-use super::phones::{find_account, text};
 use super::table::{Table, counted};
 use crate::Error;
 use crate::store::retention::Category;
@@ -45,13 +46,6 @@ enum Command {
     },
 }
 
-#[derive(Deserialize)]
-struct Period {
-    kind: Category,
-    days: u16,
-    source: String,
-}
-
 fn period(text: &str) -> Result<(Category, Option<u16>), String> {
     let (name, days) = text.split_once('=').ok_or("write it like texts=30")?;
     let kind = Category::ALL.into_iter().find(|kind| kind.name() == name);
@@ -65,22 +59,20 @@ fn period(text: &str) -> Result<(Category, Option<u16>), String> {
     }
 }
 
-fn read(answer: &Value) -> Vec<Period> {
-    Vec::deserialize(answer).unwrap_or_default()
-}
-
 pub(super) async fn run(client: &Client, options: Options, json: bool) -> Result<(), Error> {
     let path = match options.account {
         Some(account) => {
             let account = find_account(client, &account).await?;
-            format!("/v2/accounts/{}/retention", segment(text(&account, "id")))
+            format!("{}/retention", account.path())
         }
         None => "/v2/retention".to_owned(),
     };
     let mut answer = client.get(&path).await?;
     if let Some(Command::Set { periods, yes }) = options.command {
-        let periods = BTreeMap::from_iter(periods);
-        let may_shorten = read(&answer).iter().any(|now| match periods.get(&now.kind) {
+        let periods =
+            BTreeMap::from_iter(periods.into_iter().map(|(kind, days)| (kind.name(), days)));
+        let current: Vec<RetentionPeriod> = read(&answer)?;
+        let may_shorten = current.iter().any(|now| match periods.get(now.kind.as_str()) {
             None | Some(Some(FOREVER)) => false,
             Some(days) => now.days == FOREVER || *days < Some(now.days),
         });
@@ -94,10 +86,10 @@ pub(super) async fn run(client: &Client, options: Options, json: bool) -> Result
         return print_json(&answer);
     }
     let mut table = Table::new(["KIND", "KEPT", "SET BY"]);
-    for Period { kind, days, source } in read(&answer) {
+    for RetentionPeriod { kind, days, source } in read::<Vec<_>>(&answer)? {
         let is_forever = days == FOREVER && source != "record_days";
         let kept = if is_forever { "forever".to_owned() } else { counted(days.into(), "day") };
-        table.row([kind.name().to_owned(), kept, source]);
+        table.row([kind, kept, source]);
     }
     print(&table.render())
 }

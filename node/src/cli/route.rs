@@ -1,13 +1,13 @@
 //! `fipple route`
 
 use clap::Args;
-use serde_json::Value;
+use fipple_rest::account::{CallRoute, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
+use fipple_rest::read;
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::find_account;
-use super::table::Table;
+use super::table::{Table, cell};
 use crate::Error;
 
 pub(super) const EXAMPLES: &str = "\
@@ -29,85 +29,83 @@ pub(super) struct Options {
 }
 
 pub(super) async fn show(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
-    let account = text(&find_account(client, &wanted.account).await?["id"]);
+    let account = find_account(client, &wanted.account).await?.path();
     let [from, number] = [wanted.from, wanted.number].map(|it| segment(it.trim()));
-    let path = format!("/v2/accounts/{account}/route?from={from}&number={number}");
+    let path = format!("{account}/route?from={from}&number={number}");
     let route = client.get(&path).await?;
-    if json { print_json(&route) } else { print(&render(&route)) }
+    if json { print_json(&route) } else { print(&render(&read(&route)?)) }
 }
 
-fn render(route: &Value) -> String {
-    let result = match route["outcome"].as_str().unwrap_or_default() {
-        "refused" => refusal(&route["refusal"]),
-        outcome => format!("{outcome} call"),
-    };
+fn render(route: &CallRoute) -> String {
+    let result = route.refusal.as_ref().map_or_else(|| format!("{} call", route.outcome), refusal);
     let mut table = Table::new(["result", &result]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
-    for name in ["from", "number", "class"] {
-        row(name, text(&route[name]));
-    }
-    row("rule", rule(&route["rule"]));
-    if let Some(address) = route["rule"]["address"].as_str() {
+    row("from", cell(&route.from));
+    row("number", cell(&route.number));
+    row("class", cell(&route.class));
+    row("rule", rule(&route.rule));
+    if let Some(address) = &route.rule.address {
         let missing = "none: add one with `fipple emergency address`";
         row("address", if address.is_empty() { missing } else { address }.to_owned());
     }
-    for leg in list(&route["legs"]) {
-        if leg["number"] != route["number"] {
-            row("forwards to", format!("{} ({})", text(&leg["number"]), text(&leg["class"])));
+    for leg in &route.legs {
+        if leg.number != route.number {
+            row("forwards to", format!("{} ({})", cell(&leg.number), leg.class));
         }
-        if leg["refusal"].is_object() {
-            if leg["refusal"] != route["refusal"] {
-                row("", refusal(&leg["refusal"]));
+        if let Some(own) = &leg.refusal {
+            if leg.refusal != route.refusal {
+                row("", refusal(own));
             }
             continue;
         }
-        row("price", price(&leg["price"]).unwrap_or_else(|| "none".to_owned()));
-        if let Some(calls) = leg["call_limit"].as_u64() {
+        row("price", leg.price.as_ref().map_or_else(|| "none".to_owned(), price));
+        if let Some(calls) = leg.call_limit {
             row("call limit", format!("{calls} at a time"));
         }
-        for (index, one) in list(&leg["trunks"]).enumerate() {
-            row(&format!("trunk {}", index + 1), trunk(one, leg["is_private"] == true));
+        for (index, one) in leg.trunks.iter().enumerate() {
+            row(&format!("trunk {}", index + 1), trunk(one, leg.is_private));
         }
     }
     table.render()
 }
 
-fn refusal(refusal: &Value) -> String {
-    let holder = refusal["set_by_name"].as_str().map(|it| format!(" of {it}")).unwrap_or_default();
-    let setting = refusal["setting"].as_str().map(|setting| format!(" ({setting}{holder})"));
-    format!("refused: {}{}", text(&refusal["message"]), setting.unwrap_or_default())
+fn refusal(refusal: &RouteRefusal) -> String {
+    let holder = refusal.set_by_name.as_ref().map(|it| format!(" of {it}")).unwrap_or_default();
+    let setting = refusal.setting.as_ref().map(|setting| format!(" ({setting}{holder})"));
+    format!("refused: {}{}", refusal.message, setting.unwrap_or_default())
 }
 
-fn rule(rule: &Value) -> String {
-    let field = |name: &str| rule[name].as_str().unwrap_or_default();
-    match field("kind") {
+fn rule(rule: &RouteRule) -> String {
+    let [id, name, module, target, switch] =
+        [&rule.id, &rule.name, &rule.module, &rule.target, &rule.switch]
+            .map(|it| it.as_deref().unwrap_or_default());
+    match rule.kind.as_str() {
         "callflow" => {
-            let name = if field("name").is_empty() { field("id") } else { field("name") };
-            format!("callflow {name}: {} {}", field("module"), field("target"))
+            format!("callflow {}: {module} {target}", if name.is_empty() { id } else { name })
         }
         "inherited" => "a parent account's default route".to_owned(),
-        "emergency" if rule["is_test"] == true => {
-            format!("emergency test number on switch {}", field("switch"))
+        "emergency" if rule.is_test == Some(true) => {
+            format!("emergency test number on switch {switch}")
         }
-        "emergency" => format!("emergency route on switch {}", field("switch")),
+        "emergency" => format!("emergency route on switch {switch}"),
         other => other.to_owned(),
     }
 }
 
-fn trunk(trunk: &Value, is_private: bool) -> String {
-    let caller_id = if is_private { "withheld".to_owned() } else { text(&trunk["caller_id"]) };
-    let mut parts = vec![format!("dials {}, caller ID {caller_id}", text(&trunk["dials"]))];
-    parts.extend(trunk["rule"].as_str().map(|rule| format!("rule {rule}")));
-    parts.extend(price(&trunk["cost"]).map(|cost| format!("cost {cost}")));
-    let state = if trunk["is_down"] == true { " (down)" } else { "" };
-    format!("{}{state}: {}", text(&trunk["name"]), parts.join(", "))
+fn trunk(trunk: &RouteTrunk, is_private: bool) -> String {
+    let [name, dials] = [&trunk.name, &trunk.dials].map(|it| cell(it.as_deref().unwrap_or("")));
+    let caller_id = cell(if is_private { "withheld" } else { &trunk.caller_id });
+    let mut parts = vec![format!("dials {dials}, caller ID {caller_id}")];
+    parts.extend(trunk.rule.as_ref().map(|rule| format!("rule {rule}")));
+    parts.extend(trunk.cost.as_ref().map(|cost| format!("cost {}", price(cost))));
+    let state = if trunk.is_down { " (down)" } else { "" };
+    format!("{name}{state}: {}", parts.join(", "))
 }
 
 /// Such as `0.02 EUR/min 60/1 + 0.05 per call`.
-fn price(price: &Value) -> Option<String> {
-    let amount = format!("{} {}", price["per_minute"].as_str()?, price["currency"].as_str()?);
-    let fee = price["connection_fee"].as_str().filter(|it| !it.trim_matches(['0', '.']).is_empty());
-    let fee = fee.map(|fee| format!(" + {fee} per call")).unwrap_or_default();
-    let (minimum, increment) = (&price["minimum_seconds"], &price["increment_seconds"]);
-    Some(format!("{}/min {minimum}/{increment}{fee}", amount.trim_end()))
+fn price(price: &RoutePrice) -> String {
+    let RoutePrice { connection_fee: fee, minimum_seconds, increment_seconds, .. } = price;
+    let amount = format!("{} {}", price.per_minute, price.currency);
+    let fee = if fee.0 == 0 { String::new() } else { format!(" + {fee} per call") };
+    format!("{}/min {minimum_seconds}/{increment_seconds}{fee}", amount.trim_end())
 }

@@ -4,15 +4,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use fipple_rest::{Envelope, entries, read};
 use serde_json::json;
 use tokio::time::sleep;
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
+use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::phones::find_account;
 use super::records::is_id;
-use super::table::counted;
+use super::table::{counted, or_dash};
 use crate::Error;
 use crate::cli::sinks::{self, Settings, Sink, failure};
 use crate::net::Host;
@@ -84,7 +84,7 @@ pub(super) async fn run(
     let since_ms = since.map_or(Some(0), |since| read_time(&since, client.now_ms()));
     let since_ms = since_ms.ok_or(Error::Usage("--since: try 2026-12-20 or 12h".to_owned()))?;
     let account = match account {
-        Some(name) if !is_id(&name) => Some(text(&find_account(client, &name).await?["id"])),
+        Some(name) if !is_id(&name) => Some(find_account(client, &name).await?.id),
         id => id,
     };
     let only = account.as_ref().map(|id| format!("account={id}&")).unwrap_or_default();
@@ -121,14 +121,16 @@ impl Follower<'_> {
         let mut position = self.sink.position().await?.unwrap_or_else(|| self.since_ms.to_string());
         loop {
             let path = format!("{}after={}", self.path, segment(&position));
-            let mut page = self.client.get_envelope(&path).await?;
-            position = text(&page["next"]);
-            let records = page["data"].as_array_mut().map(std::mem::take).unwrap_or_default();
-            self.written += self.sink.write(&records, &position).await?;
-            if records.is_empty() && page["truncated"] != true {
-                return match list(&page["unanswered"]).next() {
+            let page = self.client.get_envelope(&path).await?;
+            let Envelope { next, truncated, unanswered, .. } = read(&page)?;
+            position =
+                next.ok_or_else(|| failure("read the feed".to_owned(), "it has no position"))?;
+            let records = entries(&page);
+            self.written += self.sink.write(records, &position).await?;
+            if records.is_empty() && !truncated {
+                return match unanswered.first() {
                     Some(node) => Err(failure(
-                        format!("read the records of node {}", text(&node["name"])),
+                        format!("read the records of node {}", or_dash(node.name.as_deref())),
                         "it does not answer",
                     )),
                     None => Ok(()),

@@ -1,12 +1,13 @@
 //! `fipple calls story`
 
 use clap::Args;
+use fipple_rest::account::{Moment, Story};
+use fipple_rest::{Envelope, read, read_data};
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
 use super::output::{print, print_json};
 use super::records::{shown, timezone};
-use super::table::Table;
+use super::table::{Table, or_dash};
 use crate::Error;
 
 pub(super) const HELP: &str = "\
@@ -29,22 +30,22 @@ pub(super) struct Options {
 pub(super) async fn tell(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
     let envelope =
         client.get_envelope(&format!("/v2/calls/{}/story", segment(&wanted.uuid))).await?;
-    for node in list(&envelope["unanswered"]) {
-        eprintln!("warning: node {} did not answer, so legs may be missing", text(&node["name"]));
+    for node in read::<Envelope>(&envelope)?.unanswered {
+        let name = or_dash(node.name.as_deref());
+        eprintln!("warning: node {name} did not answer, so legs may be missing");
     }
-    let story = &envelope["data"];
     if json {
-        return print_json(story);
+        return print_json(&read_data(&envelope)?);
     }
+    let story: Story = read_data(&envelope)?;
     let mut table = Table::new(["TIME", "WHAT"]);
-    for moment in list(&story["moments"]) {
-        let at_ms = moment["at_ms"].as_u64().unwrap_or_default();
+    for Moment { at_ms, text, .. } in story.moments {
         let time = format!("{}:{:02}", shown(at_ms, &wanted.timezone), at_ms / 1_000 % 60);
-        table.row([time, text(&moment["text"])]);
+        table.row([time, text]);
     }
-    for sound in list(&story["sound"]) {
-        table.row(["sound".to_owned(), text(&sound["text"])]);
+    for quality in story.sound {
+        table.row(["sound".to_owned(), quality.text]);
     }
-    table.row(["in short".to_owned(), text(&story["summary"])]);
+    table.row(["in short".to_owned(), story.summary]);
     print(&table.render())
 }

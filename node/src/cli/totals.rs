@@ -1,13 +1,14 @@
 //! `fipple records --by`
 
 use clap::ValueEnum;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use fipple_model::Document;
+use fipple_rates::Money;
+use fipple_rest::account::StoredTotal;
+use fipple_rest::read;
 
 use super::client::{Client, segment};
-use super::listings::text;
 use super::output::{print, print_json, print_on};
-use super::table::Table;
+use super::table::{Table, cell};
 use crate::Error;
 use crate::pbx::records::totals::{Group, Subtotal, Subtotals, Totals};
 use crate::pbx::records::{Record, csv};
@@ -51,13 +52,13 @@ impl<'a> Adder<'a> {
         Self { by, timezone, listed: Subtotals::default(), stored: Vec::new(), read: 0 }
     }
 
-    pub(super) fn add(&mut self, record: &Value) {
+    pub(super) fn add(&mut self, record: Record) {
         self.read += 1;
         if self.read.is_multiple_of(PROGRESS_RECORDS) {
-            let at = time_text(record["ended_at_ms"].as_u64().unwrap_or_default());
+            let at = time_text(record.ended_at_ms);
             eprintln!("read {} records, back to {at}", self.read);
         }
-        if let Some(record) = Record::deserialize(record).ok().filter(Record::is_charged) {
+        if record.is_charged() {
             self.listed.add(record);
         }
     }
@@ -67,7 +68,7 @@ impl<'a> Adder<'a> {
         self.stored = match client.get(&format!("/v2/records/totals?{query}")).await {
             // Earlier releases have none.
             Err(Error::Answer { status: 404, .. }) => Vec::new(),
-            answer => Vec::deserialize(answer?).unwrap_or_default(),
+            answer => read::<Vec<StoredTotal>>(&answer?)?.into_iter().map(Into::into).collect(),
         };
         Ok(())
     }
@@ -100,10 +101,24 @@ impl<'a> Adder<'a> {
         is_csv: bool,
     ) -> Result<(), Error> {
         let mut rows = Vec::new();
+        let mut table =
+            Table::new(["MONTH", "ACCOUNT", "CARRIER", "CALLS", "MINUTES", "PRICE", "TAX", "COST"]);
         for (group, total) in self.totals().0 {
+            let account = name(client, &group.account_id, &group.account_id).await;
+            let carrier = name(client, &group.seller_id, &group.resource_id).await;
+            table.row([
+                cell(&group.month),
+                cell(account.as_deref().unwrap_or_default()),
+                cell(carrier.as_deref().unwrap_or_default()),
+                total.calls.to_string(),
+                format!("{:.1}", total.seconds as f64 / 60.0),
+                amount(total.price, &group.currency),
+                amount(total.tax, &group.currency),
+                amount(total.cost, &group.cost_currency),
+            ]);
             let mut row = total.with(&group);
-            row["account"] = name(client, &group.account_id, &group.account_id).await;
-            row["carrier"] = name(client, &group.seller_id, &group.resource_id).await;
+            row["account"] = account.into();
+            row["carrier"] = carrier.into();
             rows.push(row);
         }
         if json {
@@ -116,34 +131,20 @@ impl<'a> Adder<'a> {
         if rows.is_empty() {
             return print("no call of this time has a price or a cost. See:  fipple rates");
         }
-        let mut table =
-            Table::new(["MONTH", "ACCOUNT", "CARRIER", "CALLS", "MINUTES", "PRICE", "TAX", "COST"]);
-        for row in &rows {
-            let word = |at: &str| text(&row[at]);
-            let money = |at: &str, currency: &str| match row[currency].as_str() {
-                Some("") | None => word(at),
-                Some(currency) => format!("{} {currency}", word(at)),
-            };
-            table.row([
-                word("month"),
-                word("account"),
-                word("carrier"),
-                text(&row["calls"]),
-                format!("{:.1}", row["seconds"].as_f64().unwrap_or_default() / 60.0),
-                money("price", "currency"),
-                money("tax", "currency"),
-                money("cost", "cost_currency"),
-            ]);
-        }
         print(&table.render())
     }
 }
 
+fn amount(money: Money, currency: &str) -> String {
+    format!("{money} {currency}").trim_end().to_owned()
+}
+
 /// The name in a document, or its ID if it is gone.
-async fn name(client: &Client, account: &str, id: &str) -> Value {
+async fn name(client: &Client, account: &str, id: &str) -> Option<String> {
     if id.is_empty() {
-        return json!("");
+        return Some(String::new());
     }
     let path = format!("/v2/databases/account.{}/documents/{}", segment(account), segment(id));
-    client.get(&path).await.map_or(json!(id), |mut document| document["name"].take())
+    let Ok(document) = client.get(&path).await else { return Some(id.to_owned()) };
+    Some(Document::of(&document).name().to_owned()).filter(|name| !name.is_empty())
 }

@@ -2,7 +2,6 @@
 
 use fipple_callflow::number::{is_possible, normalized};
 use fipple_model::{Account, Address, Fields, Party};
-use serde::Serialize;
 use serde_json::Value;
 
 /// The field with an account's main address, or with a device's site or own address.
@@ -15,14 +14,13 @@ pub(crate) const SITES: &str = "emergency_sites";
 const NUMBER_DIGITS: usize = 7;
 
 /// Where a phone is. What is unknown is empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Location {
     pub(crate) site: String,
     /// On one line, with floor and room.
     pub(crate) address: String,
     pub(crate) callback_number: String,
     /// Whether this is the account's main address.
-    #[serde(skip)]
     pub(crate) is_main: bool,
 }
 

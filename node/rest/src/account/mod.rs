@@ -1,5 +1,67 @@
 //! Responses about accounts and their calls.
 
+mod carriers;
+mod credit;
+mod emergency;
+mod import;
+mod people;
+mod phones;
+mod probes;
+mod rates;
+mod records;
+mod retention;
+mod route;
+mod settings;
+
+pub use carriers::GatewayState;
+pub use credit::{Credit, FraudAlarm, LedgerAccount, LedgerEntry, LedgerSource, SwitchBalance};
+pub use emergency::{EmergencyCall, EmergencyStatus, EmergencySwitch, PhoneLocation};
+pub use import::{ImportedAudio, ImportedDocument};
+pub use people::{DeletedDocument, Mention, Person, PersonPhone, PhoneSettings};
+pub use phones::{
+    AccountSwitches, DeviceStatus, Phone, PhoneListing, PhoneServer, RefusedLogin, ZoneServers,
+};
+pub use probes::{
+    Probe, ProbeCost, ProbeLimits, ProbeListing, ProbePath, ProbePeriod, ProbeResult,
+};
+pub use rates::{
+    Rate, RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, RatedeckUser, Tariff,
+};
+pub use records::{AudioQuality, Moment, RecordNews, StoredTotal, Story};
+pub use retention::{Erasure, ErasurePreview, ErasureProgress, KeptSetting, RetentionPeriod};
+pub use route::{CallRoute, RouteLeg, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
+pub use settings::{AllowedAddresses, StarCode};
+
 /// Adds the schemas that routes refer to. Those of their fields follow.
 #[cfg(all(test, feature = "schemas"))]
-pub(crate) fn describe(_schemas: &mut schemars::SchemaGenerator) {}
+pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
+    schemas.subschema_for::<AccountSwitches>();
+    schemas.subschema_for::<AllowedAddresses>();
+    schemas.subschema_for::<CallRoute>();
+    schemas.subschema_for::<Credit>();
+    schemas.subschema_for::<DeviceStatus>();
+    schemas.subschema_for::<EmergencyCall>();
+    schemas.subschema_for::<EmergencyStatus>();
+    schemas.subschema_for::<Erasure>();
+    schemas.subschema_for::<ErasurePreview>();
+    schemas.subschema_for::<FraudAlarm>();
+    schemas.subschema_for::<GatewayState>();
+    schemas.subschema_for::<ImportedAudio>();
+    schemas.subschema_for::<ImportedDocument>();
+    schemas.subschema_for::<LedgerEntry>();
+    schemas.subschema_for::<Person>();
+    schemas.subschema_for::<Phone>();
+    schemas.subschema_for::<PhoneSettings>();
+    schemas.subschema_for::<Probe>();
+    schemas.subschema_for::<ProbeCost>();
+    schemas.subschema_for::<ProbePeriod>();
+    schemas.subschema_for::<ProbeResult>();
+    schemas.subschema_for::<RatedeckImport>();
+    schemas.subschema_for::<RatedeckUser>();
+    schemas.subschema_for::<RefusedLogin>();
+    schemas.subschema_for::<RetentionPeriod>();
+    schemas.subschema_for::<StarCode>();
+    schemas.subschema_for::<StoredTotal>();
+    schemas.subschema_for::<Story>();
+    schemas.subschema_for::<Tariff>();
+}

@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_rest::account::AllowedAddresses;
 use serde::Deserialize;
-use serde_json::json;
 
 use super::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
@@ -33,7 +33,8 @@ pub(crate) fn routes() -> Vec<Route> {
 
 async fn show(request: AccountRequest) -> Result<Response, Failure> {
     let addresses = allowed(&request.state.documents, request.account()).await?;
-    Ok(Success::ok(&json!({ "addresses": addresses }))?.into_response())
+    let addresses = addresses.iter().map(ToString::to_string).collect();
+    Ok(Success::ok(&AllowedAddresses { addresses })?.into_response())
 }
 
 async fn replace(mut request: AccountRequest) -> Result<Response, Failure> {

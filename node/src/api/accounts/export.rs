@@ -8,6 +8,8 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fipple_model::Document;
+use fipple_rest::account::{ImportedAudio, ImportedDocument};
 use futures_util::stream;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -18,8 +20,10 @@ use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::Operator;
 use crate::api::http::route::Content::{Data, Lines, List};
 use crate::api::http::route::{Route, account_route};
-use crate::pbx::accounts::export_format::{AudioChunk, AudioReference, Trailer};
-use crate::pbx::accounts::{Accounts, Caller, Place, Rights};
+use crate::pbx::accounts::export_format::{
+    AudioChunk, AudioReference, EXPORT_FORMAT, Header, Trailer,
+};
+use crate::pbx::accounts::{Accounts, Caller, Imported, Place, Rights};
 use crate::pbx::media::{SOUND_MAX_BYTES, SoundId, Sounds};
 use crate::store::documents::database_of;
 
@@ -58,9 +62,6 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// The version of the export format.
-const EXPORT_FORMAT: u32 = 1;
-
 /// The audio in one line, in bytes: 256 KiB in base64.
 const CHUNK_BYTES: usize = 192 * 1024;
 
@@ -78,8 +79,9 @@ const LEFT_OUT: [&str; 6] = [
 async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (request.state.accounts.clone(), request.account());
     accounts.rights(&Caller::Operator, account).await?;
-    let name = accounts.read(&Rights::All, Place::of_account(account)).await?.data["name"].take();
-    let first = json!({ "fipple_export": EXPORT_FORMAT, "account_id": account, "name": name });
+    let own = accounts.read(&Rights::All, Place::of_account(account)).await?.data;
+    let name = Some(Document::of(&own).name().to_owned()).filter(|name| !name.is_empty());
+    let first = json!(Header { fipple_export: EXPORT_FORMAT, account_id: account.into(), name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     #[cfg(feature = "stewards")]
     let balance = request.state.credit.balance(account).await?.exported(request.state.log.now_ms());
@@ -191,7 +193,7 @@ impl Rest {
 async fn import_audio(request: AccountRequest) -> Result<Response, Failure> {
     let file = request.upload_as_sent(SOUND_MAX_BYTES).await?;
     let is_stored = request.state.sounds.import(request.account(), &file).await?;
-    Ok(Success::ok(&json!({ "is_stored": is_stored }))?.into_response())
+    Ok(Success::ok(&ImportedAudio { is_stored })?.into_response())
 }
 
 /// Writes documents into an account.
@@ -208,5 +210,7 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let Documents { documents } = request.data()?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let outcomes = accounts.import(&requester, request.account(), documents).await?;
-    Ok(Success::ok(&outcomes)?.into_response())
+    let shown =
+        |Imported { id, outcome, note }| ImportedDocument { id, outcome: outcome.into(), note };
+    Ok(Success::ok(&outcomes.into_iter().map(shown).collect::<Vec<_>>())?.into_response())
 }

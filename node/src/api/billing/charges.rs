@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::Method;
 use axum::response::Response;
+use fipple_rest::account::StoredTotal;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -59,7 +60,7 @@ async fn of_expired(
     let times = since_ms.unwrap_or(0)..until_ms.unwrap_or(u64::MAX);
     let mut all = stored(&state.documents, account.as_deref(), times).await?;
     all.retain(|one| account.as_ref().is_none_or(|account| *account == one.slot.account));
-    Success::ok(&all)
+    Success::ok(&all.into_iter().map(StoredTotal::from).collect::<Vec<_>>())
 }
 
 async fn charges(request: AccountRequest) -> Result<Response, Failure> {

@@ -3,7 +3,7 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::FRAUD_ALARM;
-use serde_json::{Value, json};
+use fipple_rest::account::FraudAlarm;
 
 use super::ledgers::check_above;
 use crate::api::accounts::request::AccountRequest;
@@ -24,16 +24,17 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn alarm(request: &AccountRequest) -> Result<Value, Failure> {
+async fn alarm(request: &AccountRequest) -> Result<FraudAlarm, Failure> {
     let database = database_of(request.account());
     let found = request.state.documents.get(&database, FRAUD_ALARM).await?;
-    let alarm = Value::Object(found.map(|alarm| alarm.fields()).unwrap_or_default());
-    Ok(json!({
-        "is_raised": alarm["reason"].is_string(),
-        "reason": alarm["reason"],
-        "stops": alarm["stops"],
-        "since_ms": alarm["since_ms"],
-    }))
+    let fields = found.map(|alarm| alarm.fields()).unwrap_or_default();
+    let alarm = fipple_model::FraudAlarm(&fields);
+    Ok(FraudAlarm {
+        is_raised: alarm.reason().is_some(),
+        reason: alarm.reason().map(str::to_owned),
+        stops: alarm.stops().map(|calls| calls.word().to_owned()),
+        since_ms: alarm.since_ms(),
+    })
 }
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
@@ -42,11 +43,11 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn clear(request: AccountRequest) -> Result<Response, Failure> {
     let alarm = alarm(&request).await?;
-    if alarm["stops"].is_string() {
+    if alarm.stops.is_some() {
         // The thief may have an admin's password, too.
         check_above(&request)?;
     }
-    if alarm["is_raised"] == true {
+    if alarm.is_raised {
         request.state.notices.clear_fraud(request.account()).await?;
     }
     get(request).await

@@ -2,7 +2,9 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_model::Limits;
 use fipple_rates::Money;
+use fipple_rest::account::LedgerAccount;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -15,7 +17,6 @@ use crate::api::http::route::Access::{AccountAdmin, Operator};
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::{Caller, Rejection};
-use crate::pbx::rates::PREPAID;
 use crate::services::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
 use crate::store::documents::database_of;
 
@@ -106,7 +107,9 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let (search, until_ms) = (search_of(&request, false)?, until_ms(&request)?);
     let page = request.state.credit.ledger(search, service, until_ms).await?;
     let (mut entries, next, unanswered) = page;
-    entries.iter_mut().for_each(|entry| entry["account"] = json!({ "id": request.account() }));
+    for entry in &mut entries {
+        entry.account = Some(LedgerAccount { id: request.account().to_owned() });
+    }
     log_page(&request, &entries, next, &unanswered)
 }
 
@@ -123,16 +126,15 @@ async fn available(_: AccountRequest) -> Result<Response, Failure> {
 
 async fn is_prepaid(request: &AccountRequest) -> Result<bool, Failure> {
     let database = database_of(request.account());
-    let limits = request.state.documents.get(&database, "limits").await?;
-    Ok(limits.is_some_and(|limits| limits.fields().get(PREPAID) == Some(&Value::Bool(true))))
+    let limits = request.state.documents.get(&database, Limits::ID).await?;
+    Ok(limits.is_some_and(|limits| Limits(&limits.fields()).is_prepaid()))
 }
 
 async fn credit(request: AccountRequest) -> Result<Response, Failure> {
     let (state, account) = (&request.state, request.account());
-    let mut data = json!(state.credit.balance(account).await?);
-    data["prepaid"] = is_prepaid(&request).await?.into();
-    data["currency"] = state.rates.currency(account).await?.into();
-    Ok(Success::ok(&data)?.into_response())
+    let balance = state.credit.balance(account).await?;
+    let credit = balance.shown(is_prepaid(&request).await?, state.rates.currency(account).await?);
+    Ok(Success::ok(&credit)?.into_response())
 }
 
 async fn write_off(request: AccountRequest) -> Result<Response, Failure> {

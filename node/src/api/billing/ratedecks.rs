@@ -3,8 +3,10 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::{country_of, normalized};
-use fipple_rates::import::{Options, read_iso_time};
-use serde_json::{Map, Value, json};
+use fipple_model::{Account, Document, Summary};
+use fipple_rates::import::{Options, Preview, read_iso_time};
+use fipple_rest::account::{RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, Tariff};
+use serde_json::Map;
 
 use crate::api::accounts::request::AccountRequest;
 use crate::api::crossbar::kind;
@@ -56,8 +58,7 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let file = request.upload(FILE_MAX_BYTES).await?;
 
     let mut lists = state.accounts.all_of(request.rights()?, account, kind).await?;
-    let has_name = |own: &str| own.to_lowercase() == name.to_lowercase();
-    lists.retain(|_, list| list.get("name").and_then(Value::as_str).is_some_and(has_name));
+    lists.retain(|_, list| Document(list).name().to_lowercase() == name.to_lowercase());
     if lists.len() > 1 {
         return Err(invalid("name", "several price lists have this name: rename one"));
     }
@@ -73,14 +74,47 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
         if id.is_none() {
             let list =
                 state.accounts.create(&requester, rights, account, kind, None, named).await?;
-            id = list.data["id"].as_str().map(str::to_owned);
+            id = Some(Summary::of(&list.data).id().to_owned());
         }
         let place = Place { account, kind, id: id.as_deref().unwrap_or_default() };
         replace(&request, place, before, &import).await?;
     }
-    let mut data = json!(import.preview);
-    data["id"] = json!(id);
-    Ok(Success::ok(&data)?.into_response())
+    Ok(Success::ok(&shown(id, import.preview))?.into_response())
+}
+
+fn shown(id: Option<String>, preview: Preview) -> RatedeckImport {
+    let Preview { currency, notes, prefixes, new, dearer, cheaper, gone, announced, .. } = preview;
+    let columns = preview.columns.into_iter().map(|column| RatedeckColumn {
+        heading: column.heading,
+        meaning: column.meaning.to_owned(),
+    });
+    let samples = preview.samples.into_iter().map(|sample| RatedeckSample {
+        row: sample.row,
+        prefix: sample.prefix,
+        name: sample.name,
+        rate: sample.rate.into(),
+        from_ms: sample.from_ms,
+    });
+    let increases = preview.increases.into_iter().map(|change| RateChange {
+        prefix: change.prefix,
+        name: change.name,
+        before: change.before.into(),
+        after: change.after.into(),
+    });
+    RatedeckImport {
+        id,
+        currency,
+        columns: columns.collect(),
+        notes,
+        samples: samples.collect(),
+        prefixes,
+        new,
+        dearer,
+        cheaper,
+        gone,
+        announced,
+        increases: increases.collect(),
+    }
 }
 
 /// Stores new prices, makes them apply, and deletes the old ones.
@@ -143,13 +177,11 @@ async fn price(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("ratedecks")?));
     state.accounts.read(request.rights()?, place).await?;
     let account = state.accounts.stored(&Rights::All, Place::of_account(place.account)).await?;
-    let places = ["country", "timezone"].into_iter().filter_map(|name| account.get(name)?.as_str());
-    let country = places.map(country_of).find(|country| !country.is_empty()).unwrap_or_default();
+    let country = country_of(Account::new(place.account, &account).place());
     let number = normalized(request.path.get(5).map_or("", String::as_str), &country);
     let Found::Tariff(tariff) = state.rates.listed(place.account, place.id, &number).await? else {
         return Err(Rejection::Unknown(format!("price for {number} in this list")).into());
     };
     let (name, currency) = (tariff.name, tariff.currency);
-    let data = json!({ "number": number, "name": name, "currency": currency, "rate": tariff.rate });
-    Ok(Success::ok(&data)?.into_response())
+    Ok(Success::ok(&Tariff { number, name, currency, rate: tariff.rate.into() })?.into_response())
 }

@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use serde_json::json;
+use fipple_rest::account::{EmergencyStatus, EmergencySwitch, PhoneLocation};
 
 use crate::api::accounts::request::{AccountRequest, malformed};
 use crate::api::http::outcome::{Failure, Success};
@@ -48,11 +48,24 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
         Some(number) if !notices.accounts.has_callflow(account, number).await? => Some(number),
         _ => None,
     };
-    let tests = surveyed.iter().map(|it| (&it.name, it.site.test_number.as_deref().or(standard)));
-    let switches: Vec<_> =
-        tests.map(|(name, number)| json!({ "name": name, "test_number": number })).collect();
-    let status =
-        json!({ "problems": problems, "switches": switches, "phones": *phones, "emails": emails });
+    let switches = surveyed.iter().map(|switch| EmergencySwitch {
+        name: switch.name.clone(),
+        test_number: switch.site.test_number.as_deref().or(standard).map(str::to_owned),
+    });
+    let phones = phones.iter().cloned().map(|phone| PhoneLocation {
+        id: phone.id,
+        name: phone.name,
+        user_name: phone.user_name,
+        site: phone.location.site,
+        address: phone.location.address,
+        callback_number: phone.location.callback_number,
+    });
+    let status = EmergencyStatus {
+        problems,
+        switches: switches.collect(),
+        phones: phones.collect(),
+        emails: emails.into_iter().collect(),
+    };
     Ok(Success::ok(&status)?.into_response())
 }
 

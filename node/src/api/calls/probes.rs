@@ -6,6 +6,8 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::{country_of, normalized};
 use fipple_crdt::{Edit, Write};
+use fipple_model::Account;
+use fipple_rest::account::{self as rest, ProbeListing};
 use serde_json::{Map, Value, json};
 
 use super::records::search_of;
@@ -53,11 +55,11 @@ fn routes_at(path: &str, access: Access) -> Vec<Route> {
         .describe("`uptime_percent` beside `data` is the up-time over all paths.")
         .returns(List("Probe")),
         account_route(Method::PUT, path, access, create, "Add a probe")
-            .takes("Probe")
+            .takes("ProbeSettings")
             .creates("Probe"),
         account_route(Method::GET, &one, access, read, "Get a probe").returns(Data("Probe")),
         account_route(Method::PATCH, &one, access, change, "Change a probe and run it at once")
-            .takes("Probe")
+            .takes("ProbeSettings")
             .returns(Data("Probe")),
         account_route(Method::DELETE, &one, access, delete, "Delete a probe")
             .returns(Data("Probe")),
@@ -108,14 +110,16 @@ async fn paths(request: &AccountRequest) -> Result<Vec<Path>, Failure> {
     Ok(probes.paths(&probes.list(Some(place(request).0)).await?).await?)
 }
 
-async fn shown(request: &AccountRequest, stored: &Stored, all: &[Path]) -> Result<Value, Failure> {
+async fn shown(
+    request: &AccountRequest,
+    stored: &Stored,
+    all: &[Path],
+) -> Result<rest::Probe, Failure> {
     let mut own = Vec::new();
     for path in all.iter().filter(|path| path.of == *stored) {
         own.push(request.state.notices.probes.history.summary(path).await?);
     }
-    let mut shown = json!(stored);
-    shown["paths"] = own.into();
-    Ok(shown)
+    Ok(stored.clone().shown(own))
 }
 
 async fn answer(request: &AccountRequest, stored: &Stored) -> Result<Success, Failure> {
@@ -129,9 +133,10 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     for stored in &all {
         listed.push(shown(&request, stored, &paths).await?);
     }
-    let summaries = listed.iter().filter_map(|probe| probe["paths"].as_array()).flatten();
-    let uptimes: Vec<_> = summaries.filter_map(|path| path["uptime_percent"].as_f64()).collect();
-    Ok(Success::ok(&listed)?.with("uptime_percent", mean_uptime(&uptimes)).into_response())
+    let summaries = listed.iter().flat_map(|probe| &probe.paths);
+    let uptimes: Vec<_> = summaries.filter_map(|path| path.uptime_percent).collect();
+    let listing = ProbeListing { uptime_percent: mean_uptime(&uptimes) };
+    Ok(Success::ok(&listed)?.beside(json!(listing)).into_response())
 }
 
 async fn read(request: AccountRequest) -> Result<Response, Failure> {
@@ -162,9 +167,7 @@ async fn checked(request: &AccountRequest, mut probe: Probe) -> Result<Probe, Fa
     if !account.is_empty() {
         let own = state.documents.get(&database_of(account), account).await?;
         let own = own.map(|entry| entry.fields()).unwrap_or_default();
-        let places = ["country", "timezone"].into_iter().filter_map(|it| own.get(it)?.as_str());
-        let country = places.map(country_of).find(|country| !country.is_empty());
-        probe.to = normalized(&probe.to, &country.unwrap_or_default());
+        probe.to = normalized(&probe.to, &country_of(Account::new(account, &own).place()));
     }
     state.notices.probes.check(account, &probe).await?.map_or(Ok(probe), |why| Err(refused(why)))
 }
@@ -223,9 +226,13 @@ async fn page(request: AccountRequest, period: Period) -> Result<Response, Failu
         return Err(invalid("path", "must be one of the probe's paths, such as fs1~fs2"));
     };
     let search = search_of(&request, false)?;
-    let (entries, next, unanswered) =
-        request.state.notices.probes.history.page(path, period, search).await?;
-    log_page(&request, &entries, next, &unanswered)
+    let history = &request.state.notices.probes.history;
+    if period == Period::Call {
+        let (calls, next, unanswered) = history.calls(path, search).await?;
+        return log_page(&request, &calls, next, &unanswered);
+    }
+    let (periods, next, unanswered) = history.periods(path, period, search).await?;
+    log_page(&request, &periods, next, &unanswered)
 }
 
 async fn get_cost(request: AccountRequest) -> Result<Response, Failure> {

@@ -11,6 +11,7 @@ use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_rates::Money;
+use fipple_rest::account::RecordNews;
 use futures_util::{StreamExt, stream};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -262,7 +263,7 @@ async fn follow(
     let seen_ms = seen.unwrap_or(after);
     let latest = state.records.follow(News { account, after_ms: after }, seen_ms).await?;
     let page = Success::ok(&with_sound(&latest.records))?.next(Some(latest.after_ms.to_string()));
-    Ok(if latest.has_more { page.with("seen", seen_ms) } else { page })
+    Ok(page.beside(json!(RecordNews { seen: latest.has_more.then_some(seen_ms) })))
 }
 
 /// Selects the next records of a feed.

@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use serde_json::Value;
+use fipple_model::Account;
 
 use super::all_of;
 use crate::api::accounts::request::AccountRequest;
@@ -43,12 +43,12 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
         switches.insert(switch, gateways);
     }
     let fields = state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
-    let emergency = fields.get("pvt_emergency_gateway").unwrap_or(&Value::Null);
+    let emergency = Account::new(account, &fields).emergency_gateway();
     let mut states = Vec::new();
     for (id, carrier) in all_of(&request, "resources").await? {
         for mut state in states_of_carrier((account, &id), &carrier, &switches) {
-            state["is_for_emergencies"] = (state["gateway"] == *emergency).into();
-            state["resource_id"] = id.as_str().into();
+            state.is_for_emergencies = Some(emergency == Some(&state.gateway));
+            state.resource_id = Some(id.clone());
             states.push(state);
         }
     }

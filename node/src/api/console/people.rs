@@ -79,12 +79,9 @@ async fn save(request: AccountRequest) -> Result<Response, Failure> {
             accounts.save_person(&requester, account, present, wanted).await?;
         let mut person = accounts.person(&Rights::All, account, &id).await?;
         if let Some(phone) = phone {
-            person["phone"] = phone_setup::settings(&request, &phone).await?;
+            person.phone = Some(phone_setup::settings(&request, &phone).await?);
         }
-        pin.into_iter().for_each(|pin| person["pin"] = pin.into());
-        if !unassigned.is_empty() {
-            person["unassigned_numbers"] = unassigned.into();
-        }
+        (person.pin, person.unassigned_numbers) = (pin, unassigned);
         let status = if present.is_some() { StatusCode::OK } else { StatusCode::CREATED };
         Ok(Success::ok(&person)?.status(status).into_response())
     })

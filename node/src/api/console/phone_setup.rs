@@ -7,9 +7,9 @@ use axum::extract::{Path, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_rest::account::PhoneSettings;
 use qrcode::QrCode;
 use qrcode::render::svg;
-use serde_json::{Value, json};
 
 use super::listener;
 use crate::Error;
@@ -39,7 +39,10 @@ fn now_s(state: &ApiState) -> u64 {
 
 /// The settings of a phone that has just got its password. The link needs HTTPS, because it leads
 /// to that password.
-pub(super) async fn settings(request: &AccountRequest, phone: &str) -> Result<Value, Failure> {
+pub(super) async fn settings(
+    request: &AccountRequest,
+    phone: &str,
+) -> Result<PhoneSettings, Failure> {
     let (state, account) = (&request.state, request.account());
     let login = state.accounts.phone_login(account, phone).await?;
     let browser = Some(request.browser()).filter(|browser| browser.is_encrypted);
@@ -47,21 +50,27 @@ pub(super) async fn settings(request: &AccountRequest, phone: &str) -> Result<Va
     let key = linphone::key(&login, now_s(state));
     let link = origin.map(|origin| format!("{origin}/provision/{account}/{key}/linphone.xml"));
     let code = link.as_ref().and_then(|link| QrCode::new(link).ok());
-    let mut settings = json!(login);
     let Placement { account: fields, zone, .. } =
         state.phones.provisioning.placement(account, phone).await?;
     let servers = servers::find(state, account, &fields, zone.as_deref()).await;
-    for (name, server) in [("server", &servers.primary), ("backup_server", &servers.backup)] {
-        let server = server.as_ref();
-        settings[name] = json!(server.map(|it| &it.address));
-        settings[format!("local_{name}")] = json!(server.map(|it| &it.local));
-        settings[format!("public_{name}")] = json!(server.map(|it| &it.public));
-    }
-    settings["srv_domain"] = json!(servers.srv_domain);
-    settings["expiry_seconds"] = servers.expiry_seconds().into();
-    settings["link"] = json!(link);
-    settings["qr_svg"] = json!(code.map(|code| code.render::<svg::Color<'_>>().build()));
-    Ok(settings)
+    let (primary, backup) = (servers.primary.as_ref(), servers.backup.as_ref());
+    Ok(PhoneSettings {
+        id: login.id,
+        name: login.name,
+        username: login.username,
+        password: login.password,
+        realm: login.realm,
+        server: primary.map(|it| it.address.clone()),
+        local_server: primary.and_then(|it| it.local.clone()),
+        public_server: primary.and_then(|it| it.public.clone()),
+        backup_server: backup.map(|it| it.address.clone()),
+        local_backup_server: backup.and_then(|it| it.local.clone()),
+        public_backup_server: backup.and_then(|it| it.public.clone()),
+        expiry_seconds: servers.expiry_seconds(),
+        srv_domain: servers.srv_domain,
+        link,
+        qr_svg: code.map(|code| code.render::<svg::Color<'_>>().build()),
+    })
 }
 
 /// `GET /provision/{account}/{key}/linphone.xml`

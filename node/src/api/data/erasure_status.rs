@@ -1,6 +1,6 @@
 //! How far each erasure is on every node and switch, and what none can reach.
 
-use serde::Serialize;
+use fipple_rest::account::{Erasure, ErasureProgress};
 
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::state::ApiState;
@@ -17,25 +17,6 @@ pub(crate) const OUT_OF_REACH: [&str; 6] = [
      over 3,000.",
     "An erased account's DIDs in document IDs, and its name in the operator's old notices.",
 ];
-
-#[derive(Serialize)]
-struct Listed<'a> {
-    id: &'a str,
-    at_ms: u64,
-    account_id: &'a str,
-    subject: &'static str,
-    is_done: bool,
-    /// Only for the operator.
-    machines: Vec<Machine>,
-}
-
-#[derive(Serialize)]
-struct Machine {
-    name: String,
-    kind: &'static str,
-    /// Why it is not done.
-    reason: Option<&'static str>,
-}
 
 pub(crate) async fn list(state: &ApiState, account: Option<&str>) -> Result<Success, Failure> {
     let (members, mut reports) = (state.cluster.members().borrow().clone(), Vec::new());
@@ -72,17 +53,18 @@ pub(crate) async fn list(state: &ApiState, account: Option<&str>) -> Result<Succ
             *other == order
                 || other.is_audio() && order.covers(&other.account) && other.at_ms > order.at_ms
         };
-        let machines = all.iter().map(|(name, kind, reason, pending)| Machine {
+        let machines = all.iter().map(|(name, kind, reason, pending)| ErasureProgress {
             name: String::clone(name),
-            kind,
-            reason: pending.iter().any(is_part).then_some(*reason),
+            kind: (*kind).to_owned(),
+            reason: pending.iter().any(is_part).then(|| (*reason).to_owned()),
         });
         let machines: Vec<_> = machines.collect();
-        listed.push(Listed {
-            id,
+        let subject = if order.subject == Subject::Account { "account" } else { "caller" };
+        listed.push(Erasure {
+            id: id.clone(),
             at_ms: order.at_ms,
-            account_id: &order.account,
-            subject: if order.subject == Subject::Account { "account" } else { "caller" },
+            account_id: order.account.clone(),
+            subject: subject.to_owned(),
             is_done: machines.iter().all(|machine| machine.reason.is_none()),
             machines: if account.is_none() { machines } else { Vec::new() },
         });

@@ -6,8 +6,9 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::country_of;
-use fipple_model::fields::nonempty;
-use serde::{Deserialize, Serialize};
+use fipple_model::Account;
+use fipple_rest::account::ErasurePreview;
+use serde::Deserialize;
 
 use super::erasure_status::{OUT_OF_REACH, list};
 use crate::api::accounts::request::AccountRequest;
@@ -20,7 +21,6 @@ use crate::api::http::route::Access::AccountAdmin;
 use crate::api::http::route::{Content, Route, account_route, route};
 use crate::api::state::ApiState;
 use crate::pbx::accounts::Rejection;
-use crate::services::purge::preview::Preview;
 use crate::store::documents::{OPERATORS_DATABASE, database_of};
 use crate::store::journal::Search;
 use crate::store::retention::{Caller, Order, Subject};
@@ -62,15 +62,6 @@ struct Wanted {
 
 impl RequestData for Wanted {
     const EXAMPLE: &'static str = r#"{"data": {"number": "+12025550143"}}"#;
-}
-
-#[derive(Serialize)]
-struct Answer {
-    /// None in a preview.
-    id: Option<String>,
-    #[serde(flatten)]
-    preview: Preview,
-    out_of_reach: &'static [&'static str],
 }
 
 async fn erase_any(
@@ -124,7 +115,7 @@ async fn erase(state: &ApiState, wanted: Wanted) -> Result<Success, Failure> {
         })?;
     let mut order = Order { at_ms, account, subject };
     let preview = state.purge.preview(&mut order, &wanted.number.unwrap_or_default()).await?;
-    let answer = Answer { id: None, preview, out_of_reach: &OUT_OF_REACH };
+    let answer = ErasurePreview { out_of_reach: OUT_OF_REACH.map(str::to_owned).into(), ..preview };
     if !wanted.confirm {
         return Success::ok(&answer);
     }
@@ -132,7 +123,7 @@ async fn erase(state: &ApiState, wanted: Wanted) -> Result<Success, Failure> {
     state.retention.publish(&id, &order).await?;
     state.retention.refresh().await?;
     tracing::info!(id, account = order.account, "an erasure was ordered");
-    Ok(Success::ok(&Answer { id: Some(id), ..answer })?.status(StatusCode::ACCEPTED))
+    Ok(Success::ok(&ErasurePreview { id: Some(id), ..answer })?.status(StatusCode::ACCEPTED))
 }
 
 /// An account's country; empty if it was deleted. Fails if there is no trace of it.
@@ -142,9 +133,7 @@ async fn country(state: &ApiState, account: &str) -> Result<String, Failure> {
         return Err(invalid("account_id", "must not be empty"));
     }
     if let Some(entry) = state.documents.get(&database, account).await? {
-        let fields = entry.fields();
-        let place = nonempty(&fields, "country").or_else(|| nonempty(&fields, "timezone"));
-        return Ok(country_of(place.unwrap_or_default()));
+        return Ok(country_of(Account::new(account, &entry.fields()).place()));
     }
     let search = Search { limit: 1, ..Search::all(Some(account.to_owned())) };
     let is_known = !state.documents.changes(&database, 0, 1).await?.is_empty()

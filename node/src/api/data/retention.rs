@@ -7,7 +7,8 @@ use axum::extract::State;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_crdt::{Edit, Write};
-use serde::{Deserialize, Serialize};
+use fipple_rest::account::RetentionPeriod;
+use serde::Deserialize;
 use serde_json::Map;
 
 use crate::api::accounts::request::AccountRequest;
@@ -45,13 +46,6 @@ struct Changes(BTreeMap<Category, Option<u16>>);
 
 impl RequestData for Changes {
     const EXAMPLE: &'static str = r#"{"data": {"texts": 30, "ledger": 3650}}"#;
-}
-
-#[derive(Serialize)]
-struct Period {
-    kind: Category,
-    days: u16,
-    source: &'static str,
 }
 
 async fn get_all(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
@@ -126,6 +120,6 @@ async fn show(state: &ApiState, account: &str) -> Result<Success, Failure> {
             None if kind.is_media() => (FOREVER, "default"),
             None => (rules.record_days, "record_days"),
         };
-        Period { kind, days, source }
+        RetentionPeriod { kind: kind.name().to_owned(), days, source: source.to_owned() }
     }))
 }

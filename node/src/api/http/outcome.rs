@@ -61,6 +61,14 @@ impl Success {
         self
     }
 
+    /// Adds the fields of an object next to `data`.
+    pub(crate) fn beside(mut self, fields: Value) -> Self {
+        if let Value::Object(fields) = fields {
+            self.extra.extend(fields);
+        }
+        self
+    }
+
     /// Says what is missing from a list.
     pub(crate) fn gaps(self, gaps: Gaps) -> Self {
         Self { gaps: Some(gaps), ..self }

@@ -2,7 +2,8 @@
 
 use axum::response::{IntoResponse, Response};
 use fipple_protocol::NodeId;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 
 use super::outcome::{Failure, Success};
 use super::refusal::try_again;
@@ -38,7 +39,7 @@ pub(crate) fn page_size(request: &AccountRequest) -> Result<u32, Failure> {
 /// Responds with a page, where the next one starts, and the nodes whose entries may be missing.
 pub(crate) fn log_page(
     request: &AccountRequest,
-    entries: &[Value],
+    entries: &[impl Serialize],
     next: Option<Key>,
     unanswered: &[NodeId],
 ) -> Result<Response, Failure> {

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_model::{Account, Device};
+use fipple_rest::account::{AccountSwitches, PhoneServer, ZoneServers};
 use futures_util::future::join_all;
 use serde::Deserialize;
-use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::servers;
@@ -55,31 +56,31 @@ async fn show(request: AccountRequest) -> Result<Response, Failure> {
     }
     let servers = join_all(finding).await;
     let published = servers.first().and_then(|main| main.srv_domain.as_deref());
-    let domain = wanted.or(published).or(fields.get("realm").and_then(Value::as_str));
-    let domain = domain.unwrap_or_default().to_ascii_lowercase();
+    let domain = wanted.or(published).unwrap_or(Account::new(account, &fields).realm());
+    let domain = domain.to_ascii_lowercase();
     let outdated = outdated_phones(&request, &names, &servers).await?;
     let zones = names.iter().zip(&servers).zip(outdated).map(|((zone, servers), outdated)| {
         let domain = match preference.is_main(Some(zone)) {
             true => domain.clone(),
             false => format!("{}.{domain}", zone.replace('_', "-")),
         };
-        let shown = |it: &Server| json!({ "switch": it.switch, "address": it.address });
-        let records = dns::records(&domain, servers);
-        json!({
-            "zone": zone,
-            "primary": servers.primary.as_ref().map(shown),
-            "backup": servers.backup.as_ref().map(shown),
-            "expiry_seconds": servers.expiry_seconds(),
-            "outdated_phones": outdated,
-            "domain": domain,
-            "dns_records": records.iter().map(ToString::to_string).collect::<Vec<_>>(),
-        })
+        let shown =
+            |it: &Server| PhoneServer { switch: it.switch.clone(), address: it.address.clone() };
+        ZoneServers {
+            zone: (*zone).to_owned(),
+            primary: servers.primary.as_ref().map(shown),
+            backup: servers.backup.as_ref().map(shown),
+            expiry_seconds: servers.expiry_seconds(),
+            outdated_phones: outdated,
+            dns_records: dns::records(&domain, servers).iter().map(ToString::to_string).collect(),
+            domain,
+        }
     });
-    let shown = json!({
-        "zones": zones.collect::<Vec<_>>(),
-        "default_zone": servers::default_zone(state, account),
-        "preferred": state.catalog.now().choices.preferred_by(account),
-    });
+    let shown = AccountSwitches {
+        zones: zones.collect(),
+        default_zone: servers::default_zone(state, account),
+        preferred: state.catalog.now().choices.preferred_by(account).to_vec(),
+    };
     Ok(Success::ok(&shown)?.into_response())
 }
 
@@ -96,11 +97,12 @@ async fn outdated_phones(
     let (accounts, account) = (&request.state.accounts, request.account());
     let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
     for (id, device) in accounts.all_of(&Rights::All, account, kind("devices")?).await? {
-        let owner = device.get("owner_id").and_then(|owner| users.get(owner.as_str()?));
+        let phone = Device::new(&id, &device);
+        let owner = phone.owner_id().and_then(|owner| users.get(owner));
         let zone = zone_of_phone(&device, owner);
         let place = zones.iter().position(|it| Some(*it) == zone).unwrap_or(0);
         if servers[place].is_unknown_to(&id, &device) {
-            outdated[place].extend(device["sip"]["username"].as_str().map(str::to_owned));
+            outdated[place].extend(phone.sip_username().map(str::to_owned));
         }
     }
     outdated.iter_mut().for_each(|usernames| usernames.sort());

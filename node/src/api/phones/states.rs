@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
-use fipple_model::is_enabled;
+use fipple_model::{Device, Summary, is_enabled};
+use fipple_rest::account::{DeviceStatus, Phone, PhoneListing, RefusedLogin};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
 
 use super::registered::{all_rows, ask_about};
 use crate::api::data::documents::Parameters;
@@ -21,16 +22,16 @@ use crate::pbx::accounts::types::type_of_collection;
 use crate::pbx::accounts::{Below, Query, Rejection, Rights};
 use crate::pbx::directory::places::places;
 use crate::pbx::directory::{
-    UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
+    notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
 use crate::store::documents::database_of;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/phones", list, "List the phones of all accounts")
-            .describe("Each also has `account_id`, `account`, `realm`, `name` and `enabled`.")
+            .describe("`refused_logins` beside `data` lists logins that match no phone.")
             .parameters(&["RecordAccount", "After"])
-            .returns(List("DeviceStatus"))
+            .returns(List("Phone"))
             .errors(&[400, 404]),
     ]
 }
@@ -41,22 +42,21 @@ const PAGE_ACCOUNTS: usize = 2_000;
 /// How many accounts are read at a time. This leaves the disk and the switches room for calls.
 const ACCOUNTS_AT_ONCE: usize = 16;
 
-/// The state of a phone.
-#[derive(Serialize)]
-pub(crate) struct PhoneState {
-    device_id: String,
-    pub(crate) registered: bool,
-    switch: Option<String>,
-    /// Where the phone is, or was last.
-    address: Option<String>,
-    #[serde(flatten)]
-    absence: Option<Absence>,
-}
-
-#[derive(Clone, Serialize)]
+/// Why a phone is not registered.
+#[derive(Clone, Copy)]
 struct Absence {
     reason: &'static str,
     since_ms: Option<u64>,
+}
+
+fn status(
+    device_id: String,
+    switch: Option<String>,
+    address: Option<String>,
+    absence: Option<Absence>,
+) -> DeviceStatus {
+    let (reason, since_ms) = absence.map(|it| (it.reason.to_owned(), it.since_ms)).unzip();
+    DeviceStatus { device_id, registered: absence.is_none(), switch, address, reason, since_ms }
 }
 
 /// Where a phone has registered.
@@ -109,7 +109,7 @@ impl Registrations {
         state: &ApiState,
         account: &str,
         devices: &BTreeMap<String, Map<String, Value>>,
-    ) -> Vec<PhoneState> {
+    ) -> Vec<DeviceStatus> {
         let place = |id: &String| self.found.get(&(account.to_owned(), id.clone()));
         let mut notes = Vec::new();
         if devices.keys().any(|id| place(id).is_none()) {
@@ -125,13 +125,10 @@ impl Registrations {
                 (it.absence.is_some(), rank.unwrap_or(usize::MAX))
             });
             if let Some(Binding { switch, address, absence }) = rings_at.cloned() {
-                let (switch, address) = (Some(switch), Some(address));
-                let registered = absence.is_none();
-                return PhoneState { device_id, registered, switch, address, absence };
+                return status(device_id, Some(switch), Some(address), absence);
             }
             let last = notes.iter().filter_map(|notes| notes.get(id)).max_by_key(|note| note.at_ms);
-            let switch = device.get("pvt_switch").and_then(Value::as_str);
-            let switch = switch.filter(|switch| !switch.is_empty()).map(str::to_owned);
+            let switch = Device::new(id, device).last_switch().map(str::to_owned);
             let reason = match (&switch, last) {
                 _ if !is_enabled(device) => "disabled",
                 (Some(switch), _) if !self.answered.contains(switch) => "switch_unreachable",
@@ -140,7 +137,7 @@ impl Registrations {
             };
             let absence = Some(Absence { reason, since_ms: last.map(|note| note.at_ms) });
             let address = last.map(|note| note.address.clone());
-            PhoneState { device_id, registered: false, switch, address, absence }
+            status(device_id, switch, address, absence)
         };
         let mut states: Vec<_> = devices.iter().map(state_of).collect();
         let database = database_of(account);
@@ -150,7 +147,8 @@ impl Registrations {
                 && lost.iter().flatten().any(|(index, _)| *index == "sip_username")
             {
                 phone.registered = false;
-                phone.absence = Some(Absence { reason: "username_conflict", since_ms: None });
+                phone.reason = Some("username_conflict".to_owned());
+                phone.since_ms = Some(None);
             }
         }
         states
@@ -159,7 +157,7 @@ impl Registrations {
 
 /// The unknown logins that the switches have refused lately: in an account's realm, or in the
 /// realms that no account has.
-pub(crate) async fn unknown_logins(state: &ApiState, account: Option<&str>) -> Vec<UnknownLogin> {
+pub(crate) async fn unknown_logins(state: &ApiState, account: Option<&str>) -> Vec<RefusedLogin> {
     let answers = ask_all(state, &unknown_logins_command(account)).await.into_values();
     answers.flatten().flatten().flat_map(|answer| read_unknown_logins(account, &answer)).collect()
 }
@@ -173,19 +171,6 @@ pub(crate) struct PhoneFilter {
     after: Option<String>,
 }
 
-/// A phone among those of all accounts.
-#[derive(Serialize)]
-struct Phone {
-    account_id: String,
-    account: Value,
-    realm: Value,
-    name: Value,
-    username: Value,
-    enabled: bool,
-    #[serde(flatten)]
-    state: PhoneState,
-}
-
 /// `GET /v2/phones`
 pub(crate) async fn list(
     State(state): State<Arc<ApiState>>,
@@ -196,7 +181,7 @@ pub(crate) async fn list(
     query.start_key = account.clone().or(after);
     let page = state.accounts.accounts(Below::Everything, &query).await?;
     if let Some(id) = &account
-        && page.entries.first().is_none_or(|found| found["id"] != **id)
+        && page.entries.first().is_none_or(|found| Summary::of(found).id() != id)
     {
         return Err(Rejection::Unknown(format!("account {id:?}")).into());
     }
@@ -207,7 +192,7 @@ pub(crate) async fn list(
     if account.is_some() {
         refused.extend(unknown_logins(&state, account.as_deref()).await);
     }
-    let success = Success::ok(&phones)?.with("refused_logins", serde_json::json!(refused));
+    let success = Success::ok(&phones)?.beside(json!(PhoneListing { refused_logins: refused }));
     Ok(success.next(page.next_start_key.filter(|_| account.is_none())))
 }
 
@@ -216,18 +201,29 @@ async fn phones_of(
     registrations: &Registrations,
     account: Value,
 ) -> Result<Vec<Phone>, Failure> {
-    let id = account["id"].as_str().unwrap_or_default();
+    let account = Summary::of(&account);
+    let id = account.id();
     let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
     let devices = state.accounts.all_of(&Rights::All, id, kind).await?;
     let states = registrations.states(state, id, &devices).await;
-    let phone = |(device, state): (&Map<String, Value>, PhoneState)| Phone {
-        account_id: id.to_owned(),
-        account: account["name"].clone(),
-        realm: account["realm"].clone(),
-        name: device.get("name").cloned().unwrap_or_default(),
-        username: device.get("sip").map(|sip| sip["username"].clone()).unwrap_or_default(),
-        enabled: is_enabled(device),
-        state,
+    let named = |name: &str| (!name.is_empty()).then(|| name.to_owned());
+    let phone = |(fields, status)| {
+        let DeviceStatus { device_id, registered, switch, address, reason, since_ms } = status;
+        let device = Device::new(&device_id, fields);
+        Phone {
+            account_id: id.to_owned(),
+            account: named(account.name()),
+            realm: account.realm().map(str::to_owned),
+            name: named(device.name()),
+            username: device.sip_username().map(str::to_owned),
+            enabled: is_enabled(fields),
+            device_id,
+            registered,
+            switch,
+            address,
+            reason,
+            since_ms,
+        }
     };
     Ok(devices.values().zip(states).map(phone).collect())
 }

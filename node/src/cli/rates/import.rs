@@ -4,15 +4,15 @@ use std::path::PathBuf;
 
 use axum::body::Bytes;
 use clap::Args;
-use serde_json::Value;
+use fipple_rest::account::{RateChange, RatedeckImport, RatedeckSample};
+use fipple_rest::read;
 
 use super::{Seller, Users, rate_text};
 use crate::Error;
 use crate::cli::client::segment;
 use crate::cli::files::read_bytes;
-use crate::cli::listings::{list, text};
 use crate::cli::output::{agrees, print, print_json};
-use crate::cli::table::{Table, or_dash};
+use crate::cli::table::{Table, cell, or_dash};
 use crate::pbx::rates::FILE_MAX_BYTES;
 use crate::store::journal::time_text;
 
@@ -86,13 +86,14 @@ impl Seller<'_> {
         let send = async |is_dry_run: bool| {
             let path =
                 format!("{}/ratedecks/raw?{}&dry_run={is_dry_run}", self.path, wanted.query());
-            let read = self.client.upload(&path, file.clone()).await?;
+            let sent = self.client.upload(&path, file.clone()).await?;
+            let import: RatedeckImport = read(&sent)?;
             match (self.json, is_dry_run || wanted.yes) {
-                (true, _) => print_json(&read)?,
-                (false, true) => print(&described(&read))?,
+                (true, _) => print_json(&sent)?,
+                (false, true) => print(&described(&import))?,
                 (false, false) => {}
             }
-            Ok::<_, Error>(read)
+            Ok::<_, Error>(import)
         };
         if !wanted.yes {
             send(true).await?;
@@ -100,38 +101,34 @@ impl Seller<'_> {
                 return Ok(());
             }
         }
-        self.assign(&users, &send(false).await?["id"]).await?;
+        self.assign(&users, send(false).await?.id.as_deref()).await?;
         if self.json { Ok(()) } else { print("Stored.\n").and(self.list().await) }
     }
 }
 
 /// How a file was read, and what it changes.
-fn described(read: &Value) -> String {
+fn described(import: &RatedeckImport) -> String {
     let mut columns = Table::new(["COLUMN", "READ AS"]);
-    for column in list(&read["columns"]) {
-        columns.row([text(&column["heading"]), text(&column["meaning"])]);
+    for column in &import.columns {
+        columns.row([cell(&column.heading), cell(&column.meaning)]);
     }
     let mut samples = Table::new(["ROW", "PREFIX", "DESTINATION", "RATE", "FROM"]);
-    for sample in list(&read["samples"]) {
-        let [row, prefix, name] = ["row", "prefix", "name"].map(|at| text(&sample[at]));
-        let from = or_dash(sample["from_ms"].as_u64().map(time_text));
-        samples.row([row, prefix, name, rate_text(&sample["rate"]), from]);
+    for RatedeckSample { row, prefix, name, rate, from_ms } in &import.samples {
+        let from = or_dash(from_ms.map(time_text));
+        samples.row([row.to_string(), cell(prefix), cell(name), rate_text(rate), from]);
     }
     let mut increases = Table::new(["LARGEST INCREASES", "DESTINATION", "BEFORE", "AFTER"]);
-    for change in list(&read["increases"]) {
-        let [before, after] = ["before", "after"].map(|at| rate_text(&change[at]));
-        increases.row([text(&change["prefix"]), text(&change["name"]), before, after]);
+    for RateChange { prefix, name, before, after } in &import.increases {
+        increases.row([cell(prefix), cell(name), rate_text(before), rate_text(after)]);
     }
-    let [currency, all, new, dearer, cheaper, gone, announced] =
-        ["currency", "prefixes", "new", "dearer", "cheaper", "gone", "announced"]
-            .map(|at| text(&read[at]));
-    let mut summary: Vec<_> = list(&read["notes"]).map(text).collect();
+    let RatedeckImport { prefixes, new, dearer, cheaper, gone, announced, .. } = *import;
+    let (currency, mut summary) = (cell(&import.currency), import.notes.clone());
     summary.push(format!(
-        "Prefixes with a price in {currency}: {all}. New: {new}, dearer: {dearer}, cheaper: \
+        "Prefixes with a price in {currency}: {prefixes}. New: {new}, dearer: {dearer}, cheaper: \
          {cheaper}, gone: {gone}."
     ));
-    summary.extend((announced != "0").then(|| format!("Changes that apply later: {announced}.")));
-    let increases = (dearer != "0").then(|| increases.render());
+    summary.extend((announced > 0).then(|| format!("Changes that apply later: {announced}.")));
+    let increases = (dearer > 0).then(|| increases.render());
     let parts = [columns.render(), samples.render()].into_iter().chain(increases);
     let parts: Vec<_> =
         parts.map(|table| table.trim_end().to_owned()).chain([summary.join("\n")]).collect();

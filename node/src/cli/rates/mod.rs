@@ -3,14 +3,16 @@
 mod import;
 
 use clap::{Args, Subcommand};
+use fipple_model::Summary;
+use fipple_rest::account::{Rate, RatedeckUser, Tariff};
+use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
-use super::listings::{list, text};
+use super::lookup::{ListedAccount, find_account, list_accounts};
 use super::output::{print, print_json};
-use super::phones::find_account;
-use super::table::{Table, or_dash};
+use super::table::{Table, cell, or_dash};
 use crate::Error;
 use crate::pbx::rates::{RATEDECK_ID, SMS_RATEDECK_ID};
 use crate::store::journal::time_text;
@@ -92,55 +94,51 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
         Some(account) => find_account(client, account).await?,
         None => only_account(client).await?,
     };
-    let seller = Seller { client, path: format!("/v2/accounts/{}", text(&account["id"])), json };
+    let seller = Seller { client, path: account.path(), json };
     match wanted.command {
         None => seller.list().await,
         Some(Command::Import(wanted)) => seller.import(*wanted).await,
         Some(Command::Show { deck, number }) => seller.show(&deck, &number).await,
         Some(Command::Use { deck, users }) => {
-            seller.change(&users, seller.deck(&deck).await?).await
+            seller.change(&users, Some(&seller.deck(&deck).await?)).await
         }
-        Some(Command::Unset(users)) => seller.change(&users, Value::Null).await,
+        Some(Command::Unset(users)) => seller.change(&users, None).await,
         Some(Command::Remove { deck }) => {
-            let path = format!("{}/ratedecks/{}", seller.path, text(&seller.deck(&deck).await?));
+            let path = format!("{}/ratedecks/{}", seller.path, seller.deck(&deck).await?);
             let removed = client.send_for_data(Method::DELETE, &path).await?;
             if json { print_json(&removed) } else { print(&format!("removed price list {deck}")) }
         }
     }
 }
 
-async fn only_account(client: &Client) -> Result<Value, Error> {
-    let accounts = client.get("/v2/accounts?paginate=false").await?;
-    match list(&accounts).filter(|one| list(&one["tree"]).next().is_none()).collect::<Vec<_>>()[..]
-    {
-        [only] => Ok(only.clone()),
+async fn only_account(client: &Client) -> Result<ListedAccount, Error> {
+    let accounts = list_accounts(client).await?;
+    let mut top = Summary::all(&accounts).filter(|one| one.ancestors().next().is_none());
+    match (top.next(), top.next()) {
+        (Some(only), None) => Ok(ListedAccount::of(only)),
         _ => Err(Error::Usage("name the account that has the carriers, with --account".into())),
     }
 }
 
-/// The one with this name or ID.
+/// The ID of the one with this name or ID, among pairs of ID and name.
 fn named<'a>(
-    all: impl Iterator<Item = &'a Value>,
+    all: impl Iterator<Item = (&'a str, &'a str)>,
     kind: &str,
     name: &str,
-) -> Result<&'a Value, Error> {
-    let is_it = |one: &&Value| {
-        one["id"] == name || text(&one["name"]).to_lowercase() == name.to_lowercase()
-    };
-    match all.filter(is_it).collect::<Vec<_>>()[..] {
-        [found] => Ok(found),
+) -> Result<String, Error> {
+    let found = all.filter(|(id, own)| *id == name || own.to_lowercase() == name.to_lowercase());
+    match found.collect::<Vec<_>>()[..] {
+        [(id, _)] => Ok(id.to_owned()),
         [] => Err(Error::Usage(format!("there is no {kind} {name:?}: check it, and --account"))),
         _ => Err(Error::Usage(format!("more than one {kind} is named {name:?}: use its ID"))),
     }
 }
 
 /// A rate in the notation of price lists, such as `0.012 60/1`.
-fn rate_text(rate: &Value) -> String {
-    let [minute, minimum, increment, fee] =
-        ["per_minute", "minimum_seconds", "increment_seconds", "connection_fee"]
-            .map(|name| text(&rate[name]));
-    let fee = if fee == "0.00" { String::new() } else { format!(" + {fee}") };
-    format!("{minute} {minimum}/{increment}{fee}")
+fn rate_text(rate: &Rate) -> String {
+    let Rate { per_minute, connection_fee, minimum_seconds, increment_seconds, .. } = rate;
+    let fee = if connection_fee.0 == 0 { String::new() } else { format!(" + {connection_fee}") };
+    format!("{per_minute} {minimum_seconds}/{increment_seconds}{fee}")
 }
 
 impl Seller<'_> {
@@ -149,8 +147,9 @@ impl Seller<'_> {
     }
 
     /// The ID of a list.
-    async fn deck(&self, name: &str) -> Result<Value, Error> {
-        Ok(named(list(&self.decks().await?), "price list", name)?["id"].clone())
+    async fn deck(&self, name: &str) -> Result<String, Error> {
+        let decks = self.decks().await?;
+        named(Summary::all(&decks).map(|deck| (deck.id(), deck.name())), "price list", name)
     }
 
     async fn users(&self) -> Result<Value, Error> {
@@ -159,28 +158,31 @@ impl Seller<'_> {
 
     async fn list(&self) -> Result<(), Error> {
         let (mut decks, users) = (self.decks().await?, self.users().await?);
+        let (users, sent): (Vec<RatedeckUser>, Vec<Value>) = (read(&users)?, read(&users)?);
         let mut table =
             Table::new(["LIST", "PREFIXES", "CURRENCY", "IMPORTED", "CARRIERS", "ACCOUNTS"]);
         for deck in decks.as_array_mut().into_iter().flatten() {
-            let own: Vec<_> = list(&users)
-                .filter(|it| [&it[RATEDECK_ID], &it[SMS_RATEDECK_ID]].contains(&&deck["id"]))
-                .collect();
+            let summary = Summary::of(deck);
+            let has_it = |user: &RatedeckUser| {
+                user.ratedeck_id == summary.id() || user.sms_ratedeck_id == summary.id()
+            };
+            let (own, sent): (Vec<_>, Vec<_>) =
+                users.iter().zip(&sent).filter(|(user, _)| has_it(user)).unzip();
             let names = |kind: &str| {
-                let names =
-                    own.iter().filter(|user| user["kind"] == kind).map(|user| text(&user["name"]));
+                let names = own.iter().filter(|user| user.kind == kind).map(|it| cell(&it.name));
                 or_dash(names.reduce(|all, name| format!("{all}, {name}")))
             };
             table.row([
-                text(&deck["name"]),
-                text(&deck["prefixes"]),
-                or_dash(deck["currency"].as_str()),
-                or_dash(deck["imported_at_ms"].as_u64().map(time_text)),
+                cell(summary.name()),
+                summary.prefixes().to_string(),
+                or_dash(summary.currency()),
+                or_dash(summary.imported_at_ms().map(time_text)),
                 names("carrier"),
                 names("account"),
             ]);
-            deck["users"] = json!(own);
+            deck["users"] = json!(sent);
         }
-        match list(&decks).next() {
+        match Summary::all(&decks).next() {
             _ if self.json => print_json(&decks),
             Some(_) => print(&table.render()),
             None => {
@@ -190,24 +192,25 @@ impl Seller<'_> {
     }
 
     async fn show(&self, deck: &str, number: &str) -> Result<(), Error> {
-        let (id, number) = (text(&self.deck(deck).await?), segment(number));
+        let (id, number) = (self.deck(deck).await?, segment(number));
         let found =
             self.client.get(&format!("{}/ratedecks/{id}/number/{number}", self.path)).await?;
         if self.json {
             return print_json(&found);
         }
         let mut table = Table::new(["NUMBER", "DESTINATION", "CURRENCY", "RATE"]);
-        let [number, name, currency] = ["number", "name", "currency"].map(|at| text(&found[at]));
-        table.row([number, name, currency, rate_text(&found["rate"])]);
+        let Tariff { number, name, currency, rate } = read(&found)?;
+        table.row([number, cell(&name), cell(&currency), rate_text(&rate)]);
         print(&table.render())
     }
 
     /// The documents and fields that name the lists of these users.
     async fn documents_of(&self, wanted: &Users) -> Result<Vec<(String, &'static str)>, Error> {
-        let (users, mut paths) = (self.users().await?, Vec::new());
+        let users: Vec<RatedeckUser> = read(&self.users().await?)?;
+        let mut paths = Vec::new();
         let id = |kind: &str, name: &str| {
-            let user = named(list(&users).filter(|user| user["kind"] == kind), kind, name);
-            user.map(|user| text(&user["id"]))
+            let users = users.iter().filter(|user| user.kind == kind);
+            named(users.map(|user| (user.id.as_str(), user.name.as_str())), kind, name)
         };
         for name in &wanted.carrier {
             paths.push(format!("{}/resources/{}", self.path, id("carrier", name)?));
@@ -219,21 +222,21 @@ impl Seller<'_> {
         Ok(paths.into_iter().map(|path| (path, field)).collect())
     }
 
-    async fn assign(&self, documents: &[(String, &str)], deck: &Value) -> Result<(), Error> {
+    async fn assign(&self, documents: &[(String, &str)], deck: Option<&str>) -> Result<(), Error> {
         for (path, field) in documents {
             self.client.patch(path, json!({ *field: deck })).await?;
         }
         Ok(())
     }
 
-    async fn change(&self, users: &Users, deck: Value) -> Result<(), Error> {
+    async fn change(&self, users: &Users, deck: Option<&str>) -> Result<(), Error> {
         let documents = self.documents_of(users).await?;
         if documents.is_empty() {
             return Err(Error::Usage(
                 "name a carrier with --carrier, or an account with --for".into(),
             ));
         }
-        self.assign(&documents, &deck).await?;
+        self.assign(&documents, deck).await?;
         self.list().await
     }
 }

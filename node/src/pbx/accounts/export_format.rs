@@ -1,13 +1,24 @@
 //! The lines of an account's export.
 //!
-//! A line about the account comes first, and a [`Trailer`] last. Between them is a line for each
-//! document, preceded by the [`AudioChunk`]s of its audio or fax.
+//! A [`Header`] comes first, and a [`Trailer`] last. Between them is a line for each document,
+//! preceded by the [`AudioChunk`]s of its audio or fax.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// How many documents a [`MissingAudio`] names: a few lines of a terminal.
 const NAMED_MAX: usize = 20;
+
+/// The version of this format.
+pub(crate) const EXPORT_FORMAT: u32 = 1;
+
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Header {
+    /// The format's version.
+    pub(crate) fipple_export: u32,
+    pub(crate) account_id: String,
+    pub(crate) name: Option<String>,
+}
 
 /// A part of an audio file or a fax.
 #[derive(Serialize, Deserialize)]

@@ -2,6 +2,7 @@
 //! its own lists apply.
 
 use fipple_model::{Document, Limits, Trunk};
+use fipple_rest::account::RatedeckUser;
 use serde_json::{Map, Value};
 
 use super::quantities::LIMITS;
@@ -108,7 +109,10 @@ impl Accounts {
     ///
     /// # Errors
     /// If the disk cannot be read.
-    pub(crate) async fn users_of_ratedecks(&self, account: &str) -> Result<Vec<User>, Error> {
+    pub(crate) async fn users_of_ratedecks(
+        &self,
+        account: &str,
+    ) -> Result<Vec<RatedeckUser>, Error> {
         let documents = self.documents();
         let mut users = Vec::new();
         for carrier in documents.find_all(&database_of(account), TYPE_INDEX, RESOURCE).await? {
@@ -117,7 +121,13 @@ impl Accounts {
             let [name, ratedeck_id] =
                 [trunk.name(), trunk.ratedeck_id().unwrap_or_default()].map(str::to_owned);
             let (id, sms_ratedeck_id) = (carrier.document.clone(), String::new());
-            users.push(User { kind: "carrier", id, name, ratedeck_id, sms_ratedeck_id });
+            users.push(RatedeckUser {
+                kind: "carrier".into(),
+                id,
+                name,
+                ratedeck_id,
+                sms_ratedeck_id,
+            });
         }
         for id in [account.to_owned()].into_iter().chain(self.descendants(account).await?) {
             let Some(entry) = self.account(&id).await? else { continue };
@@ -126,19 +136,14 @@ impl Accounts {
             let ids = [Limits(&limits).ratedeck_id(), Limits(&limits).sms_ratedeck_id()];
             let [ratedeck_id, sms_ratedeck_id] = ids.map(|id| id.unwrap_or_default().to_owned());
             let name = Standing::of(&entry).name;
-            users.push(User { kind: "account", id, name, ratedeck_id, sms_ratedeck_id });
+            users.push(RatedeckUser {
+                kind: "account".into(),
+                id,
+                name,
+                ratedeck_id,
+                sms_ratedeck_id,
+            });
         }
         Ok(users)
     }
-}
-
-/// A carrier or an account that can have a price list.
-#[derive(serde::Serialize)]
-pub(crate) struct User {
-    kind: &'static str,
-    id: String,
-    name: String,
-    /// Empty if it has none.
-    ratedeck_id: String,
-    sms_ratedeck_id: String,
 }

@@ -1,6 +1,7 @@
 //! The usual star codes, as callflows.
 
 use fipple_model::Callflow;
+use fipple_rest::account::StarCode;
 use serde_json::{Map, Value, json};
 
 use super::types::type_of_collection;
@@ -118,7 +119,7 @@ impl Accounts {
         &self,
         requester: &Requester,
         account: &str,
-    ) -> Result<Vec<Value>, Error> {
+    ) -> Result<Vec<StarCode>, Error> {
         let kind = type_of_collection("callflows").ok_or(Rejection::Forbidden)?;
         let present = self.all_of(&Rights::All, account, kind).await?;
         let mut shown = Vec::new();
@@ -143,7 +144,7 @@ impl Accounts {
                 }
                 (None, Some(_)) => {}
             }
-            shown.push(json!({ "code": code, "about": feature.about, "state": state }));
+            shown.push(StarCode { code, about: feature.about.to_owned(), state: state.to_owned() });
         }
         Ok(shown)
     }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use fipple_model::Trunk;
-use serde_json::{Map, Value, json};
+use fipple_model::{Document, Trunk};
+use fipple_rest::account as rest;
+use serde_json::{Map, Value};
 
 use super::gateway::{GatewayPosition, problem};
 use super::trunk::is_for;
@@ -65,22 +66,23 @@ pub(crate) fn states_of_carrier(
     (account, carrier): (&str, &str),
     fields: &Map<String, Value>,
     switches: &Switches,
-) -> Vec<Value> {
+) -> Vec<rest::GatewayState> {
+    let name = Some(Document(fields).name()).filter(|name| !name.is_empty());
     let mut states = Vec::new();
     for settings in Trunk::new(carrier, fields).gateways() {
         let index = settings.index;
         let gateway = fipple_callflow::gateway_name(account, carrier, index);
         let port = settings.port().map(|port| format!(":{port}"));
         let server = settings.server().to_owned() + &port.unwrap_or_default();
-        let row = |switch: Option<&str>, state: &str, why: Option<String>| {
-            json!({
-                "carrier": fields.get("name"),
-                "gateway": gateway,
-                "server": server,
-                "switch": switch,
-                "state": state,
-                "why": why,
-            })
+        let row = |switch: Option<&str>, state: &str, why: Option<String>| rest::GatewayState {
+            carrier: name.map(str::to_owned),
+            gateway: gateway.clone(),
+            server: server.clone(),
+            switch: switch.map(str::to_owned),
+            state: state.to_owned(),
+            why,
+            resource_id: None,
+            is_for_emergencies: None,
         };
         if let Some(problem) = problem(fields, GatewayPosition { account, carrier, index }, None) {
             let state = if problem.is_intended() { "disabled" } else { "unusable" };
@@ -159,6 +161,8 @@ fn described(
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     /// What a real switch has answered.
@@ -192,8 +196,8 @@ mod tests {
             let fields = fields.as_object().unwrap();
             let states = states_of_carrier(("a1", carrier), fields, &switches);
             let shown = states.iter().map(|one| {
-                let text = |name: &str, absent| one[name].as_str().unwrap_or(absent);
-                format!("{} {} {}", text("switch", "-"), text("state", ""), text("why", ""))
+                let (switch, why) = (one.switch.as_deref(), one.why.as_deref());
+                format!("{} {} {}", switch.unwrap_or("-"), one.state, why.unwrap_or_default())
             });
             shown.map(|line| line.trim().to_owned()).collect::<Vec<_>>()
         };

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_protocol::esl::{Event, names};
-use serde::Serialize;
+use fipple_rest::account::RefusedLogin;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
@@ -66,17 +66,6 @@ pub(crate) struct Absence {
     pub(crate) reason: Reason,
     pub(crate) at_ms: u64,
     /// Where the phone was.
-    pub(crate) address: String,
-}
-
-/// A login that no phone has.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct UnknownLogin {
-    pub(crate) username: String,
-    pub(crate) realm: String,
-    /// False if no account has the realm.
-    pub(crate) is_realm_known: bool,
-    pub(crate) at_ms: u64,
     pub(crate) address: String,
 }
 
@@ -217,14 +206,14 @@ pub(crate) fn unknown_logins_command(account: Option<&str>) -> String {
 }
 
 /// The logins in its answer.
-pub(crate) fn read_unknown_logins(account: Option<&str>, answer: &str) -> Vec<UnknownLogin> {
+pub(crate) fn read_unknown_logins(account: Option<&str>, answer: &str) -> Vec<RefusedLogin> {
     let beginning = format!("D/{}_", realm_of_unknown_logins(account));
     let login = |line: &str| {
         let (_, text) = line.strip_prefix(&beginning)?.split_once('/')?;
         let mut words = text.split_whitespace().map(str::to_owned);
         let (at_ms, username, realm) = (words.next()?.parse().ok()?, words.next()?, words.next()?);
         let (address, is_realm_known) = (words.next().unwrap_or_default(), account.is_some());
-        Some(UnknownLogin { username, realm, is_realm_known, at_ms, address })
+        Some(RefusedLogin { username, realm, is_realm_known, at_ms, address })
     };
     answer.lines().filter_map(login).collect()
 }

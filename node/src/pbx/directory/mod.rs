@@ -44,7 +44,7 @@ use request::Request;
 use routes::Route;
 
 pub(crate) use absences::{
-    Absences, UnknownLogin, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
+    Absences, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
 pub(crate) use answer::NOT_FOUND;
 #[cfg(feature = "console")]

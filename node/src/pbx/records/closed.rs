@@ -36,8 +36,10 @@ pub(crate) struct Amounts(pub(crate) [u64; 5]);
 pub(crate) struct Booked {
     /// `call`, `lost`, `sms` or `debit`.
     pub(crate) kind: String,
-    seconds: u64,
-    amount: fipple_rates::Money,
+    /// The called number.
+    pub(crate) number: Option<String>,
+    pub(crate) seconds: u64,
+    pub(crate) amount: fipple_rates::Money,
 }
 
 impl Booked {

@@ -5,7 +5,8 @@ use std::ops::Range;
 
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
 use fipple_rates::Money;
-use serde::{Deserialize, Serialize};
+use fipple_rest::account::StoredTotal;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::Record;
@@ -90,20 +91,34 @@ impl Totals {
 }
 
 /// The calls of one [`closed::slot`] with the same parties and carrier.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Slot {
     at_ms: u64,
     pub(crate) account: String,
     pub(crate) seller: String,
-    #[serde(flatten)]
     pub(crate) item: Item,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug)]
 pub(crate) struct Subtotal {
-    #[serde(flatten)]
     pub(crate) slot: Slot,
     pub(crate) amounts: Amounts,
+}
+
+impl From<Subtotal> for StoredTotal {
+    fn from(Subtotal { slot, amounts: Amounts(amounts) }: Subtotal) -> Self {
+        let Slot { at_ms, account, seller, item } = slot;
+        let Item { name, currency, cost_currency, has_price } = item;
+        Self { at_ms, account, seller, name, currency, cost_currency, has_price, amounts }
+    }
+}
+
+impl From<StoredTotal> for Subtotal {
+    fn from(total: StoredTotal) -> Self {
+        let StoredTotal { at_ms, account, seller, name, currency, cost_currency, .. } = total;
+        let item = Item { name, currency, cost_currency, has_price: total.has_price };
+        Self { slot: Slot { at_ms, account, seller, item }, amounts: Amounts(total.amounts) }
+    }
 }
 
 /// The sums of the CDRs that still exist.

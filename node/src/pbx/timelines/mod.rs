@@ -13,8 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_model::Document;
 use fipple_protocol::NodeId;
-use serde::Serialize;
-use serde_json::{Map, Value};
 
 use crate::Error;
 use crate::cluster::Cluster;
@@ -22,50 +20,6 @@ use crate::pbx::records::steps::{self, Step, Steps};
 use crate::pbx::records::{Record, Records, words};
 use crate::store::documents::{Documents, database_of};
 use crate::store::journal::{Kind, Log, Search};
-
-/// The story of a call.
-#[derive(Debug, Serialize)]
-pub(crate) struct Story {
-    /// The ID of the call.
-    call: String,
-    account: String,
-    switch: String,
-    /// How the call ended, in a sentence.
-    summary: String,
-    moments: Vec<Moment>,
-    /// How each party sounded to the others.
-    sound: Vec<Sound>,
-}
-
-impl Story {
-    /// The IDs of the devices that took part.
-    pub(crate) fn devices(&self) -> impl Iterator<Item = &str> {
-        self.moments.iter().filter_map(|moment| moment.about.get("device")?.as_str())
-    }
-}
-
-/// Something that happened during a call.
-#[derive(Debug, Serialize)]
-struct Moment {
-    at_ms: u64,
-    /// A word for programs.
-    kind: &'static str,
-    /// A sentence for people.
-    text: String,
-    /// What the sentence is about: `leg`, `device`, `module`, `document`, `keys`, `node`, `cause`.
-    #[serde(flatten)]
-    about: Map<String, Value>,
-}
-
-#[derive(Debug, Serialize)]
-struct Sound {
-    leg: String,
-    text: String,
-    sound: &'static str,
-    lost_percent: Option<f32>,
-    jitter_ms: Option<u32>,
-    mos: Option<f32>,
-}
 
 /// The names of documents and nodes, by their IDs.
 type Names = BTreeMap<String, String>;

@@ -1,8 +1,9 @@
 //! Puts the legs and the steps of a call into the order in which things happened.
 
+use fipple_rest::account::{AudioQuality, Moment, Story};
 use serde_json::{Value, json};
 
-use super::{Moment, Names, Sound, Story, wording};
+use super::{Names, wording};
 use crate::pbx::records::Record;
 use crate::pbx::records::steps::{Step, Steps};
 
@@ -19,7 +20,7 @@ const CALLED_OFF: [&str; 3] = ["LOSE_RACE", "ORIGINATOR_CANCEL", "PICKED_OFF"];
 fn moment(at_ms: u64, kind: &'static str, text: String, about: Value) -> Moment {
     let Value::Object(mut about) = about else { return moment(at_ms, kind, text, json!({})) };
     about.retain(|_, value| value != "");
-    Moment { at_ms, kind, text, about }
+    Moment { at_ms, kind: kind.to_owned(), text, about }
 }
 
 /// Whether a leg goes to a node that carries a stream: see `fipple_stream.lua`.
@@ -111,11 +112,18 @@ impl<'a> Party<'a> {
         moments
     }
 
-    fn sound(&self) -> Option<Sound> {
+    fn sound(&self) -> Option<AudioQuality> {
         let Record { uuid, lost_percent, jitter_ms, mos, .. } = self.leg.clone();
         let sound = self.leg.sound()?;
         let text = wording::sound(&self.name, sound, self.leg);
-        Some(Sound { leg: uuid, text, sound, lost_percent, jitter_ms, mos })
+        Some(AudioQuality {
+            leg: uuid,
+            text,
+            sound: sound.to_owned(),
+            lost_percent,
+            jitter_ms,
+            mos,
+        })
     }
 }
 
@@ -179,7 +187,7 @@ pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names:
     moments.extend(called);
 
     let is_last = |moment: &&Moment| {
-        ["hangs_up", "cut_off"].contains(&moment.kind)
+        ["hangs_up", "cut_off"].contains(&moment.kind.as_str())
             && moment.at_ms.abs_diff(first.ended_at_ms) <= TOGETHER_MS
     };
     let by_other = moments.iter().filter(is_last).min_by_key(|end| end.at_ms);

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_protocol::NodeId;
 use fipple_rates::Money;
+use fipple_rest::account::{LedgerEntry, LedgerSource};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::Credit;
-use super::ledger::{CALLS_SERVICE, SMS_SERVICE};
+use super::ledger::{CALLS_SERVICE, SMS_SERVICE, usage};
 use crate::Error;
 use crate::pbx::records::closed::{self, Amounts, Booked, LEDGER};
 use crate::store::journal::{Kind, Search, day_of, start_of};
@@ -35,24 +36,24 @@ pub(super) struct Carried {
 }
 
 impl Carried {
-    pub(super) fn shown(&self) -> Value {
+    pub(super) fn shown(&self) -> LedgerEntry {
         let [entries, seconds, amount, ..] = self.amounts.0;
-        let usage = match self.service {
-            CALLS_SERVICE => json!({ "type": "voice", "quantity": seconds, "unit": "sec" }),
-            SMS_SERVICE => json!({ "type": "sms", "quantity": entries, "unit": "message" }),
-            _ => json!({ "type": "debit", "quantity": 0, "unit": "" }),
-        };
         let start = self.at_ms / 1_000 + GREGORIAN_1970_S;
-        json!({
-            "id": self.id,
-            "source": { "service": self.service, "id": self.id },
-            "amount": 0.0 - Money(amount).to_number(),
-            "description": self.description,
-            "usage": usage,
-            "period": { "start": start },
-            "created": start,
-            "metadata": { "carried_forward": true },
-        })
+        LedgerEntry {
+            id: self.id.clone(),
+            source: LedgerSource { service: self.service.to_owned(), id: self.id.clone() },
+            amount: 0.0 - Money(amount).to_number(),
+            description: Some(self.description.clone()),
+            usage: match self.service {
+                CALLS_SERVICE => usage("voice", seconds, "sec"),
+                SMS_SERVICE => usage("sms", entries, "message"),
+                _ => usage("debit", 0, ""),
+            },
+            period: json!({ "start": start }),
+            created: start,
+            metadata: Some(json!({ "carried_forward": true })),
+            account: None,
+        }
     }
 }
 

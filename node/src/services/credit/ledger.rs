@@ -3,14 +3,16 @@
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_protocol::NodeId;
 use fipple_rates::Money;
+use fipple_rest::account::{self as rest, LedgerEntry, LedgerSource, SwitchBalance};
 use futures_util::future::join_all;
-use serde::Serialize;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::Credit;
 use super::books::{Books, PAYMENT, Payment, Source, typed};
 use super::pot::Pot;
 use crate::Error;
+use crate::pbx::records::closed::Booked;
 use crate::store::journal::{Entry, Key, Kind, Search, Term};
 
 /// The `source.service` of calls, which is Kazoo's, and that of text messages.
@@ -18,7 +20,7 @@ pub(crate) const CALLS_SERVICE: &str = "per-minute-voip";
 pub(crate) const SMS_SERVICE: &str = "sms";
 
 /// An account's money.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default)]
 pub(crate) struct Balance {
     /// Payments less everything that was booked. Running calls are not booked yet.
     pub(crate) balance: Money,
@@ -28,24 +30,28 @@ pub(crate) struct Balance {
     spent: Money,
     withdrawn: Money,
     home_switch: Option<String>,
-    pots: Vec<ShownPot>,
+    pots: Vec<SwitchBalance>,
     /// The part of `spent` that nodes have fetched from the switches, in millionths.
-    #[serde(skip)]
     pub(super) logged: u64,
 }
 
-#[derive(Debug, Serialize)]
-struct ShownPot {
-    switch: String,
-    /// `open`, `out_of_reach` or `written_off`.
-    state: &'static str,
-    free: Money,
-    reserved: Money,
-    /// When these figures were true, in Unix milliseconds.
-    as_of_ms: u64,
-}
-
 impl Balance {
+    /// As REST shows it.
+    pub(crate) fn shown(self, prepaid: bool, currency: String) -> rest::Credit {
+        let Self { balance, reserved, paid, spent, withdrawn, home_switch, pots, .. } = self;
+        rest::Credit {
+            prepaid,
+            currency,
+            balance,
+            reserved,
+            paid,
+            spent,
+            withdrawn,
+            home_switch,
+            pots,
+        }
+    }
+
     /// What each switch within reach can spend by itself, in millionths.
     #[cfg(feature = "console")]
     pub(crate) fn free_by_switch(&self) -> std::collections::BTreeMap<String, u64> {
@@ -65,42 +71,56 @@ impl Balance {
 
 impl Payment {
     /// As an entry of Kazoo's ledger.
-    pub(crate) fn shown(&self) -> Value {
-        let amount = self.amount.to_number();
+    pub(crate) fn shown(&self) -> LedgerEntry {
+        let (amount, created) = (self.amount.to_number(), self.at_ms / 1_000 + GREGORIAN_1970_S);
         let kind = if self.is_debit { "debit" } else { "credit" };
-        let mut entry = json!({
-            "id": self.source.document(),
-            "source": self.source,
-            "amount": if self.is_debit { -amount } else { amount },
-            "description": self.description,
-            "usage": { "type": kind, "quantity": 0, "unit": "" },
-            "period": { "start": self.at_ms / 1_000 + GREGORIAN_1970_S },
-            "created": self.at_ms / 1_000 + GREGORIAN_1970_S,
-        });
-        self.details.iter().for_each(|(name, value)| entry[name] = value.clone());
-        entry
+        let Source { service, id } = self.source.clone();
+        let details = Details::deserialize(&self.details).unwrap_or_default();
+        LedgerEntry {
+            id: self.source.document(),
+            source: LedgerSource { service, id },
+            amount: if self.is_debit { -amount } else { amount },
+            description: Some(self.description.clone()),
+            usage: details.usage.unwrap_or_else(|| usage(kind, 0, "")),
+            period: details.period.unwrap_or_else(|| json!({ "start": created })),
+            created,
+            metadata: details.metadata,
+            account: None,
+        }
     }
 }
 
-fn shown(Entry { id, at_ms, content, .. }: &Entry) -> Value {
-    let field = |name: &str| content.get(name).cloned().unwrap_or_default();
-    let amount: Money = serde_json::from_value(field("amount")).unwrap_or_default();
-    let (seconds, end) = (field("seconds").as_u64().unwrap_or(0), at_ms / 1_000 + GREGORIAN_1970_S);
-    let (service, usage) = if field("kind") == "sms" {
-        (SMS_SERVICE, json!({ "type": "sms", "quantity": 1, "unit": "message" }))
-    } else {
-        (CALLS_SERVICE, json!({ "type": "voice", "quantity": seconds, "unit": "sec" }))
+/// The objects that a client may send with a payment.
+#[derive(Default, Deserialize)]
+struct Details {
+    usage: Option<Value>,
+    period: Option<Value>,
+    metadata: Option<Value>,
+}
+
+/// An entry's `usage`.
+pub(super) fn usage(kind: &str, quantity: u64, unit: &str) -> Value {
+    json!({ "type": kind, "quantity": quantity, "unit": unit })
+}
+
+fn shown(Entry { id, at_ms, content, .. }: &Entry) -> LedgerEntry {
+    let Booked { kind, number, seconds, amount } = Booked::deserialize(content).unwrap_or_default();
+    let end = at_ms / 1_000 + GREGORIAN_1970_S;
+    let (service, usage) = match kind.as_str() {
+        "sms" => (SMS_SERVICE, usage("sms", 1, "message")),
+        _ => (CALLS_SERVICE, usage("voice", seconds, "sec")),
     };
-    json!({
-        "id": id,
-        "source": { "service": service, "id": id },
-        "amount": 0.0 - amount.to_number(),
-        "description": field("number"),
-        "usage": usage,
-        "period": { "start": end.saturating_sub(seconds), "end": end },
-        "created": end,
-        "metadata": { "to": field("number"), "lost_with_switch": field("kind") == "lost" },
-    })
+    LedgerEntry {
+        id: id.clone(),
+        source: LedgerSource { service: service.to_owned(), id: id.clone() },
+        amount: 0.0 - amount.to_number(),
+        usage,
+        period: json!({ "start": end.saturating_sub(seconds), "end": end }),
+        created: end,
+        metadata: Some(json!({ "to": number, "lost_with_switch": kind == "lost" })),
+        description: number,
+        account: None,
+    }
 }
 
 impl Credit {
@@ -133,11 +153,11 @@ impl Credit {
         account: &str,
         switch: String,
         books: &Books,
-    ) -> Result<(Pot, ShownPot), Error> {
+    ) -> Result<(Pot, SwitchBalance), Error> {
         if let Some(lost) = books.write_offs.iter().find(|lost| lost.switch == switch) {
             let (free, reserved, as_of_ms) = (Money(0), Money(0), lost.at_ms);
-            let state = "written_off";
-            return Ok((lost.pot(), ShownPot { switch, state, free, reserved, as_of_ms }));
+            let state = "written_off".to_owned();
+            return Ok((lost.pot(), SwitchBalance { switch, state, free, reserved, as_of_ms }));
         }
         let (mut pot, state, as_of_ms) = match self.change((account, &switch), "read", "").await {
             Some(pot) => (pot, "open", self.log.now_ms()),
@@ -147,8 +167,8 @@ impl Credit {
             }
         };
         pot.paid = books.paid_to(&switch);
-        let (free, reserved) = (Money(pot.free()), Money(pot.held));
-        Ok((pot, ShownPot { switch, state, free, reserved, as_of_ms }))
+        let (state, free, reserved) = (state.to_owned(), Money(pot.free()), Money(pot.held));
+        Ok((pot, SwitchBalance { switch, state, free, reserved, as_of_ms }))
     }
 
     /// A page of payments and bookings, the latest first, of one service or of all. Also returns
@@ -162,7 +182,7 @@ impl Credit {
         mut search: Search,
         service: Option<&str>,
         until_ms: u64,
-    ) -> Result<(Vec<Value>, Option<Key>, Vec<NodeId>), Error> {
+    ) -> Result<(Vec<LedgerEntry>, Option<Key>, Vec<NodeId>), Error> {
         let account = search.account.clone().unwrap_or_default();
         let kinds = [("call", CALLS_SERVICE), ("lost", CALLS_SERVICE), ("sms", SMS_SERVICE)];
         let kinds = kinds.into_iter().filter(|(_, own)| service.is_none_or(|it| it == *own));

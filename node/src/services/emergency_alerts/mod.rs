@@ -26,7 +26,7 @@ use crate::pbx::webhook_events::{Announcement, Announcer, EMERGENCY_CALL};
 use crate::store::documents::{Documents, PerAccount};
 use crate::store::journal::{Entry, Kind, Log, Search};
 
-pub(crate) use alert::Alert;
+pub(crate) use fipple_rest::account::EmergencyCall as Alert;
 pub(crate) use office::{Office, Phone};
 
 /// How many calls a list has. The CDRs have all.
@@ -135,7 +135,8 @@ impl Alerts {
         let emails: Vec<_> = recipients
             .iter()
             .map(|to| {
-                entry(Kind::Mail, format!("alert-{id}-{to}"), alert.email(to, name, timezone))
+                let email = alert::email(&alert, to, name, timezone);
+                entry(Kind::Mail, format!("alert-{id}-{to}"), email)
             })
             .collect();
         // First, because a node with a full disk can still hand these to another one.

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use fipple_callflow::number::normalized;
 use fipple_callflow::user_of;
 use fipple_model::{Account, Device, Fields, Party, PhoneNumber, User};
-use serde::Serialize;
 
 use crate::Error;
 use crate::base::email_address::{addresses, is_address};
@@ -23,19 +22,15 @@ pub(crate) struct Office<'a> {
 }
 
 /// A phone, and where it is.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug)]
 pub(crate) struct Phone {
     pub(crate) id: String,
     pub(crate) name: String,
     pub(crate) user_name: String,
-    #[serde(flatten)]
     pub(crate) location: Location,
-    #[serde(skip)]
     pub(crate) extension: String,
-    #[serde(skip)]
     pub(crate) zone: Option<String>,
     /// Whom Kazoo's `e911` of its callback number names.
-    #[serde(skip)]
     pub(crate) contacts: Vec<String>,
 }
 

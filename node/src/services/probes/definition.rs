@@ -1,7 +1,9 @@
 //! The document of a probe.
 
 use fipple_callflow::number::Class;
+use fipple_model::Document;
 use fipple_rates::Money;
+use fipple_rest::account::{self as rest, ProbeCost, ProbeLimits, ProbePath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -73,14 +75,34 @@ impl Default for Limits {
 }
 
 /// A probe, and where it is.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Stored {
     /// Empty for a probe between switches.
-    #[serde(rename = "account_id")]
     pub(crate) account: String,
     pub(crate) id: String,
-    #[serde(flatten)]
     pub(crate) probe: Probe,
+}
+
+impl Stored {
+    /// As REST shows it.
+    pub(crate) fn shown(self, paths: Vec<ProbePath>) -> rest::Probe {
+        let Self { account: account_id, id, probe } = self;
+        let Probe { name, enabled, from, to, through, every_minutes, limits } = probe;
+        let Limits { delay_ms, lost_percent, quieter_db, ring_ms } = limits;
+        let limits = ProbeLimits { delay_ms, lost_percent, quieter_db, ring_ms };
+        rest::Probe {
+            id,
+            account_id,
+            name,
+            enabled,
+            from,
+            to,
+            through,
+            every_minutes,
+            limits,
+            paths,
+        }
+    }
 }
 
 /// A field, and what is wrong with it.
@@ -145,7 +167,7 @@ impl Probes {
     pub(crate) async fn get(&self, account: &str, id: &str) -> Result<Option<Stored>, Error> {
         let entry = self.documents.get(&database_of(account), id).await?;
         let fields = entry.map(|entry| entry.fields()).unwrap_or_default();
-        let is_probe = id.starts_with(ID_PREFIX) && fields.get(TYPE_INDEX) == Some(&PROBE.into());
+        let is_probe = id.starts_with(ID_PREFIX) && Document(&fields).kind() == PROBE;
         let probe = serde_json::from_value(fields.into()).ok().filter(|_| is_probe);
         Ok(probe.map(|probe| Stored { account: account.to_owned(), id: id.to_owned(), probe }))
     }
@@ -211,14 +233,13 @@ impl Probes {
     ///
     /// # Errors
     /// If the documents cannot be read.
-    pub(crate) async fn cost(&self, account: &str, probe: &Probe) -> Result<Value, Error> {
+    pub(crate) async fn cost(&self, account: &str, probe: &Probe) -> Result<ProbeCost, Error> {
         let calls = 30 * EVERY_MINUTES_MAX / probe.every_minutes.max(1);
         let tariff = self.router.tariff_of(&probe.call(account)).await?;
         let amount =
             tariff.as_ref().map(|it| Money(it.rate.price(CALL_SECONDS).0.saturating_mul(calls)));
         let currency = tariff.map(|tariff| tariff.currency);
-        let seconds = CALL_SECONDS;
-        Ok(json!({ "calls": calls, "seconds": seconds, "amount": amount, "currency": currency }))
+        Ok(ProbeCost { calls, seconds: CALL_SECONDS, amount, currency })
     }
 }
 

@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 
 use fipple_protocol::NodeId;
-use serde_json::{Value, json};
+use fipple_rest::account::{self as rest, ProbePath, ProbePeriod};
+use serde_json::json;
 
 use super::result::{DAY_MS, HOUR_MS};
 use super::sums::{Sums, uptime};
@@ -118,21 +119,31 @@ impl History {
         }
     }
 
-    /// A page of a path's calls, or of the sums of its hours or days, as REST shows them.
+    /// A page of a path's calls, as REST shows them.
     ///
     /// # Errors
     /// If the log cannot be read.
-    pub(crate) async fn page(
+    pub(crate) async fn calls(
+        &self,
+        path: &Path,
+        search: Search,
+    ) -> Result<Page<rest::ProbeResult>, Error> {
+        let (found, next, unanswered) = self.find(path, Period::Call, search).await?;
+        Ok((found.iter().map(ProbeResult::shown).collect(), next, unanswered))
+    }
+
+    /// A page of the sums of a path's hours or days.
+    ///
+    /// # Errors
+    /// If the log cannot be read.
+    pub(crate) async fn periods(
         &self,
         path: &Path,
         period: Period,
         search: Search,
-    ) -> Result<Page<Value>, Error> {
+    ) -> Result<Page<ProbePeriod>, Error> {
         let times = search.since_ms..search.before.at_ms;
         let (found, next, unanswered) = self.find(path, period, search).await?;
-        if period == Period::Call {
-            return Ok((found.iter().map(ProbeResult::shown).collect(), next, unanswered));
-        }
         let last = self.last(path).await?.filter(|last| times.contains(&last.at_ms));
         let all = sums_by_start(period, found.iter().chain(&last));
         Ok((
@@ -163,18 +174,18 @@ impl History {
     ///
     /// # Errors
     /// If the log cannot be read.
-    pub(crate) async fn summary(&self, path: &Path) -> Result<Value, Error> {
+    pub(crate) async fn summary(&self, path: &Path) -> Result<ProbePath, Error> {
         let last = self.last(path).await?;
         let days = self.days(path, last.as_ref()).await?;
         let state = last.as_ref().map_or("unknown", ProbeResult::state);
-        Ok(json!({
-            "path": path.name(),
-            "switches": path.switches,
-            "state": if path.is_paused { "paused" } else { state },
-            "last": last.as_ref().map(ProbeResult::shown),
-            "uptime_percent": uptime(days.values().copied()),
-            "days": days.iter().map(|(start_ms, sums)| sums.shown(*start_ms)).collect::<Vec<_>>(),
-        }))
+        Ok(ProbePath {
+            path: path.name(),
+            switches: path.switches.clone(),
+            state: if path.is_paused { "paused" } else { state }.to_owned(),
+            last: last.as_ref().map(ProbeResult::shown),
+            uptime_percent: uptime(days.values().copied()),
+            days: days.iter().map(|(start_ms, sums)| sums.shown(*start_ms)).collect(),
+        })
     }
 }
 
@@ -224,18 +235,19 @@ mod tests {
             history.store(&path, &last, &result).await.unwrap();
             last = result;
         }
-        let figures = |all: &[Value]| -> Vec<[u64; 4]> {
-            let names = ["start_ms", "calls", "good_calls", "delay_ms"];
-            all.iter().map(|one| names.map(|name| one[name].as_u64().unwrap())).collect()
+        let figures = |all: &[ProbePeriod]| -> Vec<[u64; 4]> {
+            all.iter()
+                .map(|it| [it.start_ms, it.calls, it.good_calls, it.delay_ms.unwrap()])
+                .collect()
         };
         let summary = history.summary(&path).await.unwrap();
         let days = [[today - 89 * DAY_MS, 1, 1, 20], [yesterday, 2, 1, 460], [today, 3, 3, 46]];
-        assert_eq!(figures(summary["days"].as_array().unwrap()), days);
-        assert_eq!(summary["uptime_percent"], 83.333);
+        assert_eq!(figures(&summary.days), days);
+        assert_eq!(summary.uptime_percent, Some(83.333));
         let since = Search { since_ms: today, ..Search::all(None) };
-        let (hours, ..) = history.page(&path, Period::Hour, since).await.unwrap();
+        let (hours, ..) = history.periods(&path, Period::Hour, since).await.unwrap();
         assert_eq!(figures(&hours), [[hour, 1, 1, 20], [today, 2, 2, 60]]);
-        let (calls, ..) = history.page(&path, Period::Call, Search::all(None)).await.unwrap();
+        let (calls, ..) = history.calls(&path, Search::all(None)).await.unwrap();
         assert_eq!(calls.len(), 6, "one that ends an hour is listed once");
     }
 }

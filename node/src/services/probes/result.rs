@@ -1,8 +1,9 @@
 //! The result of one call, and what it means for its path.
 
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_rest::account as rest;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::definition::{Limits, Probe};
 use super::sums::Sums;
@@ -159,23 +160,28 @@ impl ProbeResult {
     }
 
     /// As REST shows it.
-    pub(crate) fn shown(&self) -> Value {
+    pub(crate) fn shown(&self) -> rest::ProbeResult {
         let Measured { cause, ring_ms, answer_ms, codec, delay_ms, lost_percent, level_db, .. } =
-            &self.measured;
-        json!({
-            "at_ms": self.at_ms,
-            "created": self.at_ms / 1_000 + GREGORIAN_1970_S,
-            "from": self.from,
-            "verdict": self.verdict,
-            "reason": self.reason,
-            "cause": cause,
-            "ring_ms": ring_ms,
-            "answer_ms": answer_ms,
-            "codec": codec,
-            "delay_ms": delay_ms,
-            "lost_percent": lost_percent,
-            "level_db": level_db,
-        })
+            self.measured.clone();
+        let verdict = match self.verdict {
+            Verdict::Good => "good",
+            Verdict::Failed => "failed",
+            Verdict::NotTried => "not_tried",
+        };
+        rest::ProbeResult {
+            at_ms: self.at_ms,
+            created: self.at_ms / 1_000 + GREGORIAN_1970_S,
+            from: self.from.clone(),
+            verdict: verdict.to_owned(),
+            reason: self.reason.clone(),
+            cause,
+            ring_ms,
+            answer_ms,
+            codec,
+            delay_ms,
+            lost_percent,
+            level_db,
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! What the calls of a path add up to in an hour or a day.
 
+use fipple_rest::account::ProbePeriod;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 /// Only calls on the schedule count. Those that confirm a failure would count each one twice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,16 +30,16 @@ impl Sums {
     }
 
     /// As REST shows the period that begins at this time.
-    pub(super) fn shown(&self, start_ms: u64) -> Value {
+    pub(super) fn shown(&self, start_ms: u64) -> ProbePeriod {
         let is_heard = self.heard > 0;
-        json!({
-            "start_ms": start_ms,
-            "calls": self.calls,
-            "good_calls": self.good,
-            "delay_ms": self.delay_ms.checked_div(self.heard),
-            "longest_delay_ms": is_heard.then_some(self.longest_ms),
-            "lost_percent": is_heard.then(|| (10 * self.lost_percent / self.heard) as f64 / 10.0),
-        })
+        ProbePeriod {
+            start_ms,
+            calls: self.calls,
+            good_calls: self.good,
+            delay_ms: self.delay_ms.checked_div(self.heard),
+            longest_delay_ms: is_heard.then_some(self.longest_ms),
+            lost_percent: is_heard.then(|| (10 * self.lost_percent / self.heard) as f64 / 10.0),
+        }
     }
 }
 

@@ -1,17 +1,17 @@
 //! Finds what an order would erase.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use fipple_crdt::limits::MAX_PAGE_ROWS;
 use fipple_model::Document;
-use serde::Serialize;
+use fipple_rest::account::{ErasurePreview, KeptSetting};
 
 use super::Purge;
 use crate::Error;
 use crate::pbx::ancestors::Chains;
 use crate::pbx::records::{Record, words};
 use crate::store::documents::{PAYMENT_DOCUMENT, TYPE_INDEX, database_of};
-use crate::store::journal::{Entry, Kind, Search, Sieve};
+use crate::store::journal::{Entry, Kind, Search};
 use crate::store::retention::{Category, Media, Order, Rules, Subject};
 
 /// How many pages of each kind are counted, which takes a few seconds.
@@ -23,35 +23,20 @@ const CHARGES_MAX: usize = 3_000;
 /// The last digits that all spellings of a number share.
 const SHARED_DIGITS: usize = 6;
 
-#[derive(Debug, Default, Serialize)]
-pub(crate) struct Preview {
-    counts: BTreeMap<Category, u64>,
-    /// An account's other documents.
-    documents: u64,
-    /// Whether there may be more than was counted. All of it is erased anyway.
-    is_partial: bool,
-    /// Settings that have the caller's number, and stay.
-    settings: Vec<Setting>,
-}
-
-#[derive(Debug, Serialize)]
-struct Setting {
-    account_id: String,
-    id: String,
-    #[serde(rename = "type")]
-    kind: String,
-}
-
 impl Purge {
     /// Also adds to the order the calls in which `number` was withheld, or a parent has paid.
-    pub(crate) async fn preview(&self, order: &mut Order, number: &str) -> Result<Preview, Error> {
+    pub(crate) async fn preview(
+        &self,
+        order: &mut Order,
+        number: &str,
+    ) -> Result<ErasurePreview, Error> {
         let rules = Rules::of([(String::new(), order.clone())].into());
         let account = Some(order.account.clone()).filter(|account| !account.is_empty());
         let digits: String = number.chars().filter(char::is_ascii_digit).collect();
         let terms = words::typed(&digits[digits.len().saturating_sub(SHARED_DIGITS)..]);
         let all = || Search::all(account.clone());
         let of_kind = |kind: Kind| Search { kind: Some(kind.name().to_owned()), ..all() };
-        let (mut preview, mut calls) = (Preview::default(), BTreeSet::new());
+        let (mut preview, mut calls) = (ErasurePreview::default(), BTreeSet::new());
         let mut charges = BTreeSet::new();
         for (category, mut search) in [
             (Category::Cdrs, Search { terms, ..all() }),
@@ -62,7 +47,7 @@ impl Purge {
                 let page = self.log.page(search.clone()).await?;
                 for line in page.lines {
                     if rules.sift(line.clone()).as_ref() != Some(&line) {
-                        *preview.counts.entry(category).or_default() += 1;
+                        *preview.counts.entry(category.name().to_owned()).or_default() += 1;
                         if let Some(record) = Record::read(&line) {
                             charges.extend((!record.seller.is_empty()).then_some(record.uuid));
                             calls.insert(record.call);
@@ -107,7 +92,7 @@ impl Purge {
         rules: &Rules,
         account: &str,
         calls: &BTreeSet<String>,
-        preview: &mut Preview,
+        preview: &mut ErasurePreview,
     ) -> Result<Vec<String>, Error> {
         let (database, mut after, mut withheld) = (database_of(account), None, Vec::new());
         while self.documents.check_kept(&database).is_ok() {
@@ -122,7 +107,7 @@ impl Purge {
                 if let Some(category) = media.category()
                     && (is_erased || calls.contains(&media.call))
                 {
-                    *preview.counts.entry(category).or_default() += 1;
+                    *preview.counts.entry(category.name().to_owned()).or_default() += 1;
                     withheld.extend((!is_erased).then_some(media.call));
                 } else if is_erased {
                     preview.documents += 1;
@@ -130,7 +115,7 @@ impl Purge {
                     && rules.mentions(account, 0, fields.into())
                 {
                     let (account_id, id) = (account.to_owned(), entry.document);
-                    preview.settings.push(Setting { account_id, id, kind });
+                    preview.settings.push(KeptSetting { account_id, id, kind });
                 }
             }
         }

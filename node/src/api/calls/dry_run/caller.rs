@@ -1,8 +1,7 @@
 //! Who makes the call of a dry run.
 
 use fipple_callflow::number::normalized;
-use fipple_model::fields::{object, text};
-use fipple_model::{Device, Fields};
+use fipple_model::{Callflow, Device, Document, Fields};
 
 use super::invalid;
 use crate::Error;
@@ -46,8 +45,8 @@ impl Caller {
         let mut devices: Vec<_> = devices.iter().map(|(id, one)| Device::new(id, one)).collect();
         devices.sort_by_key(|device| device.id.starts_with(BROWSER_DEVICE));
         let is_named = |fields: &Fields| name_of(fields).to_lowercase() == from.to_lowercase();
-        let rung = callflows.iter().filter_map(|(_, one)| object(object(one, "flow")?, "data"));
-        let mut ids: Vec<_> = rung.map(|data| text(data, "id")).chain([from]).collect();
+        let rung = callflows.iter().filter_map(|(_, one)| Callflow(one).first_step());
+        let mut ids: Vec<_> = rung.map(|step| step.data().id()).chain([from]).collect();
         ids.extend(users.iter().filter(|(_, user)| is_named(user)).map(|(id, _)| id.as_str()));
         let is_meant = |device: &&Device<'_>| {
             ids.iter().any(|id| device.id == *id || device.user_id() == Some(id))
@@ -86,8 +85,5 @@ pub(super) async fn document(state: &ApiState, account: &str, id: &str) -> Resul
 }
 
 pub(super) fn name_of(fields: &Fields) -> String {
-    match text(fields, "name") {
-        "" => [text(fields, "first_name"), text(fields, "last_name")].join(" ").trim().to_owned(),
-        name => name.to_owned(),
-    }
+    Document(fields).display_name()
 }

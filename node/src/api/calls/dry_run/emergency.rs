@@ -1,7 +1,7 @@
 //! The emergency path of a dry run. The switch routes these calls, so it has to be asked.
 
 use fipple_callflow::number::without_end_key;
-use fipple_model::fields::nonempty;
+use fipple_model::{Device, Party, no_fields};
 
 use super::caller::Caller;
 use crate::Error;
@@ -22,7 +22,7 @@ pub(super) async fn site(
 ) -> Option<(String, Site)> {
     let preference = state.catalog.preference(account);
     let preferred = preference.order(zone_of_phone(&caller.device, Some(&caller.user)));
-    let own = switch.or(nonempty(&caller.device, "pvt_switch"));
+    let own = switch.or(Device::new("", &caller.device).last_switch());
     let others = preferred.iter().map(|it| it.name.as_str()).filter(|it| Some(*it) != own);
     let switches: Vec<_> = own.into_iter().chain(others).take(SWITCHES_ASKED).collect();
     for switch in switches {
@@ -67,7 +67,7 @@ pub(super) async fn routes(
     caller: &Caller,
     site: &Site,
 ) -> Result<Vec<Route>, Error> {
-    let gateway = |fields| nonempty(fields, "pvt_emergency_gateway");
-    let own = gateway(&caller.device).or(gateway(&caller.user));
+    // `emergency_routes` adds the account's gateway.
+    let own = Party::of(&caller.device, Some(&caller.user), no_fields()).emergency_gateway();
     state.router.carriers.emergency_routes(site, account, own).await
 }

@@ -8,6 +8,7 @@ mod report;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_rest::account::RouteRefusal;
 use serde_json::json;
 
 use crate::api::accounts::request::AccountRequest;
@@ -21,7 +22,6 @@ use crate::pbx::accounts::{Problems, Rejection};
 use crate::pbx::routing::Trial;
 use crate::store::documents::database_of;
 use caller::Caller;
-use refusal::Refusal;
 
 /// The longest parameter, in bytes: that of a device's name.
 const PARAMETER_MAX_BYTES: usize = 128;
@@ -77,7 +77,11 @@ pub(crate) async fn authorize_transfer(
 }
 
 /// None also if this node cannot tell: the call's owner applies the policy in any case.
-async fn refusal_of(state: &ApiState, call: Trial<'_>, switch: Option<&str>) -> Option<Refusal> {
+async fn refusal_of(
+    state: &ApiState,
+    call: Trial<'_>,
+    switch: Option<&str>,
+) -> Option<RouteRefusal> {
     let country = state.accounts.country(call.account).await.ok()?;
     if crate::pbx::emergency_numbers::may_be_emergency(call.number, &country)
         || !state.documents.keeps_whole(&database_of(call.account))
@@ -85,7 +89,7 @@ async fn refusal_of(state: &ApiState, call: Trial<'_>, switch: Option<&str>) -> 
         return None;
     }
     let run = state.router.dry_run(call).await.ok()?;
-    let refusal = Refusal::of(state, call, &run).await?;
+    let refusal = refusal::of_run(state, call, &run).await?;
     // Only the switch knows the operator's own emergency numbers.
     let caller = Caller::of(state, call).await.ok()?;
     let site = emergency::site(state, call.account, &caller, switch).await.map(|(_, site)| site);
@@ -94,8 +98,8 @@ async fn refusal_of(state: &ApiState, call: Trial<'_>, switch: Option<&str>) -> 
     (!is_urgent.await.ok()?).then_some(refusal)
 }
 
-impl From<Refusal> for Failure {
-    fn from(refusal: Refusal) -> Self {
+impl From<RouteRefusal> for Failure {
+    fn from(refusal: RouteRefusal) -> Self {
         let message = sentence(&refusal.message);
         let data = json!({ "reason": refusal.code, "message": message });
         Self::new(StatusCode::FORBIDDEN, "call_refused", message).with(data)

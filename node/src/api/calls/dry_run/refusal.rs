@@ -1,7 +1,7 @@
 //! Why the call of a dry run would fail.
 
 use fipple_callflow::policy::Denial;
-use serde::Serialize;
+use fipple_rest::account::RouteRefusal;
 
 use crate::api::state::ApiState;
 use crate::pbx::routing::{DryRun, End, Rule, Trial};
@@ -9,63 +9,49 @@ use crate::pbx::routing::{DryRun, End, Rule, Trial};
 /// The code for a number that nothing matches.
 pub(super) const UNASSIGNED: &str = "unassigned";
 
-#[derive(Clone, Debug, Serialize)]
-pub(super) struct Refusal {
-    pub(super) code: &'static str,
-    pub(super) message: String,
-    /// The setting that decides, and the ID of the device, user or account that has it.
-    setting: Option<String>,
-    pub(super) set_by: Option<String>,
-    /// Its name, if the client may see it.
-    pub(super) set_by_name: Option<String>,
+pub(super) fn of_denial(denial: &Denial) -> RouteRefusal {
+    RouteRefusal {
+        setting: denial.rule(),
+        set_by: denial.holder().map(|holder| holder.id.clone()),
+        ..RouteRefusal::new(denial.code(), &denial.to_string())
+    }
 }
 
-impl From<&Denial> for Refusal {
-    fn from(denial: &Denial) -> Self {
-        let set_by = denial.holder().map(|holder| holder.id.clone());
-        Self {
-            code: denial.code(),
-            message: denial.to_string(),
-            setting: denial.rule(),
-            set_by,
-            set_by_name: None,
+/// None if a carrier's call to the number arrives in the account, or this node cannot tell.
+pub(super) async fn of_inbound(
+    state: &ApiState,
+    account: &str,
+    number: &str,
+) -> Option<RouteRefusal> {
+    let arrives = state.router.receives(account, number).await.ok()?;
+    let message = "the number is not assigned to this account";
+    (!arrives).then(|| RouteRefusal::new(RouteRefusal::FOREIGN_NUMBER, message))
+}
+
+/// None if the call reaches something, even if one of its legs is refused.
+pub(super) async fn of_run(
+    state: &ApiState,
+    call: Trial<'_>,
+    run: &DryRun,
+) -> Option<RouteRefusal> {
+    let (code, message) = match (run.end, &run.rule) {
+        (End::Blacklisted, _) => ("blacklisted", "the caller is on a blacklist"),
+        (End::Loops, _) => ("loop", "the callflow loops without reaching anybody"),
+        (End::HangsUp, Rule::Nothing) if call.device.is_none() => {
+            (UNASSIGNED, "no callflow has this number, and outside callers cannot dial out")
         }
-    }
-}
-
-impl Refusal {
-    pub(super) fn new(code: &'static str, message: &str) -> Self {
-        Self { code, message: message.to_owned(), setting: None, set_by: None, set_by_name: None }
-    }
-
-    /// None if a carrier's call to the number arrives in the account, or this node cannot tell.
-    pub(super) async fn of_inbound(state: &ApiState, account: &str, number: &str) -> Option<Self> {
-        let arrives = state.router.receives(account, number).await.ok()?;
-        (!arrives)
-            .then(|| Self::new("foreign_number", "the number is not assigned to this account"))
-    }
-
-    /// None if the call reaches something, even if one of its legs is refused.
-    pub(super) async fn of(state: &ApiState, call: Trial<'_>, run: &DryRun) -> Option<Self> {
-        let (code, message) = match (run.end, &run.rule) {
-            (End::Blacklisted, _) => ("blacklisted", "the caller is on a blacklist"),
-            (End::Loops, _) => ("loop", "the callflow loops without reaching anybody"),
-            (End::HangsUp, Rule::Nothing) if call.device.is_none() => {
-                (UNASSIGNED, "no callflow has this number, and outside callers cannot dial out")
-            }
-            (End::HangsUp, Rule::Nothing) => {
-                (UNASSIGNED, "no callflow or default route matches this number")
-            }
-            (End::HangsUp, _) => {
-                return run.verdicts.iter().find_map(|it| it.as_ref().err()).map(Self::from);
-            }
-            (End::Waits, _) if lacks_credit(state, call.account, run).await => {
-                ("no_credit", "the prepaid credit is used up")
-            }
-            (End::Waits, _) => return None,
-        };
-        Some(Self::new(code, message))
-    }
+        (End::HangsUp, Rule::Nothing) => {
+            (UNASSIGNED, "no callflow or default route matches this number")
+        }
+        (End::HangsUp, _) => {
+            return run.verdicts.iter().find_map(|it| it.as_ref().err()).map(of_denial);
+        }
+        (End::Waits, _) if lacks_credit(state, call.account, run).await => {
+            ("no_credit", "the prepaid credit is used up")
+        }
+        (End::Waits, _) => return None,
+    };
+    Some(RouteRefusal::new(code, message))
 }
 
 /// Whether the switch would refuse the call's only leg, because a payer cannot afford it.

@@ -3,12 +3,11 @@
 use fipple_callflow::number::{Class, Dialed, normalized, read};
 use fipple_callflow::policy::{Permit, TrunkRoute, Verdict};
 use fipple_model::Account;
-use fipple_rates::{Rate, Tariff};
-use serde::Serialize;
+use fipple_rest::account::{CallRoute, RouteLeg, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
 
 use super::caller::{Caller, document, name_of};
 use super::emergency;
-use super::refusal::Refusal;
+use super::refusal::{of_denial, of_inbound, of_run};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::Failure;
 use crate::api::http::refusal::try_again;
@@ -19,80 +18,11 @@ use crate::pbx::location::callback_number;
 use crate::pbx::routing::{DryRun, Rule, Trial};
 use crate::services::emergency_alerts::Office;
 
-#[derive(Serialize)]
-pub(super) struct Report {
-    outcome: Outcome,
-    from: String,
-    device_id: Option<String>,
-    number: String,
-    class: &'static str,
-    rule: Matched,
-    refusal: Option<Refusal>,
-    legs: Vec<Leg>,
-}
-
-#[derive(Serialize)]
-#[serde(rename_all = "snake_case")]
-enum Outcome {
-    Internal,
-    Outside,
-    Emergency,
-    Refused,
-}
-
-#[derive(Serialize)]
-#[serde(tag = "kind", rename_all = "snake_case")]
-enum Matched {
-    Callflow { id: String, name: String, module: String, target: String },
-    Inherited,
-    Emergency { switch: String, is_test: bool, address: String },
-    None,
-}
-
-/// An outside leg. A ring group can have several.
-#[derive(Default, Serialize)]
-struct Leg {
-    number: String,
-    class: &'static str,
-    refusal: Option<Refusal>,
-    is_private: bool,
-    price: Option<Price>,
-    /// The lowest limit on concurrent calls in the account chain.
-    call_limit: Option<u64>,
-    trunks: Vec<Trunk>,
-}
-
-/// Of a provider's trunk, a tenant sees only caller ID and state: a tech prefix is a credential.
-#[derive(Default, PartialEq, Serialize)]
-struct Trunk {
-    caller_id: String,
-    is_down: bool,
-    name: Option<String>,
-    gateway: Option<String>,
-    rule: Option<String>,
-    dials: Option<String>,
-    cost: Option<Price>,
-}
-
-#[derive(PartialEq, Serialize)]
-struct Price {
-    #[serde(flatten)]
-    rate: Rate,
-    currency: String,
-    destination: String,
-}
-
-impl From<&Tariff> for Price {
-    fn from(Tariff { rate, currency, name, .. }: &Tariff) -> Self {
-        Self { rate: *rate, currency: currency.clone(), destination: name.clone() }
-    }
-}
-
 pub(super) async fn report(
     request: &AccountRequest,
     caller: &Caller,
     number: &str,
-) -> Result<Report, Failure> {
+) -> Result<CallRoute, Failure> {
     let (state, account, device) = (&request.state, request.account(), caller.device_id.as_deref());
     let call = Trial { account, device, caller_number: &caller.number, number };
     let run = state.router.dry_run(call).await?;
@@ -113,14 +43,14 @@ pub(super) async fn report(
     for verdict in &run.verdicts {
         legs.push(leg(request, verdict, settings).await);
     }
-    let mut refusal = Refusal::of(state, call, &run).await.or_else(|| obstacle(&run, legs.last()?));
+    let mut refusal = of_run(state, call, &run).await.or_else(|| obstacle(&run, legs.last()?));
     if refusal.is_none() && device.is_none() && dialed.starts_with('+') {
-        refusal = Refusal::of_inbound(state, account, &dialed).await;
+        refusal = of_inbound(state, account, &dialed).await;
     }
     for refusal in
         legs.iter_mut().map(|leg| &mut leg.refusal).chain([&mut refusal]).collect::<Vec<_>>()
     {
-        if let Some(Refusal { set_by: Some(id), set_by_name, .. }) = refusal {
+        if let Some(RouteRefusal { set_by: Some(id), set_by_name, .. }) = refusal {
             *set_by_name = holder_name(request, caller, id).await;
         }
     }
@@ -130,15 +60,16 @@ pub(super) async fn report(
         Rule::Callflow(_) => Class::Internal,
         _ => Class::of(&dialed, &country(&caller.account)),
     };
-    Ok(Report {
-        outcome: match refusal {
-            Some(_) => Outcome::Refused,
-            None if run.verdicts.iter().any(Result::is_ok) => Outcome::Outside,
-            None => Outcome::Internal,
-        },
+    let outcome = match refusal {
+        Some(_) => "refused",
+        None if run.verdicts.iter().any(Result::is_ok) => "outside",
+        None => "internal",
+    };
+    Ok(CallRoute {
+        outcome: outcome.to_owned(),
         from: label(caller),
         device_id: caller.device_id.clone(),
-        class: own.map_or(class.name(), |leg| leg.class),
+        class: own.map_or(class.name(), |leg| &leg.class).to_owned(),
         rule: matched(request, &run).await?,
         number: own.map_or(run.number, |leg| leg.number.clone()),
         refusal,
@@ -157,36 +88,40 @@ async fn holder_name(request: &AccountRequest, caller: &Caller, id: &str) -> Opt
 }
 
 /// Why the switch would fail a call that the policy permits.
-fn obstacle(run: &DryRun, leg: &Leg) -> Option<Refusal> {
+fn obstacle(run: &DryRun, leg: &RouteLeg) -> Option<RouteRefusal> {
     if !run.is_at_trunk() {
         return None;
     }
     if leg.call_limit == Some(0) {
-        return Some(Refusal::new(
+        return Some(RouteRefusal::new(
             "call_limit",
             "the account has reached its limit of concurrent calls",
         ));
     }
     let is_down = leg.trunks.iter().all(|trunk| trunk.is_down);
-    is_down.then(|| Refusal::new("trunks_down", "all trunks for this number are down"))
+    is_down.then(|| RouteRefusal::new("trunks_down", "all trunks for this number are down"))
 }
 
 fn label(caller: &Caller) -> String {
     if caller.device_id.is_some() { name_of(&caller.device) } else { caller.number.clone() }
 }
 
-async fn matched(request: &AccountRequest, run: &DryRun) -> Result<Matched, Failure> {
+async fn matched(request: &AccountRequest, run: &DryRun) -> Result<RouteRule, Failure> {
     let (state, account) = (&request.state, request.account());
     Ok(match &run.rule {
-        Rule::Callflow(id) => Matched::Callflow {
-            id: id.clone(),
-            name: name_of(&document(state, account, id).await?),
-            module: run.module.clone(),
+        Rule::Callflow(id) => {
             // A step may name a URL or a tone instead of a document.
-            target: name_of(&document(state, account, &run.document).await.unwrap_or_default()),
-        },
-        Rule::Inherited => Matched::Inherited,
-        Rule::Nothing => Matched::None,
+            let target = document(state, account, &run.document).await.unwrap_or_default();
+            RouteRule {
+                id: Some(id.clone()),
+                name: Some(name_of(&document(state, account, id).await?)),
+                module: Some(run.module.clone()),
+                target: Some(name_of(&target)),
+                ..RouteRule::new("callflow")
+            }
+        }
+        Rule::Inherited => RouteRule::new("inherited"),
+        Rule::Nothing => RouteRule::new("none"),
     })
 }
 
@@ -198,41 +133,49 @@ async fn may_see(request: &AccountRequest, owner: &str) -> bool {
 }
 
 /// The policy calls a number internal if it cannot classify it.
-fn outside_class(class: Class) -> &'static str {
-    if class == Class::Internal { "unknown" } else { class.name() }
+fn outside_class(class: Class) -> String {
+    if class == Class::Internal { "unknown" } else { class.name() }.to_owned()
 }
 
-async fn leg(request: &AccountRequest, verdict: &Verdict, site: Option<&Site>) -> Leg {
+async fn leg(request: &AccountRequest, verdict: &Verdict, site: Option<&Site>) -> RouteLeg {
     match verdict {
-        Ok(permit) => Leg {
+        Ok(permit) => RouteLeg {
             number: permit.number.clone(),
             class: outside_class(permit.class),
             refusal: None,
             is_private: permit.privacy.hides_number,
-            price: permit.routes.first().and_then(|first| first.price.as_ref()).map(Price::from),
+            price: permit
+                .routes
+                .first()
+                .and_then(|first| first.price.as_ref())
+                .map(RoutePrice::from),
             call_limit: permit.limits.iter().map(|limit| limit.calls).min(),
             trunks: trunks_of(request, permit, site).await,
         },
-        Err(denial) => Leg {
+        Err(denial) => RouteLeg {
             number: denial.number.clone(),
             class: outside_class(denial.class),
-            refusal: Some(denial.into()),
-            ..Leg::default()
+            refusal: Some(of_denial(denial)),
+            ..RouteLeg::default()
         },
     }
 }
 
-async fn trunks_of(request: &AccountRequest, permit: &Permit, site: Option<&Site>) -> Vec<Trunk> {
+async fn trunks_of(
+    request: &AccountRequest,
+    permit: &Permit,
+    site: Option<&Site>,
+) -> Vec<RouteTrunk> {
     let mut trunks = Vec::new();
     for route in &permit.routes {
         let is_down =
             site.is_some_and(|site| site.states.get(&route.gateway).is_none_or(|it| !it.is_up));
         let mut trunk =
-            Trunk { caller_id: route.caller_number.clone(), is_down, ..Trunk::default() };
+            RouteTrunk { caller_id: route.caller_number.clone(), is_down, ..RouteTrunk::default() };
         if may_see(request, &route.owner).await {
             (trunk.name, trunk.gateway) = (Some(route.name.clone()), Some(route.gateway.clone()));
             (trunk.rule, trunk.dials) = (route.rule.clone(), Some(route.number.clone()));
-            trunk.cost = route.cost.as_ref().map(Price::from);
+            trunk.cost = route.cost.as_ref().map(RoutePrice::from);
         }
         trunks.push(trunk);
     }
@@ -247,7 +190,7 @@ async fn emergency_report(
     dialed: &str,
     (switch, site): (String, Site),
     permit: Option<&Permit>,
-) -> Result<Report, Failure> {
+) -> Result<CallRoute, Failure> {
     let number = match read(dialed, &country(&caller.account)) {
         Dialed::Emergency { digits } => digits,
         _ => dialed.to_owned(),
@@ -258,7 +201,7 @@ async fn emergency_report(
     for route in &routes {
         let caller_id = route.presented(request.account(), callback.as_deref());
         let caller_id = caller_id.unwrap_or_else(|| caller.number.clone());
-        let mut trunk = Trunk { caller_id, is_down: !route.is_up, ..Trunk::default() };
+        let mut trunk = RouteTrunk { caller_id, is_down: !route.is_up, ..RouteTrunk::default() };
         if may_see(request, route.gateway.split('-').next().unwrap_or_default()).await {
             (trunk.name, trunk.gateway) = (Some(route.name.clone()), Some(route.gateway.clone()));
             trunk.dials = Some(route.dialed(&number));
@@ -276,21 +219,22 @@ async fn emergency_report(
         _ => "all emergency gateways are down",
     };
     let works = trunks.iter().any(|trunk| !trunk.is_down);
-    let class = Class::Emergency.name();
+    let class = Class::Emergency.name().to_owned();
     let office = Office::read(&request.state.documents, request.account()).await?;
     let phone = office.phone(caller.device_id.as_deref().unwrap_or_default()).await?;
-    Ok(Report {
-        outcome: if works { Outcome::Emergency } else { Outcome::Refused },
+    Ok(CallRoute {
+        outcome: if works { "emergency" } else { "refused" }.to_owned(),
         from: label(caller),
         device_id: caller.device_id.clone(),
-        class,
-        rule: Matched::Emergency {
-            switch,
-            is_test: emergency::is_test(caller, &site, &number),
-            address: phone.location.address,
+        class: class.clone(),
+        rule: RouteRule {
+            switch: Some(switch),
+            is_test: Some(emergency::is_test(caller, &site, &number)),
+            address: Some(phone.location.address),
+            ..RouteRule::new("emergency")
         },
-        refusal: (!works).then(|| Refusal::new("no_emergency_route", why)),
-        legs: vec![Leg { number: number.clone(), class, trunks, ..Leg::default() }],
+        refusal: (!works).then(|| RouteRefusal::new("no_emergency_route", why)),
+        legs: vec![RouteLeg { number: number.clone(), class, trunks, ..RouteLeg::default() }],
         number,
     })
 }

@@ -13,7 +13,8 @@ mod saving;
 mod tests;
 
 use fipple_model::Document;
-use serde_json::{Value, json};
+use fipple_rest::account::Person;
+use serde_json::json;
 
 use super::types::{Type, type_of_collection};
 use super::{Accounts, Page, Query, Rejection, Rights};
@@ -48,7 +49,7 @@ impl Accounts {
         let page = self.list(rights, account, kind("users")?, query).await?;
         let office = Office::read(self, account).await?;
         let ids = page.entries.iter().map(|user| Document::of(user).id());
-        let entries = ids.filter_map(|id| Some(office.person(id).ok()?.shown())).collect();
+        let entries = ids.filter_map(|id| Some(json!(office.person(id).ok()?.shown()))).collect();
         Ok(Page { entries, ..page })
     }
 
@@ -61,7 +62,7 @@ impl Accounts {
         rights: &Rights,
         account: &str,
         id: &str,
-    ) -> Result<Value, Error> {
+    ) -> Result<Person, Error> {
         if matches!(rights, Rights::Own(own) if own != id) {
             return Err(office::unknown(id).into());
         }
@@ -69,7 +70,8 @@ impl Accounts {
         let person = office.person(id)?;
         let mut shown = person.shown();
         if *rights == Rights::All {
-            shown["named_by"] = json!(self.mentions(account, &office, &person).await?);
+            let mentions = self.mentions(account, &office, &person).await?;
+            shown.named_by = Some(mentions.into_iter().map(removal::Mention::shown).collect());
         }
         Ok(shown)
     }

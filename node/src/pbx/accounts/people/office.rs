@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fipple_model::{Callflow, Device, Fields, Mailbox, Principal, Step, User};
-use serde_json::{Value, json};
+use fipple_rest::account::{self as rest, PersonPhone};
 
 use super::kind;
 use super::restriction::MayCall;
@@ -123,31 +123,30 @@ impl Person<'_> {
     }
 
     /// The person as clients see him.
-    pub(super) fn shown(&self) -> Value {
+    pub(super) fn shown(&self) -> rest::Person {
         let phones = self.phones.iter().map(|(id, phone)| {
             let phone = Device::new(id, phone);
-            json!({ "id": id, "name": phone.name(), "username": phone.sip_username() })
+            let username = phone.sip_username().map(str::to_owned);
+            PersonPhone { id: phone.id.to_owned(), name: phone.name().to_owned(), username }
         });
         let settings = self.user.settings();
-        let mut shown = json!({
-            "id": self.id,
-            "first_name": self.user.first_name(),
-            "last_name": self.user.last_name(),
-            "email": self.user.email().unwrap_or_default(),
-            "extension": self.extension().unwrap_or_default(),
-            "numbers": self.numbers().filter(|number| is_outside(number)).collect::<Vec<_>>(),
-            "voicemail": self.has_voicemail(),
-            "may_call": MayCall::of(self.user.fields),
-            "is_admin": self.user.is_admin(),
-            "username": self.user.username().unwrap_or_default(),
-            "can_log_in": Principal(self.user.fields).login().is_some(),
-            "is_forwarded": settings.forwarding().unwrap_or_default().is_enabled(),
-            "do_not_disturb": settings.is_on_dnd(),
-            "phones": phones.collect::<Vec<_>>(),
-        });
-        if let Some(zone) = settings.zone() {
-            shown["zone"] = zone.into();
+        rest::Person {
+            id: self.id.to_owned(),
+            first_name: self.user.first_name().to_owned(),
+            last_name: self.user.last_name().to_owned(),
+            email: self.user.email().unwrap_or_default().to_owned(),
+            extension: self.extension().unwrap_or_default().to_owned(),
+            numbers: self.numbers().filter(|it| is_outside(it)).map(str::to_owned).collect(),
+            voicemail: self.has_voicemail(),
+            may_call: MayCall::of(self.user.fields).word().to_owned(),
+            is_admin: self.user.is_admin(),
+            username: self.user.username().unwrap_or_default().to_owned(),
+            can_log_in: Principal(self.user.fields).login().is_some(),
+            is_forwarded: settings.forwarding().unwrap_or_default().is_enabled(),
+            do_not_disturb: settings.is_on_dnd(),
+            phones: phones.collect(),
+            zone: settings.zone().map(str::to_owned),
+            ..rest::Person::default()
         }
-        shown
     }
 }

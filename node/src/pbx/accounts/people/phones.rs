@@ -2,7 +2,6 @@
 
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Device};
-use serde::Serialize;
 use serde_json::{Map, json};
 
 use super::draft::Draft;
@@ -15,7 +14,7 @@ use crate::pbx::accounts::{Accounts, Place, Rejection, Requester, Rights};
 use crate::store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
 
 /// What a phone logs in with.
-#[derive(Debug, Serialize)]
+#[derive(Debug)]
 pub(crate) struct PhoneLogin {
     /// The ID of the device.
     pub(crate) id: String,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use fipple_crdt::Write;
 use fipple_model::{Callflow, Device, Directory, Document, Endpoint, Fields, Group, Mailbox, User};
-use serde::Serialize;
+use fipple_rest::account::{self as rest, DeletedDocument};
 use serde_json::{Value, json};
 
 use super::kind;
@@ -14,7 +14,7 @@ use crate::pbx::accounts::{Accounts, Edit, Place, Rejection, Requester, Rights};
 use crate::store::documents::{MAILBOX_INDEX, database_of};
 
 /// A document of somebody else that names a person, or something of his.
-#[derive(Debug, Serialize)]
+#[derive(Debug)]
 pub(crate) struct Mention {
     collection: &'static str,
     id: String,
@@ -22,19 +22,7 @@ pub(crate) struct Mention {
     /// Whether it still refers to him after he is removed. An admin has to choose a replacement.
     needs_attention: bool,
     /// What takes him out of it.
-    #[serde(skip)]
     patch: Option<Value>,
-}
-
-/// What the removal of a person has done.
-#[derive(Debug, Serialize)]
-pub(crate) struct Removed {
-    /// The person as he was.
-    #[serde(flatten)]
-    person: Value,
-    deleted: Vec<Value>,
-    deleted_messages: usize,
-    named_by: Vec<Mention>,
 }
 
 /// The IDs of a person's documents.
@@ -79,6 +67,11 @@ impl Mention {
     fn new(collection: &'static str, id: &str, document: &Fields, patch: Option<Value>) -> Self {
         let (id, name) = (id.to_owned(), name_of(id, document));
         Self { collection, id, name, needs_attention: false, patch }
+    }
+
+    pub(super) fn shown(self) -> rest::Mention {
+        let Self { collection, id, name, needs_attention, .. } = self;
+        rest::Mention { collection: collection.to_owned(), id, name, needs_attention }
     }
 }
 
@@ -152,7 +145,7 @@ impl Accounts {
         requester: &Requester,
         account: &str,
         id: &str,
-    ) -> Result<Removed, Error> {
+    ) -> Result<rest::Person, Error> {
         let office = Office::read(self, account).await?;
         let person = office.person(id)?;
         let named_by = self.mentions(account, &office, &person).await?;
@@ -160,7 +153,9 @@ impl Accounts {
         let mut delete = async |collection: &str, id: &str| {
             let place = Place { account, kind: kind(collection)?, id };
             match self.delete(requester, &Rights::All, place, None).await {
-                Ok(_) => deleted.push(json!({ "collection": collection, "id": id })),
+                Ok(_) => {
+                    deleted.push(DeletedDocument { collection: collection.into(), id: id.into() })
+                }
                 Err(Error::Rejected(Rejection::Unknown(_))) => {}
                 Err(error) => return Err(error),
             }
@@ -190,7 +185,12 @@ impl Accounts {
             delete("vmboxes", own).await?;
         }
         delete("users", id).await?;
-        Ok(Removed { person: person.shown(), deleted, deleted_messages, named_by })
+        Ok(rest::Person {
+            deleted: Some(deleted),
+            deleted_messages: Some(deleted_messages as u64),
+            named_by: Some(named_by.into_iter().map(Mention::shown).collect()),
+            ..person.shown()
+        })
     }
 
     async fn delete_messages(&self, account: &str, mailbox: &str) -> Result<usize, Error> {

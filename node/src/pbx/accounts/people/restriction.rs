@@ -2,11 +2,11 @@
 
 use fipple_callflow::number::Class;
 use fipple_model::{Fields, User};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// Emergency numbers can always be called.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum MayCall {
     /// Numbers of the account.
@@ -24,6 +24,14 @@ impl MayCall {
             (true, _) => Self::Inside,
             (false, true) => Self::National,
             (false, false) => Self::Everywhere,
+        }
+    }
+
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::Inside => "inside",
+            Self::National => "national",
+            Self::Everywhere => "everywhere",
         }
     }
 

@@ -1,5 +1,7 @@
 //! Tests of people, on a single node.
 
+use serde_json::Value;
+
 use super::super::tests::{Lab, by, fields, kind, lab, rejection};
 use super::super::{Caller, Edit, Place};
 use super::*;
@@ -20,7 +22,7 @@ impl Company {
     async fn save(&self, id: Option<&str>, wanted: Value) -> Result<Value, Error> {
         let (requester, wanted) = (by(Caller::Operator), serde_json::from_value(wanted).unwrap());
         let saved = self.lab.save_person(&requester, &self.id, id, wanted).await?;
-        self.lab.person(&Rights::All, &self.id, &saved.id).await
+        Ok(json!(self.lab.person(&Rights::All, &self.id, &saved.id).await?))
     }
 
     /// Adds somebody with this first name, and returns the ID.
@@ -140,7 +142,7 @@ async fn a_change_reaches_all_documents_and_keeps_the_phone_connected() {
     assert_eq!(person["voicemail"], true);
     company.only("vmboxes").await;
     let next = company.add("Jan", json!({ "extension": "101" })).await;
-    let next = company.lab.person(&Rights::All, &company.id, &next).await.unwrap();
+    let next = json!(company.lab.person(&Rights::All, &company.id, &next).await.unwrap());
     assert_eq!(next["phones"][0]["username"], "101-2");
 }
 
