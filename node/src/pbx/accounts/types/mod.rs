@@ -13,6 +13,8 @@ mod programs;
 mod shared;
 mod stored_only;
 mod tenants;
+#[cfg(test)]
+mod view_tests;
 
 use serde_json::{Value, json};
 
