@@ -65,3 +65,37 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<Story>();
     schemas.subschema_for::<Tariff>();
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::read;
+
+    #[test]
+    fn an_unknown_time_is_null_with_a_reason_and_absent_without() {
+        let mut status: DeviceStatus = read(&json!({ "device_id": "d" })).unwrap();
+        let mut sent =
+            json!({ "device_id": "d", "registered": false, "switch": null, "address": null });
+        assert_eq!(json!(status), sent);
+        (status.reason, status.since_ms) = (Some("disabled".into()), Some(None));
+        (sent["reason"], sent["since_ms"]) = (json!("disabled"), json!(null));
+        assert_eq!(json!(status), sent);
+    }
+
+    #[test]
+    fn the_keywords_and_fields_of_a_later_release_are_no_error() {
+        let route = json!({ "outcome": "federated", "rule": { "kind": "enum", "naptr": [] } });
+        let CallRoute { outcome, rule, .. } = read(&route).unwrap();
+        assert_eq!([outcome, rule.kind], ["federated", "enum"]);
+        let story = json!({ "moments": [{ "kind": "video", "text": "On", "codec": "VP8" }] });
+        assert_eq!(read::<Story>(&story).unwrap().moments[0].text, "On");
+    }
+
+    #[test]
+    fn a_missing_amount_is_not_taken_for_zero() {
+        let error = read::<Credit>(&json!({ "prepaid": true })).err().unwrap();
+        assert!(error.to_string().starts_with("balance: "), "{error}");
+    }
+}

@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_protocol::peer::Refusal;
+use fipple_rest::account::Story;
 use fipple_rest::operator::TraceEntry;
 
 use super::records::owners;
@@ -17,7 +18,7 @@ use crate::api::http::route::Content::{Data, ListWithGaps};
 use crate::api::http::route::{Route, account_route, route};
 use crate::api::state::ApiState;
 use crate::pbx::accounts::Rights;
-use crate::pbx::timelines::{Stories, Story};
+use crate::pbx::timelines::Stories;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

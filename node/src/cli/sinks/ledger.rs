@@ -7,7 +7,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use redb::{Database, ReadableDatabase, TableDefinition};
+use fipple_rest::read;
+use redb::{Database, TableDefinition};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -79,8 +80,7 @@ impl<R: Receiver> Ledger<R> {
         {
             let mut seen = transaction.open_table(SEEN)?;
             for record in records {
-                let ended_at_ms = record["ended_at_ms"].as_u64().unwrap_or_default();
-                let uuid = record["uuid"].as_str().unwrap_or_default();
+                let Stamp { ended_at_ms, uuid, .. } = read(record).unwrap_or_default();
                 let key = [&ended_at_ms.to_be_bytes(), uuid.as_bytes()].concat();
                 if seen.insert(&key[..], &[][..])?.is_none() {
                     hash.consume(key);
@@ -95,7 +95,7 @@ impl<R: Receiver> Ledger<R> {
         let mut state = transaction.open_table(STATE)?;
         state.insert(POSITION, position.as_bytes())?;
         if let Some(first) = new.first() {
-            let time = time_text(first["stored_at_ms"].as_u64().unwrap_or_default());
+            let time = time_text(read::<Stamp>(first).unwrap_or_default().stored_at_ms);
             let name = format!(
                 "{}-{:.16}",
                 time.replace(['-', ':'], ""),
@@ -141,7 +141,16 @@ impl<R: Receiver> Sink for Ledger<R> {
     }
 }
 
+/// What identifies a CDR. The sink gets its other fields unread.
+#[derive(Default, Deserialize)]
+struct Stamp {
+    ended_at_ms: u64,
+    uuid: String,
+    stored_at_ms: u64,
+}
+
 #[cfg(test)]
+
 mod tests {
     use serde_json::json;
 

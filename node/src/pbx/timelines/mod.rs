@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_model::Document;
 use fipple_protocol::NodeId;
+use fipple_rest::account::Story;
 
 use crate::Error;
 use crate::cluster::Cluster;

@@ -11,7 +11,7 @@ use crate::Error;
 use crate::pbx::ancestors::Chains;
 use crate::pbx::records::{Record, words};
 use crate::store::documents::{PAYMENT_DOCUMENT, TYPE_INDEX, database_of};
-use crate::store::journal::{Entry, Kind, Search};
+use crate::store::journal::{Entry, Kind, Search, Sieve};
 use crate::store::retention::{Category, Media, Order, Rules, Subject};
 
 /// How many pages of each kind are counted, which takes a few seconds.
