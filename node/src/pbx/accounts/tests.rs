@@ -689,3 +689,38 @@ async fn a_program_that_edits_one_document_without_end_slows_only_that_down() {
     assert_eq!(rejection(edit("devices", device, edits).await), Rejection::TooManyRequests);
     edit("users", &ada, 0).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_review_judges_the_caller_ids_that_calls_present() {
+    let lab = lab("review-inheritance");
+    let shows = |number: &str| json!({ "external": { "number": number } });
+    let documents = vec![
+        json!({
+            "_id": "a", "pvt_type": "account", "name": "A", "caller_id": shows("+13125550100"),
+            "emergency_sites": { "west": { "callback_number": "+13125550199" } },
+        }),
+        json!({ "_id": "ann", "pvt_type": "user", "zone": "west", "caller_id": shows("101") }),
+        json!({ "_id": "d", "pvt_type": "device", "owner_id": "ann", "sip": { "username": "d1" } }),
+    ];
+    lab.import(&by(Caller::Operator), "a", documents).await.unwrap();
+    lab.review().await.unwrap();
+    let found = lab.review_of("a");
+    assert_eq!(found.without_number.count, 0, "the owner's site has a callback number");
+    assert_eq!(found.without_external.count, 1, "the owner's extension overrides the DID");
+}
+
+#[tokio::test]
+async fn an_account_whose_flag_is_text_stays_below_its_reseller() {
+    let lab = lab("flag-as-text");
+    let top = lab.account(None, "Top").await;
+    let below = lab.account(Some(&top), "Below").await;
+    let reseller = lab.authenticate(&lab.user(&top, "ada", "admin").await.1).await.unwrap();
+    let (_, tenant) = lab.user(&below, "bob", "admin").await;
+    for is_enabled in [true, false] {
+        let patch = fipple_crdt::Edit::Patch(fields(json!({ "enabled": is_enabled.to_string() })));
+        let write = fipple_crdt::Write::new(format!("account.{below}"), &below, patch);
+        lab.documents().write(write).await.unwrap();
+        assert_eq!(lab.authenticate(&tenant).await.is_ok(), is_enabled);
+        assert_eq!(lab.rights(&reseller, &below).await.unwrap(), Rights::All);
+    }
+}
