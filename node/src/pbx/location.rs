@@ -1,7 +1,7 @@
-//! Where a phone is: its dispatchable address, and the number that a dispatcher calls back.
+//! Validates emergency addresses. Which one applies to a phone is up to [`Party::location`].
 
 use fipple_callflow::number::{is_possible, normalized};
-use fipple_model::{Account, Address, Fields, Party};
+use fipple_model::{Address, Fields, Party};
 use serde_json::Value;
 
 /// The field with an account's main address, or with a device's site or own address.
@@ -29,36 +29,16 @@ pub(crate) fn is_callable(number: &str, country: &str) -> bool {
     normalized(number, country).bytes().filter(u8::is_ascii_digit).count() >= NUMBER_DIGITS
 }
 
-/// The caller ID of a phone's emergency calls. Carriers look up the address by it.
-pub(crate) fn callback_number(
-    device: &Fields,
-    owner: Option<&Fields>,
-    account: &Fields,
-) -> Option<String> {
-    Party::of(device, owner, account).callback_number().map(str::to_owned)
-}
-
 /// Where a phone is whose callback number is `number`, in E.164. `e911` is that field of the
 /// number's document.
-pub(crate) fn locate(
-    device: &Fields,
-    owner: Option<&Fields>,
-    account: &Fields,
-    number: &str,
-    e911: Option<&Fields>,
-) -> Location {
-    let found = Party::of(device, owner, account).location(number, e911.map(Address));
+pub(crate) fn locate<'a>(phone: Party<'a>, number: &str, e911: Option<Address<'a>>) -> Location {
+    let found = phone.location(number, e911);
     Location {
         site: found.site.to_owned(),
         address: found.address,
         callback_number: number.to_owned(),
         is_main: found.is_main,
     }
-}
-
-/// The callback numbers of an account's main address and sites.
-pub(crate) fn callback_numbers(account: &Fields) -> Vec<&str> {
-    Account::new("", account).callback_numbers().collect()
 }
 
 /// Rewrites the callback numbers of an account or device in E.164.
@@ -114,10 +94,10 @@ mod tests {
 
     fn place(device: &Value, account: &Value) -> String {
         let [device, account] = [device, account].map(|it| it.as_object().unwrap());
-        let number = callback_number(device, None, account).unwrap_or_default();
+        let phone = Party::of(device, None, account);
+        let number = phone.callback_number().unwrap_or_default();
         let e911 = address("9 Kazoo St", "");
-        let found =
-            locate(device, None, account, &number, e911.as_object().filter(|_| number == "+19"));
+        let found = locate(phone, number, (number == "+19").then(|| Address::of(&e911)));
         format!("{} {}", found.callback_number, found.address)
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Account, Device};
+use fipple_model::{Account, Device, User};
 use fipple_rest::account::{AccountSwitches, PhoneServer, ZoneServers};
 use futures_util::future::join_all;
 use serde::Deserialize;
@@ -20,7 +20,6 @@ use crate::api::http::route::{Route, account_route};
 use crate::base::address::is_web_name;
 use crate::pbx::accounts::{Place, Problems, Rejection, Rights};
 use crate::pbx::catalog::choices;
-use crate::pbx::catalog::preference::zone_of_phone;
 use crate::pbx::provisioning::dns;
 use crate::pbx::provisioning::servers::{Server, Servers};
 
@@ -99,7 +98,7 @@ async fn outdated_phones(
     for (id, device) in accounts.all_of(&Rights::All, account, kind("devices")?).await? {
         let phone = Device::new(&id, &device);
         let owner = phone.owner_id().and_then(|owner| users.get(owner));
-        let zone = zone_of_phone(&device, owner);
+        let zone = phone.zone(owner.map(|owner| User::new("", owner)));
         let place = zones.iter().position(|it| Some(*it) == zone).unwrap_or(0);
         if servers[place].is_unknown_to(&id, &device) {
             outdated[place].extend(phone.sip_username().map(str::to_owned));

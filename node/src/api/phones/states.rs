@@ -20,7 +20,6 @@ use crate::api::state::ApiState;
 use crate::api::switches::broadcast::ask_all;
 use crate::pbx::accounts::types::type_of_collection;
 use crate::pbx::accounts::{Below, Query, Rejection, Rights};
-use crate::pbx::directory::places::places;
 use crate::pbx::directory::{
     notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
@@ -119,7 +118,7 @@ impl Registrations {
         let state_of = |(id, device): (&String, &Map<String, Value>)| {
             let device_id = id.clone();
             // A phone may be registered with its backup too, or have left a dead registration.
-            let order = places(device);
+            let order = Device::new(id, device).switches();
             let rings_at = place(id).into_iter().flatten().rev().min_by_key(|it| {
                 let rank = order.iter().position(|switch| *switch == it.switch);
                 (it.absence.is_some(), rank.unwrap_or(usize::MAX))

@@ -4,8 +4,7 @@ use fipple_model::{Account, Device};
 use serde_json::{Map, Value};
 
 use super::types::ACCOUNT;
-use super::validation::Problems;
-use super::{Accounts, Place, Rejection};
+use super::{Accounts, Place, Problems, Rejection};
 use crate::Error;
 use crate::pbx::emergency_numbers;
 use crate::pbx::location::{LOCATION, normalize};

@@ -32,9 +32,6 @@ pub(crate) const RATEDECK_ID: &str = "ratedeck_id";
 /// The field of an account's limits that names the price list for its SMS.
 pub(crate) const SMS_RATEDECK_ID: &str = "sms_ratedeck_id";
 
-/// The field of an account's limits that makes it pay before it calls.
-pub(crate) const PREPAID: &str = "prepaid";
-
 /// The prices in the documents. Cloning is cheap: clones share the lists in memory.
 #[derive(Clone)]
 pub(crate) struct Rates {

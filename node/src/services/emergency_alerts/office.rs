@@ -10,7 +10,7 @@ use crate::Error;
 use crate::base::email_address::{addresses, is_address};
 use crate::pbx::catalog::preference::zone_of;
 use crate::pbx::emergency_numbers::country;
-use crate::pbx::location::{Location, callback_number, is_callable, locate};
+use crate::pbx::location::{Location, is_callable, locate};
 use crate::store::documents::{Documents, TYPE_INDEX, database_of};
 
 /// An account. Its parents are never read.
@@ -78,21 +78,21 @@ impl<'a> Office<'a> {
 
     async fn locate(&self, id: &str, device: &Fields) -> Result<Phone, Error> {
         let (user, country) = (self.document(user_of(device)).await?, country(&self.fields));
-        let number = callback_number(device, Some(&user), &self.fields)
+        let party = Party::of(device, Some(&user), &self.fields);
+        let number = party
+            .callback_number()
             .filter(|number| is_callable(number, &country))
-            .map(|number| normalized(&number, &country))
+            .map(|number| normalized(number, &country))
             .unwrap_or_default();
         let did = self.document(&number).await?;
         let did = PhoneNumber(&did);
-        let registered = did.emergency_address().map(|address| address.0);
-        let extension =
-            Party::of(device, Some(&user), &self.fields).extension().unwrap_or_default();
+        let extension = party.extension().unwrap_or_default();
         Ok(Phone {
             extension: extension.to_owned(),
             id: id.to_owned(),
             name: Device::new(id, device).name().to_owned(),
             user_name: User::new("", &user).full_name(),
-            location: locate(device, Some(&user), &self.fields, &number, registered),
+            location: locate(party, &number, did.emergency_address()),
             zone: zone_of(&self.documents, &self.database, Device::new(id, device)).await?,
             contacts: did.alerted_emails().map(str::to_owned).collect(),
         })

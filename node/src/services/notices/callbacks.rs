@@ -20,7 +20,7 @@ impl Notices {
         }
         let mut numbers: BTreeSet<_> =
             phones.iter().map(|phone| phone.location.callback_number.as_str()).collect();
-        numbers.extend(crate::pbx::location::callback_numbers(&office.fields));
+        numbers.extend(office.account().callback_numbers());
         numbers.remove("");
         let mut dead = Named::default();
         for number in numbers {

@@ -7,8 +7,9 @@ use super::caller::Caller;
 use crate::Error;
 use crate::api::state::ApiState;
 use crate::pbx::carriers::emergency::{Route, Site, standard_test_number};
-use crate::pbx::catalog::preference::zone_of_phone;
+use crate::pbx::catalog::preference::zone_of;
 use crate::pbx::emergency_numbers::{EVERYWHERE, country, may_be_emergency, ranges};
+use crate::store::documents::database_of;
 
 /// How many switches are asked, each with a timeout: a phone's own, and a backup.
 const SWITCHES_ASKED: usize = 2;
@@ -21,7 +22,9 @@ pub(super) async fn site(
     switch: Option<&str>,
 ) -> Option<(String, Site)> {
     let preference = state.catalog.preference(account);
-    let preferred = preference.order(zone_of_phone(&caller.device, Some(&caller.user)));
+    let zone =
+        zone_of(&state.documents, &database_of(account), Device::new("", &caller.device)).await;
+    let preferred = preference.order(zone.unwrap_or_default().as_deref());
     let own = switch.or(Device::new("", &caller.device).last_switch());
     let others = preferred.iter().map(|it| it.name.as_str()).filter(|it| Some(*it) != own);
     let switches: Vec<_> = own.into_iter().chain(others).take(SWITCHES_ASKED).collect();

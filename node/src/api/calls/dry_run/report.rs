@@ -2,7 +2,7 @@
 
 use fipple_callflow::number::{Class, Dialed, normalized, read};
 use fipple_callflow::policy::{Permit, TrunkRoute, Verdict};
-use fipple_model::Account;
+use fipple_model::{Account, Party};
 use fipple_rest::account::{CallRoute, RouteLeg, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
 
 use super::caller::{Caller, document, name_of};
@@ -14,7 +14,6 @@ use crate::api::http::refusal::try_again;
 use crate::pbx::accounts::{self, Rights};
 use crate::pbx::carriers::emergency::Site;
 use crate::pbx::emergency_numbers::country;
-use crate::pbx::location::callback_number;
 use crate::pbx::routing::{DryRun, Rule, Trial};
 use crate::services::emergency_alerts::Office;
 
@@ -195,11 +194,11 @@ async fn emergency_report(
         Dialed::Emergency { digits } => digits,
         _ => dialed.to_owned(),
     };
-    let callback = callback_number(&caller.device, Some(&caller.user), &caller.account);
+    let callback = Party::of(&caller.device, Some(&caller.user), &caller.account).callback_number();
     let routes = emergency::routes(&request.state, request.account(), caller, &site).await?;
     let mut trunks = Vec::new();
     for route in &routes {
-        let caller_id = route.presented(request.account(), callback.as_deref());
+        let caller_id = route.presented(request.account(), callback);
         let caller_id = caller_id.unwrap_or_else(|| caller.number.clone());
         let mut trunk = RouteTrunk { caller_id, is_down: !route.is_up, ..RouteTrunk::default() };
         if may_see(request, route.gateway.split('-').next().unwrap_or_default()).await {
