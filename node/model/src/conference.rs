@@ -5,8 +5,6 @@ use crate::{List, view};
 view! {
     /// A conference room.
     pub struct Conference {
-        /// Its name.
-        name: &'a str = "name";
         /// The numbers that select it for either role.
         numbers: List<'a, &'a str> = "conference_numbers";
         /// The settings for participants.

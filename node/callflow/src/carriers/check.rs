@@ -66,7 +66,7 @@ fn gateway_problems(gateway: Gateway<'_>) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 

@@ -2,15 +2,13 @@
 //! access or erasures, and it sends nothing again.
 
 use fipple_callflow::engine::text;
-use fipple_model::is_enabled;
+use fipple_model::{Fields, is_enabled};
 use serde_json::{Map, Value};
 
 use crate::store::documents::{
     CLUSTER_DATABASE, NOTIFY_INDEX, PAYMENT_DOCUMENT, SOUND_INDEX, SavedDocument, TYPE_INDEX,
     UNCOLLECTED_INDEX,
 };
-
-type Fields = Map<String, Value>;
 
 /// The beginnings of the cluster's documents that record erasures and revocations, or that decide
 /// what gets deleted.

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+pub(super) use fipple_model::Fields;
 use fipple_protocol::NodeId;
-use serde_json::{Map, Value};
+use serde_json::Value;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::calendar::day_of;
@@ -24,8 +25,6 @@ const UPKEEP_INTERVAL: Duration = Duration::from_secs(60);
 /// How many nodes are asked to keep a copy before the node goes on without one. Each can take four
 /// seconds to fail.
 const COPY_ATTEMPTS: usize = 2;
-
-pub(super) type Fields = Map<String, Value>;
 
 /// What was stored on each day.
 pub(super) type Stored = BTreeMap<u32, Appended>;
