@@ -1,8 +1,8 @@
 //! Customers' PBXs that call through an account.
 
-use serde_json::Value;
+use serde_json::{Value};
 
-use crate::fields::at;
+use crate::fields::{at};
 use crate::{Entries, InviteFormat, List, view};
 
 view! {
@@ -22,12 +22,6 @@ view! {
         dids: Entries<'a, &'a Value> = "DIDs";
         /// `password` or `ip`, in any case.
         auth_method: &'a str = "auth.auth_method";
-        /// Its SIP username.
-        username: &'a str = "auth.auth_user";
-        /// Its SIP password.
-        password: Option<&'a Value> = "auth.auth_password";
-        /// Its address, if it authenticates by IP.
-        ip: &'a str = "auth.ip";
         /// Whether it is in service.
         is_enabled: bool = "options.enabled" or true;
         /// The number format that it expects.
@@ -62,8 +56,14 @@ impl<'a> Pbx<'a> {
         self.auth_method().eq_ignore_ascii_case("ip")
     }
 
-    /// How it wants the called number.
-    pub fn invite_format(self) -> InviteFormat {
+    /// Its IP address or username as entered. A blank one is kept, for validation to reject.
+pub fn login(self) -> Option<&'a Value> { self.0.get("auth")?.get(if self.authenticates_by_ip() { "ip" } else { "auth_user" }) }
+
+/// Its password, sealed. A blank one is kept too.
+pub fn password(self) -> Option<&'a Value> { self.0.get("auth")?.get("auth_password") }
+
+/// How it wants the called number.
+pub fn invite_format(self) -> InviteFormat {
         match self.inbound_format() {
             "strip_plus" | "1npan" => InviteFormat::OneNpan,
             "npan" => InviteFormat::Npan,

@@ -1,15 +1,16 @@
 //! Who sees which app of Monster UI.
 
-use axum::http::Method;
+use fipple_model::{Account};
+use axum::http::{Method};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 
-use super::below;
+use super::{below};
 use super::monster_ui::{HIDDEN_APPS, app_named};
-use crate::api::accounts::request::AccountRequest;
+use crate::api::accounts::request::{AccountRequest};
 use crate::api::http::outcome::{Failure, Success};
-use crate::api::http::route::Access::AccountAdmin;
-use crate::api::http::route::Content::Data;
+use crate::api::http::route::Access::{AccountAdmin};
+use crate::api::http::route::Content::{Data};
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::{Edit, Place};
 
@@ -61,6 +62,7 @@ async fn blacklist(request: AccountRequest) -> Result<Response, Failure> {
         accounts.change(&requester, rights, place, Edit::Patch, change, None).await?;
     }
     let shown = accounts.read(request.rights()?, place).await?;
-    let hidden = shown.data.get(HIDDEN_APPS).cloned().unwrap_or_else(|| json!([]));
+    let account = shown.data.as_object().map(|fields| Account::new(request.account(), fields));
+let hidden: Vec<_> = account.into_iter().flat_map(Account::hidden_app_ids).collect();
     Ok(Success::ok(&json!({ "blacklist": hidden }))?.into_response())
 }
