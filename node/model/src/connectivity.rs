@@ -1,8 +1,8 @@
 //! Customers' PBXs that call through an account.
 
-use serde_json::{Value};
+use serde_json::Value;
 
-use crate::fields::{at};
+use crate::fields::at;
 use crate::{Entries, InviteFormat, List, view};
 
 view! {
@@ -57,13 +57,17 @@ impl<'a> Pbx<'a> {
     }
 
     /// Its IP address or username as entered. A blank one is kept, for validation to reject.
-pub fn login(self) -> Option<&'a Value> { self.0.get("auth")?.get(if self.authenticates_by_ip() { "ip" } else { "auth_user" }) }
+    pub fn login(self) -> Option<&'a Value> {
+        self.0.get("auth")?.get(if self.authenticates_by_ip() { "ip" } else { "auth_user" })
+    }
 
-/// Its password, sealed. A blank one is kept too.
-pub fn password(self) -> Option<&'a Value> { self.0.get("auth")?.get("auth_password") }
+    /// Its password, sealed. A blank one is kept too.
+    pub fn password(self) -> Option<&'a Value> {
+        self.0.get("auth")?.get("auth_password")
+    }
 
-/// How it wants the called number.
-pub fn invite_format(self) -> InviteFormat {
+    /// How it wants the called number.
+    pub fn invite_format(self) -> InviteFormat {
         match self.inbound_format() {
             "strip_plus" | "1npan" => InviteFormat::OneNpan,
             "npan" => InviteFormat::Npan,

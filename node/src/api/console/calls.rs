@@ -9,9 +9,10 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Callflow, Device, Party, no_fields};
 use futures_util::{StreamExt, stream};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::legs::{Call, Leg, calls_of};
+use super::spreadsheet::Spreadsheet;
 use super::timezone;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::calls::records::{of_devices, owners, search_of};
@@ -21,7 +22,6 @@ use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::{Rejection, Rights};
-use crate::pbx::records::spreadsheet::Spreadsheet;
 use crate::pbx::records::{Record, words};
 use crate::store::documents::database_of;
 use crate::store::journal::{Key, Search};
@@ -89,10 +89,10 @@ async fn past(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 /// The calls of a page of records.
-async fn entries(request: &AccountRequest, found: Vec<Record>) -> Result<Vec<Value>, Failure> {
+async fn entries(request: &AccountRequest, found: Vec<Record>) -> Result<Vec<Call>, Failure> {
     let mut calls = named(request, with_other_legs(request, found).await?).await?;
     calls.retain(|call| call.is_missed || request.parameter("missed") != Some("true"));
-    Ok(calls.iter().map(|call| json!(call)).collect())
+    Ok(calls)
 }
 
 /// Sends all calls that a search finds, page by page.
@@ -107,10 +107,10 @@ async fn spreadsheet(request: AccountRequest, search: Search) -> Result<Response
         let page = request.state.records.page(search.clone()).await?;
         check_whole(&request, &page.unanswered)?;
         let calls = entries(&request, page.records).await?;
-        let new = calls.iter().filter(|call| !last_page.contains(&call["id"]));
+        let new = calls.iter().filter(|call| !last_page.contains(&call.id));
         let rows: String = new.map(|call| sheet.row(call)).collect();
         let next = page.next.map(|before| Search { before, ..search });
-        let ids = calls.iter().map(|call| call["id"].clone()).collect();
+        let ids = calls.iter().map(|call| call.id.clone()).collect();
         Ok::<_, Failure>(Some((rows, (request, sheet, next, ids))))
     });
     let body = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));

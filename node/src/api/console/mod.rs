@@ -16,6 +16,7 @@ mod phone_setup;
 mod phones;
 mod queues;
 mod session;
+mod spreadsheet;
 mod webhooks;
 
 use std::collections::BTreeMap;

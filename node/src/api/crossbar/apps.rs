@@ -1,16 +1,16 @@
 //! Who sees which app of Monster UI.
 
-use fipple_model::{Account};
-use axum::http::{Method};
+use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_model::Account;
 use serde_json::{Map, Value, json};
 
-use super::{below};
+use super::below;
 use super::monster_ui::{HIDDEN_APPS, app_named};
-use crate::api::accounts::request::{AccountRequest};
+use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
-use crate::api::http::route::Access::{AccountAdmin};
-use crate::api::http::route::Content::{Data};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::Data;
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::{Edit, Place};
 
@@ -63,6 +63,6 @@ async fn blacklist(request: AccountRequest) -> Result<Response, Failure> {
     }
     let shown = accounts.read(request.rights()?, place).await?;
     let account = shown.data.as_object().map(|fields| Account::new(request.account(), fields));
-let hidden: Vec<_> = account.into_iter().flat_map(Account::hidden_app_ids).collect();
+    let hidden: Vec<_> = account.into_iter().flat_map(Account::hidden_app_ids).collect();
     Ok(Success::ok(&json!({ "blacklist": hidden }))?.into_response())
 }

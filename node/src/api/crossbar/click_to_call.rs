@@ -4,7 +4,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::normalized;
 use fipple_callflow::{GREGORIAN_1970_S, pattern};
-use fipple_model::{ClickToCall, DialFirst, Fields, view};
+use fipple_model::{ClickToCall, DialFirst, view};
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
 use serde_json::{Value, json};
 
@@ -234,7 +234,7 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
 mod tests {
     use super::*;
 
-    fn button(whitelist: Value) -> Fields {
+    fn button(whitelist: Value) -> fipple_model::Fields {
         let button = json!({ "extension": "101", "whitelist": whitelist, "auth_required": false });
         button.as_object().unwrap().clone()
     }

@@ -4,24 +4,24 @@
 //! it the calls to its numbers. A device stays with its login, wherever the server is in the list.
 //! Saving the trunks again repairs whatever a node that died has left half written.
 
-use std::collections::{BTreeMap};
+use std::collections::BTreeMap;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::number::{normalized};
+use fipple_callflow::number::normalized;
 use fipple_model::{Callflow, Connectivity, Device, Document, Fields, Pbx, PbxCallerId};
 use serde_json::{Map, Value, json};
 
-use super::secrets::{reveal};
+use super::secrets::reveal;
 use super::{below, kind};
-use crate::api::accounts::request::{AccountRequest};
+use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
-use crate::api::http::route::Access::{AccountAdmin};
-use crate::api::http::route::Content::{Data};
+use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Content::Data;
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::types::{CONNECTIVITY, Type};
 use crate::pbx::accounts::{Edit, Place, Rights};
-use crate::store::documents::{database_of};
+use crate::store::documents::database_of;
 
 /// The private field that names the trunks to which a document belongs.
 const OWNER: &str = "pvt_connectivity";

@@ -1,22 +1,22 @@
 //! Writes the documents about recordings, whichever nodes keep them. The node that is attached to a
 //! switch may be an edge, which keeps few accounts.
 
-use std::convert::{Infallible};
-use std::time::{Duration};
+use std::convert::Infallible;
+use std::time::Duration;
 
-use fipple_model::{Audio};
 use fipple_crdt::{Edit, Write};
-use fipple_protocol::{NodeId};
+use fipple_model::Audio;
+use fipple_protocol::NodeId;
 use serde_json::{Map, Value};
-use tokio::time::{sleep};
+use tokio::time::sleep;
 
-use super::{Sounds};
+use super::Sounds;
 use super::others::{Answer, Question};
-use crate::{Error};
-use crate::cluster::{is_late};
-use crate::net::{Locked};
+use crate::Error;
+use crate::cluster::is_late;
+use crate::net::Locked;
 use crate::store::documents::{ACCOUNT_DATABASE, SOUND_INDEX, UNCOLLECTED_INDEX};
-use crate::store::retention::{Media};
+use crate::store::retention::Media;
 
 /// Documents in other nodes' databases whose recordings this node is still to fetch, at most. They
 /// take 500 bytes each.

@@ -16,7 +16,7 @@ pub(crate) fn heading(columns: &[&str]) -> String {
     columns.join(",") + "\r\n"
 }
 
-pub(super) fn cell(value: &Value) -> String {
+pub(crate) fn cell(value: &Value) -> String {
     let text = match value {
         Value::Null => return String::new(),
         Value::String(text) => text.clone(),

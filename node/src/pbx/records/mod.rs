@@ -22,8 +22,6 @@ mod planted;
 mod record;
 mod script;
 mod service;
-#[cfg(feature = "console")]
-pub(crate) mod spreadsheet;
 pub(crate) mod steps;
 pub(crate) mod taxes;
 #[cfg(test)]

@@ -1,0 +1,104 @@
+//! Calls as a file that a spreadsheet opens by a double click: one row for each call, with names
+//! and local times.
+
+use fipple_callflow::{GREGORIAN_1970_S, local_time};
+
+use super::legs::{Call, Leg};
+use crate::pbx::records::csv::{BYTE_ORDER_MARK, cell};
+
+const COLUMNS: [&str; 10] = [
+    "Time",
+    "From",
+    "From number",
+    "Dialled",
+    "Dialled number",
+    "Answered by",
+    "Result",
+    "Seconds",
+    "Seconds of talk",
+    "Call ID",
+];
+
+/// Spreadsheets expect commas in these countries. Where a comma marks decimals, they expect
+/// semicolons.
+const WITH_COMMAS: &str = "AU CA CN GB HK IE IL IN JP KR MX MY NZ PH SG TH TW US";
+
+/// How an account's calls are written.
+pub(super) struct Spreadsheet {
+    separator: &'static str,
+    timezone: String,
+}
+
+impl Spreadsheet {
+    pub(super) fn new(country: &str, timezone: String) -> Self {
+        Self { separator: if WITH_COMMAS.contains(country) { "," } else { ";" }, timezone }
+    }
+
+    pub(super) fn heading(&self) -> String {
+        format!("{BYTE_ORDER_MARK}{}\r\n", COLUMNS.join(self.separator))
+    }
+
+    /// The row for an entry of `GET /v2/accounts/{account_id}/calls`.
+    pub(super) fn row(&self, call: &Call) -> String {
+        let nobody = Leg::default();
+        let (caller, others) = call.legs.split_first().unwrap_or((&nobody, &[]));
+        let answered = others.iter().filter_map(|leg| Some((leg, leg.answered_at_ms?)));
+        let seconds = |leg: &Leg, from_ms| {
+            leg.ended_at_ms.unwrap_or_default().saturating_sub(from_ms) / 1_000
+        };
+        let names = answered.clone().filter_map(|(leg, _)| {
+            [&*leg.name, &*leg.number].into_iter().find(|it| !it.is_empty())
+        });
+        let cells = [
+            local_time(caller.started_at_ms / 1_000 + GREGORIAN_1970_S, &self.timezone),
+            text(&caller.name),
+            text(&caller.number),
+            text(&call.dialled_name),
+            text(&call.dialled),
+            text(&names.collect::<Vec<_>>().join(" + ")),
+            if call.is_missed { "missed" } else { "answered" }.to_owned(),
+            seconds(caller, caller.started_at_ms).to_string(),
+            answered.map(|(leg, at_ms)| seconds(leg, at_ms)).sum::<u64>().to_string(),
+            text(&call.id),
+        ];
+        cells.join(self.separator) + "\r\n"
+    }
+}
+
+/// A phone number becomes a formula that gives it as text. Otherwise it would lose its `+` or `0`.
+fn text(text: &str) -> String {
+    let is_number = !text.is_empty()
+        && text.bytes().all(|byte| byte.is_ascii_digit() || b"+*#".contains(&byte));
+    if is_number { format!("\"=\"\"{text}\"\"\"") } else { cell(&text.into()) }
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn a_call_is_one_row_that_keeps_its_numbers_and_runs_no_formula() {
+        let start_ms = 1_798_761_600_000_u64;
+        let leg = |name: &str, answered_at_ms| {
+            let mut leg = Leg::default();
+            (leg.name, leg.number) = (name.into(), "0301234567".into());
+            (leg.started_at_ms, leg.ended_at_ms) = (start_ms, Some(start_ms + 70_000));
+            leg.answered_at_ms = answered_at_ms;
+            leg
+        };
+        let call = Call {
+            id: "6f0e".into(),
+            dialled: "+4930123456".into(),
+            dialled_name: "Müller; Söhne".into(),
+            is_missed: false,
+            legs: vec![leg("=1+1", None), leg("Bob", None), leg("Ann", Some(start_ms + 9_000))],
+        };
+        let sheet = Spreadsheet::new("DE", "Europe/Berlin".into());
+        assert!(sheet.heading().starts_with("\u{feff}Time;From;"));
+        let expected = "2027-01-01 01:00;'=1+1;\"=\"\"0301234567\"\"\";\"Müller; Söhne\";\
+                        \"=\"\"+4930123456\"\"\";Ann;answered;70;61;6f0e\r\n";
+        assert_eq!(sheet.row(&call), expected);
+        assert!(Spreadsheet::new("US", "UTC".into()).heading().contains("Time,From,"));
+    }
+}
