@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use fipple_rest::operator::ZoneAccount;
 use futures_util::future::join_all;
 
 use super::{Notice, Notices};
 use crate::cluster::MemberState;
 use crate::pbx::accounts::reviews::Named;
-use crate::pbx::accounts::zones::ZoneAccount;
 use crate::pbx::catalog::Listed;
 use crate::pbx::directory::{read_unknown_logins, unknown_logins_command};
 use crate::store::documents::database_of;
