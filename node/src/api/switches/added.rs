@@ -92,7 +92,7 @@ async fn add(
     })?;
     check_identity(&state, &new.name, &connection.api(CORE_UUID).await?).await?;
     let sip = Sip { trunks: new.sip, phones: new.sip_internal, ..Sip::default() };
-    let warnings = warnings(&state, &config).await;
+    let warnings = warnings(&state, &config).await.into_iter().map(Into::into).collect();
     let SwitchConfig { name, zone, address, password, .. } = config;
     let answer =
         AddedSwitch { name: name.clone(), zone: zone.clone(), address: address.clone(), warnings };
