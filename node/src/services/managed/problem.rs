@@ -1,7 +1,7 @@
 //! Everything that can be wrong with a managed switch, each with its effect and its fix. Commands
 //! print these, and the node raises them as notices.
 
-use std::fmt::{self, Display};
+use std::fmt::Display;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
@@ -19,12 +19,6 @@ pub(crate) struct Problem {
 }
 
 const NO_CALLS: &str = "No calls work on this switch, including emergency calls.";
-
-impl Display for Problem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}\n  {}\n  {}", self.title, self.effect, self.remedy)
-    }
-}
 
 impl Problem {
     fn new(key: impl Display, title: impl Display, effect: &str, remedy: impl Display) -> Self {
