@@ -118,10 +118,8 @@ struct Documents {
 
 impl Documents {
     async fn of(client: Client, account: &str) -> Result<Self, Error> {
-        let account =
-            Account { id: find_account(&client, account).await?.id, ..Account::default() };
-
-        Ok(Self { client, account })
+        let id = find_account(&client, account).await?.id;
+        Ok(Self { client, account: Account { id, ..Account::default() } })
     }
 
     /// A document's fields; none if it does not exist.

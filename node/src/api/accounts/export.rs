@@ -80,7 +80,8 @@ async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (request.state.accounts.clone(), request.account());
     accounts.rights(&Caller::Operator, account).await?;
     let own = accounts.read(&Rights::All, Place::of_account(account)).await?.data;
-    let name = Some(Document::of(&own).name().to_owned()).filter(|name| !name.is_empty());
+    let name = Some(Document::of(&own).name().to_owned()).filter(|name| !name.is_empty()).into();
+
     let first = json!(Header { fipple_export: EXPORT_FORMAT, account_id: account.into(), name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     #[cfg(feature = "stewards")]

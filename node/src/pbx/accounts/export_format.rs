@@ -17,7 +17,8 @@ pub(crate) struct Header {
     /// The format's version.
     pub(crate) fipple_export: u32,
     pub(crate) account_id: String,
-    pub(crate) name: Option<String>,
+    /// Only for people who read the file, so a malformed one must not stop an import.
+    pub(crate) name: Value,
 }
 
 /// A part of an audio file or a fax.
