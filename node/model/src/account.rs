@@ -65,8 +65,6 @@ view! {
         alerted_user_ids: List<'a, &'a str> = "emergency_alerts.users";
         /// The other addresses that it alerts.
         alerted_emails: List<'a, &'a str> = "emergency_alerts.emails";
-        /// The address for notices about the account.
-        notice_email: Option<&'a str> = "notice_email";
         /// Its wording for voicemail emails.
         voicemail_email: EmailTemplate<'a> = "voicemail_email";
         /// Its wording for password resets.

@@ -32,11 +32,6 @@ impl<'a> Party<'a> {
         self.personal_levels().chain([self.account.settings()])
     }
 
-    /// The same as documents, for settings that have no view.
-    pub fn settings(self) -> impl Iterator<Item = &'a Fields> {
-        self.levels().map(|level| level.fields)
-    }
-
     /// Whether no level is disabled.
     pub fn is_enabled(self) -> bool {
         self.levels().all(Settings::is_enabled)
@@ -58,7 +53,8 @@ impl<'a> Party<'a> {
 
     /// What it withholds on outbound calls, such as `full`. An unknown mode must not reveal it.
     pub fn outbound_privacy(self) -> Option<&'a str> {
-        self.settings().find_map(privacy).map(|mode| privacy_meant(mode).unwrap_or("full"))
+        let mode = self.levels().find_map(|level| privacy(level.fields))?;
+        Some(privacy_meant(mode).unwrap_or("full"))
     }
 
     /// How it forwards calls, whether forwarding is on or not.
