@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
-use fipple_rest::operator::{ManagedSwitch, SwitchProblem};
+use fipple_rest::operator::ManagedSwitch;
 use fipple_rest::read;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
@@ -217,9 +217,9 @@ pub(super) fn describe(ManagedSwitch { name, status, .. }: &ManagedSwitch) -> St
         lines.push(format!("  RTP             {first}-{last} (UDP)"));
     }
     lines.extend(status.public_address.map(|address| format!("  public address  {address}")));
-    for SwitchProblem { is_critical, title, effect, remedy, .. } in &status.problems {
-        let severity = if *is_critical { "critical" } else { "warning" };
-        lines.push(format!("\n{severity}: {title}\n  {effect}\n  {remedy}"));
+    for problem in &status.problems {
+        let severity = if problem.is_critical { "critical" } else { "warning" };
+        lines.push(format!("\n{severity}: {problem}"));
     }
     lines.join("\n")
 }

@@ -1,5 +1,6 @@
 //! Switches, and the status of those that `fipple up` runs.
 
+use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 
 use serde::{Deserialize, Serialize};
@@ -168,4 +169,10 @@ pub struct SwitchProblem {
     pub effect: String,
     /// What to do.
     pub remedy: String,
+}
+
+impl fmt::Display for SwitchProblem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}\n  {}\n  {}", self.title, self.effect, self.remedy)
+    }
 }

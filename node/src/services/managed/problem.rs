@@ -1,10 +1,11 @@
 //! Everything that can be wrong with a managed switch, each with its effect and its fix. Commands
 //! print these, and the node raises them as notices.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
+use fipple_rest::operator::SwitchProblem;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +20,18 @@ pub(crate) struct Problem {
 }
 
 const NO_CALLS: &str = "No calls work on this switch, including emergency calls.";
+
+impl Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        SwitchProblem::from(self.clone()).fmt(f)
+    }
+}
+
+impl From<Problem> for SwitchProblem {
+    fn from(Problem { key, is_critical, title, effect, remedy }: Problem) -> Self {
+        Self { key, is_critical, title, effect, remedy }
+    }
+}
 
 impl Problem {
     fn new(key: impl Display, title: impl Display, effect: &str, remedy: impl Display) -> Self {

@@ -74,19 +74,12 @@ impl From<Status> for SwitchStatus {
             tls_port,
             wss_port,
         };
-        let problem = |Problem { key, is_critical, title, effect, remedy }| SwitchProblem {
-            key,
-            is_critical,
-            title,
-            effect,
-            remedy,
-        };
         Self {
             version,
             public_address,
             rtp_ports: rtp_ports.map(Into::into),
             profiles: profiles.into_iter().map(profile).collect(),
-            problems: problems.into_iter().map(problem).collect(),
+            problems: problems.into_iter().map(SwitchProblem::from).collect(),
         }
     }
 }
