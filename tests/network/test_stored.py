@@ -121,6 +121,8 @@ def test_every_table_and_log_kind_is_listed():
     code = "\n".join(path.read_text() for path in sources if "test" not in path.name)
     tables = re.findall(r'TableDefinition::new\("(\w+)"\)', code)
     tables += re.findall(r"(?m)^    (\w+),", re.search(r"(?s)\ntables! \{.*?\n\}", code)[0])
-    kinds = re.findall(r'Self::\w+ => "(\w+)"', (ROOT / "node/src/store/journal/entry.rs").read_text())
+    kinds = re.findall(
+        r'Self::\w+ => "(\w+)"', (ROOT / "node/src/store/journal/entry.rs").read_text()
+    )
     assert {"documents", "positions"} <= set(tables) and "booking" in kinds
     assert (unlisted("tables", tables), unlisted("log", kinds)) == ([], [])
