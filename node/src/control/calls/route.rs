@@ -1,6 +1,7 @@
 //! Routes a command from any node to any channel.
 
 use std::collections::BTreeSet;
+use std::pin::pin;
 use std::sync::MutexGuard;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use fipple_protocol::peer::{
     ChannelCommand, ChannelInfo, IdempotencyKey, OriginateCommand, Refusal, Request, Response,
 };
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::locations::{Location, Locations};
 use super::{Calls, Running};
@@ -411,7 +412,11 @@ impl Running {
     async fn search(&self, channel: &str) -> Search {
         let members = self.peers.members().borrow().clone();
         let local = self.peers.local();
-        if let Some(info) = self.find_here(channel).await {
+        // A silent switch here must not hold up commands for the calls of other switches.
+        let mut here = pin!(self.find_here(channel));
+        let prompt = timeout(Duration::from_millis(FIND_TIMEOUT_MS), here.as_mut()).await;
+        let is_pending = prompt.is_err();
+        if let Ok(Some(info)) = prompt {
             return Search::Found(Box::new(info), local);
         }
         let mut asked = JoinSet::new();
@@ -449,6 +454,9 @@ impl Running {
             {
                 return found;
             }
+        }
+        if is_pending && let Some(info) = here.await {
+            return Search::Found(Box::new(info), local);
         }
         if let Some(found) = at_edge {
             return found;
