@@ -60,6 +60,7 @@ def test_many_voicemails_at_once_and_a_long_one(cluster, measured):
 @group("kills")
 @needs("sipp")
 def test_each_step_runs_once_during_kills_and_freezes(cluster, options, measured):
+    cluster.account()
     measured(kills(cluster, cluster.folder, options.kills))
 
 
@@ -79,4 +80,5 @@ def test_many_registered_phones(cluster, options, measured):
 @needs("sipp")
 @pytest.mark.parametrize("cluster", [2], ids=["two-switches"], indirect=True)
 def test_what_a_call_costs_the_switch(cluster, options, measured):
+    cluster.account()
     measured(cost(cluster, cluster.folder, options.rate))
