@@ -29,7 +29,6 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, LazyLock};
 
 use prometheus_client::registry::Registry;
-use tokio::sync::watch;
 
 pub(crate) use http::admin_key::{AdminKey, CHALLENGE_HEADER, PROOF};
 pub use http::admin_key::{KeyDigest, TOKEN_HEADER, ensure_admin_key, read_admin_key};

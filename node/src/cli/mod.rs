@@ -86,7 +86,7 @@ mod story;
 mod support;
 #[cfg(managed)]
 mod switch_settings;
-mod terminal;
+pub(crate) mod terminal;
 #[cfg(feature = "rates")]
 mod totals;
 mod trace;

@@ -338,7 +338,7 @@ fn start_backups(
         machines,
     };
     let scheduler = Scheduler::new(host.clone(), engine.clone());
-    if cluster.is_full(cluster.id()) {
+    if cluster.is_full(cluster.local()) {
         metrics.register_collector(Box::new(scheduler.metrics.clone()));
         tasks.start("backups", scheduler.clone(), Scheduler::run);
     }
