@@ -8,7 +8,7 @@ import { refresh, useAnswer, useData } from "../store.js";
 import { html } from "../ui.js";
 import { capital, t, told } from "../words.js";
 
-/** The limits, with what counts without them. Keep in line with node/src/services/notices/fraud.rs. */
+/** The limits, with what counts without them. Keep in line with services/notices/fraud.rs. */
 const limits = () => [
   ["calls", 50, t`Most outside calls at once`],
   ["calls_abroad", 8, t`Most calls abroad at once`],
