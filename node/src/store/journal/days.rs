@@ -465,6 +465,8 @@ impl Days {
         created_at_ms: u64,
         ended_at_ms: u64,
     ) -> io::Result<bool> {
+        // The switch's clock may have been set back during the leg.
+        let created_at_ms = created_at_ms.min(ended_at_ms);
         // The end of a leg that was lost is only known roughly.
         let days = day_of(created_at_ms)..=day_of(ended_at_ms).saturating_add(1);
         let days: Vec<_> = self.listing()?.days.range(days).copied().collect();

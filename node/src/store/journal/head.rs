@@ -87,12 +87,14 @@ impl Head {
 
     fn of_call(fields: Fields<'_>) -> Self {
         let Fields { account, node, uuid, call, source, .. } = fields;
+        // A leg ends before it starts if the switch's clock is set back meanwhile.
+        let earliest_ms = fields.created_at_ms.min(fields.ended_at_ms);
         Self {
             identity: md5::compute(&*uuid).0,
             mark: fields.ended_at_ms,
             // Clients may use a UUID again for a later call. A damaged file may not say when the
             // leg started.
-            known_from: if source == DAMAGED { 0 } else { fields.created_at_ms },
+            known_from: if source == DAMAGED { 0 } else { earliest_ms },
             is_call: call == uuid,
             key: Key { at_ms: fields.ended_at_ms, id: uuid.into_owned() },
             number: fields.stored_at_ms,
@@ -100,6 +102,25 @@ impl Head {
             kind: String::new(),
             node: node.into_owned(),
             terms: Vec::new(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Otherwise repair would copy it without end.
+    #[test]
+    fn every_line_is_a_duplicate_of_itself() {
+        for line in [
+            r#"{"uuid":"a","created_at_ms":5,"ended_at_ms":9}"#,
+            r#"{"uuid":"a","created_at_ms":9,"ended_at_ms":5}"#,
+            r#"{"uuid":"a","created_at_ms":9}"#,
+            r#"{"kind":"event","id":"a","revision":3}"#,
+        ] {
+            let head = Head::read(line).unwrap();
+            assert!(head.mark >= head.known_from, "{line}");
         }
     }
 }
