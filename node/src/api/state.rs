@@ -28,7 +28,7 @@ use crate::store::documents::Documents;
 use crate::store::journal::Log;
 
 /// Shared by all handlers.
-pub(super) struct ApiState {
+pub(crate) struct ApiState {
     pub(super) host: Host,
     pub(super) cluster: Cluster,
     pub(super) calls: Calls,

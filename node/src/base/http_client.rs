@@ -31,6 +31,7 @@ pub(crate) type Response = hyper::Response<ResponseBody>;
 type InUse = Arc<oneshot::Sender<()>>;
 
 /// Sends one request on a connection of its own.
+#[cfg(any(test, feature = "console", feature = "s3", feature = "sinks"))]
 pub(crate) async fn send_once(stream: BoxStream, request: Request) -> io::Result<Response> {
     Connection::open(stream).await?.send(request).await
 }

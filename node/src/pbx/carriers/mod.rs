@@ -27,6 +27,7 @@ pub(crate) mod trunk;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+#[cfg(managed)]
 use fipple_model::Trunk;
 use tokio::sync::{Mutex, watch};
 

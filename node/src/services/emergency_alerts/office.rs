@@ -93,7 +93,7 @@ impl<'a> Office<'a> {
             name: Device::new(id, device).name().to_owned(),
             user_name: User::new("", &user).full_name(),
             location: locate(party, &number, did.emergency_address()),
-            zone: zone_of(&self.documents, &self.database, Device::new(id, device)).await?,
+            zone: zone_of(self.documents, &self.database, Device::new(id, device)).await?,
             contacts: did.alerted_emails().map(str::to_owned).collect(),
         })
     }

@@ -12,6 +12,7 @@ use crate::store::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX, database_
 pub(crate) const RETENTION: &str = "retention";
 
 /// The account's own field for its recordings. It overrides the period, and is not inherited.
+#[cfg(feature = "server")]
 pub(crate) const RECORDING_DAYS: &str = "recording_days";
 
 pub(crate) const FOREVER: u16 = 0;
