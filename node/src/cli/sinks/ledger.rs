@@ -150,7 +150,6 @@ struct Stamp {
 }
 
 #[cfg(test)]
-
 mod tests {
     use serde_json::json;
 

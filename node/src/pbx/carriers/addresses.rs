@@ -146,10 +146,8 @@ mod tests {
     #[test]
     fn calls_from_the_networks_of_a_carrier_are_its_calls() {
         let networks = |count: u32| {
-            (0..count).map(|number| Network {
-                address: IpAddr::from((0x0a00_0000 + number).to_be_bytes()),
-                bits: 32,
-            })
+            (0..count)
+                .map(|number| Network(IpAddr::from((0x0a00_0000 + number).to_be_bytes()).into()))
         };
         assert_eq!(extension("a", networks(0)), None);
         let text = extension("a", networks(2)).unwrap();

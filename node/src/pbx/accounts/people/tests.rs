@@ -269,7 +269,9 @@ async fn a_tenant_cannot_assign_itself_a_number_by_adding_a_person() {
     let tenant = by(lab.authenticate(&token).await.unwrap());
     let numbers @ [spare, _free] = ["+13125550200", "+13125550201"];
     let kind = kind("phone_numbers");
-    lab.create(&operator, &Rights::All, &id, kind, Some(spare), Map::new()).await.unwrap();
+    lab.create(&operator, &Rights::All, &id, kind, Some(spare), serde_json::Map::new())
+        .await
+        .unwrap();
     let person = json!({ "first_name": "Front", "last_name": "Desk", "numbers": numbers });
     let wanted = || serde_json::from_value(person.clone()).unwrap();
     let saved = lab.save_person(&tenant, &shop, None, wanted()).await.unwrap();
