@@ -121,8 +121,14 @@ fn an_upward_import_is_seen_however_it_is_written() {
 
 #[test]
 fn the_modules_of_a_layer_import_each_other_in_one_direction_only() {
-    // The API's folders only sort its files.
     let unit = |path: &Module| {
+        // The commands are one module: they share their arguments and output.
+        let is_apart =
+            |name: &String| ["demo", "keeper", "sinks", "terminal"].contains(&name.as_str());
+        if layer(&path[0]).0 == "cli" && !path.get(1).is_some_and(is_apart) {
+            return path[0].clone();
+        }
+        // The API's folders only sort its files.
         let is_sorted =
             path[0] == "api" && path.len() > 2 && Path::new("src/api").join(&path[1]).is_dir();
         path[..path.len().min(if is_sorted { 3 } else { 2 })].join("::")
@@ -130,8 +136,7 @@ fn the_modules_of_a_layer_import_each_other_in_one_direction_only() {
     let mut graph = BTreeMap::<_, BTreeSet<_>>::new();
     for (from, to) in imports() {
         let is_test = from.iter().any(|name| name.ends_with("tests") || name == "testing");
-        // Commands share their arguments and output freely.
-        if !is_test && layer(&from[0]).0 != "cli" && to.len() > 1 && unit(&from) != unit(&to) {
+        if !is_test && to.len() > 1 && unit(&from) != unit(&to) {
             graph.entry(unit(&from)).or_default().insert(unit(&to));
         }
     }
