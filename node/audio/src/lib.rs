@@ -3,12 +3,14 @@
 //! Towards the switch, a node is a callee: [`leg`] speaks [`sip`], [`sdp`] and [`rtp`]. Towards the
 //! program, it speaks the format of [`twilio`]. [`playout`] holds what the program has said, and
 //! [`replay`] is the memory of the relay, which repeats that when a node dies.
+//! [`resampling`] converts uploads.
 
 pub mod g711;
 pub mod leg;
 mod outage;
 pub mod playout;
 pub mod replay;
+pub mod resampling;
 pub mod rtp;
 pub mod sdp;
 pub mod sip;

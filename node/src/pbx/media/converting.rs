@@ -3,8 +3,7 @@
 
 use std::io::Cursor;
 
-use rubato::audioadapter_buffers::direct::InterleavedSlice;
-use rubato::{Fft, FixedSync, Resampler};
+use fipple_audio::resampling::Resampling;
 use symphonia::core::codecs::audio::AudioDecoderOptions;
 use symphonia::core::errors::Error;
 use symphonia::core::formats::probe::Hint;
@@ -19,9 +18,6 @@ const RATE: u32 = 16_000;
 
 /// The longest sound, in seconds.
 const LONGEST_S: usize = SOUND_MAX_BYTES / 2 / RATE as usize;
-
-/// The samples that are resampled at a time.
-const CHUNK_FRAMES: usize = 1_024;
 
 /// Converts a file.
 ///
@@ -60,15 +56,13 @@ pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
         let Ok(decoded) = decoder.decode(&packet) else { continue };
         let sound = match &mut sound {
             Some(sound) => sound,
-            None => sound.insert(Sound::new(decoded.spec().rate())?),
+            None => sound.insert(Resampling::new(decoded.spec().rate(), RATE, LONGEST_S)?),
         };
-        let channels = decoded.spec().channels().count().max(1);
         decoded.copy_to_vec_interleaved(&mut frames);
-        let mixed = frames.chunks_exact(channels);
-        sound.add(mixed.map(|frame| frame.iter().sum::<f32>() / channels as f32))?;
+        sound.add(&frames, decoded.spec().channels().count())?;
     }
-    let sound = sound.filter(|sound| sound.added > 0).ok_or("it contains no sound")?;
-    Ok(wav::pcm(RATE, sound.finish()?))
+    let samples = sound.map(Resampling::finish).transpose()?.filter(|samples| !samples.is_empty());
+    Ok(wav::pcm(RATE, samples.ok_or("it contains no sound")?.into_iter()))
 }
 
 /// The name of a format that people have, and that the node cannot decode.
@@ -87,64 +81,6 @@ fn foreign_format(file: &[u8]) -> Option<&'static str> {
     ];
     let mut found = formats.into_iter().filter(|(place, ..)| *place != 20 || begins(0, b"RIFF"));
     found.find(|(place, bytes, _)| begins(*place, bytes)).map(|(.., name)| name)
-}
-
-/// Sound that is resampled piece by piece: all of a long file at its own rate takes 180 MB.
-struct Sound {
-    rate: usize,
-    /// None if the rate stays.
-    resampler: Option<Fft<f32>>,
-    /// How many samples were added, and those that are not resampled yet.
-    added: usize,
-    pending: Vec<f32>,
-    samples: Vec<i16>,
-}
-
-impl Sound {
-    fn new(rate: u32) -> Result<Self, String> {
-        let new = || Fft::new(rate as usize, RATE as usize, CHUNK_FRAMES, 1, FixedSync::Both);
-        let resampler = (rate != RATE).then(new).transpose().map_err(|error| error.to_string())?;
-        let (pending, samples) = Default::default();
-        Ok(Self { rate: rate as usize, resampler, added: 0, pending, samples })
-    }
-
-    fn add(&mut self, samples: impl ExactSizeIterator<Item = f32>) -> Result<(), String> {
-        self.added += samples.len();
-        if self.added > LONGEST_S.saturating_mul(self.rate) {
-            return Err(format!("it is longer than {LONGEST_S} seconds"));
-        }
-        self.pending.extend(samples);
-        self.resample()
-    }
-
-    fn resample(&mut self) -> Result<(), String> {
-        let as_integer = |sample: f32| (sample * f32::from(i16::MAX)) as i16;
-        let Some(resampler) = &mut self.resampler else {
-            self.samples.extend(self.pending.drain(..).map(as_integer));
-            return Ok(());
-        };
-        let (length, mut done) = (resampler.input_frames_next(), 0);
-        for piece in self.pending.chunks_exact(length) {
-            let piece =
-                InterleavedSlice::new(piece, 1, length).map_err(|error| error.to_string())?;
-            let resampled = resampler.process(&piece, None).map_err(|error| error.to_string())?;
-            self.samples.extend(resampled.take_data().into_iter().map(as_integer));
-            done += length;
-        }
-        self.pending.drain(..done);
-        Ok(())
-    }
-
-    fn finish(mut self) -> Result<impl Iterator<Item = i16>, String> {
-        let length = (self.added as u64 * u64::from(RATE) / self.rate as u64) as usize;
-        let delay = self.resampler.as_ref().map_or(0, Resampler::output_delay);
-        // Silence pushes out what the resampler still holds.
-        while self.samples.len() < delay + length {
-            self.pending.extend([0.0; CHUNK_FRAMES]);
-            self.resample()?;
-        }
-        Ok(self.samples.into_iter().skip(delay).take(length))
-    }
 }
 
 #[cfg(test)]
