@@ -10,6 +10,7 @@ use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content, FILES_PER_COMMAND, LISTED_FILES};
 use super::{Records, cdr, faxes, steps};
+use crate::Error;
 use crate::net::Locked;
 use crate::pbx::media::Length;
 
@@ -20,7 +21,7 @@ const COLLECT_INTERVAL: Duration = Duration::from_secs(5);
 /// The pause while there are more files, which leaves the switch time for calls.
 const COLLECT_PAUSE: Duration = Duration::from_millis(50);
 
-/// How long a node waits after a failure. The files wait on the switch.
+/// How long a node waits after a failure of the switch. The files wait there.
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// How long the switch may take for one command: usually milliseconds.
@@ -36,13 +37,21 @@ pub(super) enum CollectionProblem {
     NotAttached,
     /// The switch writes no records, because it is not prepared for phones.
     NoFolder,
-    /// Something that the operator may have to fix.
+    /// This node cannot store the files.
+    Storage(String),
+    /// Something else that the operator may have to fix.
     Other(String),
 }
 
 impl From<String> for CollectionProblem {
     fn from(problem: String) -> Self {
         Self::Other(problem)
+    }
+}
+
+impl From<Error> for CollectionProblem {
+    fn from(error: Error) -> Self {
+        Self::Storage(error.to_string())
     }
 }
 
@@ -62,10 +71,15 @@ struct Trouble<'a> {
 }
 
 impl Trouble<'_> {
-    /// Returns whether the problem is a new one.
-    fn note(&self, problem: &str) -> bool {
-        let mut problems = self.records.inner.problems.locked();
-        problems.insert(self.switch.to_owned(), problem.to_owned()).as_deref() != Some(problem)
+    fn note(&self, problem: &str) {
+        let (switch, mut problems) = (self.switch, self.records.inner.problems.locked());
+        if problems.insert(switch.to_owned(), problem.to_owned()).as_deref() != Some(problem) {
+            tracing::warn!(
+                switch,
+                problem,
+                "cannot collect the call records; they wait on the switch"
+            );
+        }
     }
 
     fn clear(&self) {
@@ -103,14 +117,13 @@ impl Records {
                 }
                 Err(CollectionProblem::NotAttached) => COLLECT_INTERVAL,
                 Err(CollectionProblem::NoFolder) => RETRY_INTERVAL,
+                // Voicemail waits too, so it should arrive as soon as the disk has room again.
+                Err(CollectionProblem::Storage(problem)) => {
+                    trouble.note(&problem);
+                    COLLECT_INTERVAL
+                }
                 Err(CollectionProblem::Other(problem)) => {
-                    if trouble.note(&problem) {
-                        tracing::warn!(
-                            switch,
-                            problem,
-                            "cannot collect the call records; they wait on the switch"
-                        );
-                    }
+                    trouble.note(&problem);
                     RETRY_INTERVAL
                 }
             };
@@ -153,8 +166,7 @@ where
             sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
         }
         if !has_more && self.unfinished.is_empty() {
-            let settled = self.records.settle_lost(Some(self.switch)).await;
-            settled.map_err(|error| error.to_string())?;
+            self.records.settle_lost(Some(self.switch)).await?;
         }
         Ok(has_more)
     }
@@ -188,12 +200,12 @@ where
         if answered == 0 {
             return Err("the switch returned none of the files".to_owned().into());
         }
-        self.records.deliver(documents).await.map_err(|error| error.to_string())?;
+        self.records.deliver(documents).await?;
         // The files stay on the switch until programs have been told, so nothing is lost if this
         // node dies. A webhook must not delay the records.
-        self.records.keep(records.clone()).await.map_err(|error| error.to_string())?;
-        self.records.inner.log.append(&stories).await.map_err(|error| error.to_string())?;
-        self.records.announce(&records).await.map_err(|error| error.to_string())?;
+        self.records.keep(records.clone()).await?;
+        self.records.inner.log.append(&stories).await?;
+        self.records.announce(&records).await?;
         if !stored.is_empty() {
             let answer = self.command(script::delete(&stored)).await?;
             if let Some(problem) = script::lines(&answer)?.next() {
