@@ -1,6 +1,7 @@
 //! The rules of prepaid credit.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 use std::time::Duration;
 
 use fipple::Node;
@@ -9,7 +10,7 @@ use fipple_emulator::{Switch, Time};
 
 use super::TICK;
 use super::bank::{Bank, millionths};
-use super::losses::{self, Loss, STEP, is_calm};
+use super::losses::{self, Loss, STEP, is_out_of_reach};
 use super::pots::{FILE, Pot};
 use super::shop::{DATABASE, Price};
 use crate::cases;
@@ -95,8 +96,8 @@ pub(super) struct Audit {
     allowance: u64,
     disks: Vec<Disk>,
     legs: BTreeMap<String, Leg>,
-    /// The free money in all pots that are running, lately.
-    free: VecDeque<(Time, u64)>,
+    /// The free money of each switch that is running, lately.
+    free: VecDeque<(Time, Vec<(usize, u64)>)>,
     /// Calls that ended for lack of money, and were judged.
     judged: Vec<String>,
     has_dialled: bool,
@@ -178,7 +179,8 @@ impl Audit {
         let now = world.now();
         let running = (0..self.disks.len()).filter_map(|at| Some((at, world.switch(at)?)));
         let running: Vec<_> = running.collect();
-        self.free.push_back((now, running.iter().map(|(at, _)| self.disks[*at].pot.free()).sum()));
+        let free = running.iter().map(|(at, _)| (*at, self.disks[*at].pot.free()));
+        self.free.push_back((now, free.collect()));
         self.free.retain(|(at, _)| *at + 2 * RUNNING_CALL_LOOKS > now);
         for leg in self.legs.values_mut().filter(|leg| now < leg.seen + 2 * TICK) {
             leg.is_down |= world.switch(leg.switch).is_none();
@@ -271,17 +273,22 @@ impl Audit {
         self.judged.push(call.uuid.to_string());
         let ago = switch.now().micros_since(at);
         let window = Time(now.0.saturating_sub(ago + looks.as_micros() as u64))..Time(now.0 - ago);
-        let free = self.free.iter().filter(|(at, _)| window.contains(at)).map(|(_, free)| *free);
-        let least = free.min().unwrap_or(0);
-        // The money can be on any switch, and any two nodes can be needed to move it.
-        let excuse = (!is_calm(&self.faults, &window)).then_some("any fault");
-        check_unless(excuse, least < need, REFUSED, || {
-            format!(
-                "call {} on {} needs {need}, and {least} was free",
-                call.uuid,
-                Place::Switch(number)
-            )
+        let reaches = |pot| !is_out_of_reach(&self.faults, &window, pot, number);
+        let in_reach = self.least_free(&window, reaches);
+        let excuse = (in_reach < need).then_some("money out of reach");
+        check_unless(excuse, self.least_free(&window, |_| true) < need, REFUSED, || {
+            let (uuid, place) = (&call.uuid, Place::Switch(number));
+            format!("call {uuid} on {place} needs {need}, and {in_reach} was within reach")
         })
+    }
+
+    /// The least that some switches had free together, at any moment of this time.
+    fn least_free(&self, time: &Range<Time>, counts: impl Fn(usize) -> bool) -> u64 {
+        let sum = |pots: &[(usize, u64)]| {
+            pots.iter().filter(|(switch, _)| counts(*switch)).map(|(_, free)| free).sum()
+        };
+        let moments = self.free.iter().filter(|(at, _)| time.contains(at));
+        moments.map(|(_, pots)| sum(pots)).min().unwrap_or(0)
     }
 
     /// Checks the rules for the end of a run.

@@ -35,11 +35,22 @@ fn span(timed: &TimedFault) -> Range<u64> {
     timed.at_ms..timed.at_ms + timed.for_ms + SETTLED_MS
 }
 
-/// Whether the cluster is undisturbed for the whole of this time.
-pub(super) fn is_calm(faults: &[TimedFault], time: &Range<Time>) -> bool {
-    let apart =
-        |span: Range<u64>| span.end * 1_000 < time.start.0 || span.start * 1_000 > time.end.0;
-    faults.iter().map(span).all(apart)
+/// Whether a fault in this time can keep the money in one switch's pot from a call on a switch.
+pub(super) fn is_out_of_reach(
+    faults: &[TimedFault],
+    time: &Range<Time>,
+    pot: usize,
+    call: usize,
+) -> bool {
+    let overlaps =
+        |span: Range<u64>| span.end * 1_000 >= time.start.0 && span.start * 1_000 <= time.end.0;
+    let faults = faults.iter().filter(|timed| overlaps(span(timed)));
+    faults.flat_map(|timed| timed.fault.places()).any(|place| match place {
+        Place::Switch(switch) => switch == pot || switch == call,
+        // A switch spends its own pot alone. Any two nodes can be needed to move money.
+        Place::Node(_) => pot != call,
+        Place::Client => false,
+    })
 }
 
 /// The losses of a scenario.
@@ -87,5 +98,22 @@ impl Loss {
             after.holds.keys().map(|leg| talks(after, leg).saturating_sub(talks(before, leg)));
         let gone = |pot: &Pot| pot.given + pot.withdrawn;
         legs.sum::<u64>() + if self.is_alone { 0 } else { gone(after).saturating_sub(gone(before)) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_hides_only_the_money_whose_way_it_blocks() {
+        let hidden = |place, at_ms| {
+            let faults = [TimedFault { at_ms, for_ms: 1_000, fault: Fault::Pause { place } }];
+            [0, 1, 2].map(|pot| is_out_of_reach(&faults, &(Time(0)..Time(3_000_000)), pot, 0))
+        };
+        assert_eq!(hidden(Place::Node(0), 2_000), [false, true, true]);
+        assert_eq!(hidden(Place::Switch(1), 2_000), [false, true, false]);
+        assert_eq!(hidden(Place::Switch(0), 2_000), [true; 3]);
+        assert_eq!(hidden(Place::Switch(0), 4_000), [false; 3]);
     }
 }
