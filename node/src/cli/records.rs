@@ -361,8 +361,8 @@ impl Printer {
 
 /// Somebody's number, and the name if it says more.
 fn person(number: &str, name: &str) -> String {
-    let (number, name) = (cell(number), cell(name));
-    if name == number { number } else { format!("{number} {name}") }
+    let number = cell(number);
+    if name.is_empty() || name == number { number } else { format!("{number} {name}") }
 }
 
 fn table_of(records: &[Value], timezone: &str) -> Result<String, Error> {
@@ -413,6 +413,12 @@ mod tests {
         assert_eq!(line.matches(',').count(), COLUMNS.len() - 1);
         let table = table_of(&[record], "UTC").unwrap();
         assert!(table.starts_with("ENDED ") && table.lines().count() == 2, "{table}");
+    }
+
+    #[test]
+    fn a_name_follows_the_number_only_if_it_says_more() {
+        assert_eq!(["", "100", "Ann"].map(|name| person("100", name)), ["100", "100", "100 Ann"]);
+        assert_eq!(person("", ""), "-");
     }
 
     #[test]
