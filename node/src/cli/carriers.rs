@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::client::{Client, segment};
+use super::listings::all_switches;
 use super::lookup::{ListedAccount, find_account, list_accounts, quoted};
 use super::output::{print, print_json};
 use super::table::{Table, cell, or_dash};
@@ -354,7 +355,7 @@ fn document_path(account: &str, document: &str) -> String {
 /// Asks all attached switches for their gateways.
 async fn switches(client: &Client) -> Result<Switches, Error> {
     let mut switches = Switches::new();
-    let all: Vec<Switch> = read(&client.get("/v2/cluster/switches").await?)?;
+    let all = all_switches(client).await?;
     for Switch { name, .. } in all.iter().filter(|it| it.attached_to.is_some() && !it.is_foreign) {
         let path = format!("/v2/cluster/switches/{}/api", segment(name));
         let ask = async |command: String| {

@@ -108,9 +108,7 @@ impl ManagedSwitch {
         let names = ["emergency_gateway", "second_emergency_gateway"];
         names.into_iter().filter_map(|name| self.settings[name].as_str())
     }
-}
 
-impl ManagedSwitch {
     /// Whether it is known to run without a critical problem.
     pub fn is_working(&self) -> bool {
         self.status.as_ref().is_some_and(|status| {
