@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_callflow::engine::Account;
-use fipple_callflow::number::{country_of, normalized};
+use fipple_callflow::number::normalized;
 
 use super::Router;
 use crate::Error;
 use crate::control::calls::AccountCall;
 use crate::pbx::accounts::Rejection;
 use crate::pbx::carriers::Network;
+use crate::pbx::emergency_numbers;
 use crate::pbx::records::{Ended, Numbers, Record};
 use crate::pbx::webhook_events::Announcement;
 use crate::store::documents::{ACCOUNT_DATABASE, database_of};
@@ -118,7 +119,7 @@ impl Router {
         Ok(Account {
             id: id.to_owned(),
             realm: view.realm().to_owned(),
-            country: country_of(view.place()),
+            country: emergency_numbers::country(&fields),
             timezone: view.settings().timezone().unwrap_or_default().to_owned(),
             allowed: view.allowed_classes().map(str::to_owned).collect(),
             fields,
