@@ -56,7 +56,8 @@ impl Announcer {
 
 /// The request about some records of one customer.
 fn batch(customer: Account<'_>, limits: Limits<'_>, records: &[&Record]) -> Value {
-    let country = country_of(customer.place());
+    let mut countries = [customer.place(), customer.timezone()].into_iter().map(country_of);
+    let country = countries.find(|country| !country.is_empty()).unwrap_or_default();
     let uuids: String = records.iter().map(|record| record.uuid.as_str()).collect();
     let records = records.iter().map(|record| {
         let (from, to) = (normalized(&record.caller_id_number, &country), &record.rated_number);
@@ -111,4 +112,17 @@ pub(super) fn sample(now_ms: u64) -> Value {
     let account = [("name", "Office"), ("country", "US")];
     let account = account.into_iter().map(|(name, value)| (name.to_owned(), value.into()));
     batch(Account::new("", &account.collect()), Limits::default(), &[&record])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_time_zone_replaces_an_unknown_country() {
+        let account = json!({ "country": "USA", "timezone": "America/Chicago" });
+        let request =
+            batch(Account::new("a", account.as_object().unwrap()), Limits::default(), &[]);
+        assert_eq!(request["account"]["country"], "US");
+    }
 }
