@@ -17,6 +17,7 @@ view! {
         loops: u64 = "loop_count" or 1;
         /// The keys that stop it; any key if unset.
         terminators: Option<List<'a, &'a str>> = "terminators";
+        written_terminators: Option<&'a serde_json::Value> = "terminators";
     }
 }
 
@@ -62,9 +63,9 @@ impl Module for Play {
 /// Plays a sound as the settings of a step say, and remembers `played`.
 pub(super) fn play(data: &Fields, file: String) -> Move {
     let terminators = Settings(data).terminators();
-    let keys: String = terminators.clone().unwrap_or_default().filter(|key| is_key(key)).collect();
+    let keys: String = terminators.unwrap_or_default().filter(|key| is_key(key)).collect();
     let keys = match keys.as_str() {
-        "" if terminators.is_some() => "none",
+        "" if Settings(data).written_terminators().is_some() => "none",
         "" => "any",
         keys => keys,
     };
@@ -79,4 +80,17 @@ pub(super) fn play(data: &Fields, file: String) -> Move {
 /// Whether this is one key of a phone.
 pub(super) fn is_key(key: &str) -> bool {
     key.len() == 1 && key.bytes().all(|byte| byte.is_ascii_digit() || b"*#".contains(&byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::play;
+
+    #[test]
+    fn malformed_terminators_let_no_digit_stop_playback() {
+        let played = |data: Value| play(data.as_object().unwrap(), "notice.wav".to_owned());
+        assert_eq!(played(json!({ "terminators": "none" })), played(json!({ "terminators": [] })));
+    }
 }
