@@ -152,14 +152,11 @@ impl Failover {
     /// None if the account is no longer prepaid.
     async fn prepaid(&self, id: String) -> Result<Option<Prepaid>, Error> {
         let database = database_of(&id);
-        let read = async |id: &str| {
-            let entry = self.notices.documents.get(&database, id).await.ok().flatten();
-            entry.map(|entry| entry.fields()).unwrap_or_default()
-        };
-        if !Limits(&read(Limits::ID).await).is_prepaid() {
+        if !Limits(&self.notices.document(&database, Limits::ID).await).is_prepaid() {
             return Ok(None);
         }
-        let name = Account::new(&id, &read(&id).await).name().to_owned();
+        let account = self.notices.document(&database, &id).await;
+        let name = Account::new(&id, &account).name().to_owned();
         let free = self.credit.balance(&id).await?.free_by_switch();
         Ok(Some(Prepaid { account: if name.is_empty() { id } else { name }, free }))
     }
