@@ -132,6 +132,8 @@ view! {
     pub struct FraudAlarm {
         /// None if the alarm only warns, or has been cleared.
         stops: Option<Stop> = "stops";
+        /// The same as it is stored: a later release may know more words.
+        written_stops: Option<String> = "stops";
         /// What has raised it.
         reason: Option<&'a str> = "reason";
         /// When, in Unix milliseconds.

@@ -45,4 +45,11 @@ mod tests {
         let fraud = Limits::of(&limits).fraud().unwrap();
         assert_eq!((fraud.calls(), fraud.calls_abroad(), fraud.stops_calls()), (50, 2, true));
     }
+
+    #[test]
+    fn an_alarm_keeps_an_unknown_stop() {
+        let stops = |word: Option<&str>| FraudAlarm::of(&json!({ "stops": word })).written_stops();
+        assert_eq!(stops(Some("mobile")).as_deref(), Some("mobile"));
+        assert_eq!(stops(None), None);
+    }
 }

@@ -32,7 +32,7 @@ async fn alarm(request: &AccountRequest) -> Result<FraudAlarm, Failure> {
     Ok(FraudAlarm {
         is_raised: alarm.reason().is_some(),
         reason: alarm.reason().map(str::to_owned),
-        stops: alarm.stops().map(|calls| calls.word().to_owned()),
+        stops: alarm.written_stops(),
         since_ms: alarm.since_ms(),
     })
 }
