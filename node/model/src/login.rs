@@ -34,9 +34,9 @@ view! {
 }
 
 impl<'a> Principal<'a> {
-    /// Whether it is enabled. A malformed flag keeps phones in service, but refuses logins.
+    /// Whether it is enabled. A blank or malformed flag keeps phones working, but refuses logins.
     pub fn allows_logins(self) -> bool {
-        at(self.0, "enabled").is_none_or(|flag| bool::read(flag) == Some(true))
+        self.0.get("enabled").is_none_or(|flag| bool::read(flag) == Some(true))
     }
 
     /// The fingerprints by which a login finds it.

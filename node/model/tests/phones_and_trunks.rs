@@ -98,6 +98,7 @@ fn a_price_written_as_text_is_not_free() {
 fn a_malformed_enabled_flag_refuses_logins() {
     let allows = |flag: Value| Principal::of(&json!({ "enabled": flag })).allows_logins();
     assert!(Principal(no_fields()).allows_logins());
-    assert_eq!([json!(true), json!("true"), json!(null)].map(allows), [true; 3]);
+    assert_eq!([json!(true), json!("true")].map(allows), [true; 2]);
+    assert_eq!([json!(null), json!("")].map(allows), [false; 2]);
     assert_eq!([json!(false), json!("false"), json!("no"), json!(0)].map(allows), [false; 4]);
 }
