@@ -58,6 +58,11 @@ impl Step<'_> {
         !self.0.contains_key("module")
     }
 
+    /// Whether it has no branches, not even malformed ones.
+    pub fn is_last(self) -> bool {
+        self.children().keys().next().is_none()
+    }
+
     /// Whether it sends the dialed number to a trunk.
     pub fn dials_outside(self) -> bool {
         Self::is_trunk_module(self.module()) && self.data().fixed_number().is_none()

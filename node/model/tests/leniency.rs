@@ -1,6 +1,8 @@
 //! A malformed field reads as unset, and affects no other field.
 
-use fipple_model::{Account, Callflow, Cycle, Document, Group, Limits, Mailbox, Queue, TimeRule};
+use fipple_model::{
+    Account, Callflow, Cycle, Document, Group, Limits, Mailbox, Queue, Step, TimeRule,
+};
 use serde_json::json;
 
 #[test]
@@ -45,4 +47,10 @@ fn blank_fields_fall_back() {
     let mailbox = Mailbox::new("", mailbox.as_object().unwrap());
     assert_eq!(mailbox.timezone(account.timezone()), "Europe/Vienna");
     assert_eq!(Document::of(&json!({ "name": "", "last_name": "Lee" })).display_name(), "Lee");
+}
+
+#[test]
+fn a_step_with_a_malformed_branch_is_not_the_last() {
+    assert!(Step::of(&json!({ "children": {} })).is_last());
+    assert!(!Step::of(&json!({ "children": { "_": "voicemail" } })).is_last());
 }

@@ -299,7 +299,7 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
         if !json!(step.0).to_string().contains(id) {
             continue;
         }
-        if step.module() == "device" && step.children().next().is_none() {
+        if step.module() == "device" && step.is_last() {
             delete("callflows", listed.id()).await?;
             let numbers = callflow.numbers();
             lines.extend(numbers.map(|number| format!("{number} rings nobody")));
