@@ -38,11 +38,6 @@ impl<'a> Account<'a> {
     pub fn timezone(self) -> &'a str {
         self.settings().timezone().unwrap_or("UTC")
     }
-
-    /// What determines its numbering plan: its country, or else its time zone. May be empty.
-    pub fn place(self) -> &'a str {
-        self.country().or_else(|| self.settings().timezone()).unwrap_or_default()
-    }
 }
 
 view! {
@@ -51,7 +46,7 @@ view! {
         name: &'a str = "name";
         /// Its phones' SIP realm.
         realm: &'a str = "realm";
-        /// Its country, if it names one: see [`place`](Self::place).
+        /// Its country as written. `fipple_callflow::number::account_country` has the rule.
         country: Option<&'a str> = "country";
         /// The IDs of the accounts above it, from the top.
         ancestors: List<'a, &'a str> = "pvt_tree";

@@ -42,7 +42,7 @@ fn malformed_items_are_skipped() {
 fn blank_fields_fall_back() {
     let account = json!({ "country": "", "timezone": "Europe/Vienna" });
     let account = Account::new("", account.as_object().unwrap());
-    assert_eq!(account.place(), "Europe/Vienna");
+    assert_eq!(account.country(), None);
     let mailbox = json!({ "timezone": "inherit" });
     let mailbox = Mailbox::new("", mailbox.as_object().unwrap());
     assert_eq!(mailbox.timezone(account.timezone()), "Europe/Vienna");

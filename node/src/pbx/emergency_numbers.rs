@@ -1,12 +1,9 @@
 //! Emergency numbers. No new extension may have one: callers would reach the wrong party.
 
-pub(crate) use fipple_callflow::number::is_emergency;
-use fipple_callflow::number::{
-    ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, country_of, emergency_meant,
-};
+use fipple_callflow::number::{ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, emergency_meant};
+pub(crate) use fipple_callflow::number::{account_country as country, is_emergency};
 use fipple_callflow::policy::Ranges;
-use fipple_model::{Account, Callflow, Trunk};
-use serde_json::{Map, Value};
+use fipple_model::{Callflow, Trunk};
 
 use crate::Error;
 use crate::store::documents::{Documents, TYPE_INDEX, database_of};
@@ -17,12 +14,6 @@ pub(crate) const EVERYWHERE: [&str; 6] = {
     let (plain, prefixed) = (ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY);
     [plain[0], plain[1], plain[2], plain[3], prefixed[0], prefixed[1]]
 };
-
-/// The country of an account, such as `US`; empty if neither its country nor its time zone tells.
-pub(crate) fn country(account: &Map<String, Value>) -> String {
-    let account = Account::new("", account);
-    account.country().map_or_else(|| country_of(account.place()), str::to_owned)
-}
 
 /// Whether this is an emergency number, or an alias such as 0110, which an extension may have.
 pub(crate) fn may_be_emergency(number: &str, country: &str) -> bool {
@@ -94,10 +85,13 @@ mod tests {
 
     #[test]
     fn the_time_zone_tells_the_country_of_an_account_that_names_none() {
-        let country = |account: Value| country(account.as_object().unwrap());
+        let country = |account: serde_json::Value| country(account.as_object().unwrap());
         assert_eq!(country(serde_json::json!({ "timezone": "Europe/Berlin" })), "DE");
         let account = serde_json::json!({ "country": "AT", "timezone": "Europe/Berlin" });
         assert_eq!(country(account), "AT");
+        let account = serde_json::json!({ "country": "USA", "timezone": "America/Chicago" });
+        assert_eq!(country(account), "US");
+        assert_eq!(country(serde_json::json!({ "country": "USA" })), "");
         assert_eq!(country(serde_json::json!({})), "");
     }
 }

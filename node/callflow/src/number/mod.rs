@@ -95,6 +95,14 @@ pub fn calling_code(home: &str) -> &'static str {
     country(home).code
 }
 
+/// An account's country, such as `US`: its `country` if that is known, or else its time zone's.
+/// Empty if neither tells.
+pub fn account_country(account: &fipple_model::Fields) -> String {
+    let account = fipple_model::Account::new("", account);
+    let named = account.country().map(country_of).filter(|name| !name.is_empty());
+    named.unwrap_or_else(|| country_of(account.timezone()))
+}
+
 /// The country of a time zone, such as `US` for `America/Chicago`: not every account names its
 /// country. The name of a country stays as it is.
 pub fn country_of(timezone: &str) -> String {

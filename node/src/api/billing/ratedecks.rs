@@ -2,8 +2,8 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::number::{country_of, normalized};
-use fipple_model::{Account, Document, Summary};
+use fipple_callflow::number::{account_country, normalized};
+use fipple_model::{Document, Summary};
 use fipple_rates::import::{Options, Preview, read_iso_time};
 use fipple_rest::account::{RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, Tariff};
 use serde_json::Map;
@@ -177,7 +177,7 @@ async fn price(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("ratedecks")?));
     state.accounts.read(request.rights()?, place).await?;
     let account = state.accounts.stored(&Rights::All, Place::of_account(place.account)).await?;
-    let country = country_of(Account::new(place.account, &account).place());
+    let country = account_country(&account);
     let number = normalized(request.path.get(5).map_or("", String::as_str), &country);
     let Found::Tariff(tariff) = state.rates.listed(place.account, place.id, &number).await? else {
         return Err(Rejection::Unknown(format!("price for {number} in this list")).into());

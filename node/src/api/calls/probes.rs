@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::number::{country_of, normalized};
+use fipple_callflow::number::{account_country, normalized};
 use fipple_crdt::{Edit, Write};
-use fipple_model::Account;
 use fipple_rest::account::{self as rest, ProbeListing};
 use serde_json::{Map, Value, json};
 
@@ -167,7 +166,7 @@ async fn checked(request: &AccountRequest, mut probe: Probe) -> Result<Probe, Fa
     if !account.is_empty() {
         let own = state.documents.get(&database_of(account), account).await?;
         let own = own.map(|entry| entry.fields()).unwrap_or_default();
-        probe.to = normalized(&probe.to, &country_of(Account::new(account, &own).place()));
+        probe.to = normalized(&probe.to, &account_country(&own));
     }
     state.notices.probes.check(account, &probe).await?.map_or(Ok(probe), |why| Err(refused(why)))
 }

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::number::country_of;
-use fipple_model::Account;
+use fipple_callflow::number::account_country;
 use fipple_rest::account::ErasurePreview;
 use serde::Deserialize;
 
@@ -133,7 +132,7 @@ async fn country(state: &ApiState, account: &str) -> Result<String, Failure> {
         return Err(invalid("account_id", "must not be empty"));
     }
     if let Some(entry) = state.documents.get(&database, account).await? {
-        return Ok(country_of(Account::new(account, &entry.fields()).place()));
+        return Ok(account_country(&entry.fields()));
     }
     let search = Search { limit: 1, ..Search::all(Some(account.to_owned())) };
     let is_known = !state.documents.changes(&database, 0, 1).await?.is_empty()

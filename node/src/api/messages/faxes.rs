@@ -3,7 +3,7 @@
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::number::{country_of, normalized};
+use fipple_callflow::number::{account_country, normalized};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Document, Fax, FaxStatus, Fields};
 use serde_json::{Value, json};
@@ -148,7 +148,7 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
             .parameter(name)
             .map(|it| it.strip_prefix(' ').map_or(it.into(), |it| format!("+{it}")));
         let given = given.filter(|it| !it.is_empty());
-        let number = normalized(given.as_deref().unwrap_or(usual), &country_of(own.place()));
+        let number = normalized(given.as_deref().unwrap_or(usual), &account_country(own.fields));
         let digits = number.strip_prefix('+').filter(|digits| (7..=15).contains(&digits.len()));
         let is_public =
             digits.is_some_and(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()));

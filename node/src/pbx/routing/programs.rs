@@ -108,7 +108,7 @@ impl Router {
         number: &str,
         is_trusted: bool,
     ) -> Result<Option<Selected>, Error> {
-        let place = if account.country.is_empty() { &account.timezone } else { &account.country };
+        let place = &account.country;
         let read = async { Ok((place.clone(), self.routing(&account.id, place).await?)) };
         let (read_for, routing) = self.routings.get(&self.documents, &account.id, read).await?;
         // A call that began before the account moved to another country still has the old one.

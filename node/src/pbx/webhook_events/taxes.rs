@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_callflow::number::{Class, country_code, country_of, normalized};
+use fipple_callflow::number::{Class, account_country, country_code, normalized};
 use fipple_model::{Account, Address, Fields, Limits, TaxBatch};
 use fipple_rates::Money;
 use serde_json::{Value, json};
@@ -56,8 +56,7 @@ impl Announcer {
 
 /// The request about some records of one customer.
 fn batch(customer: Account<'_>, limits: Limits<'_>, records: &[&Record]) -> Value {
-    let mut countries = [customer.place(), customer.timezone()].into_iter().map(country_of);
-    let country = countries.find(|country| !country.is_empty()).unwrap_or_default();
+    let country = account_country(customer.fields);
     let uuids: String = records.iter().map(|record| record.uuid.as_str()).collect();
     let records = records.iter().map(|record| {
         let (from, to) = (normalized(&record.caller_id_number, &country), &record.rated_number);

@@ -1,8 +1,8 @@
 //! Decides where a new message goes, and whether it may.
 
-use fipple_callflow::number::{Dialed, country_of, normalized, read};
+use fipple_callflow::number::{Dialed, account_country, normalized, read};
 use fipple_callflow::policy::{Chain, Reason, check};
-use fipple_model::{Account, Device, Fields, Limits, Party, User};
+use fipple_model::{Device, Fields, Limits, Party, User};
 
 use super::message::{Direction, SENT_OUT, State};
 use super::{Message, Sms, alphabet};
@@ -73,13 +73,8 @@ impl Sender {
     }
 
     fn country(&self) -> String {
-        country_in(&self.0[2])
+        account_country(&self.0[2])
     }
-}
-
-/// How people dial in an account.
-pub(super) fn country_in(account: &Fields) -> String {
-    country_of(Account::new("", account).place())
 }
 
 impl Sms {

@@ -1,8 +1,7 @@
 //! Takes what an SMSC delivers. The SMSC gets its answer when two nodes have the message.
 
-use fipple_callflow::number::normalized;
+use fipple_callflow::number::{account_country, normalized};
 
-use super::accepting::country_in;
 use super::carriers::Carrier;
 use super::dispatching::{Dispatcher, Key, key_of};
 use super::message::{Direction, Pieces, State};
@@ -57,7 +56,7 @@ impl Dispatcher<'_> {
         carrier: &Carrier,
         to: &str,
     ) -> Result<Option<(String, String)>, Error> {
-        let country = country_in(&self.sms.fields(&carrier.account, &carrier.account).await?);
+        let country = account_country(&self.sms.fields(&carrier.account, &carrier.account).await?);
         for number in [format!("+{}", to.trim_start_matches('+')), normalized(to, &country)] {
             if let Some(account) = self.sms.holder_of(&number, &carrier.account).await?
                 && self.sms.rates.line_of(&account).await?.contains(&carrier.account)
