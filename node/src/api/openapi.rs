@@ -222,6 +222,7 @@ fn success(content: Content) -> Option<Value> {
     let of = |schema| reference("schemas", schema);
     let (envelope, data) = match content {
         Content::Data(schema) => ("Success", of(schema)),
+        Content::DataOrUnset(schema) => ("Success", json!({ "anyOf": [of(schema), of("Unset")] })),
         Content::List(schema) => ("Success", json!({ "type": "array", "items": of(schema) })),
         Content::ListWithGaps(schema) => {
             ("Listing", json!({ "type": "array", "items": of(schema) }))
@@ -308,5 +309,13 @@ mod tests {
         assert_eq!(example("ChannelCommand"), of_command);
         let of_originate: Value = serde_json::from_str(OriginateCommand::EXAMPLE).unwrap();
         assert_eq!(example("Originate"), of_originate);
+    }
+
+    #[test]
+    fn branding_may_be_unset_only_when_it_is_read() {
+        let document = document();
+        let path = &document["paths"]["/v2/accounts/{account_id}/whitelabel"];
+        let may_be_unset = |method: &str| path[method].to_string().contains("schemas/Unset");
+        assert_eq!(["get", "post"].map(may_be_unset), [true, false]);
     }
 }

@@ -8,7 +8,7 @@ use super::request::AccountRequest;
 use crate::api::crossbar;
 use crate::api::http::outcome::Failure;
 use crate::api::http::route::Access::AccountUser;
-use crate::api::http::route::Content::{Data, List};
+use crate::api::http::route::Content::{Data, DataOrUnset, List};
 use crate::api::http::route::{LIST, Route, account_route};
 use crate::pbx::accounts::types::{Naming, RECORDING, TYPES, Type};
 
@@ -33,8 +33,10 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
     if kind.name == RECORDING {
         list = list.describe("Newest first. The parameter `text` finds part of a name or number.");
     }
+    let may_lack_fields =
+        matches!(kind.naming, Naming::Single(_)) && kind.fields.iter().any(|it| it.is_required);
     let read = kind_route(kind, Method::GET, place, handlers::read, format!("Get {one}"))
-        .returns(Data(schema));
+        .returns(if may_lack_fields { DataOrUnset(schema) } else { Data(schema) });
     let replace =
         kind_route(kind, Method::POST, place, handlers::replace, format!("Replace {one}"))
             .takes(schema)

@@ -67,6 +67,8 @@ pub(crate) type AccountHandler =
 pub(crate) enum Content {
     /// JSON with this schema in `data`.
     Data(&'static str),
+    /// The same, or only an `id` if the document does not exist yet.
+    DataOrUnset(&'static str),
     /// JSON with a list of these in `data`.
     List(&'static str),
     /// The same, but entries may be missing if a node does not answer.
