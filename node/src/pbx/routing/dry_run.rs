@@ -21,6 +21,9 @@ const PASSING: [&str; 6] = ["answer", "eval", "mkdir", "playback", "sched_hangup
 /// The modules whose script returns at once.
 const PASSING_MODULES: [&str; 2] = ["listen", "record_call"];
 
+/// The modules that call phones.
+const RINGING_MODULES: [&str; 5] = ["device", "intercom", "page_group", "ring_group", "user"];
+
 /// A call that is not placed.
 #[derive(Clone, Copy)]
 pub(crate) struct Trial<'a> {
@@ -165,6 +168,11 @@ impl DryRun {
         Step::is_trunk_module(&self.module)
     }
 
+    /// Whether the call ends at a step that finds no phone to ring.
+    pub(crate) fn rings_nobody(&self) -> bool {
+        self.end == End::HangsUp && RINGING_MODULES.contains(&&*self.module)
+    }
+
     /// Whether the last verdict is about the dialed number, which the policy may have respelled.
     pub(crate) fn dials_own_number(&self) -> bool {
         self.is_at_trunk() && !self.has_fixed_number
@@ -180,4 +188,17 @@ fn payers(facts: &Facts) -> Vec<String> {
     let lists = tariffs.flat_map(|(_, found)| found).map(|(_, fields)| Quote(fields).payers());
     let payers = lists.flat_map(|list| list.split('+'));
     payers.filter_map(|payer| Some(payer.split_once('/')?.0.to_owned())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nobody_rings_if_a_step_for_phones_hangs_up() {
+        let run = |module: &str, end| DryRun { module: module.into(), end, ..DryRun::default() };
+        assert!(run("user", End::HangsUp).rings_nobody());
+        assert!(!run("user", End::Waits).rings_nobody());
+        assert!(!run("do_not_disturb", End::HangsUp).rings_nobody());
+    }
 }

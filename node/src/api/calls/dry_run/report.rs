@@ -46,6 +46,10 @@ pub(super) async fn report(
     if refusal.is_none() && device.is_none() && dialed.starts_with('+') {
         refusal = of_inbound(state, account, &dialed).await;
     }
+    if refusal.is_none() && run.rings_nobody() {
+        let message = "nobody rings: the phones are on DND, disabled, missing or making this call";
+        refusal = Some(RouteRefusal::new("nobody_rings", message));
+    }
     for refusal in
         legs.iter_mut().map(|leg| &mut leg.refusal).chain([&mut refusal]).collect::<Vec<_>>()
     {
