@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
-use fipple_model::{Device, Summary, is_enabled};
+use fipple_model::{Device, Party, Summary, is_enabled};
 use fipple_rest::account::{DeviceStatus, Phone, PhoneListing, RefusedLogin};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::Deserialize;
@@ -40,6 +40,9 @@ const PAGE_ACCOUNTS: usize = 2_000;
 
 /// How many accounts are read at a time. This leaves the disk and the switches room for calls.
 const ACCOUNTS_AT_ONCE: usize = 16;
+
+/// The reason if the device, its current user or the account is disabled.
+const DISABLED: &str = "disabled";
 
 /// Why a phone is not registered.
 #[derive(Clone, Copy)]
@@ -129,7 +132,6 @@ impl Registrations {
             let last = notes.iter().filter_map(|notes| notes.get(id)).max_by_key(|note| note.at_ms);
             let switch = Device::new(id, device).last_switch().map(str::to_owned);
             let reason = match (&switch, last) {
-                _ if !is_enabled(device) => "disabled",
                 (Some(switch), _) if !self.answered.contains(switch) => "switch_unreachable",
                 (_, Some(note)) => note.reason.word(),
                 (_, None) => "never_registered",
@@ -140,17 +142,29 @@ impl Registrations {
         };
         let mut states: Vec<_> = devices.iter().map(state_of).collect();
         let database = database_of(account);
+        let account = state.notices.document(&database, account).await;
         for (phone, device) in states.iter_mut().zip(devices.values()) {
             let lost = state.documents.lost_values(&database, &phone.device_id).await;
-            if is_enabled(device)
-                && lost.iter().flatten().any(|(index, _)| *index == "sip_username")
-            {
-                phone.registered = false;
-                phone.reason = Some("username_conflict".to_owned());
-                phone.since_ms = Some(None);
-            }
+            let has_conflict = lost.iter().flatten().any(|(index, _)| *index == "sip_username");
+            let user = match Device::new("", device).user_id() {
+                Some(user) => Some(state.notices.document(&database, user).await),
+                None => None,
+            };
+            overrule(phone, Party::of(device, user.as_ref(), &account), has_conflict);
         }
         states
+    }
+}
+
+/// Replaces what the switches have seen with a cause that only the documents show.
+fn overrule(phone: &mut DeviceStatus, party: Party<'_>, has_conflict: bool) {
+    if !party.is_enabled() {
+        // A suspended account's phone stays registered for an emergency callback.
+        phone.reason = (!phone.registered).then(|| DISABLED.to_owned());
+    } else if has_conflict {
+        phone.registered = false;
+        phone.reason = Some("username_conflict".to_owned());
+        phone.since_ms = Some(None);
     }
 }
 
@@ -215,7 +229,7 @@ async fn phones_of(
             realm: account.realm().map(str::to_owned),
             name: named(device.name()),
             username: device.sip_username().map(str::to_owned),
-            enabled: is_enabled(fields),
+            enabled: is_enabled(fields) && reason.as_deref() != Some(DISABLED),
             device_id,
             registered,
             switch,
@@ -225,4 +239,23 @@ async fn phones_of(
         }
     };
     Ok(devices.values().zip(states).map(phone).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_phone_is_disabled_with_its_user_or_account() {
+        for level in 0..3 {
+            let mut all = [Map::new(), Map::new(), Map::new()];
+            let absence = Absence { reason: "silent", since_ms: None };
+            let mut phone = status("desk".into(), None, None, Some(absence));
+            overrule(&mut phone, Party::of(&all[0], Some(&all[1]), &all[2]), false);
+            assert_eq!(phone.reason.as_deref(), Some("silent"));
+            all[level].insert("enabled".into(), json!("false"));
+            overrule(&mut phone, Party::of(&all[0], Some(&all[1]), &all[2]), true);
+            assert_eq!(phone.reason.as_deref(), Some(DISABLED));
+        }
+    }
 }

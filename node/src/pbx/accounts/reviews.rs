@@ -256,11 +256,11 @@ impl Accounts {
         .await?;
         self.each(id, "device", |id, fields| {
             let device = Device::new(id, fields);
-            let Some(login) = device.sip_username().filter(|_| is_enabled(fields)) else { return };
-            review.phones += 1;
             let user: Option<Fields> =
                 device.user_id().and_then(|id| serde_json::from_str(users.get(id)?).ok());
             let party = Party::of(fields, user.as_ref(), account.fields);
+            let Some(login) = device.sip_username().filter(|_| party.is_enabled()) else { return };
+            review.phones += 1;
             if !party.callback_number().is_some_and(|number| is_callable(number, &country)) {
                 review.without_number.add(|| login.to_owned());
             } else if !is_callable(party.caller_id("external").number, &country) {

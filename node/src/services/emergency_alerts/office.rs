@@ -68,7 +68,9 @@ impl<'a> Office<'a> {
             let fields = entry.fields();
             let device = Device::new(&entry.document, &fields);
             let logs_in = device.sip_username().or(device.sip_ip()).is_some();
-            if device.settings().is_enabled() && logs_in {
+            let user = self.document(user_of(&fields)).await?;
+            // A suspended account can still make emergency calls.
+            if Party::of(&fields, Some(&user), fipple_model::no_fields()).is_enabled() && logs_in {
                 phones.push(self.locate(device.id, &fields).await?);
             }
         }

@@ -106,11 +106,12 @@ impl Fleets {
         for entry in self.documents.find_all(&database, TYPE_INDEX, "device").await? {
             let (id, fields) = (&entry.document, entry.fields());
             let device = Device::new(id, &fields);
-            let login =
-                device.login().filter(|_| is_enabled(&fields) && !id.starts_with(BROWSER_DEVICE));
-            let Some(login) = login else { continue };
             let [owner, user] =
                 [device.owner_id(), device.user_id()].map(|id| Some(users.get(id?)?.fields()));
+            let party = Party::of(&fields, user.as_ref(), &account);
+            let login =
+                device.login().filter(|_| party.is_enabled() && !id.starts_with(BROWSER_DEVICE));
+            let Some(login) = login else { continue };
             let zone = device.zone(owner.as_ref().map(|owner| User::new("", owner)));
             let offer = offers.entry(zone.map(str::to_owned));
             let offer = offer.or_insert_with(|| Offer::of(preference, &account, zone, now_ms));
@@ -118,7 +119,6 @@ impl Fleets {
                 device.switches().into_iter().find(|it| self.catalog.now().get(it).is_some());
             let last = last.map(str::to_owned);
             let Some(switch) = last.or_else(|| offer.switches.first().cloned()) else { continue };
-            let party = Party::of(&fields, user.as_ref(), &account);
             let gateway = party.emergency_gateway().map(str::to_owned);
             let is_given = offer.is_known_to(device);
             let key = (switch, offer.switches.clone(), is_given, gateway);
