@@ -64,6 +64,8 @@ interface Person {
   can_log_in: boolean;
   is_forwarded: boolean;
   do_not_disturb: boolean;
+  account_do_not_disturb?: true;
+  limited_to?: "inside" | "national";
   phones: { id: string; name: string; username: string }[];
   phone?: PhoneSettings;
   pin?: string;

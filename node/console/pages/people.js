@@ -17,7 +17,7 @@ import { Removed } from "./person-removal.js";
 function presenceOf(person, states, calls) {
   const isTalking = calls.some(({ legs }) => legs.some((leg) => leg.user_id === person.id));
   if (isTalking) return ["good", t`On the phone`];
-  if (person.do_not_disturb) return ["warn", t`Do not disturb`];
+  if (person.do_not_disturb || person.account_do_not_disturb) return ["warn", t`Do not disturb`];
   if (person.is_forwarded) return ["good", t`Calls are forwarded`];
   if (states?.has(softphoneOf(person.id))) return ["good", t`Connected`];
   if (!person.phones.length) return ["", t`No phone`];

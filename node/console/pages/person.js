@@ -109,6 +109,7 @@ function PersonForm({ person, save, beside }) {
       </div>
       <${Field} name="may_call" label=${t`May call`} options=${destinations}
         initial=${person?.may_call} hint=${t`This does not restrict emergency calls.`} />
+      ${person?.limited_to && html`<p>${t`The account allows fewer calls than this.`}</p>`}
       <div class="pair">
         <${Field} name="username" label=${t`Login name`} initial=${person?.username}
           autocomplete="off" autocapitalize="none" hint=${t`For a login to this console.`} />

@@ -266,15 +266,22 @@ pub(super) async fn people(client: &Client, account: &str, json: bool) -> Result
     }
     let mut sorted: Vec<rest::Person> = read(&all)?;
     sorted.sort_by_cached_key(|person| (person.extension.len(), person.extension.clone()));
-    let mut table = Table::new(["EXTENSION", "NAME", "NUMBERS", "PHONES", "MAY CALL", "LOGIN"]);
+    let mut table =
+        Table::new(["EXTENSION", "NAME", "NUMBERS", "PHONES", "MAY CALL", "LOGIN", "DND"]);
     for person in sorted {
+        let dnd = match (person.account_do_not_disturb, person.do_not_disturb) {
+            (Some(true), _) => "on (account)",
+            (_, true) => "on",
+            _ => "",
+        };
         table.row([
             cell(&person.extension),
             person.name(),
             cell(&person.numbers.join(" ")),
             person.phones.len().to_string(),
-            person.may_call,
+            person.limited_to.map_or(person.may_call, |limit| format!("{limit} (account)")),
             or_dash(person.can_log_in.then_some(person.username)),
+            cell(dnd),
         ]);
     }
     print(&table.render())

@@ -113,6 +113,11 @@ impl Class {
         }
     }
 
+    /// The name under which a device, user or account bars such calls, if it does.
+    pub fn denied_by(self, level: fipple_model::Settings<'_>) -> Option<&'static str> {
+        [self.name(), self.name_in_kazoo()].into_iter().find(|name| level.denies(name))
+    }
+
     /// Whether such calls are blocked until the operator allows them.
     pub fn is_expensive(self) -> bool {
         matches!(self, Self::Premium | Self::Satellite)

@@ -78,8 +78,7 @@ pub fn check(chain: &Chain<'_>, party: &Party<'_>, class: Class) -> Result<(), R
         if !level.is_enabled() {
             return Err(Reason::Disabled(holder(level)));
         }
-        let names = [class.name(), class.name_in_kazoo()];
-        if let Some(name) = names.into_iter().find(|name| level.denies(name)) {
+        if let Some(name) = class.denied_by(level) {
             return Err(Reason::Restricted(holder(level), name));
         }
     }

@@ -25,6 +25,9 @@ pub struct Person {
         "inside", "national", "everywhere",
     ])))]
     pub may_call: String,
+    /// `inside` or `national`, if their account or one above it allows less than `may_call`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limited_to: Option<String>,
     /// Whether they administer the account.
     pub is_admin: bool,
     /// Their username in the console.
@@ -35,6 +38,9 @@ pub struct Person {
     pub is_forwarded: bool,
     /// Whether DND is on.
     pub do_not_disturb: bool,
+    /// True if the whole account has DND on, which silences their phones too. Otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub account_do_not_disturb: Option<bool>,
     /// Their phones, except the one in the browser.
     pub phones: Vec<PersonPhone>,
     /// The zone whose switches their phones use. Absent for the main zone.

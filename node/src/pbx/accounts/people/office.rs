@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_model::{Callflow, Device, Fields, Mailbox, Principal, Step, User};
+use fipple_model::{Account, Callflow, Device, Fields, Mailbox, Principal, Settings, Step, User};
 use fipple_rest::account::{self as rest, PersonPhone};
 
 use super::kind;
@@ -22,6 +22,8 @@ pub(super) struct Office {
     pub(super) devices: Documents,
     pub(super) mailboxes: Documents,
     pub(super) callflows: Documents,
+    /// The account, then those above it.
+    chain: Vec<Fields>,
 }
 
 pub(super) struct Person<'a> {
@@ -30,6 +32,7 @@ pub(super) struct Person<'a> {
     pub(super) phones: Vec<Document<'a>>,
     pub(super) mailbox: Option<Document<'a>>,
     pub(super) callflow: Option<Document<'a>>,
+    chain: &'a [Fields],
 }
 
 pub(super) fn unknown(id: &str) -> Rejection {
@@ -56,11 +59,20 @@ impl Office {
     pub(super) async fn read(accounts: &Accounts, account: &str) -> Result<Self, Error> {
         let all =
             async |collection| accounts.all_of(&Rights::All, account, kind(collection)?).await;
+        let own = accounts.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
+        let mut chain = vec![own.clone()];
+        for id in Account::new(account, &own).ancestors() {
+            // An edge may not keep the accounts above.
+            if let Ok(Some(above)) = accounts.account(id).await {
+                chain.push(above.fields());
+            }
+        }
         Ok(Self {
             users: all("users").await?,
             devices: all("devices").await?,
             mailboxes: all("vmboxes").await?,
             callflows: all("callflows").await?,
+            chain,
         })
     }
 
@@ -81,6 +93,7 @@ impl Office {
             phones,
             mailbox: owned(&self.mailboxes, id).next(),
             callflow: own.or_else(unowned),
+            chain: &self.chain,
         })
     }
 
@@ -130,6 +143,9 @@ impl Person<'_> {
             PersonPhone { id: phone.id.to_owned(), name: phone.name().to_owned(), username }
         });
         let settings = self.user.settings();
+        let may_call = MayCall::of(self.user.fields);
+        let in_effect = MayCall::in_effect(self.user, self.chain);
+        let account = self.chain.first().map(|account| Account::new("", account).settings());
         rest::Person {
             id: self.id.to_owned(),
             first_name: self.user.first_name().to_owned(),
@@ -138,12 +154,14 @@ impl Person<'_> {
             extension: self.extension().unwrap_or_default().to_owned(),
             numbers: self.numbers().filter(|it| is_outside(it)).map(str::to_owned).collect(),
             voicemail: self.has_voicemail(),
-            may_call: MayCall::of(self.user.fields).word().to_owned(),
+            may_call: may_call.word().to_owned(),
+            limited_to: (in_effect != may_call).then(|| in_effect.word().to_owned()),
             is_admin: self.user.is_admin(),
             username: self.user.username().unwrap_or_default().to_owned(),
             can_log_in: Principal(self.user.fields).login().is_some(),
             is_forwarded: settings.forwarding().unwrap_or_default().is_enabled(),
             do_not_disturb: settings.is_on_dnd(),
+            account_do_not_disturb: account.is_some_and(Settings::is_on_dnd).then_some(true),
             phones: phones.collect(),
             zone: settings.zone().map(str::to_owned),
             ..rest::Person::default()

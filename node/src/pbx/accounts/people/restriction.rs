@@ -1,7 +1,7 @@
 //! Whom a person may call, as three choices instead of the classes of `call_restriction`.
 
 use fipple_callflow::number::Class;
-use fipple_model::{Fields, User};
+use fipple_model::{Account, Fields, User};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -19,7 +19,18 @@ pub(super) enum MayCall {
 
 impl MayCall {
     pub(super) fn of(user: &Fields) -> Self {
-        let is_denied = |class: Class| User::new("", user).settings().denies(class.name());
+        Self::without(&|class| User::new("", user).settings().denies(class.name()))
+    }
+
+    /// What the outbound policy leaves a user of these accounts.
+    pub(super) fn in_effect(user: User<'_>, accounts: &[Fields]) -> Self {
+        Self::without(&|class| {
+            let accounts = accounts.iter().map(|account| Account::new("", account).settings());
+            accounts.chain([user.settings()]).any(|level| class.denied_by(level).is_some())
+        })
+    }
+
+    fn without(is_denied: &dyn Fn(Class) -> bool) -> Self {
         match (is_denied(Class::National), is_denied(Class::International)) {
             (true, _) => Self::Inside,
             (false, true) => Self::National,

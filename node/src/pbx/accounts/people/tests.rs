@@ -279,3 +279,24 @@ async fn a_tenant_cannot_assign_itself_a_number_by_adding_a_person() {
     let saved = lab.save_person(&operator, &shop, Some(&saved.id), wanted()).await.unwrap();
     assert_eq!(saved.unassigned, [spare], "the parent keeps its own number");
 }
+
+#[tokio::test]
+async fn the_limits_of_accounts_are_shown_beside_a_persons_own_settings() {
+    let mut company = Company::new("people-limits").await;
+    let parent = company.id.clone();
+    let deny = |class: &str| json!({ "call_restriction": { class: { "action": "deny" } } });
+    company.patch("accounts", &parent, deny("international")).await;
+    company.id = company.lab.account(Some(&parent), "Shop").await;
+    let id = company.add("Eva", json!({})).await;
+    let shown = company.lab.person(&Rights::All, &company.id, &id).await.unwrap();
+    assert_eq!((&*shown.may_call, shown.limited_to.as_deref()), ("everywhere", Some("national")));
+    assert_eq!(shown.account_do_not_disturb, None);
+
+    company.patch("accounts", &company.id, deny("national")).await;
+    company.patch("accounts", &company.id, json!({ "do_not_disturb": { "enabled": true } })).await;
+    let shown = company.lab.person(&Rights::All, &company.id, &id).await.unwrap();
+    assert_eq!(shown.limited_to.as_deref(), Some("inside"));
+    assert_eq!((shown.do_not_disturb, shown.account_do_not_disturb), (false, Some(true)));
+    let shown = company.save(Some(&id), json!({ "may_call": "inside" })).await.unwrap();
+    assert!(shown["limited_to"].is_null());
+}
