@@ -49,6 +49,8 @@ struct Told {
     music: String,
     /// The features of the script that runs the steps of calls.
     features: String,
+    /// Whether the emergency script is installed, but what it loads is not.
+    lacks_libraries: bool,
 }
 
 /// Checks what phones need. If the switch is not prepared for them at all, that is one finding.
@@ -102,6 +104,9 @@ pub(super) async fn phones(
     told.hold_music = ask("global_getvar hold_music").await?;
     told.music = ask("local_stream show").await?;
     told.features = ask("lua fipple_step.lua features").await?;
+    // The first answers before it loads anything. The second needs both libraries.
+    told.lacks_libraries = ask("lua fipple_emergency.lua version").await?.starts_with("+OK")
+        && !ask("lua fipple_resolver.lua version").await?.starts_with("+OK");
     // Older scripts, or none, have a finding of their own.
     if told.features.contains(" plan") {
         findings.push(steps(connection, config).await?);
@@ -152,6 +157,10 @@ fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
             mend::fs_cli(config, "reloadxml"),
         ];
         Finding::lacking("emergency calls", Verdict::Missing, detail, lines)
+    } else if told.lacks_libraries {
+        let detail = "their scripts fail: fipple_common.lua, fipple_files.lua or \
+                      fipple_resolver.lua is missing or broken";
+        Finding::lacking("emergency calls", Verdict::Missing, detail, [mend::INSTALL.to_owned()])
     } else if !told.flaws.is_empty() {
         Finding::lacking(
             "emergency calls",
@@ -247,6 +256,7 @@ mod tests {
             hold_music: "local_stream://moh\n".into(),
             music: "moh/8000,/usr/share/freeswitch/sounds/music/8000\n".into(),
             features: "+OK callflow digits legs run\n".into(),
+            lacks_libraries: false,
         };
         let emergency = "emergency calls";
         assert_eq!(verdicts(&ready()), [("phones", Verdict::Ok), (emergency, Verdict::Ok)]);
@@ -260,6 +270,7 @@ mod tests {
             (Told { profiles: one_realm, ..ready() }, [Verdict::Missing, Verdict::Ok]),
             (Told { profiles: String::new(), ..ready() }, [Verdict::Missing, Verdict::Ok]),
             (Told { asks_node: false, ..ready() }, [Verdict::Missing, Verdict::Ok]),
+            (Told { lacks_libraries: true, ..ready() }, [Verdict::Ok, Verdict::Missing]),
             (Told { gateways: BTreeMap::new(), ..ready() }, [Verdict::Ok, Verdict::Missing]),
         ] {
             assert_eq!(verdicts(&told), [("phones", expected[0]), (emergency, expected[1])]);
