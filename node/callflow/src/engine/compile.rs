@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program};
 use crate::modules::{Refers, module};
-use crate::number::account_country;
+use crate::number::country_of;
 
 /// A program that is not complete yet.
 #[derive(Debug)]
@@ -24,7 +24,7 @@ impl Compiler {
     /// Starts with the callflow that a call runs.
     pub fn new(account: Account, callflow: &str, fields: &Fields) -> Self {
         let country = Some(account.country).filter(|country| !country.is_empty());
-        let country = country.unwrap_or_else(|| account_country(&account.fields));
+        let country = country.unwrap_or_else(|| country_of(&account.timezone));
         let fields_of_account = without_secrets(account.fields);
         let account = Account { country, fields: fields_of_account, ..account };
         let patterns = Callflow(fields).patterns().map(str::to_owned).collect();
