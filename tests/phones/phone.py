@@ -1,7 +1,9 @@
 """A SIP phone without a window: baresip, which plays a tone and records what it hears."""
 
+import itertools
 import json
 import math
+import random
 import re
 import socket
 import subprocess
@@ -132,16 +134,20 @@ class Phone:
             self.process.wait()
 
 
+# Below the RTP ports and the ephemeral ones, which a connection may take before ours is bound.
+PORTS = itertools.cycle(random.sample(range(10_000, 16_000, 2), 3_000))
+
+
 def free_port():
     """A port that is free for UDP and TCP, like the next one, which baresip takes for TLS."""
     while True:
+        port = next(PORTS)
         with socket.socket() as tcp, socket.socket() as tls, socket.socket(type=UDP) as udp:
-            tcp.bind(("127.0.0.1", 0))
-            port = tcp.getsockname()[1]
             try:
+                tcp.bind(("127.0.0.1", port))
                 udp.bind(("127.0.0.1", port))
                 tls.bind(("127.0.0.1", port + 1))
-            except (OSError, OverflowError):
+            except OSError:
                 continue
             return port
 

@@ -66,6 +66,7 @@ def office(request):
             stack.callback(switch.trust_proxy, cluster, None)
         office = Office(cluster, request.param)
         stack.callback(office.proxy.stop)
+        office.register()
         yield office
 
 
@@ -77,7 +78,6 @@ def hang_up(one, other):
 
 def test_calls(office):
     """Phones behind a NAT register and call, and either one can hang up or give up."""
-    office.register()
     hang_up(*office.call())
     hang_up(*office.call()[::-1])
     caller, called = office.phones
