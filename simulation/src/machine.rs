@@ -1,11 +1,12 @@
 //! What a node on a simulated machine is given: the other side of [`fipple::net`].
 
+use std::collections::VecDeque;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use fipple::net::{Clock, Host, Random, StoreJob, StoreThread};
 use fipple_determinism::Stream;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::sleep;
 
 use crate::clock;
 use crate::disk::MemoryDisk;
@@ -30,10 +31,7 @@ impl Machine {
             clock: Arc::new(SimulatedClock),
             random: Arc::new(SeededRandom(self.random.clone())),
             disk: Arc::new(self.disk.clone()),
-            store_thread: Arc::new(StoreQueue {
-                disk: self.disk.clone(),
-                idle_at: Mutex::default(),
-            }),
+            store_thread: Arc::new(StoreQueue { disk: self.disk.clone(), jobs: Arc::default() }),
             planted: None,
         }
     }
@@ -57,28 +55,62 @@ impl Random for SeededRandom {
     }
 }
 
-/// Runs store jobs one after the other, each when a slow disk has had its time.
+/// Runs store jobs one after the other. Each takes as long as the disk needs when its turn comes.
+#[derive(Clone)]
 struct StoreQueue {
     disk: MemoryDisk,
-    /// When the disk will have done everything.
-    idle_at: Mutex<Option<Instant>>,
+    /// The disk is working on the first.
+    jobs: Arc<Mutex<VecDeque<StoreJob>>>,
+}
+
+impl StoreQueue {
+    fn jobs(&self) -> MutexGuard<'_, VecDeque<StoreJob>> {
+        self.jobs.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn work_off(self) {
+        while !self.jobs().is_empty() {
+            sleep(self.disk.delay()).await;
+            let Some(job) = self.jobs().pop_front() else { return };
+            self.disk.without_waiting(job);
+        }
+    }
 }
 
 impl StoreThread for StoreQueue {
     fn run(&self, job: StoreJob) -> Result<(), StoreJob> {
-        let mut idle_at = self.idle_at.lock().unwrap_or_else(PoisonError::into_inner);
-        let busy_until = idle_at.filter(|at| *at > Instant::now());
-        if busy_until.is_none() && self.disk.delay().is_zero() {
+        let is_idle = self.jobs().is_empty();
+        if is_idle && self.disk.delay().is_zero() {
             self.disk.without_waiting(job);
             return Ok(());
         }
-        let done_at = busy_until.unwrap_or_else(Instant::now) + self.disk.delay();
-        *idle_at = Some(done_at);
-        let disk = self.disk.clone();
-        tokio::spawn(async move {
-            sleep_until(done_at).await;
-            disk.without_waiting(job);
-        });
+        self.jobs().push_back(job);
+        if is_idle {
+            tokio::spawn(self.clone().work_off());
+        }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_repaired_disk_works_off_its_backlog_at_full_speed() {
+        let queue = StoreQueue { disk: MemoryDisk::default(), jobs: Arc::default() };
+        let done = Arc::new(Mutex::new(Vec::new()));
+        queue.disk.set_delay_ms(400);
+        for number in 0..20 {
+            let done = done.clone();
+            assert!(queue.run(Box::new(move || done.lock().unwrap().push(number))).is_ok());
+        }
+        sleep(Duration::from_secs(1)).await;
+        assert_eq!(*done.lock().unwrap(), [0, 1]);
+        queue.disk.set_delay_ms(0);
+        sleep(Duration::from_millis(300)).await;
+        assert_eq!(*done.lock().unwrap(), Vec::from_iter(0..20));
     }
 }
