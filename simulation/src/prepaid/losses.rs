@@ -44,13 +44,26 @@ pub(super) fn is_out_of_reach(
 ) -> bool {
     let overlaps =
         |span: Range<u64>| span.end * 1_000 >= time.start.0 && span.start * 1_000 <= time.end.0;
-    let faults = faults.iter().filter(|timed| overlaps(span(timed)));
-    faults.flat_map(|timed| timed.fault.places()).any(|place| match place {
-        Place::Switch(switch) => switch == pot || switch == call,
-        // A switch spends its own pot alone. Any two nodes can be needed to move money.
-        Place::Node(_) => pot != call,
-        Place::Client => false,
+    faults.iter().any(|timed| {
+        timed.fault.places().into_iter().any(|place| match place {
+            Place::Switch(at) => [pot, call].contains(&at) && overlaps(unconfirmed(timed, faults)),
+            // A switch spends its own pot alone. Any two nodes can be needed to move money.
+            Place::Node(_) => pot != call && overlaps(span(timed)),
+            Place::Client => false,
+        })
     })
+}
+
+/// When a switch's fault may keep its pot closed: after a restart, nodes have to confirm it.
+fn unconfirmed(timed: &TimedFault, faults: &[TimedFault]) -> Range<u64> {
+    let hits_node =
+        |it: &&TimedFault| it.fault.places().iter().any(|place| matches!(place, Place::Node(_)));
+    let outages = || faults.iter().filter(hits_node).map(span);
+    let mut closed = span(timed);
+    while let Some(outage) = outages().find(|it| it.contains(&closed.end)) {
+        closed.end = outage.end;
+    }
+    closed
 }
 
 /// The losses of a scenario.
@@ -115,5 +128,15 @@ mod tests {
         assert_eq!(hidden(Place::Switch(1), 2_000), [false, true, false]);
         assert_eq!(hidden(Place::Switch(0), 2_000), [true; 3]);
         assert_eq!(hidden(Place::Switch(0), 4_000), [false; 3]);
+    }
+
+    #[test]
+    fn a_restarted_switch_has_no_money_until_nodes_are_back() {
+        let kill = |place, for_ms| TimedFault { at_ms: 0, for_ms, fault: Fault::Kill { place } };
+        let faults = [kill(Place::Switch(0), 1_000), kill(Place::Node(0), 100_000)];
+        let late = Time(90_000_000)..Time(93_000_000);
+        assert!(is_out_of_reach(&faults, &late, 0, 0));
+        assert!(!is_out_of_reach(&faults, &late, 1, 1));
+        assert!(!is_out_of_reach(&faults[..1], &late, 0, 0));
     }
 }
