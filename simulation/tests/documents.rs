@@ -73,7 +73,7 @@ fn some_nodes_speak_a_later_version() {
     holds("versions", "disturbed_s = 20\nupgraded = [2]\n", &faults);
 }
 
-/// What the checkers would miss if they looked away.
+/// What the checkers would miss if they looked away. `.ci/planted-bugs` has the rarer ones.
 #[test]
 fn bugs_that_lose_documents_or_bring_them_back_are_found() {
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/documents.toml");
@@ -86,13 +86,7 @@ fn bugs_that_lose_documents_or_bring_them_back_are_found() {
     let is_found = |said: &str| said.contains("invariant: replicas converge");
     let sound = play(1, &[]);
     assert!(!sound.contains("invariant: "), "{sound}");
-    for bug in [
-        "ignored-sync",
-        "early-acknowledgement",
-        "early-forgetting",
-        "lost-base",
-        "early-generation",
-    ] {
+    for bug in ["ignored-sync", "early-acknowledgement", "early-forgetting"] {
         let is_found = (1..=12).any(|seed| is_found(&play(seed, &["--plant", bug])));
         assert!(is_found, "{bug} is not found");
     }
