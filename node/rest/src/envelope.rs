@@ -35,7 +35,7 @@ pub struct Envelope {
 
 /// A node that did not answer in time.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct UnansweredNode {
     /// The node's ID.
     pub id: String,

@@ -5,14 +5,14 @@
 //! missing one as empty. A keyword is a string, or an enum with a fallback for new values.
 //!
 //! Doc comments become the descriptions in `/openapi.json`. To keep schemars out of the binary, a
-//! test generates `schemas.json`, and CI checks it. After a change, run
-//! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest --features schemas`.
+//! test generates `schemas.json`, and checks it. After a change, run
+//! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest`.
 
 pub mod account;
 mod envelope;
 pub mod operator;
 mod reader;
-#[cfg(all(test, feature = "schemas"))]
+#[cfg(test)]
 mod schemas;
 
 pub use envelope::{Envelope, UnansweredNode, entries, read_data};

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// The state of one of a carrier's gateways on one switch.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct GatewayState {
     /// The carrier's name.
     pub carrier: Option<String>,

@@ -6,26 +6,26 @@ use serde_json::Value;
 
 /// An account's prepaid credit. See docs/credit.md.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Credit {
     /// Whether its outside calls and text messages need credit.
     pub prepaid: bool,
     /// Empty if it has no rate deck.
     pub currency: String,
     /// Payments less charges and withdrawals. Calls in progress are not charged yet.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub balance: Money,
     /// The part of the balance that calls in progress have reserved.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub reserved: Money,
     /// The sum of all top-ups.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub paid: Money,
     /// The sum of all charges.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub spent: Money,
     /// The sum of all withdrawals.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub withdrawn: Money,
     /// The switch that gets top-ups. Null before the first one.
     pub home_switch: Option<String>,
@@ -35,20 +35,20 @@ pub struct Credit {
 
 /// The part of an account's credit that is on one switch.
 #[derive(Debug, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SwitchBalance {
     /// The switch's name.
     pub switch: String,
     /// A switch that is out of reach shows its last known figures.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "open", "out_of_reach", "written_off",
     ])))]
     pub state: String,
     /// What it can still spend.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub free: Money,
     /// What its calls in progress have reserved.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub reserved: Money,
     /// The time of these figures, in Unix milliseconds; 0 if it has never reported any.
     pub as_of_ms: u64,
@@ -63,7 +63,7 @@ impl SwitchBalance {
 
 /// A payment, or the charge for a call or a text message. See docs/credit.md.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LedgerEntry {
     /// The entry's ID.
     pub id: String,
@@ -96,7 +96,7 @@ impl LedgerEntry {
 
 /// The cause of a ledger entry.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LedgerSource {
     /// Such as `per-minute-voip`, `sms` or `payments`.
     pub service: String,
@@ -106,7 +106,7 @@ pub struct LedgerSource {
 
 /// The account that a ledger entry belongs to.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LedgerAccount {
     /// Its ID.
     pub id: String,
@@ -114,7 +114,7 @@ pub struct LedgerAccount {
 
 /// An account's fraud alarm.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FraudAlarm {
     /// Whether there is an alarm.
     pub is_raised: bool,

@@ -6,7 +6,7 @@ use crate::operator::Notice;
 
 /// Whether an account's next emergency call would work.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct EmergencyStatus {
     /// What would go wrong.
     pub problems: Vec<Notice>,
@@ -20,7 +20,7 @@ pub struct EmergencyStatus {
 
 /// A switch that routes an account's emergency calls.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct EmergencySwitch {
     /// The switch's name.
     pub name: String,
@@ -30,7 +30,7 @@ pub struct EmergencySwitch {
 
 /// Where a phone is. Unknown values are empty.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhoneLocation {
     /// The device's ID.
     pub id: String,
@@ -48,7 +48,7 @@ pub struct PhoneLocation {
 
 /// An emergency call, as it is listed and stored. Unknown values are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct EmergencyCall {
     /// The call's ID.

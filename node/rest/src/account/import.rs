@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 
 /// The result of importing a document.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ImportedDocument {
     /// The document's ID.
     pub id: String,
     /// What happened to it.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "new", "changed", "same", "skipped", "refused",
     ])))]
     pub outcome: String,
@@ -20,7 +20,7 @@ pub struct ImportedDocument {
 
 /// The result of importing an audio file or a fax.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ImportedAudio {
     /// False if no document in the account refers to the file.
     pub is_stored: bool,

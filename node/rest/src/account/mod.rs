@@ -33,7 +33,7 @@ pub use route::{CallRoute, RouteLeg, RoutePrice, RouteRefusal, RouteRule, RouteT
 pub use settings::{AllowedAddresses, StarCode};
 
 /// Adds the schemas that routes refer to. Those of their fields follow.
-#[cfg(all(test, feature = "schemas"))]
+#[cfg(test)]
 pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<AccountSwitches>();
     schemas.subschema_for::<AllowedAddresses>();

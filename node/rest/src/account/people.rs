@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// A user with their phones, mailbox and numbers.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Person {
     /// The user's ID.
     pub id: String,
@@ -21,7 +21,7 @@ pub struct Person {
     /// Whether their mailbox takes unanswered calls.
     pub voicemail: bool,
     /// Their class of service. Emergency calls always work.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "inside", "national", "everywhere",
     ])))]
     pub may_call: String,
@@ -75,7 +75,7 @@ impl Person {
 
 /// One of a person's phones.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PersonPhone {
     /// The device's ID.
     pub id: String,
@@ -87,7 +87,7 @@ pub struct PersonPhone {
 
 /// A document that refers to a person, or to something that they own.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Mention {
     /// Its collection, such as `groups`.
     pub collection: String,
@@ -101,7 +101,7 @@ pub struct Mention {
 
 /// A document that was deleted with its owner.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DeletedDocument {
     /// Its collection, such as `devices`.
     pub collection: String,
@@ -111,7 +111,7 @@ pub struct DeletedDocument {
 
 /// What to enter on a phone. Only the response that creates the password has it.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhoneSettings {
     /// The device's ID.
     pub id: String,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-#[cfg(feature = "schemas")]
+#[cfg(test)]
 const REASONS: [&str; 9] = [
     "disabled",
     "logged_out",
@@ -18,7 +18,7 @@ const REASONS: [&str; 9] = [
 
 /// Where a phone is registered, or why it is not.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DeviceStatus {
     /// The device's ID.
     pub device_id: String,
@@ -30,7 +30,7 @@ pub struct DeviceStatus {
     pub address: Option<String>,
     /// Why it is not registered.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = REASONS)))]
+    #[cfg_attr(test, schemars(extend("enum" = REASONS)))]
     pub reason: Option<String>,
     /// Comes with `reason`: since when, in Unix milliseconds, or null if that is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -39,7 +39,7 @@ pub struct DeviceStatus {
 
 /// A phone with its account and its registration.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Phone {
     /// The account's ID.
     pub account_id: String,
@@ -63,7 +63,7 @@ pub struct Phone {
     pub address: Option<String>,
     /// Why it is not registered.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = REASONS)))]
+    #[cfg_attr(test, schemars(extend("enum" = REASONS)))]
     pub reason: Option<String>,
     /// Comes with `reason`: since when, in Unix milliseconds, or null if that is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -79,7 +79,7 @@ pub struct PhoneListing {
 
 /// A SIP login that matches no phone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RefusedLogin {
     /// The username that was tried.
     pub username: String,
@@ -95,7 +95,7 @@ pub struct RefusedLogin {
 
 /// The servers that an account's phones register with.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AccountSwitches {
     /// The main zone comes first.
     pub zones: Vec<ZoneServers>,
@@ -114,7 +114,7 @@ impl AccountSwitches {
 
 /// The servers for the phones in one zone.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ZoneServers {
     /// The zone's name.
     pub zone: String,
@@ -141,7 +141,7 @@ impl ZoneServers {
 
 /// A switch or a proxy.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhoneServer {
     /// The switch's name. Null for a proxy.
     pub switch: Option<String>,

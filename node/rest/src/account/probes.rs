@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// Scheduled test calls. See docs/probes.md.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Probe {
     /// The probe's ID.
     pub id: String,
@@ -38,7 +38,7 @@ pub struct ProbeListing {
 
 /// The thresholds for a good test call.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ProbeLimits {
     /// Round-trip delay.
     pub delay_ms: u32,
@@ -52,14 +52,14 @@ pub struct ProbeLimits {
 
 /// A number or a pair of switches that a probe tests.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ProbePath {
     /// Its name, such as `chicago~denver`.
     pub path: String,
     /// Null for a path to a number.
     pub switches: Option<[String; 2]>,
     /// It takes two failures in a row to go down.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["up", "down", "paused", "unknown"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["up", "down", "paused", "unknown"])))]
     pub state: String,
     /// The latest call.
     pub last: Option<ProbeResult>,
@@ -71,7 +71,7 @@ pub struct ProbePath {
 
 /// One test call.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ProbeResult {
     /// When it began, in Unix milliseconds.
     pub at_ms: u64,
@@ -80,7 +80,7 @@ pub struct ProbeResult {
     /// The calling switch.
     pub from: String,
     /// How it went.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["good", "failed", "not_tried"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["good", "failed", "not_tried"])))]
     pub verdict: String,
     /// Why it failed or was not tried.
     pub reason: String,
@@ -102,7 +102,7 @@ pub struct ProbeResult {
 
 /// The test calls in an hour or a day.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ProbePeriod {
     /// In Unix milliseconds.
     pub start_ms: u64,
@@ -120,14 +120,14 @@ pub struct ProbePeriod {
 
 /// What a probe would cost in 30 days.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ProbeCost {
     /// The number of calls.
     pub calls: u64,
     /// The duration of each.
     pub seconds: u64,
     /// Null without a rate deck.
-    #[cfg_attr(feature = "schemas", schemars(with = "Option<String>"))]
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
     pub amount: Option<Money>,
     /// Such as `EUR`.
     pub currency: Option<String>,

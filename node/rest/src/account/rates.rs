@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 
 /// What a call costs.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Rate {
     /// The price of a minute.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub per_minute: Money,
     /// The fee for each charged call.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub connection_fee: Money,
     /// The minimum billed duration.
     pub minimum_seconds: u16,
@@ -35,7 +35,7 @@ impl From<fipple_rates::Rate> for Rate {
 
 /// What a rate deck charges for calls to a number.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Tariff {
     /// In E.164.
     pub number: String,
@@ -49,10 +49,10 @@ pub struct Tariff {
 
 /// A carrier or an account that can have a rate deck.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RatedeckUser {
     /// Which of the two it is.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["carrier", "account"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["carrier", "account"])))]
     pub kind: String,
     /// Its ID.
     pub id: String,
@@ -66,7 +66,7 @@ pub struct RatedeckUser {
 
 /// How a file was read, and what it changes once all of it applies.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RatedeckImport {
     /// The deck's ID. Null in the dry run for a new deck.
     pub id: Option<String>,
@@ -96,7 +96,7 @@ pub struct RatedeckImport {
 
 /// A column in an imported file.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RatedeckColumn {
     /// As the file has it.
     pub heading: String,
@@ -106,7 +106,7 @@ pub struct RatedeckColumn {
 
 /// A row in an imported file.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RatedeckSample {
     /// The row number.
     pub row: usize,
@@ -122,7 +122,7 @@ pub struct RatedeckSample {
 
 /// A prefix whose rate changes.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RateChange {
     /// The dialing prefix.
     pub prefix: String,

@@ -13,7 +13,7 @@ pub struct RecordNews {
 
 /// The total of expired CDRs with the same time slot, parties and gateway.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StoredTotal {
     /// The start of a UTC day, or of 15 minutes on a month's first and last day.
     pub at_ms: u64,
@@ -35,7 +35,7 @@ pub struct StoredTotal {
 
 /// The timeline of a call that has ended.
 #[derive(Debug, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Story {
     /// The call's ID.
     pub call: String,
@@ -61,12 +61,12 @@ impl Story {
 /// An event in a call. Further fields say what it is about: `leg`, `device`, `module`, `document`,
 /// `application`, `keys`, `cause`, `node` and `former_node`.
 #[derive(Debug, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Moment {
     /// In Unix milliseconds.
     pub at_ms: u64,
     /// What happened, as a keyword.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "calls", "step", "keys", "rings", "answers", "no_answer", "unreached", "takeover",
         "fallback", "gap", "refused", "stream", "hangs_up", "cut_off", "ends",
     ])))]
@@ -80,14 +80,14 @@ pub struct Moment {
 
 /// The quality of the audio from one party.
 #[derive(Debug, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AudioQuality {
     /// The leg's UUID.
     pub leg: String,
     /// The verdict as a sentence.
     pub text: String,
     /// The verdict as a keyword.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "clear", "some_gaps", "hard_to_understand",
     ])))]
     pub sound: String,

@@ -6,17 +6,17 @@ use serde::{Deserialize, Serialize};
 
 /// How long a kind of data is kept.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RetentionPeriod {
     /// The kind of data.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "cdrs", "ledger", "texts", "changes", "probes", "recordings", "voicemail", "faxes",
     ])))]
     pub kind: String,
     /// 0 is forever, unless the source is `record_days`.
     pub days: u16,
     /// Where the period is set.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "account", "parent", "cluster", "record_days", "default",
     ])))]
     pub source: String,
@@ -24,7 +24,7 @@ pub struct RetentionPeriod {
 
 /// What an erasure covers.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ErasurePreview {
     /// The erasure's ID. Null unless it was confirmed.
     pub id: Option<String>,
@@ -42,7 +42,7 @@ pub struct ErasurePreview {
 
 /// A configuration document that contains an erased number.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct KeptSetting {
     /// Its account's ID.
     pub account_id: String,
@@ -55,7 +55,7 @@ pub struct KeptSetting {
 
 /// An erasure and its progress.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Erasure {
     /// The erasure's ID.
     pub id: String,
@@ -64,7 +64,7 @@ pub struct Erasure {
     /// Empty for all accounts.
     pub account_id: String,
     /// What is erased.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["account", "caller"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["account", "caller"])))]
     pub subject: String,
     /// Whether all nodes and switches are done.
     pub is_done: bool,
@@ -74,12 +74,12 @@ pub struct Erasure {
 
 /// An erasure's progress on a node or a switch.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ErasureProgress {
     /// Its name.
     pub name: String,
     /// Which of the two it is.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["node", "switch"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["node", "switch"])))]
     pub kind: String,
     /// Why it is not done.
     pub reason: Option<String>,

@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 
 /// How a call would be routed.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CallRoute {
     /// Where it would end up.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "internal", "outside", "emergency", "refused",
     ])))]
     pub outcome: String,
@@ -30,10 +30,10 @@ pub struct CallRoute {
 
 /// What matches a dialed number.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RouteRule {
     /// `inherited` is a parent account's default route.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = [
+    #[cfg_attr(test, schemars(extend("enum" = [
         "callflow", "inherited", "emergency", "none",
     ])))]
     pub kind: String,
@@ -69,7 +69,7 @@ impl RouteRule {
 
 /// Why a call or a leg would fail.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RouteRefusal {
     /// The reason as a keyword. docs/outbound.md lists them.
     pub code: String,
@@ -95,7 +95,7 @@ impl RouteRefusal {
 
 /// An outside leg.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RouteLeg {
     /// The called number.
     pub number: String,
@@ -116,7 +116,7 @@ pub struct RouteLeg {
 /// A trunk that a leg would try. Of a provider's trunk, a tenant gets only `caller_id` and
 /// `is_down`, because a tech prefix is a credential.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RouteTrunk {
     /// The caller ID that is sent.
     pub caller_id: String,
@@ -136,13 +136,13 @@ pub struct RouteTrunk {
 
 /// The rate for a leg.
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RoutePrice {
     /// The price of a minute.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub per_minute: Money,
     /// The fee for each charged call.
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub connection_fee: Money,
     /// The minimum billed duration.
     pub minimum_seconds: u16,

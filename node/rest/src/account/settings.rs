@@ -4,20 +4,20 @@ use serde::{Deserialize, Serialize};
 
 /// A feature code.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StarCode {
     /// What people dial.
     pub code: String,
     /// What it does.
     pub about: String,
     /// Whether this request added it.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["added", "existed"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["added", "existed"])))]
     pub state: String,
 }
 
 /// The private addresses that an account's streams and webhooks may reach.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AllowedAddresses {
     /// IP addresses with their ports.
     pub addresses: Vec<String>,

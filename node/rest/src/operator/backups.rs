@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// The state of the cluster's backups.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct BackupStatus {
     /// Marks a target as this cluster's.
     pub cluster_id: String,
@@ -19,7 +19,7 @@ pub struct BackupStatus {
     /// Null if there is no backup.
     pub last: Option<LastBackup>,
     /// What is running, or about to.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["backup", "verify", null])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["backup", "verify", null])))]
     pub job: Option<String>,
     /// The name of the node that is running it.
     pub running_on: Option<String>,
@@ -38,7 +38,7 @@ impl BackupStatus {
 
 /// Whether backups work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum BackupHealth {
     /// They do.
@@ -60,13 +60,13 @@ pub enum BackupHealth {
     Unpruned,
     /// A state that only a later release knows.
     #[serde(other)]
-    #[cfg_attr(feature = "schemas", schemars(skip))]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 
 /// The schedule, without its secrets.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct BackupSchedule {
     /// A folder or an S3 bucket.
     pub target: String,
@@ -86,7 +86,7 @@ pub struct BackupSchedule {
 
 /// The latest backup.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LastBackup {
     /// When it was taken, in Unix time.
     pub at_ms: u64,
@@ -101,7 +101,7 @@ pub struct LastBackup {
 // Nodes also store this in their backup reports.
 /// A snapshot in brief.
 #[derive(Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct BackupSnapshot {
     /// Its ID.
     pub id: String,
@@ -116,9 +116,9 @@ pub struct BackupSnapshot {
 // Snapshots store this too, and it is the body of a request, in which all fields are optional.
 /// What a backup has, and what it lacks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
-#[cfg_attr(feature = "schemas", schemars(extend("required" = [])))]
+#[cfg_attr(test, schemars(extend("required" = [])))]
 pub struct BackupSummary {
     /// The number of documents.
     pub documents: u64,
@@ -167,7 +167,7 @@ impl fmt::Display for BackupSummary {
 
 /// What a node says about itself before a restore.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RestoreDestination {
     /// False on an edge, which restores only documents.
     pub takes_everything: bool,
@@ -181,7 +181,7 @@ pub struct RestoreDestination {
 
 /// What happened to a document, or would happen.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RestoredDocument {
     /// Its database.
     pub database: String,
@@ -193,13 +193,13 @@ pub struct RestoredDocument {
     pub error: Option<String>,
     /// What was withheld, or deserves a look.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub note: Option<String>,
 }
 
 /// The effect of restoring a document, in a trial or for real.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Restored {
     /// It does not exist, and is created.
@@ -214,7 +214,7 @@ pub enum Restored {
 
 /// What became of some CDRs or log entries.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RestoredLog {
     /// How many the node lacked.
     pub new: usize,
@@ -224,7 +224,7 @@ pub struct RestoredLog {
 
 /// Whether to restore an audio file.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct WantedAudio {
     /// Whether the cluster needs the file.
     pub wanted: bool,

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// One leg of a call.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Channel<'a> {
     /// Its UUID.
     pub uuid: &'a str,
@@ -15,7 +15,7 @@ pub struct Channel<'a> {
     /// The ID of the node that controls the call.
     pub owner: Option<String>,
     /// As the switch sees it.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["inbound", "outbound"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["inbound", "outbound"])))]
     pub direction: &'a str,
     /// Its call state, such as `ringing` or `active`; `unreachable` if no node reaches its switch.
     pub state: &'a str,
@@ -49,7 +49,7 @@ pub struct Channel<'a> {
 
 /// The outcome of a channel command.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CommandResult {
     /// The channel's UUID.
     pub uuid: String,
@@ -61,7 +61,7 @@ pub struct CommandResult {
 
 /// A call that was started.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StartedCall {
     /// The UUID of the call's first channel.
     pub uuid: String,
@@ -71,7 +71,7 @@ pub struct StartedCall {
 
 /// Something that a node decided, sent or received about a call.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TraceEntry<'a> {
     /// Unix time, by the node's clock.
     pub at_ms: u64,

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 // The node writes `Fields` as the JSON text that it has stored.
 /// A document in a list.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Document<Fields = Map<String, Value>> {
     /// Its name in the database.
     pub id: String,
@@ -18,7 +18,7 @@ pub struct Document<Fields = Map<String, Value>> {
 
 /// A change in a document's history.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DocumentChange {
     /// Names the change in the path of `history`.
     pub id: String,
@@ -38,7 +38,7 @@ pub struct DocumentChange {
 
 /// A value that was written or removed.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FieldWrite {
     /// The keys that lead to the field.
     pub path: Vec<String>,
@@ -50,7 +50,7 @@ pub struct FieldWrite {
 
 /// A document that has changed.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ChangedDocument {
     /// Send it as `since` to get later changes.
     pub sequence: u64,
@@ -62,8 +62,8 @@ pub struct ChangedDocument {
 
 /// A database that was copied.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
-#[cfg_attr(feature = "schemas", schemars(rename = "Copy"))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Copy"))]
 pub struct DatabaseCopy {
     /// The name of the node that sent the copy.
     pub from: String,
@@ -73,7 +73,7 @@ pub struct DatabaseCopy {
 
 /// A document with concurrent edits of the same field.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ContestedDocument {
     /// Its database.
     pub database: String,
@@ -85,7 +85,7 @@ pub struct ContestedDocument {
 
 /// A field with concurrent edits.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ContestedField {
     /// The keys that lead to the field.
     pub path: Vec<String>,
@@ -95,7 +95,7 @@ pub struct ContestedField {
 
 /// A value that must be unique but is in several documents.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Conflict {
     /// The kind of value, such as `number`.
     pub index: String,
@@ -107,7 +107,7 @@ pub struct Conflict {
 
 /// A document in a conflict.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Claimant {
     /// Its database.
     pub database: String,
@@ -119,7 +119,7 @@ pub struct Claimant {
 
 /// The outcome of resolving a conflict.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ResolvedConflict {
     /// The database and name of each document that has lost the value.
     pub taken_from: Vec<[String; 2]>,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// A machine, and what its failure would do.
 #[derive(Debug, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Machine<Topic = String> {
     /// The names of its nodes, or else of its switches, joined by `+`.
     pub name: String,
@@ -25,7 +25,7 @@ pub struct Machine<Topic = String> {
 
 /// One effect of a machine's failure.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailoverAnswer<Topic = String> {
     /// `node`, `calls`, `phones`, `trunks`, `emergency`, `credit`, `data` or `branches`.
     pub topic: Topic,
@@ -42,7 +42,7 @@ pub struct FailoverAnswer<Topic = String> {
 // The numbers sort them from best to worst: serde needs the fallback to be the last variant.
 /// How bad an effect is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum FailoverVerdict {
     /// Service continues.

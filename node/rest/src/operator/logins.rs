@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// Someone who may log in and do everything.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Operator {
     /// The login name.
     pub name: String,
@@ -12,7 +12,7 @@ pub struct Operator {
 
 /// A one-time code that creates an operator.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Invitation {
     /// The link is the console's address, `#` and this code.
     pub code: String,

@@ -10,7 +10,7 @@ use crate::{Unreadable, read};
 
 /// The responding node.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Health {
     /// Its ID.
     pub node: String,
@@ -21,20 +21,20 @@ pub struct Health {
 /// A node of the cluster. If it has been silent since the responding node started, it has only the
 /// required fields.
 #[derive(Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
-#[cfg_attr(feature = "schemas", schemars(extend("required" = UnheardMember::FIELDS)))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(extend("required" = UnheardMember::FIELDS)))]
 pub struct Member {
     /// Its ID.
     pub id: String,
     /// Its name.
     pub name: String,
     /// Whether it takes work.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["alive", "draining", "down"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["alive", "draining", "down"])))]
     pub state: String,
     /// Whether this is the responding node.
     pub local: bool,
     /// An edge serves only its zone.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["full", "edge"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["full", "edge"])))]
     pub role: String,
     /// Where other nodes reach it.
     pub address: Option<String>,
@@ -55,7 +55,7 @@ pub struct Member {
     pub started_at_ms: u64,
     /// When its certificate expires. It renews the certificate long before.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "u64"))]
+    #[cfg_attr(test, schemars(with = "u64"))]
     pub certificate_expires_at_ms: Option<u64>,
     /// Whether it can let nodes join; null except for the responding node.
     pub issues_certificates: Option<bool>,
@@ -64,8 +64,8 @@ pub struct Member {
     pub copied: Option<bool>,
     /// Why it cannot store; absent while it can.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["full", "read-only", "failing"])))]
+    #[cfg_attr(test, schemars(with = "String"))]
+    #[cfg_attr(test, schemars(extend("enum" = ["full", "read-only", "failing"])))]
     pub disk: Option<String>,
     /// Between it and the responding node; null if they are not connected.
     pub round_trip_ms: Option<f64>,
@@ -74,11 +74,11 @@ pub struct Member {
     pub clock_skew_ms: Option<i64>,
     /// Calls that it owns, approximately.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "u64"))]
+    #[cfg_attr(test, schemars(with = "u64"))]
     pub calls: Option<u64>,
     /// Events that it gets from its switches, approximately.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "u64"))]
+    #[cfg_attr(test, schemars(with = "u64"))]
     pub events_per_second: Option<u64>,
     /// Its connections to switches.
     pub switches: Vec<MemberSwitch>,
@@ -115,20 +115,20 @@ pub struct UnheardMember<'a> {
     pub enrolled_at_ms: u64,
 }
 
-#[cfg(feature = "schemas")]
+#[cfg(test)]
 impl UnheardMember<'_> {
     const FIELDS: [&'static str; 6] = ["id", "name", "state", "local", "role", "enrolled_at_ms"];
 }
 
 /// A member's connection to a switch.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MemberSwitch {
     /// The switch's name.
     pub name: String,
     /// The state of the connection.
     #[cfg_attr(
-        feature = "schemas",
+        test,
         schemars(extend("enum" = ["unreachable", "standby", "attached"]))
     )]
     pub link: String,
@@ -145,7 +145,7 @@ impl MemberSwitch {
 
 /// A member after an action.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ChangedMember {
     /// Its ID.
     pub id: String,
@@ -176,12 +176,12 @@ impl ChangedMember {
 
 /// A join token.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Token {
     /// Its ID.
     pub id: String,
     /// The role of the nodes that join with it.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["full", "edge"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["full", "edge"])))]
     pub role: String,
     /// Their zone, if the token sets one.
     pub zone: Option<String>,
@@ -191,11 +191,11 @@ pub struct Token {
     pub expires_at_ms: u64,
     /// The secret, shown only once, when the token is created.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "String"))]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub token: Option<String>,
     /// With `token`: what its edges will serve.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "ZoneAccounts"))]
+    #[cfg_attr(test, schemars(with = "ZoneAccounts"))]
     pub accounts: Option<ZoneAccounts>,
     /// With `token`: what to run on the new machine, directly and through this site's NAT.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -204,7 +204,7 @@ pub struct Token {
 
 /// The command lines for one way to reach the cluster.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct JoinCommands {
     /// Adds a node and a switch.
     pub up: String,
@@ -216,7 +216,7 @@ pub struct JoinCommands {
 
 /// The cluster's certificate authority.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Authority {
     /// The ID of the new authority.
     pub authority: String,
@@ -224,7 +224,7 @@ pub struct Authority {
 
 /// A site, such as a branch office.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Zone {
     /// Its name.
     pub name: String,
@@ -236,12 +236,12 @@ pub struct Zone {
 
 /// The accounts that the zone's edges keep and serve.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ZoneAccounts(pub Vec<ZoneAccount>);
 
 /// An account in a zone.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ZoneAccount {
     /// Its ID.
     pub id: String,
@@ -251,7 +251,7 @@ pub struct ZoneAccount {
 
 /// The responding node's time.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Clock {
     /// The node deletes by age only while this is `confirmed`.
     pub state: ClockState,
@@ -263,7 +263,7 @@ pub struct Clock {
 
 /// Whether a node trusts its time.
 #[derive(Clone, Copy, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum ClockState {
     /// It does.
@@ -278,7 +278,7 @@ pub enum ClockState {
     Unwitnessed,
     /// A state that only a later release knows.
     #[serde(other)]
-    #[cfg_attr(feature = "schemas", schemars(skip))]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 

@@ -33,7 +33,7 @@ pub use switches::{
 };
 
 /// Adds the schemas that routes refer to. Those of their fields follow.
-#[cfg(all(test, feature = "schemas"))]
+#[cfg(test)]
 pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<AddedSwitch>();
     schemas.subschema_for::<Authority>();

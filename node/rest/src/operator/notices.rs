@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// How urgent a notice is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
     /// Calls fail, or are about to.
@@ -28,7 +28,7 @@ impl Severity {
 // Nodes also store notices and send them to each other in this form.
 /// Something that needs attention.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Notice {
     /// A word for the kind, and after a slash what it is about. It stays while the cause lasts.
@@ -76,7 +76,7 @@ impl Notice {
 
 /// Something to fix in accounts, carriers or switches.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Warning<'a> {
     /// A keyword, such as `emergency_calls`, `emergency_extensions`, `emergency_numbers`,
     /// `emergency_caller_id`, `external_caller_id`, `unlimited_calls`, `carriers`, or `unread` if

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// What has only one copy in the cluster. An edge knows only about itself.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Copies {
     /// The items with only one copy, by kind.
     pub single: CopyCounts,
@@ -26,7 +26,7 @@ pub struct Copies {
 
 /// How many items of each kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CopyCounts {
     /// Call records.
     pub cdrs: u64,
@@ -64,7 +64,7 @@ impl fmt::Display for CopyCounts {
 
 /// How much of its data a leaving node has handed over.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Handover {
     /// Records so far.
     pub log_bytes_done: u64,
@@ -78,7 +78,7 @@ pub struct Handover {
 
 /// How the cluster stores documents and audio.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DocumentFormat {
     /// The format in which documents are written.
     pub format: u32,
@@ -88,13 +88,13 @@ pub struct DocumentFormat {
     pub behind: Vec<String>,
     /// Absent in older releases.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schemas", schemars(with = "AudioFormat"))]
+    #[cfg_attr(test, schemars(with = "AudioFormat"))]
     pub audio: Option<AudioFormat>,
 }
 
 /// How the cluster stores audio.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AudioFormat {
     /// Whether audio is stored as files.
     pub is_upgraded: bool,
@@ -106,7 +106,7 @@ pub struct AudioFormat {
 
 /// The progress of a node's migration to files.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AudioMigration {
     /// The audio that is still in `sounds.redb`; null until it is counted.
     pub remaining_bytes: Option<u64>,

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// A FreeSWITCH, and the nodes that reach it.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Switch {
     /// Its name.
     pub name: String,
@@ -18,7 +18,7 @@ pub struct Switch {
     /// only its keeper knows it.
     pub address: String,
     /// How it became part of the cluster.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["managed", "added", "configured"])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["managed", "added", "configured"])))]
     pub origin: String,
     /// The ID of the node on whose machine a managed switch runs.
     pub home: Option<String>,
@@ -31,7 +31,7 @@ pub struct Switch {
     /// The ID of the attached node.
     pub attached_to: Option<String>,
     /// How it rejects outdated commands.
-    #[cfg_attr(feature = "schemas", schemars(extend("enum" = ["strict", "snippet", "none", null])))]
+    #[cfg_attr(test, schemars(extend("enum" = ["strict", "snippet", "none", null])))]
     pub fence: Option<String>,
     /// When the attached node last noticed a restart, in Unix time.
     pub restarted_at_ms: Option<u64>,
@@ -52,7 +52,7 @@ impl Switch {
 
 /// The outcome of an API command.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SwitchApiResult {
     /// The switch's reply, such as `-ERR ...`.
     pub result: String,
@@ -60,7 +60,7 @@ pub struct SwitchApiResult {
 
 /// A switch that was added.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AddedSwitch {
     /// Its name.
     pub name: String,
@@ -74,7 +74,7 @@ pub struct AddedSwitch {
 
 /// A switch that was removed.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RemovedSwitch {
     /// Its name.
     pub name: String,
@@ -84,13 +84,13 @@ pub struct RemovedSwitch {
 
 /// A switch that `fipple up` runs.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ManagedSwitch {
     /// Its name.
     pub name: String,
     /// All its settings, including defaults.
     #[cfg_attr(
-        feature = "schemas",
+        test,
         schemars(extend("$ref" = "#/components/schemas/SwitchSettings"))
     )]
     pub settings: Value,
@@ -119,7 +119,7 @@ impl ManagedSwitch {
 
 /// What a managed switch's keeper reports.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SwitchStatus {
     /// FreeSWITCH's version; null while it does not respond.
     pub version: Option<String>,
@@ -135,11 +135,11 @@ pub struct SwitchStatus {
 
 /// The sockets of a SIP profile.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SipProfile {
     /// Who connects to it. Visitors use call buttons.
     #[cfg_attr(
-        feature = "schemas",
+        test,
         schemars(extend("enum" = ["phones", "phones_ipv6", "trunks", "visitors"]))
     )]
     pub profile: String,
@@ -155,7 +155,7 @@ pub struct SipProfile {
 
 /// Something that is wrong with a managed switch.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schemas", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SwitchProblem {
     /// The key of its notice.
     pub key: String,
