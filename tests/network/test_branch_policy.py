@@ -1,4 +1,5 @@
 """A branch applies the policy of a parent account that it does not keep, also while cut off.
+Its own numbers then still ring.
 
 With FIPPLE_PREVIOUS, headquarters starts on that release, and is upgraded after the branch.
 """
@@ -9,6 +10,7 @@ import shutil
 
 import pytest
 
+from company import talk
 from lab import notices
 from lab.internet import Router
 from lab.pbx import Managed
@@ -18,6 +20,7 @@ from waiting import wait_for
 PREVIOUS = os.environ.get("FIPPLE_PREVIOUS")
 READY = "curl -sf 127.0.0.1:8000/ready && echo ready"
 LONDON, BERLIN = "02079460123", "004930123456"
+DID = "+442079460100"
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +43,9 @@ def test_a_branch_follows_its_parent_account(kind, internet):
     peers, branch = router.host("peers", 20), kind(router.host("shop", 10))
     parent = Tenant(hq, peers, "holding")
     parent.restrict("international")
-    shop = Tenant(hq, peers, "shop", parent, caller_id={"external": {"number": "+442079460100"}})
+    shop = Tenant(hq, peers, "shop", parent, caller_id={"external": {"number": DID}})
+    desk = {"module": "device", "data": {"id": shop.device}}
+    shop.rest("PUT", "callflows", {"numbers": [DID], "flow": desk})
     hq.fipple(f'docs put cluster database.account.{shop.id} \'{{"zones": ["shop"]}}\'')
     token = json.loads(hq.sh(f"{binary} token create --role edge --zone shop --json"))["token"]
     branch.fipple(f"up --seed {hq.host.ip}:7400 --token {token} --name shop")
@@ -73,3 +78,6 @@ def test_a_branch_follows_its_parent_account(kind, internet):
     shop.register()
     expect(BERLIN, "refused")
     expect(LONDON, "outside")
+    with peers.inside():
+        caller = shop.trunk.call(DID, caller="+442079460999")
+    talk(caller, shop.phone.gets_call())

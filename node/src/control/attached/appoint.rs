@@ -188,7 +188,11 @@ impl Appointing {
             let members = self.switch.peers.members().borrow().clone();
             let selection = selection(&self.switch, &members, self.started);
             let decision = self.switch.table().decide(&self.call, &selection, &refused);
-            let Some(appointment) = decision else { return };
+            let appointment = match decision {
+                Some(appointment) => appointment,
+                None if self.resolve_locally().await => continue,
+                None => return,
+            };
             if !appointment.written {
                 let taken = match self.take(&appointment).await {
                     Ok(taken) => taken,
@@ -211,6 +215,20 @@ impl Appointing {
             }
             refused.insert(appointment.owner);
         }
+    }
+
+    /// Only a node with all accounts can route every DID. Without one in reach, a branch still
+    /// takes the calls to its own numbers. Returns whether this call has turned out to be one.
+    async fn resolve_locally(&self) -> bool {
+        let unresolved = self.switch.table().unresolved(&self.call);
+        let (Some((origin, dialed)), Some(callflows)) = (unresolved, &self.switch.callflows) else {
+            return false;
+        };
+        let is_kept = callflows.keeps_callee(&origin, &dialed).await;
+        if is_kept {
+            self.switch.table().resolved(&self.call);
+        }
+        is_kept
     }
 
     async fn take(&self, appointment: &Appointment) -> Result<Taken, Refusal> {
@@ -360,7 +378,7 @@ fn selection<'a>(switch: &'a Switch, members: &'a Members, started: Instant) -> 
         local: switch.peers.local(),
         unknown_may_live: started.elapsed() < Duration::from_millis(UNKNOWN_NODE_GRACE_MS),
         reach,
-        deciders: switch.deciders.as_deref(),
+        callflows: switch.callflows.as_deref(),
         unable_to_store: members
             .all
             .keys()

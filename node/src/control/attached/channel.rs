@@ -82,6 +82,8 @@ pub(crate) struct Claim {
     pub(crate) intercepts: Option<String>,
     /// The origin of the call, if it belongs to an account.
     pub(crate) origin: Option<Box<Origin>>,
+    /// Its origin names no account, but this node keeps the one that has the dialed number.
+    pub(crate) is_callee_kept: bool,
     /// Its position in its callflow, if it runs one.
     pub(crate) place: Option<Box<Place>>,
 }

@@ -12,13 +12,11 @@ use super::channel::{Acceptance, Claim, Control};
 use super::reach::OwnerReach;
 use super::table::Table;
 use crate::cluster::{MemberState, Members, prefer_storing};
+use crate::control::calls::Callflows;
 
 /// The highest epoch of a call. The scripts in the switch count in floating point, which is exact
 /// below 2^53.
 pub const EPOCH_MAX: u64 = (1 << 53) - 1;
-
-/// Returns the nodes that can decide the steps of an account's call; none if all can.
-pub(crate) type Deciders = dyn Fn(&Origin) -> Option<BTreeSet<NodeId>> + Send + Sync;
 
 /// The new owner and epoch of a call.
 #[derive(Debug, PartialEq, Eq)]
@@ -44,8 +42,8 @@ pub(crate) struct OwnerSelection<'a> {
     pub(crate) unknown_may_live: bool,
     /// The live owners that the attached node can reach.
     pub(crate) reach: &'a OwnerReach,
-    /// Which nodes can own the calls of accounts.
-    pub(crate) deciders: Option<&'a Deciders>,
+    /// Knows which nodes can own the calls of accounts.
+    pub(crate) callflows: Option<&'a dyn Callflows>,
     /// The members that cannot store. They keep their calls, but are the last to get new ones.
     pub(crate) unable_to_store: Vec<NodeId>,
 }
@@ -147,7 +145,10 @@ impl Table {
             .is_some_and(|by| selection.started_at_ms(by.node) != by.started_at_ms);
         let next_epoch = next_epoch(epoch);
         let origin = claim.origin.as_ref();
-        let deciders = origin.and_then(|origin| selection.deciders?(origin));
+        let mut deciders = origin.and_then(|origin| selection.callflows?.deciders(origin));
+        if let Some(able) = deciders.as_mut().filter(|_| claim.is_callee_kept) {
+            able.insert(selection.local);
+        }
         let may_own = |node: &NodeId| {
             !refused.contains(node)
                 && !selection.reach.has_lost(*node)
@@ -172,6 +173,21 @@ impl Table {
         let next = ranking.into_iter().chain([selection.local]).find(may_own);
         let (written, renewed, parked_us) = (false, claim.needs_new_epoch, claim.since_us);
         Some(Appointment { owner: next?, epoch: next_epoch, written, renewed, parked_us })
+    }
+
+    /// The origin and the dialed number of an inbound call whose account is not known yet.
+    pub(super) fn unresolved(&self, call: &str) -> Option<(Box<Origin>, String)> {
+        let channel = self.channels.get(call)?;
+        let claim = channel.claim.as_ref().filter(|claim| !claim.is_callee_kept)?;
+        let origin = claim.origin.as_ref().filter(|origin| origin.account.is_empty())?;
+        Some((origin.clone(), channel.info.destination_number.clone()))
+    }
+
+    /// Notes that this node keeps the account that an inbound call is for.
+    pub(super) fn resolved(&mut self, call: &str) {
+        if let Some(claim) = self.channels.get_mut(call).and_then(|it| it.claim.as_mut()) {
+            claim.is_callee_kept = true;
+        }
     }
 
     /// Notes the appointment that was recorded on the switch. Returns the owner that lost the call.
@@ -214,11 +230,13 @@ pub(super) fn next_epoch(epoch: u64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use fipple_protocol::call::CALLFLOW_FORMAT;
+    use fipple_protocol::call::{CALLFLOW_FORMAT, DecidedStep};
+    use fipple_protocol::peer::Refusal;
 
     use super::*;
     use crate::cluster::Member;
     use crate::control::attached::channel::Channel;
+    use crate::control::calls::AccountCall;
 
     fn id(number: u8) -> NodeId {
         NodeId::from_bytes([number; 16])
@@ -245,7 +263,7 @@ mod tests {
 
     fn selection(members: &Members, unknown_may_live: bool) -> OwnerSelection<'_> {
         static REACH: OwnerReach = OwnerReach::new();
-        let (now, local, deciders) = (Instant::now(), id(1), None);
+        let (now, local, callflows) = (Instant::now(), id(1), None);
         let (zone, reach) = ("west", &REACH);
         OwnerSelection {
             now,
@@ -254,7 +272,7 @@ mod tests {
             local,
             unknown_may_live,
             reach,
-            deciders,
+            callflows,
             unable_to_store: Vec::new(),
         }
     }
@@ -309,8 +327,17 @@ mod tests {
     }
 
     /// Nodes 2 and 3 keep the documents of accounts.
-    fn keepers(_: &Origin) -> Option<BTreeSet<NodeId>> {
-        Some([id(2), id(3)].into())
+    struct Keepers;
+
+    #[async_trait::async_trait]
+    impl Callflows for Keepers {
+        async fn decide(&self, _: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
+            Ok(None)
+        }
+
+        fn deciders(&self, _: &Origin) -> Option<BTreeSet<NodeId>> {
+            Some([id(2), id(3)].into())
+        }
     }
 
     #[test]
@@ -321,7 +348,7 @@ mod tests {
             table.channels.get_mut("call").unwrap().claim.as_mut().unwrap().origin = origin;
             let members = members(states);
             let selection =
-                OwnerSelection { deciders: Some(&keepers), ..selection(&members, false) };
+                OwnerSelection { callflows: Some(&Keepers), ..selection(&members, false) };
             let appointment = table.decide("call", &selection, &BTreeSet::new());
             appointment.map(|appointment| appointment.owner)
         };

@@ -9,7 +9,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use super::claims::{Appointment, Deciders};
+use super::claims::Appointment;
 use super::deaths::Deaths;
 use super::keyed::Keys;
 use super::measure::Takeovers;
@@ -21,6 +21,7 @@ use super::spare_cpu::SpareCpu;
 use super::table::{Change, Table};
 use super::trace::{Trace, What, Why, short};
 use crate::cluster::keeper::KeeperLink;
+use crate::control::calls::Callflows;
 use crate::control::switch::answers::Answers;
 use crate::control::switch::attachment::Attachment;
 use crate::control::switch::commands::SwitchFacts;
@@ -69,8 +70,8 @@ pub(crate) struct Switch {
     pub(crate) spare_cpu: SpareCpu,
     /// Which owners of its calls this node reaches.
     pub(super) reach: OwnerReach,
-    /// Which nodes can own the calls of accounts.
-    pub(crate) deciders: Option<Box<Deciders>>,
+    /// Knows which nodes can own the calls of accounts.
+    pub(crate) callflows: Option<Arc<dyn Callflows>>,
 }
 
 /// What a [`Switch`] is made of.
@@ -106,7 +107,7 @@ impl Switch {
             services,
             spare_cpu: SpareCpu::default(),
             reach: OwnerReach::new(),
-            deciders: None,
+            callflows: None,
         }
     }
 

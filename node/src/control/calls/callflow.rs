@@ -38,6 +38,12 @@ pub trait Callflows: Send + Sync {
     fn deciders(&self, _: &Origin) -> Option<BTreeSet<NodeId>> {
         None
     }
+
+    /// Whether an inbound call is for an account that this node keeps. It can then stand in for
+    /// the [`Callflows::deciders`].
+    async fn keeps_callee(&self, _: &Origin, _dialed: &str) -> bool {
+        false
+    }
 }
 
 /// A call whose next step is to be decided.

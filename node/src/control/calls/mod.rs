@@ -181,9 +181,7 @@ impl Calls {
             let (peers, trace, deaths, services) = shared.clone();
             let mut switch =
                 Switch::new(SwitchParts { route, host, metrics, peers, trace, deaths, services });
-            if let Some(callflows) = callflows.clone() {
-                switch.deciders = Some(Box::new(move |origin| callflows.deciders(origin)));
-            }
+            switch.callflows = callflows.clone();
             switch
         });
         for config in &inner.config.switches {

@@ -415,6 +415,11 @@ impl Callflows for Router {
         self.documents.keepers(&database_of(&origin.account))
     }
 
+    async fn keeps_callee(&self, origin: &Origin, dialed: &str) -> bool {
+        let account = self.local_callee(origin, dialed).await;
+        account.is_some_and(|account| self.documents.keeps_whole(&database_of(&account.id)))
+    }
+
     async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
         Ok(self.plan(call).await?.into_iter().next())
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_callflow::engine::Account;
 use fipple_callflow::number::normalized;
+use fipple_protocol::call::Origin;
 
 use super::Router;
 use crate::Error;
@@ -35,22 +36,37 @@ impl Router {
         }
         let dialled = &call.channel.destination_number;
         let receivers = self.receivers(call).await?;
-        if let Some(account) = self.account_with(dialled, &receivers).await? {
+        if let Some(account) = self.callee(origin, dialled, &receivers).await? {
             return Ok(Some(account));
-        }
-        let realm = origin.realm.to_ascii_lowercase();
-        let by_realm = match receivers.is_empty() && !realm.is_empty() {
-            true => self.owner_of("realm", &realm).await?,
-            false => None,
-        };
-        if let Some(account) = by_realm {
-            return self.account(&account).await.map(Some);
         }
         if self.started.elapsed() < DOCUMENTS_MISSING_FOR {
             let detail = format!("account for a call to {dialled:?}");
             return Err(Rejection::Unknown(detail).into());
         }
         Ok(None)
+    }
+
+    /// The account that an inbound call is for, among those that this node keeps.
+    pub(super) async fn local_callee(&self, origin: &Origin, dialed: &str) -> Option<Account> {
+        let receivers = self.carriers.receivers(&origin.carrier).await.ok()?;
+        self.callee(origin, dialed, &self.accounts(receivers).await.ok()?).await.ok()?
+    }
+
+    /// The account that has the dialed number, or else the SIP domain.
+    async fn callee(
+        &self,
+        origin: &Origin,
+        dialed: &str,
+        receivers: &[Account],
+    ) -> Result<Option<Account>, Error> {
+        let by_number = self.account_with(dialed, receivers).await?;
+        if by_number.is_some() || !receivers.is_empty() || origin.realm.is_empty() {
+            return Ok(by_number);
+        }
+        match self.owner_of("realm", &origin.realm.to_ascii_lowercase()).await? {
+            Some(account) => self.account(&account).await.map(Some),
+            None => Ok(None),
+        }
     }
 
     /// The account that has a number, among these accounts and those below them; among all if there
