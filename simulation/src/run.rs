@@ -167,9 +167,7 @@ fn play(
             workload.forget_writes(node);
         }
         workload.act(&mut world, &mut people);
-        if let Some(refused) = people.take_refused() {
-            checks.violated("emergency calls get through", world.now(), refused);
-        }
+        people.take_refused().iter().for_each(|call| checks.refused(call));
         if let Err(what) = texts.act(&mut world, people.is_set_up()) {
             checks.violated(texts::RULE, world.now(), what);
         }

@@ -6,7 +6,6 @@
 //! waited, and whether the fallback was justified.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
@@ -14,12 +13,11 @@ use fipple_emulator::ledger::{CallRecord, HungUpBy};
 use fipple_protocol::call::{parse_step_application, parse_step_uuid};
 
 use super::control::SharedControl;
-use super::outages::before;
-use super::{Checker, Finding, Rest, Verdict};
+use super::{Checker, Finding, Rest, Verdict, directory};
 use crate::cases;
 use crate::engine::{Place, Seen};
 use crate::flows::{FALLBACK_REACHED, steps_by_number};
-use crate::office::EXTENSIONS;
+use crate::office::{EMERGENCY, EXTENSIONS, FEATURE_CODES, RefusedCall};
 
 pub(super) struct CallsAreServed {
     control: SharedControl,
@@ -35,9 +33,6 @@ pub(super) struct CallsAreServed {
     without_copy: BTreeMap<String, Time>,
 }
 
-/// How long a switch's directory lookups take to time out, and a node to start.
-const LOOKUP: Duration = Duration::from_secs(5);
-
 /// How long after the last fault every switch has a node, all nodes have met, and takeovers are
 /// over.
 const SETTLED_US: u64 = 30_000_000;
@@ -48,6 +43,13 @@ const FLOW_US: u64 = 20_000_000;
 impl Checker for CallsAreServed {
     fn invariant(&self) -> &'static str {
         "calls are served"
+    }
+
+    fn refused(&mut self, call: &RefusedCall) -> Verdict {
+        if call.number == EMERGENCY {
+            return Ok(());
+        }
+        directory::judge_refusal(&self.control.borrow(), self.invariant(), call)
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
@@ -114,7 +116,8 @@ impl CallsAreServed {
             Some("no directory")
         } else if let [ran @ .., (_, "hangup", "NORMAL_TEMPORARY_FAILURE")] = &steps_of(call)[..] {
             // A feature code must not confirm a change that the owner cannot store.
-            let is_full = self.control.borrow().had_full_owner(&call.uuid, now);
+            let is_full = FEATURE_CODES.contains(&&*call.destination)
+                && self.control.borrow().had_full_owner(&call.uuid, now);
             (is_full && begins_with(&flow, ran)).then_some("disk full")
         } else {
             cut_short(call, is_over).filter(|_| begins_with(&flow, &steps_of(call)))
@@ -127,11 +130,9 @@ impl CallsAreServed {
     /// Whether the switch could not look up a phone for this call: it had no copy, and none of the
     /// nodes that it asks was in reach.
     fn had_no_directory(&self, switch: usize, call: &CallRecord) -> bool {
-        let (control, place) = (self.control.borrow(), Place::Switch(switch));
-        self.without_copy.get(&*call.uuid).is_some_and(|at| {
-            let period = (before(*at, LOOKUP), *at + LOOKUP);
-            let mut asked = control.directories[switch].iter().copied().map(Place::Node);
-            asked.all(|node| control.outages.any(period, |it| it.disturbs(node, place)))
+        let rang = self.without_copy.get(&*call.uuid);
+        rang.is_some_and(|at| {
+            directory::was_unreachable(&self.control.borrow(), switch, (*at, *at))
         })
     }
 }

@@ -97,7 +97,7 @@ struct SwitchControl {
     blocked: Option<&'static str>,
     /// These affect all calls.
     delays: Vec<Delay>,
-    /// These affect the calls of accounts: the gate holder is an edge without a full member.
+    /// The gate holder is an edge without a full member. These affect the accounts that it lacks.
     isolations: Vec<Delay>,
 }
 
@@ -106,6 +106,8 @@ struct Leg {
     switch: usize,
     owners: Succession,
     has_callflow: bool,
+    /// Edges keep no account but the office.
+    is_of_other_account: bool,
 }
 
 /// The control paths of all calls of a run.
@@ -226,6 +228,8 @@ impl Control {
         let (leg, (number, switch)) = (self.legs.entry(uuid.to_owned()).or_default(), at);
         leg.switch = number;
         leg.has_callflow |= switch.channel_variable(uuid, "fipple_flow") == Some(Flow::ACCOUNT);
+        let account = switch.channel_variable(uuid, "fipple_account").unwrap_or_default();
+        leg.is_of_other_account |= !["", "office"].contains(&account);
         if let Some(id) = switch.channel_variable(uuid, "fipple_owner") {
             leg.owners.set(ids.get(id).copied(), now);
         }
@@ -355,7 +359,9 @@ impl Control {
     pub(super) fn switch_delays(&self, uuid: &str, (from, to): Period) -> Vec<Delay> {
         let Some(leg) = self.legs.get(uuid) else { return Vec::new() };
         let control = &self.switches[leg.switch];
-        let all = control.isolations.iter().filter(|_| leg.has_callflow).chain(&control.delays);
+        let needs_full_member =
+            leg.has_callflow && (leg.is_of_other_account || !self.edges_without_office.is_empty());
+        let all = control.isolations.iter().filter(|_| needs_full_member).chain(&control.delays);
         all.filter(|it| it.from <= to && it.until >= from).copied().collect()
     }
 

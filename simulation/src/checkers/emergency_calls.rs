@@ -1,5 +1,4 @@
 //! A call to the emergency service goes to the gateway at once, whatever has become of the nodes.
-//! (That switches let the phones call at all, the run itself checks.)
 
 use std::collections::BTreeMap;
 
@@ -7,23 +6,37 @@ use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 use fipple_emulator::ledger::{CallRecord, HungUpBy};
 
-use super::{Checker, Finding, Verdict};
+use super::control::SharedControl;
+use super::{Checker, Finding, Verdict, directory};
 use crate::cases;
 use crate::engine::{Place, Seen, World};
-use crate::office::EMERGENCY;
+use crate::office::{EMERGENCY, RefusedCall};
 
 /// How long the gateway may take to answer, in microseconds: emulated ones take 0.2 s.
 const ANSWERED_WITHIN_US: u64 = 1_000_000;
 
-#[derive(Default)]
 pub(super) struct EmergencyCalls {
+    control: SharedControl,
     /// Calls that nobody has answered, and since when they wait.
     waiting: BTreeMap<(usize, String), Time>,
+}
+
+impl EmergencyCalls {
+    pub(super) fn new(control: SharedControl) -> Self {
+        Self { control, waiting: BTreeMap::new() }
+    }
 }
 
 impl Checker for EmergencyCalls {
     fn invariant(&self) -> &'static str {
         "emergency calls get through"
+    }
+
+    fn refused(&mut self, call: &RefusedCall) -> Verdict {
+        if call.number != EMERGENCY {
+            return Ok(());
+        }
+        directory::judge_refusal(&self.control.borrow(), self.invariant(), call)
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {

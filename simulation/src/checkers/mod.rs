@@ -9,6 +9,7 @@ mod calls_are_served;
 mod changes_are_announced;
 mod changes_count_once;
 mod control;
+mod directory;
 mod emergency_calls;
 mod epochs_rise;
 mod forwards_end;
@@ -45,6 +46,7 @@ use serde::{Deserialize, Serialize};
 use crate::cases;
 use crate::engine::{NodeIds, NodeState, Observer, Place, RestAnswer, Seen, World};
 use crate::history::{self, Event, Kind, Switches};
+use crate::office::RefusedCall;
 use crate::scenario::{Fault, Scenario};
 use crate::situations::Reached;
 use control::{Control, SharedControl};
@@ -59,6 +61,11 @@ pub(crate) trait Checker {
 
     /// Something happened at a switch.
     fn happened(&mut self, _seen: &Seen<'_>, _entry: &Entry) -> Verdict {
+        Ok(())
+    }
+
+    /// A switch rejected a registered phone's call.
+    fn refused(&mut self, _call: &RefusedCall) -> Verdict {
         Ok(())
     }
 
@@ -101,7 +108,7 @@ fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
         Box::new(replicas_converge::ReplicasConverge),
         Box::new(changes_count_once::ChangesCountOnce::default()),
         Box::new(messages_are_stored_once::MessagesAreStoredOnce::new(control.clone())),
-        Box::new(emergency_calls::EmergencyCalls::default()),
+        Box::new(emergency_calls::EmergencyCalls::new(control.clone())),
         Box::new(programs_hear_of_calls::ProgramsHearOfCalls::new(control.clone())),
         Box::new(somebody_pays::SomebodyPays),
         Box::new(forwards_end::ForwardsEnd::default()),
@@ -254,6 +261,10 @@ impl Checks {
         control.faulted(world.now(), fault, begins);
         control.looked(world);
         self.reached.faulted(world);
+    }
+
+    pub(crate) fn refused(&mut self, call: &RefusedCall) {
+        self.each(call.period.1, |checker| checker.refused(call));
     }
 
     pub(crate) fn answered(&mut self, answer: &RestAnswer) {

@@ -38,8 +38,13 @@ impl RestAnswers {
         let (outages, period) = (&control.outages, (before(answer.asked, RECONNECTED), answer.at));
         match &answer.purpose {
             _ if was_unreachable(&control, answer) => Some("node unreachable"),
-            // It fails with the phone, or with a switch that is gone for good.
-            Purpose::Originate(_) | Purpose::Credit(_) => Some("originate or credit"),
+            // Any switch may get the call, or hold money. Another node may hold the request's key.
+            Purpose::Originate(_) | Purpose::Credit(_) => {
+                if control.is_any_switch_hidden(node, period) {
+                    return Some("switch out of reach");
+                }
+                outages.any(period, |it| outages.affects_storage(it)).then_some("nodes cut off")
+            }
             Purpose::List | Purpose::Fetch => None,
             Purpose::Command(uuid) => {
                 let switch = control.switch_of(uuid)?;
@@ -58,7 +63,10 @@ impl RestAnswers {
                 if outages.any(period, |it| it.hampers_disk(node)) {
                     return Some("disk full or slow");
                 }
-                outages.any(period, |it| outages.hides_member(it, node)).then_some("nodes cut off")
+                // Documents can be written on both sides of a partition.
+                let needs_others = !matches!(answer.purpose, Purpose::SetUp(_));
+                (needs_others && outages.any(period, |it| outages.hides_member(it, node)))
+                    .then_some("nodes cut off")
             }
         }
     }

@@ -16,7 +16,7 @@ use crate::engine::CLIENT_ADDRESS;
 
 pub(crate) use customers::{ABROAD, CIRCLE, GATEWAY};
 pub(crate) use features::Features;
-pub(crate) use people::{People, PhoneCall};
+pub(crate) use people::{People, PhoneCall, RefusedCall};
 
 /// The database of the account, whose own document has the rest of this name.
 pub(crate) const OFFICE_DATABASE: &str = "account.office";
@@ -47,6 +47,12 @@ pub(crate) const MAILBOX_FOLDER: &str = "/office/box";
 
 /// The number that switches do not disturb.
 pub(crate) const TOGGLE: &str = "405";
+
+/// The number that turns call forwarding on.
+const FORWARD: &str = "406";
+
+/// The numbers whose callflows save a change.
+pub(crate) const FEATURE_CODES: [&str; 2] = [TOGGLE, FORWARD];
 
 /// A number in the office, and what somebody goes through who dials it. To add one, add it to
 /// [`EXTENSIONS`].
@@ -112,7 +118,7 @@ pub(crate) const EXTENSIONS: [Extension; 7] = [
         steps: &[("answer", ""), ("playback", "dnd_activated"), ("hangup", "")],
     },
     Extension {
-        number: "406",
+        number: FORWARD,
         flow: r#"{ "module": "call_forward", "data": { "action": "activate" } }"#,
         presses: "401#",
         steps: &[

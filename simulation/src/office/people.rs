@@ -36,6 +36,17 @@ pub(crate) struct PhoneCall {
     pub(crate) uuid: String,
 }
 
+/// A registered phone's INVITE that a switch has rejected.
+pub(crate) struct RefusedCall {
+    pub(crate) switch: usize,
+    pub(crate) phone: &'static str,
+    pub(crate) number: &'static str,
+    pub(crate) status: u16,
+    pub(crate) period: (Time, Time),
+    /// Whether the switch has its offline copy of the directory.
+    pub(crate) has_copy: bool,
+}
+
 /// Everybody in the office.
 pub(crate) struct People {
     draw: Stream,
@@ -56,7 +67,7 @@ pub(crate) struct People {
     asked: BTreeMap<(usize, RequestId), Asked>,
     quiet: std::slice::Iter<'static, &'static str>,
     last_change: Time,
-    refused: Option<String>,
+    refused: Vec<RefusedCall>,
     customers: Customers,
     /// The phones that register at each switch.
     phones: Vec<&'static str>,
@@ -104,7 +115,7 @@ impl People {
             asked: BTreeMap::new(),
             quiet: QUIET.iter(),
             last_change: Time(end.0.saturating_sub(CHANGES_END_BEFORE.as_micros() as u64)),
-            refused: None,
+            refused: Vec::new(),
             customers: Customers::new(seed, workload.customers_per_100_s, workload.patience_s),
             phones,
             features,
@@ -116,9 +127,9 @@ impl People {
         self.is_ready
     }
 
-    /// An emergency call that a switch refused.
-    pub(crate) fn take_refused(&mut self) -> Option<String> {
-        self.refused.take()
+    /// The calls that switches have refused since the last time.
+    pub(crate) fn take_refused(&mut self) -> Vec<RefusedCall> {
+        std::mem::take(&mut self.refused)
     }
 
     /// Does what is due. Returns the calls that switches have taken.
@@ -224,22 +235,18 @@ impl People {
                     (Some(uuid), _) => {
                         taken.push(PhoneCall { switch, uuid: uuid.to_string() });
                     }
-                    // Until a node has copied a new account to it, a switch without nodes knows
-                    // only phones that have not changed since they registered.
-                    (None, Some(EMERGENCY))
-                        if !world.switch(switch).is_some_and(Switch::has_copies_of_phones) => {}
-                    (None, Some(EMERGENCY)) => {
-                        self.refused = Some(format!(
-                            "phone {} called {EMERGENCY} on fs{}, and the switch answered {}",
-                            asked.phone,
-                            switch + 1,
-                            reply.status
-                        ));
-                    }
+                    (None, Some(number)) => self.refused.push(RefusedCall {
+                        switch,
+                        phone: asked.phone,
+                        number,
+                        status: reply.status,
+                        period: (asked.at, world.now()),
+                        has_copy: world.switch(switch).is_some_and(Switch::has_copies_of_phones),
+                    }),
                     (None, None) if reply.status == 200 => {
                         self.switches.entry(switch).or_default().phones.insert(asked.phone);
                     }
-                    (None, _) => {}
+                    (None, None) => {}
                 }
             }
         }

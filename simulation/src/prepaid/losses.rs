@@ -46,6 +46,7 @@ pub(super) fn is_out_of_reach(
         |span: Range<u64>| span.end * 1_000 >= time.start.0 && span.start * 1_000 <= time.end.0;
     faults.iter().any(|timed| {
         timed.fault.places().into_iter().any(|place| match place {
+            Place::Switch(_) if pot == call && is_of_links(&timed.fault) => false,
             Place::Switch(at) => [pot, call].contains(&at) && overlaps(unconfirmed(timed, faults)),
             // A switch spends its own pot alone. Any two nodes can be needed to move money.
             Place::Node(_) => pot != call && overlaps(span(timed)),
@@ -54,10 +55,26 @@ pub(super) fn is_out_of_reach(
     })
 }
 
+/// Whether a fault leaves the switches that it names running.
+fn is_of_links(fault: &Fault) -> bool {
+    use Fault::{BadLink, CutOneWay, KillKeeper, Partition, PauseKeeper, Split};
+    matches!(
+        fault,
+        Partition { .. }
+            | Split { .. }
+            | CutOneWay { .. }
+            | BadLink { .. }
+            | KillKeeper { .. }
+            | PauseKeeper { .. }
+    )
+}
+
 /// When a switch's fault may keep its pot closed: after a restart, nodes have to confirm it.
 fn unconfirmed(timed: &TimedFault, faults: &[TimedFault]) -> Range<u64> {
-    let hits_node =
-        |it: &&TimedFault| it.fault.places().iter().any(|place| matches!(place, Place::Node(_)));
+    let hits_node = |it: &&TimedFault| {
+        is_of_links(&it.fault)
+            || it.fault.places().iter().any(|place| matches!(place, Place::Node(_)))
+    };
     let outages = || faults.iter().filter(hits_node).map(span);
     let mut closed = span(timed);
     while let Some(outage) = outages().find(|it| it.contains(&closed.end)) {
@@ -128,6 +145,14 @@ mod tests {
         assert_eq!(hidden(Place::Switch(1), 2_000), [false, true, false]);
         assert_eq!(hidden(Place::Switch(0), 2_000), [true; 3]);
         assert_eq!(hidden(Place::Switch(0), 4_000), [false; 3]);
+    }
+
+    #[test]
+    fn a_switch_that_is_cut_off_has_its_own_money() {
+        let fault = Fault::Partition { away: vec![Place::Switch(0)] };
+        let faults = [TimedFault { at_ms: 0, for_ms: 9_000, fault }];
+        let hidden = [0, 1].map(|pot| is_out_of_reach(&faults, &(Time(0)..Time(1)), pot, 0));
+        assert_eq!(hidden, [false, true]);
     }
 
     #[test]
