@@ -82,14 +82,8 @@ fn prepaid_calls_count_as_calls() {
 
 #[test]
 fn a_planted_bug_is_found_and_the_report_says_how_to_see_it_again() {
-    let swept = fipple_sim(&[
-        "sweep",
-        "--seeds",
-        "0..20",
-        "--plant",
-        "snapshot-before-epoch",
-        "--stop-at-first",
-    ]);
+    let swept =
+        fipple_sim(&["sweep", "--seeds", "0..20", "--plant", "repeated-steps", "--stop-at-first"]);
     assert_eq!(swept.status.code(), Some(1));
     let said = text(&swept.stderr);
     for part in ["of commit ", "FAILED at ", "invariant: ", "seen: ", "again: "] {
