@@ -221,10 +221,10 @@ impl Appointing {
     /// takes the calls to its own numbers. Returns whether this call has turned out to be one.
     async fn resolve_locally(&self) -> bool {
         let unresolved = self.switch.table().unresolved(&self.call);
-        let (Some((origin, dialed)), Some(callflows)) = (unresolved, &self.switch.callflows) else {
+        let (Some((origin, dialed)), Some(deciders)) = (unresolved, &self.switch.deciders) else {
             return false;
         };
-        let is_kept = callflows.keeps_callee(&origin, &dialed).await;
+        let is_kept = deciders.is_local(&origin, &dialed).await;
         if is_kept {
             self.switch.table().resolved(&self.call);
         }
@@ -378,7 +378,7 @@ fn selection<'a>(switch: &'a Switch, members: &'a Members, started: Instant) -> 
         local: switch.peers.local(),
         unknown_may_live: started.elapsed() < Duration::from_millis(UNKNOWN_NODE_GRACE_MS),
         reach,
-        callflows: switch.callflows.as_deref(),
+        deciders: switch.deciders.as_deref(),
         unable_to_store: members
             .all
             .keys()

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use async_trait::async_trait;
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{Flow, Origin};
 use fipple_protocol::ownership;
@@ -12,11 +13,19 @@ use super::channel::{Acceptance, Claim, Control};
 use super::reach::OwnerReach;
 use super::table::Table;
 use crate::cluster::{MemberState, Members, prefer_storing};
-use crate::control::calls::Callflows;
 
 /// The highest epoch of a call. The scripts in the switch count in floating point, which is exact
 /// below 2^53.
 pub const EPOCH_MAX: u64 = (1 << 53) - 1;
+
+/// Knows which nodes can decide the steps of an account's call.
+#[async_trait]
+pub(crate) trait Deciders: Send + Sync {
+    /// Those that can, whichever number was dialed; none if all can.
+    fn of(&self, origin: &Origin) -> Option<BTreeSet<NodeId>>;
+    /// Whether an inbound call is for an account that this node keeps.
+    async fn is_local(&self, origin: &Origin, dialed: &str) -> bool;
+}
 
 /// The new owner and epoch of a call.
 #[derive(Debug, PartialEq, Eq)]
@@ -42,8 +51,8 @@ pub(crate) struct OwnerSelection<'a> {
     pub(crate) unknown_may_live: bool,
     /// The live owners that the attached node can reach.
     pub(crate) reach: &'a OwnerReach,
-    /// Knows which nodes can own the calls of accounts.
-    pub(crate) callflows: Option<&'a dyn Callflows>,
+    /// Which nodes can own the calls of accounts.
+    pub(crate) deciders: Option<&'a dyn Deciders>,
     /// The members that cannot store. They keep their calls, but are the last to get new ones.
     pub(crate) unable_to_store: Vec<NodeId>,
 }
@@ -145,7 +154,7 @@ impl Table {
             .is_some_and(|by| selection.started_at_ms(by.node) != by.started_at_ms);
         let next_epoch = next_epoch(epoch);
         let origin = claim.origin.as_ref();
-        let mut deciders = origin.and_then(|origin| selection.callflows?.deciders(origin));
+        let mut deciders = origin.and_then(|origin| selection.deciders?.of(origin));
         if let Some(able) = deciders.as_mut().filter(|_| claim.is_callee_kept) {
             able.insert(selection.local);
         }
@@ -230,13 +239,11 @@ pub(super) fn next_epoch(epoch: u64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use fipple_protocol::call::{CALLFLOW_FORMAT, DecidedStep};
-    use fipple_protocol::peer::Refusal;
+    use fipple_protocol::call::CALLFLOW_FORMAT;
 
     use super::*;
     use crate::cluster::Member;
     use crate::control::attached::channel::Channel;
-    use crate::control::calls::AccountCall;
 
     fn id(number: u8) -> NodeId {
         NodeId::from_bytes([number; 16])
@@ -263,7 +270,7 @@ mod tests {
 
     fn selection(members: &Members, unknown_may_live: bool) -> OwnerSelection<'_> {
         static REACH: OwnerReach = OwnerReach::new();
-        let (now, local, callflows) = (Instant::now(), id(1), None);
+        let (now, local, deciders) = (Instant::now(), id(1), None);
         let (zone, reach) = ("west", &REACH);
         OwnerSelection {
             now,
@@ -272,7 +279,7 @@ mod tests {
             local,
             unknown_may_live,
             reach,
-            callflows,
+            deciders,
             unable_to_store: Vec::new(),
         }
     }
@@ -329,14 +336,14 @@ mod tests {
     /// Nodes 2 and 3 keep the documents of accounts.
     struct Keepers;
 
-    #[async_trait::async_trait]
-    impl Callflows for Keepers {
-        async fn decide(&self, _: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
-            Ok(None)
+    #[async_trait]
+    impl Deciders for Keepers {
+        fn of(&self, _: &Origin) -> Option<BTreeSet<NodeId>> {
+            Some([id(2), id(3)].into())
         }
 
-        fn deciders(&self, _: &Origin) -> Option<BTreeSet<NodeId>> {
-            Some([id(2), id(3)].into())
+        async fn is_local(&self, _: &Origin, _: &str) -> bool {
+            false
         }
     }
 
@@ -348,7 +355,7 @@ mod tests {
             table.channels.get_mut("call").unwrap().claim.as_mut().unwrap().origin = origin;
             let members = members(states);
             let selection =
-                OwnerSelection { callflows: Some(&Keepers), ..selection(&members, false) };
+                OwnerSelection { deciders: Some(&Keepers), ..selection(&members, false) };
             let appointment = table.decide("call", &selection, &BTreeSet::new());
             appointment.map(|appointment| appointment.owner)
         };

@@ -9,7 +9,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use super::claims::Appointment;
+use super::claims::{Appointment, Deciders};
 use super::deaths::Deaths;
 use super::keyed::Keys;
 use super::measure::Takeovers;
@@ -21,7 +21,6 @@ use super::spare_cpu::SpareCpu;
 use super::table::{Change, Table};
 use super::trace::{Trace, What, Why, short};
 use crate::cluster::keeper::KeeperLink;
-use crate::control::calls::Callflows;
 use crate::control::switch::answers::Answers;
 use crate::control::switch::attachment::Attachment;
 use crate::control::switch::commands::SwitchFacts;
@@ -70,8 +69,8 @@ pub(crate) struct Switch {
     pub(crate) spare_cpu: SpareCpu,
     /// Which owners of its calls this node reaches.
     pub(super) reach: OwnerReach,
-    /// Knows which nodes can own the calls of accounts.
-    pub(crate) callflows: Option<Arc<dyn Callflows>>,
+    /// Which nodes can own the calls of accounts.
+    pub(crate) deciders: Option<Box<dyn Deciders>>,
 }
 
 /// What a [`Switch`] is made of.
@@ -107,7 +106,7 @@ impl Switch {
             services,
             spare_cpu: SpareCpu::default(),
             reach: OwnerReach::new(),
-            callflows: None,
+            deciders: None,
         }
     }
 

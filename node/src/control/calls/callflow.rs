@@ -4,6 +4,7 @@
 //! [`Callflows`] interprets the callflow; this module only carries its steps.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -14,6 +15,7 @@ use fipple_protocol::peer::{ChannelInfo, Refusal, Request, Response};
 use serde_json::{Map, Value};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
+use crate::control::attached::claims::Deciders;
 use crate::control::switch::Fallback;
 use crate::control::switch::stored::CALLFLOWS_REALM;
 
@@ -43,6 +45,17 @@ pub trait Callflows: Send + Sync {
     /// the [`Callflows::deciders`].
     async fn keeps_callee(&self, _: &Origin, _dialed: &str) -> bool {
         false
+    }
+}
+
+#[async_trait]
+impl Deciders for Arc<dyn Callflows> {
+    fn of(&self, origin: &Origin) -> Option<BTreeSet<NodeId>> {
+        self.deciders(origin)
+    }
+
+    async fn is_local(&self, origin: &Origin, dialed: &str) -> bool {
+        self.keeps_callee(origin, dialed).await
     }
 }
 

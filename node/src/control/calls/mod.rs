@@ -181,7 +181,9 @@ impl Calls {
             let (peers, trace, deaths, services) = shared.clone();
             let mut switch =
                 Switch::new(SwitchParts { route, host, metrics, peers, trace, deaths, services });
-            switch.callflows = callflows.clone();
+            if let Some(callflows) = callflows.clone() {
+                switch.deciders = Some(Box::new(callflows));
+            }
             switch
         });
         for config in &inner.config.switches {
