@@ -145,18 +145,9 @@ fn fault(mut office: Office, way: Way, number: Spelling, rules: &[Restriction]) 
 }
 
 #[test]
-fn each_restriction_holds_for_every_way_and_regular_spelling() {
-    each_restriction_holds(|number| number.is_regular);
-}
-
-#[test]
-fn each_restriction_holds_for_every_way_and_irregular_spelling() {
-    each_restriction_holds(|number| !number.is_regular);
-}
-
-fn each_restriction_holds(is_tried: fn(&Spelling) -> bool) {
+fn each_restriction_holds_for_every_way_and_spelling() {
     let (mut calls, mut faults) = (0, Vec::new());
-    for number in spellings().into_iter().filter(is_tried) {
+    for number in spellings() {
         for way in Way::all().into_iter().filter(|way| way.can_spell(number.text)) {
             let office = office(way, number);
             for rule in restrictions(&[number.class]).into_iter().map(Some).chain([None]) {

@@ -186,8 +186,9 @@ impl Sounds {
                         json!({ UNCOLLECTED_INDEX: null })
                     }
                     Err(CollectError::Never(reason)) => {
-                        tracing::warn!(switch, path, reason, "a recording is lost");
-                        json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": null })
+                        tracing::warn!(switch, path, reason, "a recording is not on its switch");
+                        // `sound` stays: during a takeover, another node may have just moved it.
+                        json!({ UNCOLLECTED_INDEX: null, "path": null })
                     }
                 }
             }
