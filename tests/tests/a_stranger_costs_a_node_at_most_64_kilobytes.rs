@@ -104,6 +104,7 @@ fn padded(piece: fn(u64, &[u8]) -> Vec<u8>, padding: usize) -> Vec<Vec<u8>> {
 }
 
 #[test]
+#[ignore = "waits for a minute: .ci/run runs it"]
 fn a_stranger_costs_a_node_at_most_64_kilobytes() {
     let (node, directory) = start_node();
     let [member, door, long] = [("fipple/1", 0), ("fipple-door/1", 0), ("fipple/1", 60_000)]
