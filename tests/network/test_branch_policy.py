@@ -80,4 +80,8 @@ def test_a_branch_follows_its_parent_account(kind, internet):
     expect(LONDON, "outside")
     with peers.inside():
         caller = shop.trunk.call(DID, caller="+442079460999")
-    talk(caller, shop.phone.gets_call())
+    try:
+        talk(caller, shop.phone.gets_call())
+    finally:
+        shop.trunk.forget()
+        shop.phone.forget()
