@@ -32,9 +32,9 @@ pub(super) const AUDIT_DOCUMENT: &str = "audit.";
 /// Names count down to this time, in the year 2527, so that the latest entry comes first.
 const LAST_MS: u64 = 1 << 44;
 
-/// The start of an entry's name.
+/// The start of an entry's name. The time 0 would have a twelfth digit, and sort as the latest.
 fn name_at(at_ms: u64) -> String {
-    format!("{AUDIT_DOCUMENT}{:011x}", LAST_MS.saturating_sub(at_ms))
+    format!("{AUDIT_DOCUMENT}{:011x}", LAST_MS.saturating_sub(at_ms.max(1)))
 }
 
 impl Requester {
@@ -130,7 +130,7 @@ impl Accounts {
         Ok(Write::new(database_of(place.account), name, Edit::Create(entry)))
     }
 
-    async fn forget_old(&self, database: &str) -> Result<(), Error> {
+    pub(super) async fn forget_old(&self, database: &str) -> Result<(), Error> {
         let last_kept = name_at(self.documents().expiry_ms().saturating_sub(AUDIT_KEPT_MS));
         self.forget_after(database, last_kept, AUDIT_PRUNED_ROWS).await
     }
@@ -165,7 +165,7 @@ mod tests {
 
     #[test]
     fn the_latest_entry_comes_first() {
-        let names = [2_000_000_000_000, 1_800_000_000_001, 1_800_000_000_000].map(name_at);
+        let names = [u64::MAX, 1_800_000_000_001, 1_800_000_000_000, 1, 0].map(name_at);
         assert!(
             names.is_sorted() && names.iter().all(|name| name.len() == names[0].len()),
             "{names:?}"

@@ -509,6 +509,8 @@ async fn the_audit_log_keeps_the_latest_entries() {
         lab.list(&Rights::All, &account, kind("audit"), &query).await.unwrap().entries
     };
     let before = entries().await;
+    // This node has no confirmed time, so nothing is old.
+    lab.forget_old(&database_of(&account)).await.unwrap();
     lab.forget_surplus(&database_of(&account), 9).await.unwrap();
     assert_eq!(entries().await, before);
     lab.forget_surplus(&database_of(&account), 3).await.unwrap();
