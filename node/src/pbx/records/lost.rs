@@ -93,7 +93,10 @@ impl Records {
             let legs: Vec<_> = some.iter().map(leg_of).collect();
             let known = self.inner.log.known_legs(legs).await?;
             let missing = some.iter().filter(|record| !known.contains(&record.uuid));
-            self.keep(missing.cloned().collect()).await?;
+            let missing: Vec<_> = missing.cloned().collect();
+            // First, because a leg that has a record is not looked at again.
+            self.announce(&missing).await?;
+            self.keep(missing).await?;
             let mut lost = self.inner.lost.locked();
             some.iter().for_each(|record| drop(lost.0.remove(&record.uuid)));
         }
