@@ -1,25 +1,29 @@
--- Records a conversation.
+-- Records calls. Each conversation gets a file of its own, and a call that is recorded stays so
+-- through transfers, pickup and parking.
 --
 --   Application: lua fipple_record.lua <path> <seconds> start|wait <digit>|- <file>|- [<most>]
---          Runs on a leg before each bridge. `start` records into <path>.wav, for so many
---          seconds at most. After half an hour, a new file begins, until the call ends or the files
---          have <most> seconds together. If there is a digit, both parties can press it after `*`
---          to stop the recording, and to start another one. Both hear the file.
+--          Runs on a leg when a bridge begins. `start` records until the bridge ends, for so many
+--          seconds at most. After half an hour, a new file begins, until the files have <most>
+--          seconds together. If there is a digit, both parties can press it after `*` to pause the
+--          recording, and to start it. Both hear the file.
+--          As a step outside a bridge, it records until the call ends.
 --   Application: lua fipple_record.lua <path> <seconds> toggle [<most>]
 --          Runs when somebody has pressed the digit.
+--   Application: lua fipple_record.lua end
+--          Runs when a recorded bridge ends.
+--   API: lua fipple_record.lua pause|resume <uuid>
+--          A pause lasts through transfers. Resuming begins a new file.
 --   API: lua fipple_record.lua next <uuid> <path> <number> <most>
 --          Begins a new file, if the file with this number is still being written.
 --   API: lua fipple_record.lua tell <uuid> <file>
 --          Plays the file to a leg and to the party that it talks to.
 --   API: lua fipple_record.lua version
 --
--- The variables fipple_recording_<number> of the leg name the files, so that the leg's call record
--- has them.
+-- <path> ends with a number, which each file replaces with its start in Unix milliseconds: steps
+-- count from 1 again after a transfer. The leg's variables fipple_recording_<number> name the
+-- files, so that its CDR has them.
 
 local VERSION = "fipple_record 1"
-
--- The numbers of further recordings of a conversation are that much higher.
-local NEXT = 1000000
 
 -- How long a file can be, in seconds: at 8 kHz it has 29 MB, and nodes take up to 32 MB.
 local FILE_SECONDS = 1800
@@ -31,82 +35,137 @@ local OVERLAP_SECONDS = 5
 -- longer.
 local MOST_SECONDS = 86400
 
--- The file that is being written, and how many there have been.
-local CURRENT, COUNT = "fipple_recorded", "fipple_recorded_files"
+-- Longer than the two legs of a bridge are apart when they run this script.
+local CLAIM_SECONDS = 3
+
+-- Both legs of a recorded bridge get these, because either can stay in the call. Nodes clear their
+-- own hook with each step that dials.
+local FOLLOW, RULE, PAUSED =
+  "execute_on_pre_bridge_fipple_follow", "fipple_record_rule", "fipple_record_paused"
+
+local BRIDGE_ENDS = "execute_on_post_bridge_fipple"
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local get = Common.variable_of
+
+local function set(legs, name, value)
+  for _, leg in ipairs(legs) do
+    api:execute("uuid_setvar", leg .. " " .. name .. " " .. value)
+  end
+end
+
+-- The value of the first leg that has one.
+local function any(legs, name)
+  for _, leg in ipairs(legs) do
+    local value = get(leg, name)
+    if value ~= "" then
+      return value
+    end
+  end
+end
+
+-- A leg, and the one that it is bridged to.
+local function pair_of(leg)
+  local peer = get(leg, "bridge_to")
+  return { leg, peer ~= "" and peer or nil }
+end
+
+-- The first of these legs that is being recorded, and the file.
+local function writer_among(legs)
+  for _, leg in ipairs(legs) do
+    local file = api:execute("uuid_buglist", leg):match(">([^<]*/fipple/[^/<]+/recordings/[^<]+)<")
+    if file then
+      return leg, file
+    end
+  end
+end
 
 local function file_of(path, number)
-  return path:match("^(.*)%-%d+$") .. "-" .. string.format("%d", number) .. ".wav"
+  return path:match("^(.*)%-%d+$") .. "-" .. number .. ".wav"
 end
 
-local function continue_later(uuid, path, number, most)
-  if most > FILE_SECONDS then
-    api:execute("sched_api", "+" .. FILE_SECONDS - OVERLAP_SECONDS .. " fipple-record-" .. uuid
-      .. " lua fipple_record.lua next " .. uuid .. " " .. path .. " " .. string.format("%d", number)
-      .. " " .. most - FILE_SECONDS + OVERLAP_SECONDS)
-  end
-end
-
-local function start(path, seconds, most)
-  local count = tonumber(session:getVariable(COUNT) or "") or 0
-  local number = tonumber(path:match("%d+$")) + count * NEXT
-  local recording = file_of(path, number)
-  session:setVariable(COUNT, tostring(count + 1))
-  session:setVariable(CURRENT, recording)
-  session:setVariable("fipple_recording_" .. string.format("%d", number), recording)
-  -- It goes on when a phone transfers the caller.
-  session:setVariable("recording_follow_transfer", "true")
-  session:setVariable("record_sample_rate", "8000")
-  session:execute("record_session", recording .. " +" .. seconds)
-  if tonumber(seconds) >= FILE_SECONDS then
-    continue_later(session:get_uuid(), path, number, tonumber(most or "") or MOST_SECONDS)
+local function begin_file(leg, path, seconds, most)
+  local number = api:execute("strmicroepoch"):match("^(%d+)%d%d%d")
+  local file = file_of(path, number)
+  set({ leg }, "fipple_recording_" .. number, file)
+  set({ leg }, "record_sample_rate", "8000")
+  api:execute("uuid_record", leg .. " start " .. file .. " " .. seconds)
+  most = tonumber(most or "") or MOST_SECONDS
+  if tonumber(seconds) >= FILE_SECONDS and most > FILE_SECONDS then
+    local after = FILE_SECONDS - OVERLAP_SECONDS
+    api:execute("sched_api", ("+%d fipple-record-%s lua fipple_record.lua next %s %s %s %d")
+      :format(after, leg, leg, path, number, most - after))
   end
 end
 
--- The leg that writes a file: a transfer may have passed the recording on. None if it was stopped.
-local function writer_of(file, leg)
-  local function writes(uuid)
-    return api:execute("uuid_buglist", uuid):find(file, 1, true)
+-- A rule is "bridge|call <path> <seconds> [<most>]": how long the recording lasts, and its limits.
+local function start(legs, rule)
+  if writer_among(legs) then
+    return
   end
-  if writes(leg) then
-    return leg
+  local scope, path, seconds, most = rule:match("^(%S+) (%S+) (%d+) ?(%d*)$")
+  if scope == "bridge" then
+    set({ legs[1] }, BRIDGE_ENDS, "lua fipple_record.lua end")
+  else
+    set({ legs[1] }, "recording_follow_transfer", "true")
   end
-  for uuid in api:execute("show", "channels as delim |"):gmatch("\n([^|\n]+)|") do
-    if writes(uuid) then
-      return uuid
+  begin_file(legs[1], path, seconds, most)
+end
+
+local function stop(legs)
+  for _, leg in ipairs(legs) do
+    local _, file = writer_among({ leg })
+    if file then
+      api:execute("uuid_record", leg .. " stop " .. file)
     end
   end
 end
 
 local function continue(leg, path, number, most)
-  number, most = tonumber(number), tonumber(most)
-  local file = file_of(path, number)
-  local uuid = writer_of(file, leg)
-  if uuid then
-    local count = tonumber((api:execute("uuid_getvar", uuid .. " " .. COUNT))) or 0
-    -- A leg that got the recording has not counted it.
-    count = math.max(count, math.floor(number / NEXT) + 1)
-    local following = tonumber(path:match("%d+$")) + count * NEXT
-    local recording = file_of(path, following)
-    api:execute("uuid_setvar_multi", uuid .. " " .. COUNT .. "=" .. count + 1 .. ";"
-      .. CURRENT .. "=" .. recording .. ";"
-      .. "fipple_recording_" .. string.format("%d", following) .. "=" .. recording)
-    local seconds = math.min(most, FILE_SECONDS)
-    api:execute("uuid_record", uuid .. " start " .. recording .. " " .. seconds)
-    api:execute("uuid_record", uuid .. " stop " .. file)
-    continue_later(uuid, path, following, most)
+  local file, legs = file_of(path, number), { leg }
+  -- A transfer may have passed the recording on.
+  for uuid in api:execute("show", "channels as delim |"):gmatch("\n([^|\n]+)|") do
+    legs[#legs + 1] = uuid
+  end
+  for _, uuid in ipairs(legs) do
+    if api:execute("uuid_buglist", uuid):find(file, 1, true) then
+      begin_file(uuid, path, math.min(tonumber(most), FILE_SECONDS), most)
+      api:execute("uuid_record", uuid .. " stop " .. file)
+      return
+    end
   end
 end
 
-local function toggle(path, seconds, most)
-  local current = session:getVariable(CURRENT) or ""
-  if current == "" then
-    start(path, seconds, most)
-  else
-    session:setVariable(CURRENT, "")
-    session:execute("stop_record_session", current)
+local function pause(legs)
+  set(legs, PAUSED, "true")
+  stop(legs)
+end
+
+local function resume(legs)
+  set(legs, PAUSED, "")
+  local rule = any(legs, RULE)
+  -- A caller who is parked or in a menu is recorded again with the next bridge.
+  if rule and (legs[2] or rule:find("^call")) then
+    start(legs, rule)
   end
+end
+
+-- Has the later bridges of these legs recorded too.
+local function follow(legs, path, seconds, announcement, most)
+  set(legs, RULE, table.concat({ "bridge", path, seconds, most }, " "))
+  local command = { "lua fipple_record.lua", path, seconds, "start -", announcement, most }
+  set(legs, FOLLOW, table.concat(command, " "))
+end
+
+local function toggle(path, seconds, most)
+  local legs = pair_of(session:get_uuid())
+  if writer_among(legs) then
+    return pause(legs)
+  elseif not any(legs, RULE) then
+    follow(legs, path, seconds, "-", most)
+  end
+  resume(legs)
 end
 
 -- While a bridge runs, the caller's leg plays nothing by itself. So the file is mixed into what
@@ -117,25 +176,69 @@ local function tell(leg, sound)
   end
 end
 
-local function prepare(path, seconds, action, digit, file, most)
+-- Whether this run is the first for a bridge. Both legs can have hooks.
+local function claim(legs)
+  local key = "fipplerecord/" .. (legs[1] < legs[2] and legs[1] .. legs[2] or legs[2] .. legs[1])
+  if Common.hash("insert_ifempty", key, "1"):sub(1, 3) ~= "+OK" then
+    return false
+  end
+  api:execute("sched_api", "+" .. CLAIM_SECONDS .. " none hash delete/" .. key)
+  return true
+end
+
+-- The outer half of a loopback, if one of these legs is the inner one. Both carry the same audio.
+local function outer_loopback(legs)
+  for _, leg in ipairs(legs) do
+    if get(leg, "loopback_leg") == "B" then
+      return get(leg, "other_loopback_leg_uuid")
+    end
+  end
+end
+
+local function record_bridge(legs, path, seconds, announcement, most)
+  local outer = outer_loopback(legs)
+  follow({ legs[1], legs[2], outer }, path, seconds, announcement, most)
+  if any(legs, PAUSED) then
+    pause(legs)
+  elseif not outer and claim(legs) then
+    start(legs, get(legs[1], RULE))
+    if announcement ~= "-" then
+      -- The other party is only there in a moment, and has to hear it too.
+      api:execute("sched_api", ("+1 fipple-tell-%s lua fipple_record.lua tell %s %s")
+        :format(legs[1], legs[1], announcement))
+    end
+  end
+end
+
+local function prepare(path, seconds, action, digit, announcement, most)
   if digit ~= "-" then
     local again = "lua::fipple_record.lua " .. path .. " " .. seconds .. " toggle " .. (most or "")
     session:execute("bind_meta_app", digit .. " ab ai " .. again)
   end
-  -- After a transfer, the recording goes on.
-  if action == "start" and (session:getVariable(CURRENT) or "") == "" then
-    start(path, seconds, most)
-  end
-  if file ~= "-" then
-    local uuid = session:get_uuid()
-    -- The other party is only there in a moment, and has to hear it too.
-    api:execute("sched_api",
-      "+1 fipple-tell-" .. uuid .. " lua fipple_record.lua tell " .. uuid .. " " .. file)
+  local legs = pair_of(session:get_uuid())
+  if action == "start" and legs[2] then
+    record_bridge(legs, path, seconds, announcement, most)
+  elseif action == "start" then
+    set(legs, RULE, table.concat({ "call", path, seconds, most }, " "))
+    resume(legs)
   end
 end
 
+local CONTROLS = { pause = pause, resume = resume }
+
 if argv[1] == "version" then
   stream:write("+OK " .. VERSION .. "\n")
+elseif CONTROLS[argv[1]] then
+  local exists = Common.exists(argv[2] or "")
+  if exists then
+    CONTROLS[argv[1]](pair_of(argv[2]))
+  end
+  stream:write(exists and "+OK\n" or "-ERR no such channel\n")
+elseif argv[1] == "end" then
+  -- A leg that has hung up has no UUID, and its recording ends with it.
+  local legs = { (session:get_uuid()) }
+  set(legs, BRIDGE_ENDS, "")
+  stop(legs)
 elseif argv[1] == "tell" then
   tell(argv[2], argv[3])
 elseif argv[1] == "next" then

@@ -9,6 +9,7 @@ use crate::dialplan::outside_number;
 use crate::engine::{FORWARDINGS_MAX, Turn};
 use crate::phones::{Member, Ringing, add, callable, devices_called_by, phone};
 use crate::policy::{Actor, Call, Permit, Purpose, ask};
+use crate::recording::Recording;
 
 /// A called party that sends its call to another number, and pays for it.
 #[derive(Clone, Copy, Debug)]
@@ -59,8 +60,10 @@ impl Forwarding<'_> {
         let Member { delay, timeout, .. } = *self.member;
         let Some(permit) = self.permit(turn, number) else { return false };
         let asks_for_key = self.settings.requires_keypress();
+        let recording = Recording::of_outside_leg(turn, Some(&self.member.device));
         let legs = (self.gateway..).map_while(|index| permit.leg(index, timeout));
-        let mut legs = legs.map(|leg| Leg { delay, asks_for_key, ..leg });
+        let mut legs =
+            legs.map(|leg| Leg { delay, asks_for_key, recording: recording.clone(), ..leg });
         let Some(first) = legs.next() else { return false };
         add(&mut ringing.legs, Leg { spares: legs.collect(), ..first });
         true

@@ -27,6 +27,11 @@ impl<'a> Recording<'a> {
         Self { automatic: party.recording(direction, is_inside), key: party.recording_key() }
     }
 
+    /// What records a call that a device, or else the account, sends on to the PSTN.
+    pub(crate) fn of_outside_leg(turn: &Turn<'_>, device: Option<&str>) -> Option<String> {
+        Recording::wanted_by(&turn.party(device), CallDirection::Inbound, false).application(turn)
+    }
+
     fn is_wanted(&self) -> bool {
         self.is_automatic() || self.key.is_some()
     }

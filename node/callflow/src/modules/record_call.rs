@@ -54,7 +54,8 @@ impl Module for RecordCall {
             State::Arrived if Action::of(turn.node.action()) == Some(Action::Stop) => {
                 let stop = Application::new("stop_record_session", "all");
                 // So that the call can be recorded again.
-                Move::run(stop.with("fipple_recorded", ""), State::Done)
+                let stop = stop.with("fipple_recorded", "");
+                Move::run(stop.with("execute_on_pre_bridge_fipple_follow", ""), State::Done)
             }
             State::Arrived if rule.is_announced() => answer(turn, State::Answered)
                 .unwrap_or_else(|| say(turn, "call-recorded", State::Announced)),

@@ -47,12 +47,12 @@ pub(super) fn routes() -> Vec<Route> {
             &below("channels/{uuid}"),
             AccountAdmin,
             control,
-            "Hang up or transfer a channel, or connect it to a program",
+            "Hang up or transfer a channel, pause its recording, or connect it to a program",
         )
         .describe("`transfer` needs a `target`. `stream` and `listen` need a `url`.")
         .takes("ChannelAction")
         .returns(Data("Empty"))
-        .errors(&[503])
+        .errors(&[409, 503])
     };
     let quickcall_route = |method: Method, owner: &str| {
         account_route(
@@ -243,13 +243,16 @@ pub(in crate::api) async fn control_channel(
     let command = match action {
         "hangup" => ChannelCommand::Hangup { cause: None },
         "break" => ChannelCommand::Break,
+        "pause_recording" => return control_recording(state, account, uuid, "pause").await,
+        "resume_recording" => return control_recording(state, account, uuid, "resume").await,
         "transfer" => ChannelCommand::Transfer {
             extension: settings.target().to_owned(),
             dialplan: None,
             context: Some(PHONE_CONTEXT.to_owned()),
         },
         _ => {
-            let message = "must be hangup, transfer, break, stream or listen";
+            let message = "must be hangup, transfer, break, stream, listen, pause_recording or \
+                           resume_recording";
             return Err(Rejection::Invalid(Problems::one("action", "enum", message)).into());
         }
     };
@@ -267,6 +270,27 @@ pub(in crate::api) async fn control_channel(
     let run = |calls: Calls| async move { calls.command_once(&uuid, command, None).await };
     state.ask_calls(run).await?;
     Ok(())
+}
+
+/// Pauses or resumes the recording of a channel's call.
+async fn control_recording(
+    state: &ApiState,
+    account: &str,
+    uuid: &str,
+    verb: &str,
+) -> Result<(), Failure> {
+    let ChannelInfo { uuid, switch, .. } = channel(state, account, uuid).await?;
+    word("uuid", &uuid)?;
+    let command = format!("lua fipple_record.lua {verb} {uuid}");
+    let run = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
+    if state.ask_calls(run).await?.starts_with("+OK") {
+        return Ok(());
+    }
+    let message = format!(
+        "The switch did not {verb} the recording. The call may have ended, or the switch's scripts \
+         are of an earlier release."
+    );
+    Err(Failure::new(StatusCode::CONFLICT, "conflict", message))
 }
 
 /// `GET` and `POST` on `quickcall`.
