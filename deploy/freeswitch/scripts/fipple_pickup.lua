@@ -16,7 +16,22 @@ local RECORDING = "execute_on_pre_bridge_fipple"
 -- Longer than the switch takes to bridge a caller, and to stop listing the ringing leg.
 local CLAIM_SECONDS = 3
 
+-- Longer than the switch takes to hand a transferred caller back when the phones stop ringing.
+local HANDOVER_MS = 3000
+
 local api = freeswitch.API()
+
+-- The switch's channels, the oldest first, each as its UUID and a function that reads a column.
+local function channels()
+  local start = '{"uuid":"'
+  local rows = (api:execute("show", "channels as json") .. start):gmatch("(.-)" .. start)
+  return function()
+    local row = rows()
+    if row then
+      return row:match('^[^"]*'), function(name) return row:match('"' .. name .. '":"([^"]*)"') end
+    end
+  end
+end
 
 -- Whether this call is the first to pick up the caller. Until the bridge stands, a second
 -- `intercept` would succeed too, and hang up on the first picker.
@@ -29,21 +44,37 @@ local function claim(caller)
   return true
 end
 
--- Claims a caller whose call rings at one of these phones, and returns it with the phone's leg. The
--- list begins with the oldest channel.
+-- Claims a caller whose call rings at one of these phones, and returns it with the phone's leg.
 local function find(lamps)
-  local list = api:execute("show", "channels as json")
-  local start = '{"uuid":"'
-  for row in (list .. start):gmatch("(.-)" .. start) do
-    local function value(name)
-      return row:match('"' .. name .. '":"([^"]*)"')
-    end
-    local caller, leg = value("call_uuid") or "", row:match('^[^"]+')
+  for leg, value in channels() do
+    local caller = value("call_uuid") or ""
     if lamps[value("presence_id")] and value("direction") == "outbound"
       and RINGING[value("callstate")] and caller ~= "" and caller ~= leg and claim(caller) then
       return caller, leg
     end
   end
+end
+
+-- The phones ring for a leg that has hung up if it has transferred a caller to them. That caller
+-- can only be taken once they stop: see `again` in fipple_arrival.lua.
+local function take_transferred(transferor)
+  local ringing, waiting = {}, nil
+  for leg, value in channels() do
+    if api:execute("uuid_getvar", leg .. " att_xfer_kill_uuid") == transferor then
+      waiting = leg
+    elseif value("call_uuid") == transferor and leg ~= transferor then
+      ringing[#ringing + 1] = leg
+    end
+  end
+  if waiting then
+    session:execute("answer")
+    api:execute("uuid_setvar", waiting .. " fipple_picker " .. session:get_uuid())
+    for _, leg in ipairs(ringing) do
+      api:execute("uuid_kill", leg .. " PICKED_OFF")
+    end
+    session:execute("sleep", tostring(HANDOVER_MS))
+  end
+  return waiting
 end
 
 if argv[1] == "version" then
@@ -59,6 +90,9 @@ else
     local recording = api:execute("uuid_getvar", leg .. " " .. RECORDING)
     if recording:match("^lua ") then
       session:setVariable(RECORDING, recording)
+    end
+    if api:execute("uuid_exists", caller) ~= "true" and take_transferred(caller) then
+      return
     end
     -- Somebody may answer at this moment.
     session:setVariable("intercept_unbridged_only", "true")

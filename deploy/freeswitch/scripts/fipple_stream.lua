@@ -132,10 +132,11 @@ local function sleep(ms)
   session:sleep(ms)
 end
 
--- What other steps have set for their own legs.
+-- What other steps have set for their own legs. A click-to-call's loopback must stay in the call,
+-- because this script runs on it.
 local WHILE_TALKING = {
   "continue_on_fail", "true", "hangup_after_bridge", "false", "fail_on_single_reject", "",
-  "execute_on_pre_bridge_fipple", "", "temp_hold_music", "silence",
+  "execute_on_pre_bridge_fipple", "", "temp_hold_music", "silence", "loopback_bowout", "false",
 }
 
 local function talk(music)

@@ -12,6 +12,7 @@ mod facts;
 mod outcome;
 mod plan;
 mod program;
+mod recall;
 mod state;
 mod turn;
 mod values;
@@ -31,6 +32,7 @@ pub use facts::{Facts, Wanted};
 pub use outcome::Outcome;
 pub use plan::planned_after;
 pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program, text};
+pub(crate) use recall::transferor;
 pub(crate) use state::{Last, Stored, fields_after, states, with_fields};
 pub(crate) use turn::Turn;
 pub use values::{silent_member, useless_step};
@@ -211,6 +213,15 @@ fn divert_emergency(program: &Program, cursor: &Cursor, facts: &Facts) -> Option
     Some(turn.finish().map_or_else(Then::Look, |_| Then::Follow(step, cursor.route.clone())))
 }
 
+/// Whether the call ends because it has reached nobody.
+fn drops_caller(decided: &Move, at: &Node) -> bool {
+    match decided {
+        Move::Failed(cause) => at.child(cause).is_none(),
+        Move::HangUp(cause) => cause != "NORMAL_CLEARING",
+        _ => false,
+    }
+}
+
 /// Decides like [`explain`], but gives up at a module that may not decide.
 fn next_among(
     program: &Program,
@@ -251,6 +262,11 @@ fn next_among(
             // `fipple flow check` reports modules that do not exist.
             _ => Move::next(),
         };
+        if drops_caller(&decided, at)
+            && let Some(steps) = recall::steps(&turn)
+        {
+            decided = Move::Follow(steps);
+        }
         match turn.finish() {
             Ok(found) => verdicts.extend(found),
             Err(missing) => {

@@ -15,6 +15,7 @@ view! {
     pub(super) struct Settings {
         hides_caller: bool = "suppress_clid";
         is_emergency_callback: bool = "emergency_callback";
+        is_recall: bool = "recall";
         fails_on_reject: bool = "fail_on_single_reject";
         strategy: Strategy = "strategy" or Strategy::Simultaneous;
         repeats: u64 = "repeats" or 1;
@@ -42,7 +43,7 @@ impl Module for Device {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        if Settings(turn.data).is_emergency_callback() {
+        if Settings(turn.data).is_emergency_callback() || Settings(turn.data).is_recall() {
             return call_back(turn);
         }
         let group = vec![member(turn.node.id(), turn.data)];
@@ -67,8 +68,9 @@ impl Module for Device {
     }
 }
 
-/// Rings a phone that has made an emergency call, despite do not disturb and any forwarding, even
-/// the phone's own. The directory decides whether a suspended account's phone can be reached.
+/// Rings a phone that has made an emergency call or a failed transfer, despite do not disturb and
+/// any forwarding, even the phone's own. The directory decides whether a suspended account's phone
+/// can be reached.
 fn call_back(turn: &Turn<'_>) -> Move {
     if turn.outcome.was_answered() {
         return Move::HangUp("NORMAL_CLEARING".to_owned());

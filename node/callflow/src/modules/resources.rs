@@ -5,8 +5,9 @@ use fipple_model::{List, is_media_id, view};
 use super::{Module, is_failure};
 use crate::carriers::{NO_CREDIT, is_final};
 use crate::dial::Bridge;
-use crate::engine::{Application, Move, Node, Turn, states};
+use crate::engine::{Application, Move, Node, Turn, states, transferor};
 use crate::policy::{Actor, Call, Permit, Purpose, Verdict, ask};
+use crate::recording::Recording;
 use crate::sound::{playlist, prompt, sound};
 
 view! {
@@ -50,9 +51,11 @@ impl Module for Resources {
             return Move::HangUp("NORMAL_CLEARING".to_owned());
         }
         let lacks_credit = outcome.disposition == NO_CREDIT && outcome.status.is_none();
+        // A transferred caller returns to the transferor, whose credit is none of their business.
+        let is_told = turn.node.child(NO_CREDIT).is_none() && transferor(turn).is_none();
         match turn.state().unwrap_or(State::Arrived) {
             State::Arrived => dial(turn, None),
-            State::Tried(_) if lacks_credit && turn.node.child(NO_CREDIT).is_none() => {
+            State::Tried(_) if lacks_credit && is_told => {
                 let prompt = playlist(&prompt(turn, "no_credit"));
                 Move::run(Application::new("playback", prompt), State::Told)
             }
@@ -105,6 +108,10 @@ fn dial(turn: &Turn<'_>, failed: Option<usize>) -> Move {
     let mut untried = failed.map_or(0, |index| index.saturating_add(1))..permit.routes.len();
     let next = untried.find_map(|index| {
         let mut leg = permit.leg(index, timeout)?;
+        // A phone that dials has its own rule: see `Bridge`.
+        if turn.facts.device.is_none() && !is_emergency {
+            leg.recording = Recording::of_outside_leg(turn, turn.acting_device());
+        }
         // A channel variable keeps the punctuation of a name. The emergency path needs the leg's.
         let caller = if is_emergency { leg.caller.clone() } else { leg.caller.take() }?;
         let bridge = Bridge {
