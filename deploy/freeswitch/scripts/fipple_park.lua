@@ -157,6 +157,11 @@ local function shown(text)
   return (text:gsub("[^%w%s+*#.\128-\255-]", ""))
 end
 
+local function caller_id(caller, part)
+  local own = variable(caller, "fipple_party_" .. part)
+  return shown(own ~= "" and own or variable(caller, "caller_id_" .. part))
+end
+
 local function remind(uuid, lot, place, seconds, rings, phone, own)
   local caller = places(lot)[place]
   if not caller then
@@ -169,9 +174,9 @@ local function remind(uuid, lot, place, seconds, rings, phone, own)
       -- Without a caller, the switch would follow a redirection to any server.
       "outbound_redirect_fatal=true", "fipple_account=" .. variable(caller, "fipple_account"),
       "execute_on_blind_transfer_fipple='lua fipple_arrival.lua'",
-      "origination_caller_id_number=" .. shown(variable(caller, "caller_id_number")),
-      "origination_caller_id_name='Parked " .. place .. " "
-        .. shown(variable(caller, "caller_id_name")) .. "'",
+      "fipple_parent=" .. caller,
+      "origination_caller_id_number=" .. caller_id(caller, "number"),
+      "origination_caller_id_name='Parked " .. place .. " " .. caller_id(caller, "name") .. "'",
     }
     api:execute("bgapi", "originate {" .. table.concat(settings, ",") .. "}user/" .. phone
       .. " '&lua(fipple_park.lua take " .. lot .. " " .. place .. ")'")

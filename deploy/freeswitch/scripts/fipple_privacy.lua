@@ -1,5 +1,6 @@
--- Hides a caller who withholds the name or number. fipple_step.lua loads this file before a step
--- that can connect the caller with a phone.
+-- Hides a caller who withholds the name or number, and keeps what phones may see in
+-- fipple_party_<name or number>. fipple_step.lua loads this file before a step that can connect the
+-- caller with a phone.
 --
 -- FreeSWITCH takes the caller ID from P-Asserted-Identity, and shows it in many places: queues,
 -- parking, pickup, BLF, and display updates after transfers. All of them read the caller profile,
@@ -35,6 +36,11 @@ return function(session)
   local function variable(name)
     return session:getVariable(name) or ""
   end
+  -- Phones have theirs from the directory, and called legs from their dial string.
+  if variable("fipple_party_number") == "" and variable("direction") == "inbound" then
+    session:setVariable("fipple_party_name", variable("caller_id_name"))
+    session:setVariable("fipple_party_number", variable("caller_id_number"))
+  end
   local mode = mode_of(variable)
   if not mode then
     return {}
@@ -48,6 +54,7 @@ return function(session)
   for part, value in pairs(shown) do
     local real = variable("caller_id_" .. part)
     if real ~= value then
+      session:setVariable("fipple_party_" .. part, value)
       session:setVariable("fipple_withheld_" .. part .. "_" .. session:get_uuid():sub(-8), real)
       session:execute("set_profile_var", "caller_id_" .. part .. "=" .. value)
     end

@@ -4,7 +4,7 @@ use fipple_model::Party;
 
 use crate::engine::Turn;
 use crate::number::NATIONAL_MIN;
-use crate::text::{name, number};
+use crate::text::{display_name, name, number};
 
 /// The name and number that the called party sees. Both are harmless for the switch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,7 +23,8 @@ impl Caller {
     /// The caller as parties in the account see him.
     pub(crate) fn inside(turn: &Turn<'_>) -> Self {
         let own = if turn.facts.device.is_some() {
-            Self::of(turn.calling_party(), "internal")
+            let party = turn.calling_party();
+            Self { name: name(&party.internal_name()), ..Self::of(party, "internal") }
         } else {
             Self::default()
         };
@@ -62,7 +63,7 @@ impl Caller {
             None => variable(prefix).unwrap_or_default().to_owned() + &own,
         };
         Self {
-            name: name(&part(self.name, (CID_NAME, CID_NAME_PREFIX))),
+            name: display_name(&part(self.name, (CID_NAME, CID_NAME_PREFIX))),
             number: number(&part(self.number, (CID_NUMBER, CID_NUMBER_PREFIX))),
         }
     }

@@ -16,6 +16,11 @@ pub(crate) fn name(text: &str) -> String {
     text.trim().chars().filter(fits).take(NAME_MAX).collect()
 }
 
+/// A name for a SIP header. The switch would drop all up to the last `:` or `/`, and all after `@`.
+pub(crate) fn display_name(text: &str) -> String {
+    name(&text.replace(": ", " - ").replace([':', '/'], "-").replace('@', " at "))
+}
+
 /// A number, or the user name that some callers have instead.
 pub(crate) fn number(text: &str) -> String {
     let fits = |c: &char| c.is_ascii_alphanumeric() || "+*#._-".contains(*c);
@@ -56,6 +61,7 @@ mod tests {
     #[test]
     fn names_stay_readable() {
         assert_eq!(name(" Conan O'Brien, \"Team\" <Coco>\n"), "Conan O'Brien, Team Coco");
+        assert_eq!(display_name("24/7: Hansen A/S ann@home"), "24-7 - Hansen A-S ann at home");
         assert_eq!(dial_string_name("O'Brien, Conan"), "O’Brien  Conan");
         assert_eq!(number("+1 (415) 555-0100"), "+1415555-0100");
         assert_eq!(value("A$AP ${${x}}"), "A$AP $$x}}");

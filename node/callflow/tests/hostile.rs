@@ -39,11 +39,12 @@ const VARIABLES: [&str; 19] = [
 ];
 
 /// The variables of single legs.
-const LEG_VARIABLES: [&str; 15] = [
+const LEG_VARIABLES: [&str; 16] = [
     "execute_on_pre_bridge_fipple",
     "fipple_abroad",
     "fipple_final",
     "fipple_may_rest",
+    "fipple_party_number",
     "fipple_payer",
     "fipple_retry",
     "fipple_spares",

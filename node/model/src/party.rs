@@ -94,6 +94,14 @@ impl<'a> Party<'a> {
         name.unwrap_or_else(|| self.device.map_or("", Device::name).to_owned())
     }
 
+    /// The name that colleagues see: that of its internal caller ID, or else its user's.
+    pub fn internal_name(self) -> String {
+        match self.caller_id("internal").name {
+            "" => self.user.map(User::full_name).unwrap_or_default(),
+            name => name.to_owned(),
+        }
+    }
+
     /// What BLF keys watch, without the realm that it may end with.
     pub fn presence_id(self) -> Option<&'a str> {
         self.personal_levels().find_map(Settings::presence_id)?.split('@').next()

@@ -383,7 +383,7 @@ mod tests {
         let extensions = |context: &str| dialplan.contexts[context].extensions.len();
         assert_eq!(extensions("fipple"), 2);
         let phones = XmlDialplan::deployed_with_phones();
-        assert_eq!(phones.contexts["fipple_phones"].extensions.len(), 5);
+        assert_eq!(phones.contexts["fipple_phones"].extensions.len(), 6);
         assert_eq!(phones.contexts["public"].extensions.len(), 1);
         let phones = &phones.texts["fipple_phones"];
         assert!(!phones.contains("$${fipple"), "emergency numbers are filled in");

@@ -5,7 +5,7 @@ use fipple_rates::Tariff;
 use crate::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::caller::Caller;
 use crate::carriers::Codes;
-use crate::dial::{Leg, Target};
+use crate::dial::{Leg, Target, is_number};
 use crate::number::Class;
 use crate::privacy::Privacy;
 use crate::text::is_plain;
@@ -128,6 +128,8 @@ impl Permit {
         let limits = self.limits.iter().filter(|limit| is_plain(&limit.account, "-_."));
         let slots: Vec<_> = limits.map(|one| format!("{}/{}", one.account, one.calls)).collect();
         let variables = [
+            // What phones show if this leg is transferred.
+            is_number(&self.number).then(|| format!("fipple_party_number={}", self.number)),
             (!slots.is_empty()).then(|| format!("fipple_slots={}", slots.join("+"))),
             (index > 0).then(|| "fipple_retry=true".to_owned()),
             (index + 1 < self.routes.len()).then(|| "fipple_may_rest=true".to_owned()),

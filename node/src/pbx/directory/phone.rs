@@ -93,13 +93,17 @@ impl Phone<'_> {
     pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
         let (party, user) = (self.party(), self.user.map(|user| user.fields));
         let set = |text: &str| Some(shown(text)).filter(|text| !text.is_empty());
-        let internal = party.caller_id("internal");
-        let user_name = || set(&self.user?.full_name());
+        let name = set(&party.internal_name());
         // A phone could write any number into its From header.
-        let number = || name_of_device(self.device.fields).map(str::to_owned);
+        let username = || name_of_device(self.device.fields).map(str::to_owned);
+        let number = set(party.caller_id("internal").number).or_else(username);
         let optional = [
-            ("effective_caller_id_name", set(internal.name).or_else(user_name)),
-            ("effective_caller_id_number", set(internal.number).or_else(number)),
+            ("effective_caller_id_name", name.clone()),
+            ("effective_caller_id_number", number.clone()),
+            // Each step that dials overwrites the two above.
+            ("fipple_party_name", name),
+            ("fipple_party_number", number),
+            ("fipple_user", self.user.and_then(|user| set(user.id))),
             ("emergency_caller_id_name", set(party.emergency_caller_name())),
             ("emergency_caller_id_number", party.callback_number().map(shown)),
             (
