@@ -70,6 +70,20 @@ fn a_step_is_done_once_in_its_order_and_its_epoch() {
 }
 
 #[test]
+fn a_transferred_call_takes_no_step_until_it_has_a_new_epoch() {
+    let mut bench = Bench::subscribed();
+    call(&mut bench, "u");
+    bench.ask("api uuid_setvar u fipple_arrived 1");
+    bench.events();
+    for epoch in [1, 2] {
+        bench.ask(&format!("api uuid_setvar u fipple_epoch {epoch}"));
+        bench.ask(&step("u", epoch, 1, "set", &format!("x={epoch}")));
+        bench.wait_ms(10);
+    }
+    assert_eq!(results(&bench.events()), ["1 stale epoch 1 done 0", "1 done epoch 2 done 1"]);
+}
+
+#[test]
 fn a_filter_leaves_only_the_short_events_of_a_step() {
     let mut bench = Bench::subscribed();
     call(&mut bench, "u");
