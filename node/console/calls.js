@@ -8,7 +8,7 @@ export const partyOf = (leg) => leg.name || leg.number || t`Unknown caller`;
 const namesOf = (legs) => list([...new Set(legs.map(partyOf))]);
 
 /** @param {Call} call */
-export const answeredLegs = (call) => call.legs.slice(1).filter((leg) => leg.answered_at_ms);
+export const answeredLegs = (call) => call.legs.slice(1).filter((leg) => leg.has_talked);
 
 /** Who has answered, or else what the caller has dialled. @param {Call} call */
 export const calledOf = (call) => namesOf(answeredLegs(call)) || call.dialled_name || call.dialled;
@@ -38,10 +38,6 @@ export function stateOf(call) {
   return { verb: activities()[caller.application] ?? t`calls`, other: calledOf(call), since };
 }
 
-/** How long people have talked, in milliseconds. @param {Call} call */
-export const talkOf = (call) =>
-  answeredLegs(call).reduce((sum, leg) => sum + leg.ended_at_ms - leg.answered_at_ms, 0);
-
 /**
  * Callers who reached nobody, and with whom nobody has spoken since. By default, outside ones.
  * @param {Call[]} calls The latest first. @param {(caller: Leg) => boolean} [counts]
@@ -52,11 +48,8 @@ export function notCalledBack(calls, counts = (caller) => !caller.device_id) {
   const [settled, waiting] = [new Set(), []];
   for (const call of calls) {
     const [caller] = call.legs;
-    // A colleague who has reached the mailbox has missed the person, too.
-    const isMissed =
-      call.is_missed || (call.legs.length > 1 && !answeredLegs(call).length && caller.ended_at_ms);
-    if (isMissed && counts(caller) && !settled.has(digits(caller))) waiting.push(call);
-    if (isMissed) settled.add(digits(caller));
+    if (call.is_missed && counts(caller) && !settled.has(digits(caller))) waiting.push(call);
+    if (call.is_missed) settled.add(digits(caller));
     if (answeredLegs(call).length) call.legs.forEach((leg) => settled.add(digits(leg)));
   }
   return waiting;

@@ -130,6 +130,7 @@ interface Leg {
   started_at_ms: number;
   answered_at_ms: number | null;
   ended_at_ms: number | null;
+  has_talked: boolean;
   sound: string | null;
   application: string | null;
 }
@@ -138,7 +139,9 @@ interface Call {
   id: string;
   dialled: string;
   dialled_name: string;
+  outcome: string | null;
   is_missed: boolean;
+  talk_ms: number;
   legs: Leg[];
 }
 

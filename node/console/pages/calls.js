@@ -1,6 +1,6 @@
 // Calls that are up, and below them those that have ended. One page, because one becomes the other.
 import { exchange } from "../api.js";
-import { answeredLegs, calledOf, partyOf, stateOf, talkOf } from "../calls.js";
+import { calledOf, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
 import { soundOfRecording, useLiveCalls, useMessages, usePastCalls } from "../lists.js";
 import { Refused, useAction } from "../parts/form.js";
@@ -165,13 +165,12 @@ function Past({ text, isMissed, chosen }) {
 /** @param {{ call: Call, isChosen: boolean, hasMessage: boolean }} properties */
 function PastCall({ call, isChosen, hasMessage }) {
   const [caller] = call.legs;
-  const length = answeredLegs(call).length
-    ? talkOf(call)
-    : caller.ended_at_ms - caller.started_at_ms;
+  const length = call.talk_ms || caller.ended_at_ms - caller.started_at_ms;
   const outcome = () => {
     if (call.legs.some((leg) => leg.ack_timeout)) return ["missed", t`dropped: no ACK`];
     if (hasMessage) return ["voicemail", t`left a message`];
-    return call.is_missed ? ["missed", t`reached nobody`] : ["call", span(length)];
+    const isUnanswered = call.is_missed || ["abandoned", "failed"].includes(call.outcome);
+    return isUnanswered ? ["missed", t`reached nobody`] : ["call", span(length)];
   };
   const [icon, result] = outcome();
   return html`

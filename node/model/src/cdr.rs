@@ -20,6 +20,20 @@ view! {
         account_id: &'a str = "fipple_account";
         /// The leg's phone.
         device_id: &'a str = "fipple_device";
+        /// Who used that phone when the leg was created.
+        user_id: &'a str = "fipple_user";
+        /// Such as `sofia/internal/101@acme.example`.
+        channel_name: &'a str = "channel_name";
+        /// The first leg of the call, if this leg or one that dialed it was transferred.
+        origin: Option<&'a str> = "fipple_origin";
+        /// The other half of a loopback.
+        loopback_twin: Option<&'a str> = "other_loopback_leg_uuid";
+        /// The second leg of a phone that made an attended transfer.
+        consultation: Option<&'a str> = "refer_uuid";
+        /// The last conference that it joined.
+        conference: Option<&'a str> = "conference_name";
+        /// When its last bridge began, unless it was transferred since.
+        bridged_us: u64 = "bridge_uepoch";
         /// The SIP username that was called.
         dialed_user: Option<&'a str> = "dialed_user";
         /// The name that this leg's phone presents.
@@ -115,7 +129,26 @@ impl<'a> CdrVariables<'a> {
         self.first_of(&["fipple_carrier", "sip_gateway_name"])
     }
 
-    /// The call's first leg. The switch changes `call_uuid` when the caller hangs up first.
+    /// The leg for which this one was dialed. A queue's agent can get another caller than the one
+    /// that it rang for.
+    pub fn parent(self) -> Option<&'a str> {
+        let queue = self.first_of(&["fifo_bridge_uuid"]);
+        let caller = queue.and(self.first_of(&["fifo_target"])).or(queue);
+        caller.or_else(|| self.first_of(&["fipple_parent", "originating_leg_uuid", "originator"]))
+    }
+
+    /// Whether its phone made a blind transfer.
+    pub fn has_transferred_blind(self) -> bool {
+        self.named("transfer_to").starts_with("blind:")
+    }
+
+    /// The `name` or `number` of its own party, if a pickup may have swapped them in its profile.
+    pub fn swapped_caller_id(self, part: &str) -> Option<&'a str> {
+        self.first_of(&["original_caller_id_number"])?;
+        self.first_of(&[&format!("fipple_party_{part}")])
+    }
+
+    /// The call's controlling leg. The switch changes `call_uuid` when the caller hangs up first.
     pub fn call_id(self) -> Option<&'a str> {
         self.first_of(&["fipple_call", "originator", "call_uuid"])
     }

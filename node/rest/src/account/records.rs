@@ -68,7 +68,7 @@ pub struct Moment {
     /// What happened, as a keyword.
     #[cfg_attr(test, schemars(extend("enum" = [
         "calls", "step", "keys", "rings", "answers", "no_answer", "unreached", "takeover",
-        "fallback", "gap", "refused", "stream", "hangs_up", "cut_off", "ends",
+        "fallback", "gap", "refused", "stream", "transfers", "hangs_up", "cut_off", "ends",
     ])))]
     pub kind: String,
     /// The same as a sentence.

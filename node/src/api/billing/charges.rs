@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::api::accounts::request::AccountRequest;
-use crate::api::calls::records::{search_of, until_ms};
+use crate::api::calls::history::{search_of, until_ms};
 use crate::api::data::documents::Parameters;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::paging::log_page;
@@ -69,8 +69,9 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
         account: None,
         asker: Some(own.to_owned()),
         limit: PAGE_MAX,
-        ..search_of(&request, false)?
+        ..search_of(&request)?
     };
+    search.terms.extend(request.parameter("call").map(words::call));
     let (is_filtered, times) = (!search.terms.is_empty(), search.since_ms..until_ms(&request)?);
     search.terms.insert(0, words::charged(own));
     let timezone = field(&request, own, own, "timezone").await;

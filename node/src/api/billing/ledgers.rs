@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::api::accounts::request::AccountRequest;
-use crate::api::calls::records::{search_of, until_ms};
+use crate::api::calls::history::{search_of, until_ms};
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::paging::{invalid, log_page};
 use crate::api::http::refusal::{conflict, sentence, try_again};
@@ -104,7 +104,7 @@ pub(crate) fn check_above(request: &AccountRequest) -> Result<(), Failure> {
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let service = request.path.get(3).map(String::as_str);
-    let (search, until_ms) = (search_of(&request, false)?, until_ms(&request)?);
+    let (search, until_ms) = (search_of(&request)?, until_ms(&request)?);
     let page = request.state.credit.ledger(search, service, until_ms).await?;
     let (mut entries, next, unanswered) = page;
     for entry in &mut entries {

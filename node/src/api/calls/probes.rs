@@ -9,7 +9,7 @@ use fipple_crdt::{Edit, Write};
 use fipple_rest::account::{self as rest, ProbeListing};
 use serde_json::{Map, Value, json};
 
-use super::records::search_of;
+use super::history::search_of;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::paging::{invalid, log_page, number};
@@ -224,7 +224,7 @@ async fn page(request: AccountRequest, period: Period) -> Result<Response, Failu
     let [path] = &own[..] else {
         return Err(invalid("path", "must be one of the probe's paths, such as fs1~fs2"));
     };
-    let search = search_of(&request, false)?;
+    let search = search_of(&request)?;
     let history = &request.state.notices.probes.history;
     if period == Period::Call {
         let (calls, next, unanswered) = history.calls(path, search).await?;

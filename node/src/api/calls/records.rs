@@ -1,7 +1,6 @@
 //! Call records: `/v2/records` for the operator, and the `cdrs` of accounts in the form of Kazoo's
 //! Crossbar.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -14,23 +13,22 @@ use fipple_rates::Money;
 use fipple_rest::account::RecordNews;
 use futures_util::{StreamExt, stream};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
+use super::history::{end_at, owners, owners_in, query_of, search_of, terms};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::data::documents::Parameters;
 use crate::api::http::outcome::{Failure, Gaps, Success};
-use crate::api::http::paging::{
-    check_export, check_whole, invalid, log_page, number, page_size, place,
-};
+use crate::api::http::paging::{check_export, check_whole, invalid, log_page, place};
 use crate::api::http::route::Access::{AccountAdmin, AccountUser};
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{LIST, Route, account_route, route};
 use crate::api::state::ApiState;
 use crate::pbx::accounts::filters::LIST_ROWS_DEFAULT;
-use crate::pbx::accounts::types::type_of_collection;
 use crate::pbx::accounts::{Rejection, Rights};
-use crate::pbx::records::{Record, csv, words};
-use crate::store::journal::{Key, News, PAGE_MAX, Search, Term, time_text};
+use crate::pbx::history::{History, Owners, Query, user_of};
+use crate::pbx::records::{Record, csv};
+use crate::store::journal::{Key, News, PAGE_MAX, Search, time_text};
 
 /// The parameters of lists of call records.
 const CDRS: &[&str] = &[
@@ -188,25 +186,6 @@ pub(crate) struct RecordFilter {
     calls_only: bool,
 }
 
-/// The words that records must have, the rarest first.
-fn terms(
-    call: Option<&str>,
-    number: Option<&str>,
-    text: Option<&str>,
-    is_missed: bool,
-) -> Vec<Vec<Term>> {
-    let call = call.map(words::call);
-    let number = number.map(words::number);
-    let text = text.map(words::typed).unwrap_or_default();
-    let missed = is_missed.then(words::missed);
-    call.into_iter().chain(number).chain(text).chain(missed).collect()
-}
-
-/// The place in the list where legs follow that ended before a time.
-fn end_at(until_ms: u64) -> Key {
-    Key { at_ms: until_ms, id: String::new() }
-}
-
 const fn default_rows() -> u32 {
     LIST_ROWS_DEFAULT as u32
 }
@@ -216,17 +195,18 @@ pub(crate) async fn list(
     State(state): State<Arc<ApiState>>,
     Parameters(wanted): Parameters<RecordFilter>,
 ) -> Result<Success, Failure> {
-    let [call, number, text] = [&wanted.call, &wanted.number, &wanted.text];
-    let mut terms = terms(call.as_deref(), number.as_deref(), text.as_deref(), wanted.missed);
-    if let Some(user) = &wanted.user {
-        let account = wanted.account.as_ref().ok_or_else(|| invalid("user", "needs `account`"))?;
-        terms.insert(0, of_devices(&owners_in(&state, &Rights::All, account).await?, user));
-    }
+    let owners = match (&wanted.user, &wanted.account) {
+        (Some(_), Some(account)) => owners_in(&state, &Rights::All, account).await?,
+        (Some(_), None) => return Err(invalid("user", "needs `account`")),
+        (None, _) => Owners::new(),
+    };
+    let terms = terms(wanted.number.as_deref(), wanted.text.as_deref());
     let before = place("after", wanted.after.as_deref())?;
-    let RecordFilter { account, since_ms, limit, calls_only, .. } = wanted;
     let before = wanted.until_ms.map_or(before.clone(), |until_ms| before.min(end_at(until_ms)));
+    let RecordFilter { account, since_ms, limit, calls_only, call, user, missed, .. } = wanted;
     let search = Search { since_ms, before, limit, calls_only, terms, ..Search::all(account) };
-    let page = state.records.page(search).await?;
+    let query = Query { search, call, user, is_missed: missed, owners };
+    let page = History(&state.records).legs(&query).await?;
     let gaps = Gaps { unanswered: state.with_names(&page.unanswered), truncated: false };
     let next = page.next.map(|next| next.to_string());
     Ok(Success::ok(&with_sound(&page.records))?.gaps(gaps).next(next))
@@ -302,63 +282,45 @@ async fn interactions(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn respond(request: AccountRequest, calls_only: bool) -> Result<Response, Failure> {
-    let (mut search, owners) = (search_of(&request, calls_only)?, owners(&request).await?);
-    if let Some(user) = request.parameter("user") {
-        search.terms.insert(0, of_devices(&owners, user));
-    }
+    let mut query = with_owners(&request).await?;
+    query.search.calls_only = calls_only;
     let accepted = request.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
     if request.parameter("accept").or(accepted).is_some_and(|accepted| accepted.contains("csv")) {
-        check_export(&request, &search).await?;
-        return Ok(as_csv(request, search, owners));
+        check_export(&request, &query.search).await?;
+        return Ok(as_csv(request, query));
     }
-    page(&request, search, &owners).await
+    page(&request, query).await
 }
 
-async fn page(
-    request: &AccountRequest,
-    search: Search,
-    owners: &Owners,
-) -> Result<Response, Failure> {
-    let page = request.state.records.page(search).await?;
-    let cdrs: Vec<_> = page.records.iter().map(|record| cdr(record, owners)).collect();
+async fn page(request: &AccountRequest, query: Query) -> Result<Response, Failure> {
+    let page = History(&request.state.records).legs(&query).await?;
+    let cdrs: Vec<_> = page.records.iter().map(|record| cdr(record, &query.owners)).collect();
     log_page(request, &cdrs, page.next, &page.unanswered)
 }
 
 /// `GET /v2/accounts/{account_id}/users/{id}/cdrs`
 async fn of_user(request: AccountRequest) -> Result<Response, Failure> {
-    let (mut search, owners) = (search_of(&request, false)?, owners(&request).await?);
-    search.terms.insert(0, of_devices(&owners, request.path.get(3).map_or("", String::as_str)));
-    page(&request, search, &owners).await
+    let user = request.path.get(3).cloned();
+    if matches!(request.rights()?, Rights::Own(own) if Some(own) != user.as_ref()) {
+        return log_page(&request, &Vec::<Value>::new(), None, &[]);
+    }
+    page(&request, Query { user, ..with_owners(&request).await? }).await
+}
+
+/// A query whose CDRs all get an `owner_id`.
+async fn with_owners(request: &AccountRequest) -> Result<Query, Failure> {
+    let mut query = query_of(request).await?;
+    if query.user.is_none() {
+        query.owners = owners(request).await?;
+    }
+    Ok(query)
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/legs/{interaction_id}`. The ID of any leg does too.
 async fn legs(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.path.get(4).map_or("", String::as_str);
-    let (leg, mut search) = (record(&request, id).await?, search_of(&request, false)?);
-    search.terms.insert(0, words::call(leg.as_ref().map_or(id, |leg| &leg.call)));
-    page(&request, search, &owners(&request).await?).await
-}
-
-/// The users of an account's devices, by the ID of the device.
-type Owners = BTreeMap<String, String>;
-
-pub(crate) async fn owners(request: &AccountRequest) -> Result<Owners, Failure> {
-    owners_in(&request.state, request.rights()?, request.account()).await
-}
-
-async fn owners_in(state: &ApiState, rights: &Rights, account: &str) -> Result<Owners, Failure> {
-    let kind = type_of_collection("devices").ok_or(Rejection::Unknown("devices".to_owned()))?;
-    let devices = state.accounts.all_of(rights, account, kind).await?.into_iter();
-    let owner = |(id, device): (String, Map<String, Value>)| {
-        Some((id, device.get("owner_id")?.as_str()?.to_owned()))
-    };
-    Ok(devices.filter_map(owner).collect())
-}
-
-/// Finds the legs of a user's devices.
-pub(crate) fn of_devices(owners: &Owners, user: &str) -> Vec<Term> {
-    let own = owners.iter().filter(|(_, owner)| *owner == user);
-    words::devices(own.map(|(device, _)| device.as_str()))
+    let call = record(&request, id).await?.map_or_else(|| id.to_owned(), |leg| leg.uuid);
+    page(&request, Query { call: Some(call), ..with_owners(&request).await? }).await
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/{id}`
@@ -374,35 +336,9 @@ async fn record(request: &AccountRequest, id: &str) -> Result<Option<Record>, Fa
     let Ok(key) = id.parse::<Key>() else { return Ok(None) };
     // The place right after it in the list.
     let before = Key { id: format!("{}\0", key.id), ..key.clone() };
-    let search = Search { before, limit: 1, since_ms: key.at_ms, ..search_of(request, false)? };
+    let search = Search { before, limit: 1, since_ms: key.at_ms, ..search_of(request)? };
     let page = request.state.records.page(search).await?;
     Ok(page.records.into_iter().next().filter(|record| record.key() == key))
-}
-
-pub(crate) fn search_of(request: &AccountRequest, calls_only: bool) -> Result<Search, Failure> {
-    let unix_ms =
-        |gregorian_s: u64| gregorian_s.saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000);
-    let mut before = place("start_key", request.parameter("start_key"))?;
-    if let Some(last_s) = number(request, "created_to")? {
-        before = before.min(end_at(unix_ms(last_s.saturating_add(1))));
-    }
-    let is_missed = request.parameter("missed") == Some("true");
-    let [call, wanted, text] = ["call", "number", "text"].map(|name| request.parameter(name));
-    Ok(Search {
-        terms: terms(call, wanted, text, is_missed),
-        calls_only,
-        since_ms: number(request, "created_from")?.map_or(0, unix_ms),
-        before,
-        limit: page_size(request)?,
-        ..Search::all(Some(request.account().to_owned()))
-    })
-}
-
-/// Where the requested time ends, on every page.
-#[cfg(any(feature = "rates", feature = "stewards"))]
-pub(crate) fn until_ms(request: &AccountRequest) -> Result<u64, Failure> {
-    let last_s = number(request, "created_to")?.unwrap_or(u64::MAX);
-    Ok(last_s.saturating_sub(GREGORIAN_1970_S - 1).saturating_mul(1_000))
 }
 
 /// A record as Crossbar shows it.
@@ -422,7 +358,7 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
         "timestamp": start_s + GREGORIAN_1970_S,
         "hangup_cause": record.hangup_cause,
         "other_leg_call_id": record.other_leg,
-        "owner_id": owners.get(&record.device).map_or("", String::as_str),
+        "owner_id": user_of(record, owners).unwrap_or_default(),
         "to": record.to,
         "from": record.from,
         "direction": record.direction,
@@ -459,17 +395,16 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
 }
 
 /// Sends all records that a search finds, page by page.
-fn as_csv(request: AccountRequest, search: Search, owners: Owners) -> Response {
+fn as_csv(request: AccountRequest, mut query: Query) -> Response {
     let heading = stream::iter([Ok(format!("{}{}", csv::BYTE_ORDER_MARK, csv::heading(&COLUMNS)))]);
-    let search = Some(Search { limit: PAGE_MAX, ..search });
-    let pages = stream::try_unfold((request, owners, search), async |state| {
-        let (request, owners, Some(search)) = state else { return Ok(None) };
-        let page = request.state.records.page(search.clone()).await?;
+    query.search.limit = PAGE_MAX;
+    let pages = stream::try_unfold((request, Some(query)), async |state| {
+        let (request, Some(query)) = state else { return Ok(None) };
+        let page = History(&request.state.records).legs(&query).await?;
         check_whole(&request, &page.unanswered)?;
-        let lines = page.records.iter().map(|record| csv::line(&cdr(record, &owners), &COLUMNS));
-        let text: String = lines.collect();
-        let next = page.next.map(|before| Search { before, ..search });
-        Ok::<_, Failure>(Some((text, (request, owners, next))))
+        let line = |record| csv::line(&cdr(record, &query.owners), &COLUMNS);
+        let text: String = page.records.iter().map(line).collect();
+        Ok::<_, Failure>(Some((text, (request, page.next.map(|next| query.after(next))))))
     });
     let pages = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));
     let headers = [

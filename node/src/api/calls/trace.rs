@@ -6,10 +6,9 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_protocol::peer::Refusal;
-use fipple_rest::account::Story;
 use fipple_rest::operator::TraceEntry;
 
-use super::records::owners;
+use super::history::owners;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Gaps, Success};
 use crate::api::http::path::Names;
@@ -18,6 +17,7 @@ use crate::api::http::route::Content::{Data, ListWithGaps};
 use crate::api::http::route::{Route, account_route, route};
 use crate::api::state::ApiState;
 use crate::pbx::accounts::Rights;
+use crate::pbx::history::{Call, History};
 use crate::pbx::timelines::Stories;
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -82,21 +82,18 @@ async fn story(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
 ) -> Result<Success, Failure> {
-    Ok(tell(&state, None, &uuid).await?.1)
+    tell(&state, None, &uuid, |_| true).await
 }
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}/story`
 async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
     let uuid = request.path.get(3).map_or("", String::as_str);
-    let (story, success) = tell(&request.state, Some(request.account()), uuid).await?;
-    if *request.rights()? != Rights::All {
-        // A user gets only his own devices.
-        let own = owners(&request).await?;
-        if !story.devices().any(|device| own.contains_key(device)) {
-            return Err(unknown(uuid));
-        }
-    }
-    Ok(success.into_response())
+    let (rights, owners) = (request.rights()?, owners(&request).await?);
+    let is_visible = |call: &Call| match rights {
+        Rights::All => true,
+        Rights::Own(user) => call.involves(user, &owners),
+    };
+    Ok(tell(&request.state, Some(request.account()), uuid, is_visible).await?.into_response())
 }
 
 fn unknown(uuid: &str) -> Failure {
@@ -111,12 +108,12 @@ async fn tell(
     state: &ApiState,
     account: Option<&str>,
     uuid: &str,
-) -> Result<(Story, Success), Failure> {
+    is_visible: impl Fn(&Call) -> bool,
+) -> Result<Success, Failure> {
     let ApiState { records, log, documents, cluster, .. } = state;
-    let (story, unanswered) =
-        Stories { records, log, documents, cluster }.tell(account, uuid).await?;
-    let story = story.ok_or_else(|| unknown(uuid))?;
+    let (call, unanswered) = History(records).call(account, uuid).await?;
+    let call = call.filter(is_visible).ok_or_else(|| unknown(uuid))?;
+    let story = Stories { log, documents, cluster }.tell(&call).await?;
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
-    let success = Success::ok(&story)?.gaps(gaps);
-    Ok((story, success))
+    Ok(Success::ok(&story)?.gaps(gaps))
 }

@@ -4,6 +4,7 @@
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
 
 use super::legs::{Call, Leg};
+use crate::pbx::history::Outcome;
 use crate::pbx::records::csv::{BYTE_ORDER_MARK, cell};
 
 const COLUMNS: [&str; 10] = [
@@ -42,13 +43,16 @@ impl Spreadsheet {
     pub(super) fn row(&self, call: &Call) -> String {
         let nobody = Leg::default();
         let (caller, others) = call.legs.split_first().unwrap_or((&nobody, &[]));
-        let answered = others.iter().filter_map(|leg| Some((leg, leg.answered_at_ms?)));
-        let seconds = |leg: &Leg, from_ms| {
-            leg.ended_at_ms.unwrap_or_default().saturating_sub(from_ms) / 1_000
+        let ends = call.legs.iter().filter_map(|leg| leg.ended_at_ms);
+        let answered = others.iter().filter(|leg| leg.has_talked);
+        let names = answered
+            .filter_map(|leg| [&*leg.name, &*leg.number].into_iter().find(|it| !it.is_empty()));
+        let length_ms = ends.max().unwrap_or_default().saturating_sub(caller.started_at_ms);
+        let result = match call.outcome {
+            _ if call.is_missed => "missed",
+            Some(Outcome::Abandoned | Outcome::Failed) => "not answered",
+            _ => "answered",
         };
-        let names = answered.clone().filter_map(|(leg, _)| {
-            [&*leg.name, &*leg.number].into_iter().find(|it| !it.is_empty())
-        });
         let cells = [
             local_time(caller.started_at_ms / 1_000 + GREGORIAN_1970_S, &self.timezone),
             text(&caller.name),
@@ -56,9 +60,9 @@ impl Spreadsheet {
             text(&call.dialled_name),
             text(&call.dialled),
             text(&names.collect::<Vec<_>>().join(" + ")),
-            if call.is_missed { "missed" } else { "answered" }.to_owned(),
-            seconds(caller, caller.started_at_ms).to_string(),
-            answered.map(|(leg, at_ms)| seconds(leg, at_ms)).sum::<u64>().to_string(),
+            result.to_owned(),
+            (length_ms / 1_000).to_string(),
+            (call.talk_ms / 1_000).to_string(),
             text(&call.id),
         ];
         cells.join(self.separator) + "\r\n"
@@ -80,19 +84,21 @@ mod tests {
     #[test]
     fn a_call_is_one_row_that_keeps_its_numbers_and_runs_no_formula() {
         let start_ms = 1_798_761_600_000_u64;
-        let leg = |name: &str, answered_at_ms| {
-            let mut leg = Leg::default();
-            (leg.name, leg.number) = (name.into(), "0301234567".into());
-            (leg.started_at_ms, leg.ended_at_ms) = (start_ms, Some(start_ms + 70_000));
-            leg.answered_at_ms = answered_at_ms;
-            leg
+        let leg = |name: &str, has_talked| Leg {
+            name: name.into(),
+            number: "0301234567".into(),
+            started_at_ms: start_ms,
+            ended_at_ms: Some(start_ms + 70_000),
+            has_talked,
+            ..Leg::default()
         };
         let call = Call {
             id: "6f0e".into(),
             dialled: "+4930123456".into(),
             dialled_name: "Müller; Söhne".into(),
-            is_missed: false,
-            legs: vec![leg("=1+1", None), leg("Bob", None), leg("Ann", Some(start_ms + 9_000))],
+            talk_ms: 61_000,
+            legs: vec![leg("=1+1", true), leg("Bob", false), leg("Ann", true)],
+            ..Call::default()
         };
         let sheet = Spreadsheet::new("DE", "Europe/Berlin".into());
         assert!(sheet.heading().starts_with("\u{feff}Time;From;"));

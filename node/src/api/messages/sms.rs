@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 
 use crate::api::accounts::request::AccountRequest;
-use crate::api::calls::records::search_of;
+use crate::api::calls::history::search_of;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::paging::log_page;
 use crate::api::http::refusal::sentence;
@@ -64,7 +64,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let search = Search {
         kind: Some(Kind::Sms.name().to_owned()),
         terms: number.iter().map(|number| Message::with_number(number)).collect(),
-        ..search_of(&request, false)?
+        ..search_of(&request)?
     };
     let page = request.state.log.page(search).await?;
     let messages: Vec<_> = page.entries().filter_map(Message::read).map(|it| it.shown()).collect();

@@ -4,7 +4,7 @@ use fipple_model::{CdrVariables, SwitchCdr};
 use serde_json::Value;
 
 use super::record::{Record, source};
-use super::{charges, damaged};
+use super::{charges, damaged, facts};
 use crate::cluster::EARLIEST_UNIX_MS;
 
 /// How far the switch's clock may be ahead, in milliseconds. Beyond that it is wrong, and its
@@ -40,7 +40,8 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let caller_id = |part: &str, shown: &str| {
         let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
         let withheld = variables.named(&format!("fipple_withheld_{part}_{end}"));
-        if withheld.is_empty() { shown } else { withheld }.to_owned()
+        let own = Some(withheld).filter(|it| !it.is_empty()).or(variables.swapped_caller_id(part));
+        own.filter(|_| !is_outbound).unwrap_or(shown).to_owned()
     };
 
     let ended_at_ms = variables.ended_us().and_then(time_ms).unwrap_or(now_ms);
@@ -83,6 +84,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         record.queue_wait_seconds = times.map(|(taken_s, since_s)| taken_s.saturating_sub(since_s));
     }
     read_quality(&mut record, variables);
+    facts::read(&mut record, cdr);
     if is_outbound {
         // `billsec` counts the seconds that the clock has shown, so 0.2 s can be one.
         let times_us = Some(variables.answered_us()).filter(|us| *us > 0).zip(variables.ended_us());
@@ -175,7 +177,8 @@ fn correct_clock(record: &mut Record, now_ms: u64) {
         return;
     }
     let ended_at_ms = record.ended_at_ms;
-    for at_ms in [&mut record.created_at_ms].into_iter().chain(&mut record.answered_at_ms) {
+    let times = [&mut record.created_at_ms].into_iter().chain(&mut record.answered_at_ms);
+    for at_ms in times.chain(record.events.iter_mut().map(|event| &mut event.at_ms)) {
         *at_ms = now_ms.saturating_sub(ended_at_ms.saturating_sub(*at_ms));
     }
     record.ended_at_ms = now_ms;

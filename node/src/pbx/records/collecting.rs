@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use fipple_model::SwitchCdr;
 use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -176,7 +177,7 @@ where
         let answer = self.command(script::read(names)).await?;
         let now_ms = self.records.inner.log.now_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
-        let (mut documents, mut stories) = (Vec::new(), Vec::new());
+        let (mut documents, mut stories, mut calls) = (Vec::new(), Vec::new(), Vec::new());
         for (name, content) in script::lines(&answer)?.filter_map(script::file) {
             answered += 1;
             let content = match content {
@@ -194,6 +195,8 @@ where
                 }
             }
             documents.extend(faxes::read(&parsed.0, &record));
+            let call = SwitchCdr::of(&parsed.0).variables().call_id();
+            calls.push(call.unwrap_or(&record.uuid).to_owned());
             records.push(record);
             stored.push(name.to_owned());
         }
@@ -205,7 +208,7 @@ where
         // node dies. A webhook must not delay the records.
         self.records.keep(records.clone()).await?;
         self.records.inner.log.append(&stories).await?;
-        self.records.announce(&records).await?;
+        self.records.announce(&records, calls).await?;
         if !stored.is_empty() {
             let answer = self.command(script::delete(&stored)).await?;
             if let Some(problem) = script::lines(&answer)?.next() {
@@ -216,12 +219,16 @@ where
         Ok(answered)
     }
 
-    /// Finds the account of a caller who hung up before a node had looked for it.
+    /// Finds the account of a caller who hung up before a node had looked for it, and the user of a
+    /// phone that a queue, a park recall or an older script has rung.
     async fn complete(&self, record: &mut Record) {
-        if record.account.is_empty()
-            && let Some(numbers) = self.records.inner.numbers.get()
-            && record.direction == "inbound"
-            && !record.carrier.is_empty()
+        let Some(numbers) = self.records.inner.numbers.get() else { return };
+        if let Some(facts) = record.facts.as_mut().filter(|facts| facts.user.is_empty())
+            && !record.device.is_empty()
+        {
+            facts.user = numbers.user_of(&record.account, &record.device).await.unwrap_or_default();
+        }
+        if record.account.is_empty() && record.direction == "inbound" && !record.carrier.is_empty()
         {
             match numbers.account_for(&record.carrier, &record.destination_number).await {
                 Ok(account) => record.account = account.unwrap_or_default(),

@@ -41,14 +41,18 @@ pub(crate) fn ended(record: &Record) -> Value {
 }
 
 impl Records {
-    /// Tells the accounts about their legs.
-    pub(super) async fn announce(&self, records: &[Record]) -> Result<(), Error> {
+    /// Tells the accounts about their legs. `calls` has [`Ended::call`] for each.
+    pub(super) async fn announce(
+        &self,
+        records: &[Record],
+        calls: Vec<String>,
+    ) -> Result<(), Error> {
         let Some(accounts) = self.inner.numbers.get() else { return Ok(()) };
-        let known = records.iter().filter(|record| !record.account.is_empty());
-        let leg = |record: &Record| Ended {
+        let known = records.iter().zip(calls).filter(|(record, _)| !record.account.is_empty());
+        let leg = |(record, call): (&Record, String)| Ended {
             account: record.account.clone(),
             uuid: record.uuid.clone(),
-            call: record.call.clone(),
+            call,
             switch: record.switch.clone(),
             event: ended(record),
         };

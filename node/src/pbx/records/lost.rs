@@ -95,7 +95,7 @@ impl Records {
             let missing = some.iter().filter(|record| !known.contains(&record.uuid));
             let missing: Vec<_> = missing.cloned().collect();
             // First, because a leg that has a record is not looked at again.
-            self.announce(&missing).await?;
+            self.announce(&missing, missing.iter().map(|leg| leg.call.clone()).collect()).await?;
             self.keep(missing).await?;
             let mut lost = self.inner.lost.locked();
             some.iter().for_each(|record| drop(lost.0.remove(&record.uuid)));

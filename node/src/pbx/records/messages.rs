@@ -56,8 +56,9 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
     let variables = cdr.variables();
     let last_ms = variables.recorded_ms();
     let privacy = Privacy::of_channel(|name| Some(variables.named(name)));
-    let (caller_id_name, caller_id_number) =
-        privacy.shown(record.caller_id_name.clone(), record.caller_id_number.clone());
+    // A party that was called can be transferred to a mailbox too.
+    let (name, number) = record.party();
+    let (caller_id_name, caller_id_number) = privacy.shown(name.to_owned(), number.to_owned());
     let shown = &Record { caller_id_name, caller_id_number, ..record.clone() };
     let messages = cdr.numbered_variables(MESSAGE);
     let last = messages.last().map(|(step, _)| *step);

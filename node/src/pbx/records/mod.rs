@@ -4,7 +4,8 @@
 //! the files (`collecting`, `script`), makes records of them (`cdr`, `damaged`), stores these in
 //! the log, and only then deletes the files. So a leg can be collected twice, but not lost. `lost`
 //! has the legs that died with their switch. `steps` reads from the same files what a call went
-//! through. `charges` has their prices, `taxes` what a tax engine adds, and `totals` the sums.
+//! through, and `facts` how its legs belong together. `charges` has their prices, `taxes` what a
+//! tax engine adds, and `totals` the sums.
 
 mod cdr;
 mod charges;
@@ -14,6 +15,7 @@ pub(crate) mod csv;
 mod damaged;
 mod events;
 pub(crate) mod export;
+mod facts;
 mod faxes;
 mod lost;
 mod messages;
@@ -48,6 +50,7 @@ use crate::{Error, Shared};
 use lost::Lost;
 
 pub(crate) use events::ended;
+pub(crate) use facts::{EventKind, LegKind};
 pub(crate) use record::Record;
 
 /// How many days records are kept unless the operator says otherwise.
@@ -78,9 +81,9 @@ struct Inner {
 
 /// A page of a list.
 #[derive(Debug)]
-pub(crate) struct Page {
-    /// The records. The leg that ended last comes first.
-    pub(crate) records: Vec<Record>,
+pub(crate) struct Page<T = Record> {
+    /// What ended last comes first.
+    pub(crate) records: Vec<T>,
     /// Where the next page starts; none if there is none.
     pub(crate) next: Option<Key>,
     /// Nodes that did not answer. Other nodes have copies of most of their records.
@@ -104,6 +107,9 @@ pub(crate) trait Numbers: Send + Sync {
     /// The account for a call from a carrier; none if no account has the dialled number.
     async fn account_for(&self, carrier: &str, dialled: &str) -> Result<Option<String>, Error>;
 
+    /// Who uses a device now.
+    async fn user_of(&self, account: &str, device: &str) -> Option<String>;
+
     /// Tells accounts that their legs have ended. Repeating it changes nothing.
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error>;
 
@@ -115,7 +121,7 @@ pub(crate) trait Numbers: Send + Sync {
 pub(crate) struct Ended {
     pub(crate) account: String,
     pub(crate) uuid: String,
-    /// The ID of the call.
+    /// The call under which its earlier events were sent, so that they stay in order.
     pub(crate) call: String,
     pub(crate) switch: String,
     /// The event for programs.

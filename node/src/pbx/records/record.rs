@@ -5,11 +5,12 @@ use fipple_rates::Money;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::facts::{Event, Facts};
 use super::taxes::Tax;
 use crate::store::journal::Key;
 
 /// The longest text in a record, in bytes. Callers choose their names, and this is what fipple
-/// keeps of a channel too. A record has at most 11 KB then, and usually 700 bytes.
+/// keeps of a channel too. A record has at most 16 KB then, and usually 900 bytes.
 pub(crate) const RECORD_TEXT_MAX_BYTES: usize = 256;
 
 /// The record of one leg. Fields that channels have too have the same names there.
@@ -27,7 +28,7 @@ pub(crate) struct Record {
     /// The gateway or the address of the carrier, if the leg came from one or went to one.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) carrier: String,
-    /// The ID of the call: the UUID of its first leg.
+    /// The UUID of the leg that began its call. A transfer can join two calls later.
     pub(crate) call: String,
     /// The leg that this one talked to last, or that it was to talk to.
     pub(crate) other_leg: String,
@@ -123,6 +124,12 @@ pub(crate) struct Record {
     /// The taxes on the price; none until a tax engine has answered. They are stored apart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) taxes: Option<Vec<Tax>>,
+    /// None in records of earlier releases, and if the leg died with its switch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) facts: Option<Facts>,
+    /// What happened to it, in order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) events: Vec<Event>,
     /// Who wrote the record: see [`source`].
     pub(crate) source: String,
     /// The ID of the node that got the record from the switch.
@@ -143,13 +150,13 @@ pub(crate) mod source {
 }
 
 impl Record {
-    /// The record of a leg that died with its switch. Nobody knows when it ended exactly.
-    pub(super) fn of_lost_leg(channel: &ChannelInfo, account: &str, ended_at_ms: u64) -> Self {
+    /// What a node knows of a channel, as if it ended at this time.
+    pub(crate) fn of_channel(channel: &ChannelInfo, ended_at_ms: u64) -> Self {
         let ChannelInfo { created_at_ms, answered_at_ms, .. } = *channel;
-        let mut record = Self {
+        Self {
             ended_at_ms: ended_at_ms.max(created_at_ms),
             uuid: channel.uuid.clone(),
-            account: account.to_owned(),
+            device: channel.device.clone().unwrap_or_default(),
             call: channel.call.clone(),
             other_leg: channel.bridged_to.clone().unwrap_or_default(),
             switch: channel.switch.clone(),
@@ -160,10 +167,18 @@ impl Record {
             destination_number: channel.destination_number.clone(),
             created_at_ms,
             answered_at_ms,
+            ..Self::default()
+        }
+    }
+
+    /// The record of a leg that died with its switch. Nobody knows when it ended exactly.
+    pub(super) fn of_lost_leg(channel: &ChannelInfo, account: &str, ended_at_ms: u64) -> Self {
+        let mut record = Self {
+            account: account.to_owned(),
             hangup_cause: "SYSTEM_SHUTDOWN".to_owned(),
             hung_up_by: "system".to_owned(),
             source: source::NODE.to_owned(),
-            ..Self::default()
+            ..Self::of_channel(channel, ended_at_ms)
         };
         record.compute();
         record
@@ -187,15 +202,12 @@ impl Record {
         self.disposition = disposition.to_owned();
     }
 
-    /// Whether somebody called and nobody took the call: on a caller's leg, nobody at all; on the
-    /// leg of a phone, neither its user nor somebody whose phone rang too.
-    pub(crate) fn is_missed(&self) -> bool {
-        let is_callers = self.call == self.uuid;
-        let is_taken = matches!(self.hangup_cause.as_str(), "LOSE_RACE" | "PICKED_OFF");
-        (self.answered_at_ms.is_none() || self.unattended)
-            && !is_taken
-            && !self.hangup_cause.is_empty()
-            && (is_callers || !self.device.is_empty())
+    /// The name and number at its far end, whoever dialed.
+    pub(crate) fn party(&self) -> (&str, &str) {
+        match self.is_outbound() {
+            true => (&self.callee_id_name, &self.callee_id_number),
+            false => (&self.caller_id_name, &self.caller_id_number),
+        }
     }
 
     /// How this leg's phone or carrier sounded to the others: `clear`, `some_gaps` or
@@ -245,7 +257,9 @@ impl Record {
             &mut self.source,
             &mut self.node,
         ];
-        for text in texts {
+        let facts = self.facts.iter_mut().flat_map(|it| [&mut it.parent, &mut it.user]);
+        let events = self.events.iter_mut().flat_map(|it| [&mut it.leg, &mut it.user]);
+        for text in texts.into_iter().chain(facts).chain(events) {
             text.retain(|letter| !letter.is_control());
             let is_end = |end: &usize| text.is_char_boundary(*end);
             let end = (0..=RECORD_TEXT_MAX_BYTES.min(text.len())).rev().find(is_end);

@@ -30,6 +30,9 @@ const TAKEN_VARIABLE: &str = "fipple_taken_";
 /// The owner of a call that the switch has sent to the fallback.
 const NOBODY: &str = "-";
 
+/// The callflow module that rings a user.
+pub(crate) const USER: &str = "user";
+
 /// How many steps of a leg are kept, half from its start and half from its end: some 20 KB.
 const STEPS_MAX: usize = 200;
 
@@ -51,6 +54,8 @@ pub(crate) struct Note {
     pub(crate) cause: String,
     /// A number that the outbound policy has just refused, a space, and the reason.
     pub(crate) denial: String,
+    /// A user whose step was passed without an application, such as one on DND.
+    pub(crate) passed: String,
 }
 
 impl fmt::Display for Note {
@@ -60,22 +65,21 @@ impl fmt::Display for Note {
             text.chars().filter(fits).take(WORD_MAX_BYTES).collect::<String>()
         };
         f.write_str(&[&self.module, &self.document, &self.keys, &self.cause].map(word).join(":"))?;
-        if self.denial.is_empty() {
-            return Ok(());
-        }
         let denial: String = self.denial.chars().take(DENIAL_MAX).collect();
-        write!(f, ":{}", URL_SAFE_NO_PAD.encode(denial))
+        let rest = format!(":{}:{}", URL_SAFE_NO_PAD.encode(denial), word(&self.passed));
+        f.write_str(rest.trim_end_matches(':'))
     }
 }
 
 impl Note {
     fn read(text: &str) -> Self {
         let mut words = text.split(':').map(|word| word.chars().take(WORD_MAX_BYTES).collect());
-        let mut next = || words.next().unwrap_or_default();
+        let mut next = || -> String { words.next().unwrap_or_default() };
         let denial = text.split(':').nth(4).and_then(|word| URL_SAFE_NO_PAD.decode(word).ok());
         let denial = denial.unwrap_or_default();
         let denial = String::from_utf8_lossy(&denial).chars().take(DENIAL_MAX).collect();
-        Self { module: next(), document: next(), keys: next(), cause: next(), denial }
+        let [module, document, keys, cause, _, passed] = std::array::from_fn(|_| next());
+        Self { module, document, keys, cause, denial, passed }
     }
 }
 
@@ -116,7 +120,7 @@ pub(crate) fn of_entry(mut entry: Entry) -> Steps {
 
 /// The entry of the log with the steps of a leg; none if it had none.
 pub(super) fn entry(cdr: &Value, record: &Record) -> Option<Entry> {
-    let mut steps = read(cdr, &record.uuid);
+    let mut steps = read(SwitchCdr::of(cdr), &record.uuid);
     if steps.len() > STEPS_MAX {
         let middle = STEPS_MAX / 2..steps.len() - STEPS_MAX / 2;
         let gap = (steps[middle.start].0, Step::Gap { count: middle.len() });
@@ -134,15 +138,25 @@ pub(super) fn entry(cdr: &Value, record: &Record) -> Option<Entry> {
     (!steps.is_empty()).then(|| Entry::new(&record.account, Kind::Story, id, at_ms, content))
 }
 
-fn read(cdr: &Value, uuid: &str) -> Steps {
-    let cdr = SwitchCdr::of(cdr);
+/// When a leg's callflows came to which users.
+pub(super) fn offers(
+    cdr: SwitchCdr<'_>,
+    uuid: &str,
+) -> impl Iterator<Item = (u64, String)> + use<> {
+    read(cdr, uuid).into_iter().filter_map(|(at_ms, step)| match step {
+        Step::Module { module, document } if module == USER => Some((at_ms, document)),
+        _ => None,
+    })
+}
+
+fn read(cdr: SwitchCdr<'_>, uuid: &str) -> Steps {
     let mut ran = listed(cdr);
     ran.extend(noted(cdr, uuid));
     ran.sort_by_key(|(at_ms, _)| *at_ms);
     let (mut steps, mut epochs, mut present) = (Steps::new(), Vec::new(), None);
     for (at_ms, sent) in ran {
         epochs.extend(sent.epoch.map(|epoch| (epoch, at_ms)));
-        let Some(Note { module, document, keys, cause, denial }) = sent.note else {
+        let Some(Note { module, document, keys, cause, denial, passed }) = sent.note else {
             let name = sent.application.chars().take(WORD_MAX_BYTES).collect();
             steps.push((at_ms, Step::Application { name }));
             continue;
@@ -151,6 +165,9 @@ fn read(cdr: &Value, uuid: &str) -> Steps {
         if !cause.is_empty() {
             let limit = limit_reached(cdr).filter(|_| cause == "OUTGOING_CALL_BARRED");
             steps.push((at_ms, limit.unwrap_or(Step::Unreached { cause })));
+        }
+        if !passed.is_empty() {
+            steps.push((at_ms, Step::Module { module: USER.to_owned(), document: passed }));
         }
         // A module runs many steps.
         let step = Step::Module { module, document };
@@ -302,7 +319,7 @@ mod tests {
             (5_800, module("user", "ann")),
             (40_000, Step::Fallback),
         ];
-        assert_eq!(read(&cdr, "the-leg"), expected);
+        assert_eq!(read(SwitchCdr::of(&cdr), "the-leg"), expected);
     }
 
     #[test]
@@ -327,7 +344,7 @@ mod tests {
             (700, Step::Keys { keys: "2".into() }),
             (700, module("user", "ann")),
         ];
-        assert_eq!(read(&cdr, "1234567890"), expected);
+        assert_eq!(read(SwitchCdr::of(&cdr), "1234567890"), expected);
     }
 
     #[test]

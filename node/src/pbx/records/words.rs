@@ -1,8 +1,9 @@
 //! The words by which people find a call.
 //!
-//! `n` precedes a number, `r` the end of one in reverse, `d` a device, `w` a part of a name, `i`
-//! the ID of a call or leg. `x` is the word of unanswered calls, and `b` of legs with bad sound.
-//! `m` precedes each account that pays for or sells a call. `a` marks an ACK timeout.
+//! `n` precedes a number, `r` the end of one in reverse, `d` a device, `u` a user, `w` a part of a
+//! name, `i` the UUID of the leg or of another one in its call. `x` is the word of legs whose call
+//! may be missed, and `b` of legs with bad audio. `m` precedes each account that pays for or sells
+//! a call. `a` marks an ACK timeout.
 
 use super::record::Record;
 use crate::store::journal::Term;
@@ -32,8 +33,22 @@ fn parts(name: &str) -> impl Iterator<Item = String> {
 
 /// The words in the line of a call record.
 pub(crate) fn of_call(line: &str) -> Vec<String> {
-    let Some(record) = Record::read(line) else { return Vec::new() };
-    let mut words = vec![format!("i{}", record.call), format!("i{}", record.uuid)];
+    Record::read(line).as_ref().map(of_record).unwrap_or_default()
+}
+
+/// Whether a record has a word of each of these lists.
+pub(crate) fn fit(terms: &[Vec<Term>], record: &Record) -> bool {
+    let words = of_record(record);
+    terms.iter().all(|any| any.iter().any(|term| words.iter().any(|word| term.fits(word))))
+}
+
+fn of_record(record: &Record) -> Vec<String> {
+    let legs = record.relatives().chain([&*record.uuid]).map(|uuid| format!("i{uuid}"));
+    let users = record.facts.iter().map(|facts| &facts.user);
+    let users = users.chain(record.events.iter().map(|event| &event.user));
+    let users = users.filter(|user| !user.is_empty()).map(|user| format!("u{user}"));
+    let mut words: Vec<_> = legs.chain(users).collect();
+    words.sort_unstable();
     words.dedup();
     let mut numbers =
         [&record.caller_id_number, &record.callee_id_number, &record.destination_number]
@@ -56,7 +71,7 @@ pub(crate) fn of_call(line: &str) -> Vec<String> {
     names.sort_unstable();
     names.dedup();
     words.extend(names.into_iter().map(|name| format!("w{name}")));
-    if record.is_missed() {
+    if record.may_be_missed() {
         words.push("x".to_owned());
     }
     if record.sounds_bad() {
@@ -77,7 +92,7 @@ pub(crate) fn charged(account: &str) -> Vec<Term> {
     vec![Term::whole(format!("m{account}"))]
 }
 
-/// Finds the legs of a call, or one leg by its own UUID.
+/// Finds a leg, and those that name it.
 pub(crate) fn call(id: &str) -> Vec<Term> {
     vec![Term::whole(format!("i{id}"))]
 }
@@ -87,13 +102,18 @@ pub(crate) fn devices<'a>(devices: impl Iterator<Item = &'a str>) -> Vec<Term> {
     devices.map(|device| Term::whole(format!("d{device}"))).collect()
 }
 
+/// Finds a user's legs and the calls offered to them. Records without facts name only the device.
+pub(crate) fn user<'a>(id: &str, own_devices: impl Iterator<Item = &'a str>) -> Vec<Term> {
+    [vec![Term::whole(format!("u{id}"))], devices(own_devices)].concat()
+}
+
 /// Finds the callers who have waited in a queue.
 #[cfg(feature = "console")]
 pub(crate) fn queue(id: &str) -> Vec<Term> {
     vec![Term::whole(format!("q{id}"))]
 }
 
-/// Finds calls that nobody took.
+/// Finds at least one leg of each missed call.
 pub(crate) fn missed() -> Vec<Term> {
     vec![Term::whole("x")]
 }
@@ -149,9 +169,7 @@ mod tests {
         let line = serde_json::to_string(&record).unwrap();
         let words = of_call(&line);
         assert_eq!(words.iter().filter(|word| *word == "n101").count(), 1);
-        let finds = |terms: &[Vec<Term>]| {
-            terms.iter().all(|any| any.iter().any(|term| words.iter().any(|word| term.fits(word))))
-        };
+        let finds = |terms: &[Vec<Term>]| fit(terms, &record);
         for text in ["4711", "1234 4711", "brien", "ann o", "030/12344711", "01"] {
             assert!(finds(&typed(text)), "{text}");
         }

@@ -49,7 +49,7 @@ use crate::pbx::emergency_callback::EmergencyCaller;
 use crate::pbx::events::Events;
 use crate::pbx::media::Sounds;
 use crate::pbx::rates::Rates;
-use crate::pbx::records::steps::{NOTE_VARIABLE, Note};
+use crate::pbx::records::steps::{NOTE_VARIABLE, Note, USER};
 use crate::pbx::webhook_events::Announcer;
 use crate::store::documents::{Documents, PerAccount, database_of};
 use expiry::Starts;
@@ -67,6 +67,9 @@ const LOOKS_MAX: usize = 20;
 
 /// The dialplan context for calls that a phone transfers: see `deploy/freeswitch`.
 const PHONE_CONTEXT: &str = "fipple_phones";
+
+/// The channel variables with the `name` and `number` of a leg's own party begin with this.
+const PARTY_PREFIX: &str = "fipple_party_";
 
 /// Decides the steps of all calls that belong to accounts.
 pub(crate) struct Router {
@@ -248,8 +251,9 @@ impl Router {
                 }
             }
             match then {
-                Then::Run(application, cursor) => {
-                    let first = (application, cursor);
+                Then::Run(application, next) => {
+                    result.passed = passed_user(&program, &cursor, &next).to_owned();
+                    let first = (application, next);
                     let planned = plan(&program, &first, &facts);
                     let mut steps = vec![for_switch(call, &program, first, result)];
                     // A call can begin in the middle of a callflow: see `Place::step`.
@@ -325,22 +329,29 @@ impl Router {
         })
     }
 
-    /// The number and name of the caller. A phone that a program has rung first was called itself,
-    /// so its channel names somebody else.
+    /// The number and name of the caller. The channel of a party that was called, and then
+    /// transferred or made to dial, names somebody else.
     async fn caller(
         &self,
         call: &AccountCall<'_>,
         account: &Account,
     ) -> Result<(String, String), Error> {
         let (channel, device) = (&call.channel, &call.origin.device);
-        if channel.direction != "outbound" || device.is_empty() {
-            return Ok((channel.caller_id_number.clone(), channel.caller_id_name.clone()));
+        let own = || (channel.caller_id_number.clone(), channel.caller_id_name.clone());
+        if channel.direction != "outbound" {
+            return Ok(own());
         }
-        let database = database_of(&account.id);
-        let fields = self.documents.get(&database, device).await?;
-        let fields = fields.map(|entry| entry.fields()).unwrap_or_default();
-        let device = Device::new(device, &fields);
-        Ok((device.sip_username().unwrap_or_default().to_owned(), device.name().to_owned()))
+        if !device.is_empty()
+            && let Some(entry) = self.documents.get(&database_of(&account.id), device).await?
+            && let fields = entry.fields()
+            && let device = Device::new(device, &fields)
+            && let Some(username) = device.sip_username()
+        {
+            return Ok((username.to_owned(), device.name().to_owned()));
+        }
+        let mut party = call.switch.variables(PARTY_PREFIX).await?;
+        let name = party.remove("name").unwrap_or_default();
+        Ok(party.remove("number").map_or_else(own, |number| (number, name)))
     }
 
     /// The folder for fipple's recordings on the call's switch.
@@ -470,6 +481,15 @@ fn result_of(program: &Program, cursor: &Cursor, outcome: &Outcome) -> Note {
     let keys = if is_menu { outcome.digits.clone() } else { String::new() };
     let cause = if outcome.was_answered() { String::new() } else { outcome.disposition.clone() };
     Note { keys, cause, ..Note::default() }
+}
+
+/// The user whose step leads to the next one without having rung a phone; empty if there is none.
+fn passed_user<'a>(program: &'a Program, last: &Cursor, next: &Cursor) -> &'a str {
+    let has_run = |index: usize| index == last.node as usize && !last.memory.is_empty();
+    let mut steps = program.nodes.iter().enumerate().filter(|_| next.node != last.node);
+    let parent = steps.find(|(_, step)| step.children.values().any(|child| *child == next.node));
+    let passed = parent.filter(|(index, step)| step.module == USER && !has_run(*index));
+    passed.map_or("", |(_, step)| step.id())
 }
 
 /// Adds where in its callflow the call is.

@@ -150,6 +150,11 @@ impl Numbers for Router {
         Ok(self.account_with(dialled, &receivers).await?.map(|account| account.id))
     }
 
+    async fn user_of(&self, account: &str, device: &str) -> Option<String> {
+        let entry = self.documents.get(&database_of(account), device).await.ok()??;
+        fipple_model::Device::new(device, &entry.fields()).user_id().map(str::to_owned)
+    }
+
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error> {
         let announcement = |leg: Ended| {
             let Ended { account, uuid, call, switch, event } = leg;

@@ -1,11 +1,14 @@
 //! Puts the legs and the steps of a call into the order in which things happened.
 
+use std::collections::BTreeMap;
+
 use fipple_rest::account::{AudioQuality, Moment, Story};
 use serde_json::{Value, json};
 
 use super::{Names, wording};
-use crate::pbx::records::Record;
+use crate::pbx::history::Call;
 use crate::pbx::records::steps::{Step, Steps};
+use crate::pbx::records::{EventKind, LegKind, Record};
 
 /// Legs that end within this time of each other end for the same reason, in milliseconds.
 const TOGETHER_MS: u64 = 2_000;
@@ -23,12 +26,6 @@ fn moment(at_ms: u64, kind: &'static str, text: String, about: Value) -> Moment 
     Moment { at_ms, kind: kind.to_owned(), text, about }
 }
 
-/// Whether a leg goes to a node that carries a stream: see `fipple_stream.lua`.
-fn is_stream(leg: &Record) -> bool {
-    let is_phone_or_carrier = !leg.device.is_empty() || !leg.carrier.is_empty();
-    leg.direction == "outbound" && leg.request.starts_with("agent@") && !is_phone_or_carrier
-}
-
 /// A leg, and the display name of the party at its far end.
 struct Party<'a> {
     leg: &'a Record,
@@ -37,19 +34,17 @@ struct Party<'a> {
 
 impl<'a> Party<'a> {
     fn of(leg: &'a Record, names: &Names) -> Self {
-        if is_stream(leg) {
+        if leg.kind() == LegKind::Bot {
             return Self { leg, name: "The program".to_owned() };
         }
-        let (name, number) = match leg.direction.as_str() {
-            "outbound" => (&leg.callee_id_name, &leg.callee_id_number),
-            _ => (&leg.caller_id_name, &leg.caller_id_number),
-        };
+        let (name, number) = leg.party();
         // A phone is called under the name of its registration or its contact, such as
         // `101-0x55f13b26`, which tells people nothing.
         let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'+');
-        let is_called = leg.direction == "outbound" && !leg.device.is_empty();
+        let is_called = leg.is_outbound() && !leg.device.is_empty();
         let number = if is_called && !is_number { "" } else { number };
-        Self { leg, name: wording::party(names.get(&leg.device).unwrap_or(name), number) }
+        let name = names.get(&leg.device).map_or(name, String::as_str);
+        Self { leg, name: wording::party(name, number) }
     }
 
     fn moment(&self, at_ms: u64, kind: &'static str, text: String) -> Moment {
@@ -76,24 +71,55 @@ impl<'a> Party<'a> {
         Some(self.end("cut_off", wording::cut_off(hangup_cause, &self.name)?))
     }
 
-    /// What happened to a leg that was called, after the step that called it.
+    /// Its transfer of the other party. That comes before the other party's next step, although the
+    /// phone may hang up later.
+    fn transfer(&self, call: &Call, steps: &BTreeMap<String, Steps>) -> Option<Moment> {
+        let mut at_ms = self.leg.events_of(EventKind::Transferred).next()?.at_ms;
+        if let Some(last) = call.segments_of(self.leg).last() {
+            let all = last.legs.iter().filter_map(|leg| steps.get(&call.legs[*leg].uuid)).flatten();
+            let next = all.filter(|(at_ms, step)| {
+                matches!(step, Step::Module { .. }) && *at_ms > last.started_at_ms + EARLY_MS
+            });
+            at_ms = next.map(|(at_ms, _)| at_ms - 1).fold(last.ended_at_ms, u64::min);
+        }
+        Some(self.moment(at_ms, "transfers", format!("{} transfers the call", self.name)))
+    }
+
+    /// How a phone joins the call by dialing: to consult, or to pick up a ringing or parked call.
+    fn joins(&self, call: &Call) -> Moment {
+        let (leg, name) = (self.leg, &self.name);
+        let picks_up = call.segments_of(leg).next().filter(|segment| {
+            segment.legs.iter().any(|other| call.legs[*other].created_at_ms < leg.created_at_ms)
+        });
+        match picks_up {
+            Some(segment) => {
+                self.moment(segment.started_at_ms, "answers", format!("{name} picks up the call"))
+            }
+            None => self.calls(),
+        }
+    }
+
+    fn calls(&self) -> Moment {
+        let text = match self.leg.is_outbound() {
+            true => format!("A program calls {}", self.name),
+            false => format!("{} calls {}", self.name, self.leg.destination_number),
+        };
+        self.moment(self.leg.created_at_ms, "calls", text)
+    }
+
+    /// What happened to a leg that was called until it was answered, after the step that called it.
     fn called(&self, steps: &[Moment]) -> Vec<Moment> {
         let (Record { created_at_ms, hangup_cause, .. }, name) = (self.leg, &self.name);
-        let mut moments = Vec::new();
-        if is_stream(self.leg) {
+        if self.leg.kind() == LegKind::Bot {
             return vec![self.end("stream", wording::stream_ends(hangup_cause).to_owned())];
-        } else if self.leg.direction == "outbound" {
-            moments.push(self.moment(*created_at_ms, "rings", format!("The switch rings {name}")));
         }
+        let rings = self.moment(*created_at_ms, "rings", format!("The switch rings {name}"));
+        let mut moments = vec![rings];
         match self.leg.answered_at_ms {
             Some(at_ms) => {
                 let after = wording::duration(at_ms.saturating_sub(*created_at_ms));
-                moments.push(self.moment(
-                    at_ms,
-                    "answers",
-                    format!("{name} answers after {after}"),
-                ));
-                moments.extend(self.own_end());
+                let text = format!("{name} answers after {after}");
+                moments.push(self.moment(at_ms, "answers", text));
             }
             None if CALLED_OFF.contains(&hangup_cause.as_str()) => {}
             None => {
@@ -167,18 +193,18 @@ fn of_step((at_ms, step): (u64, Step), caller: &str, names: &Names) -> Option<Mo
     Some(moment(at_ms, kind, text, about))
 }
 
-/// The story of a call with this first leg.
-pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names: &Names) -> Story {
-    others.sort_by_key(|leg| leg.created_at_ms);
-    let caller = Party::of(first, names);
-    let others: Vec<_> = others.iter().map(|leg| Party::of(leg, names)).collect();
-    let start = match first.direction.as_str() {
-        "outbound" => format!("A program calls {}", caller.name),
-        _ => format!("{} calls {}", caller.name, first.destination_number),
-    };
-    let mut moments = vec![caller.moment(first.created_at_ms, "calls", start)];
-    moments.extend(steps.into_iter().filter_map(|step| of_step(step, &caller.name, names)));
-    let called: Vec<_> = others.iter().flat_map(|other| other.called(&moments)).collect();
+/// The story of a call. `steps` has those of each leg, by UUID.
+pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) -> Story {
+    let parties: Vec<_> = call.parties().into_iter().map(|leg| Party::of(leg, names)).collect();
+    let (caller, others) = (&parties[0], &parties[1..]);
+    let mut moments = vec![caller.calls()];
+    moments.extend(others.iter().filter(|it| !it.leg.is_outbound()).map(|it| it.joins(call)));
+    for leg in &call.legs {
+        let (name, own) = (Party::of(leg, names).name, steps.get(&leg.uuid).into_iter().flatten());
+        moments.extend(own.filter_map(|step| of_step(step.clone(), &name, names)));
+    }
+    let called = others.iter().filter(|other| other.leg.is_outbound());
+    let called: Vec<_> = called.flat_map(|other| other.called(&moments)).collect();
     // A leg says better than the next step why nobody was reached, but not every attempt has one.
     let is_told = |at_ms: u64| {
         called.iter().any(|leg| leg.kind == "no_answer" && leg.at_ms.abs_diff(at_ms) <= TOGETHER_MS)
@@ -186,12 +212,26 @@ pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names:
     moments.retain(|moment| moment.kind != "unreached" || !is_told(moment.at_ms));
     moments.extend(called);
 
+    // The call lasts as long as the caller, unless they have transferred it.
+    let is_person = |party: &&Party| party.leg.kind() != LegKind::Bot;
+    let talking = others.iter().filter(is_person).filter(|it| it.leg.answered_at_ms.is_some());
+    let talking = [caller].into_iter().chain(talking.filter(|it| !call.is_consultation(it.leg)));
+    let end_ms = talking.clone().map(|party| party.leg.ended_at_ms).max().unwrap_or_default();
+    let stays = |party: &&Party| {
+        party.leg.ended_at_ms + TOGETHER_MS >= end_ms
+            && !party.leg.has_event(EventKind::Transferred)
+    };
+    let last = talking.clone().find(stays).unwrap_or(caller);
+    for party in talking.filter(|party| party.leg.uuid != last.leg.uuid) {
+        moments.extend(party.transfer(call, steps).or_else(|| party.own_end()));
+    }
+
     let is_last = |moment: &&Moment| {
         ["hangs_up", "cut_off"].contains(&moment.kind.as_str())
-            && moment.at_ms.abs_diff(first.ended_at_ms) <= TOGETHER_MS
+            && moment.at_ms.abs_diff(last.leg.ended_at_ms) <= TOGETHER_MS
     };
     let by_other = moments.iter().filter(is_last).min_by_key(|end| end.at_ms);
-    let reason = match (caller.own_end(), by_other) {
+    let reason = match (last.own_end(), by_other) {
         // The switch passes the cause of one leg on to the other.
         (Some(own), Some(other)) if own.kind == "cut_off" || other.at_ms < own.at_ms => {
             other.text.clone()
@@ -199,7 +239,7 @@ pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names:
         (None, Some(other)) => other.text.clone(),
         (own, _) => {
             let own =
-                own.unwrap_or_else(|| caller.end("ends", wording::ended(&first.hangup_cause)));
+                own.unwrap_or_else(|| last.end("ends", wording::ended(&last.leg.hangup_cause)));
             let refused =
                 moments.last().filter(|last| last.kind == "refused" && own.kind == "ends");
             let reason = refused.unwrap_or(&own).text.clone();
@@ -207,15 +247,15 @@ pub(super) fn tell(first: &Record, mut others: Vec<Record>, steps: Steps, names:
             reason
         }
     };
-    let start_ms = first.created_at_ms;
+    let start_ms = caller.leg.created_at_ms;
     moments.sort_by_key(|moment| moment.at_ms.max(start_ms));
-    let length = wording::duration(first.ended_at_ms.saturating_sub(start_ms));
+    let length = wording::duration(last.leg.ended_at_ms.saturating_sub(start_ms));
     Story {
-        call: first.call.clone(),
-        account: first.account.clone(),
-        switch: first.switch.clone(),
+        call: call.id().to_owned(),
+        account: call.first().account.clone(),
+        switch: call.first().switch.clone(),
         summary: format!("{reason}. The call lasted {length}."),
         moments,
-        sound: [&caller].into_iter().chain(&others).filter_map(Party::sound).collect(),
+        sound: parties.iter().filter_map(Party::sound).collect(),
     }
 }

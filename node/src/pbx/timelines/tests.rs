@@ -1,7 +1,13 @@
 //! Stories of calls, from their records and steps.
 
-use super::telling::tell;
 use super::*;
+use crate::pbx::history::assemble;
+use crate::pbx::records::Record;
+
+fn tell(first: &Record, others: Vec<Record>, steps: Steps, names: &Names) -> Story {
+    let calls = assemble([first.clone()].into_iter().chain(others).collect());
+    telling::tell(&calls[0], &[(first.uuid.clone(), steps)].into(), names)
+}
 
 fn caller(ended_at_ms: u64, cause: &str, hung_up_by: &str) -> Record {
     Record {

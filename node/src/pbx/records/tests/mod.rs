@@ -54,6 +54,30 @@ fn records_on(host: &Host) -> Records {
     Records::new(host.clone(), Log::alone(host.clone(), words::of_call))
 }
 
+/// The legs whose end was announced to their accounts.
+#[derive(Default)]
+struct Announced(Mutex<Vec<String>>);
+
+#[async_trait]
+impl Numbers for Announced {
+    async fn account_for(&self, _: &str, _: &str) -> Result<Option<String>, Error> {
+        Ok(None)
+    }
+
+    async fn user_of(&self, _: &str, _: &str) -> Option<String> {
+        None
+    }
+
+    async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error> {
+        self.0.locked().extend(legs.into_iter().map(|leg| leg.uuid));
+        Ok(())
+    }
+
+    async fn rated(&self, _: &[Record]) -> Result<(), Error> {
+        Ok(())
+    }
+}
+
 /// The files on a switch, handed over as `fipple_records.lua` does it.
 #[derive(Default)]
 struct Switch(Mutex<BTreeMap<String, String>>);
@@ -312,8 +336,11 @@ async fn a_leg_that_died_with_the_switch_gets_a_record_unless_it_has_one() {
     records.save_lost().await.unwrap();
     // The node dies too.
     let records = records_on(&host);
+    let announced = Arc::new(Announced::default());
+    records.look_in(announced.clone());
     records.recall_lost().await.unwrap();
     collect(&records, &Switch::with(&FILES[..1])).await.unwrap();
+    assert_eq!(*announced.0.locked(), [TRANSFERRED_CALLER, "lost"]);
     let page = records.page(everything()).await.unwrap();
     let sources: Vec<_> =
         page.records.iter().map(|record| (record.uuid.as_str(), record.source.as_str())).collect();
