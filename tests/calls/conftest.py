@@ -7,10 +7,19 @@ from rig import running_cluster
 from tenant import Tenant
 
 
+def pytest_addoption(parser):
+    parser.addoption("--history", action="append", help="play only this history")
+    parser.addoption("--random", type=int, default=20, help="how many random histories to play")
+    parser.addoption("--seed", type=int, default=1, help="the seed of the random histories")
+    parser.addoption("--cdrs", help="a file for the CDRs of the histories that pass")
+    parser.addoption("--kills", action="store_true", help="kill nodes during the histories")
+
+
 @pytest.fixture(scope="module")
 def provider(request):
     """Three nodes and the file's number of SWITCHES. After a failure, the logs are kept."""
-    with running_cluster(request, getattr(request.module, "SWITCHES", 1)) as cluster:
+    count, has_streams = getattr(request.module, "SWITCHES", 1), hasattr(request.module, "STREAMS")
+    with running_cluster(request, count, has_streams=has_streams) as cluster:
         yield Provider(cluster)
 
 

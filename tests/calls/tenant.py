@@ -31,6 +31,8 @@ def deny(*classes):
 class Tenant:
     """It is prepaid if it has `cents`. The `remote` phones register at the second switch."""
 
+    PHONES = ("101", "102", "103")
+
     def __init__(self, provider, above=None, cents=None, remote=(), **fields):
         self.provider, self.cluster, self.cents = provider, provider.cluster, cents
         serial = next(SERIALS)
@@ -41,8 +43,8 @@ class Tenant:
         self.cluster.run("account", "features", self.id)
         self.add("callflows", numbers=["no_match"], flow=step("resources"))
         self.users, self.password = {}, secrets.token_hex(12)
-        names = ["101", "102", "103"]
-        for name in names:
+        self.devices = {}
+        for name in self.PHONES:
             self.add_user(name)
         self.add_user("109", call_forward={"enabled": True, "number": MOBILE})
         if cents is not None:
@@ -51,7 +53,7 @@ class Tenant:
             self.pay(cents)
         time.sleep(SPREADS_S)
         switches = self.cluster.switches
-        self.phones = {name: self.register(name, switches[name in remote]) for name in names}
+        self.phones = {name: self.register(name, switches[name in remote]) for name in self.PHONES}
 
     # Configuration
 
@@ -71,7 +73,8 @@ class Tenant:
     def add_user(self, name, **fields):
         fields |= {"presence_id": name, "caller_id": {"internal": {"number": name}}}
         user = self.users[name] = self.add("users", first_name="User", last_name=name, **fields)
-        self.add("devices", owner_id=user, sip={"username": name, "password": self.password})
+        login = {"username": name, "password": self.password}
+        self.devices[name] = self.add("devices", owner_id=user, sip=login)
         self.add_number(name, step("user", id=user, timeout=20))
 
     def add_number(self, number, flow):
