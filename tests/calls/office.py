@@ -59,7 +59,7 @@ class Office(Tenant):
             queue = self.add("queues", agent_ring_timeout=15, agent_wrapup_time=1)
             self.number(f"3{agent}", lambda: step("acdc_member", id=queue))
             login = self.flow(step("acdc_queue", id=queue, action="login"), f"39{agent}")
-            call = self.phones[agent].call(login)
+            call = self.phones[agent].call(login, plays=TONES[0])
             wait_for("the agent logs in", lambda: call.has_ended)
             time.sleep(SPREADS_S)
         return f"3{agent}"

@@ -169,12 +169,14 @@ local function remind(uuid, lot, place, seconds, rings, phone, own)
   end
   if not (own and caller == uuid) then
     local leg = api:execute("create_uuid")
+    -- The directory sets it only after the answer, which is too late for nodes and missed calls.
+    local device = api:execute("user_data", phone .. " var fipple_device"):match("^%w[%w_.-]*$")
     local settings = {
       "origination_uuid=" .. leg, "originate_timeout=" .. rings, "ignore_early_media=true",
       -- Without a caller, the switch would follow a redirection to any server.
       "outbound_redirect_fatal=true", "fipple_account=" .. variable(caller, "fipple_account"),
       "execute_on_blind_transfer_fipple='lua fipple_arrival.lua'",
-      "fipple_parent=" .. caller,
+      "fipple_parent=" .. caller, "fipple_device=" .. (device or ""),
       "origination_caller_id_number=" .. caller_id(caller, "number"),
       "origination_caller_id_name='Parked " .. place .. " " .. caller_id(caller, "name") .. "'",
     }
