@@ -37,9 +37,10 @@ const REJECTS: &str = "USER_BUSY,CALL_REJECTED";
 /// end is free, and keeps the operator's own variable as it is.
 const ANSWERED: &str = "execute_on_pre_bridge_fipple";
 
-/// Offers G.711 beside the codec of a caller who has been answered. FreeSWITCH would offer that one
-/// alone, and a browser's or a modern phone's reaches few carriers.
-const OTHER_CODECS: &str = "media_mix_inbound_outbound_codecs=true,codec_string='PCMU,PCMA'";
+/// Offers both laws of G.711 after the caller's codecs. FreeSWITCH would offer those alone, which
+/// the called party may lack. A caller with another ptime would cause a second media line.
+const OTHER_CODECS: &str =
+    "media_mix_inbound_outbound_codecs=true,codec_string='PCMU,PCMA',sdp_m_per_ptime=false";
 
 /// Whom to call.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -144,12 +145,12 @@ impl Bridge {
         // The legs need it too: it takes effect on the phone that transfers the call.
         let everyone = [
             (!context.is_empty()).then(|| format!("force_transfer_context={context}")),
-            turn.facts.is_answered.then(|| OTHER_CODECS.to_owned()),
+            Some(OTHER_CODECS.to_owned()),
             self.answers_itself.then(|| "sip_auto_answer=true".to_owned()),
         ];
         let everyone = everyone.into_iter().flatten().collect::<Vec<_>>().join(",");
-        let everyone = if everyone.is_empty() { everyone } else { format!("{{{everyone}}}") };
-        let mut application = Application::new("bridge", everyone + &legs.join(","))
+        let dial_string = format!("{{{everyone}}}{}", legs.join(","));
+        let mut application = Application::new("bridge", dial_string)
             .with("continue_on_fail", "true")
             .with("hangup_after_bridge", "true")
             .with("call_timeout", timeout.clamp(1, most).to_string())

@@ -265,7 +265,8 @@ fn without_identities(text: &str) -> String {
 
 /// Takes the dial string apart as the switch does. Quotes and backslashes would change the rules.
 fn check_dial_string(text: &str) {
-    let codecs = "=fipple,media_mix_inbound_outbound_codecs=true,codec_string='PCMU,PCMA'}";
+    let codecs = "=fipple,media_mix_inbound_outbound_codecs=true,codec_string='PCMU,PCMA',\
+                  sdp_m_per_ptime=false}";
     let text = &text.replacen(codecs, "=fipple}", 1);
     assert!(!text.contains(['\'', '"', '\\', '|', '$', '^', '<', '>', ';']), "{text}");
     let mut rest = text.strip_prefix("{force_transfer_context=fipple}").unwrap();
