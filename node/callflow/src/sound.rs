@@ -160,8 +160,17 @@ fn content(turn: &Turn<'_>, media: &Fields) -> Option<String> {
 /// The file with the recording of a document: the original, or a copy that the node puts on the
 /// call's switch.
 pub(crate) fn recording(turn: &Turn<'_>, document: &Fields) -> Option<String> {
+    recording_as(turn, document, Wanted::Sound)
+}
+
+/// The same, with the way to ask for the copy.
+pub(crate) fn recording_as(
+    turn: &Turn<'_>,
+    document: &Fields,
+    wanted: fn(String) -> Wanted,
+) -> Option<String> {
     file(turn, Audio(document).path()).or_else(|| {
-        let copies = turn.look(Wanted::Sound(Audio(document).hash()?.to_owned()));
+        let copies = turn.look(wanted(Audio(document).hash()?.to_owned()));
         copies.first().map(|(path, _)| path.clone())
     })
 }

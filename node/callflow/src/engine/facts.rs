@@ -27,6 +27,8 @@ pub enum Wanted {
     Conference(String),
     /// The recording with this SHA-256. Give a file with a copy on the call's switch as the ID.
     Sound(String),
+    /// The same for hold music that nobody hears yet. Give nothing rather than delay the call.
+    HoldMusic(String),
     /// The media that replaces this prompt of fipple, such as `vm-enter_pass`.
     Prompt(String),
     /// The callflow that this number selects, but not the one for `no_match`.

@@ -24,7 +24,9 @@ pub fn planned_after(
     }
     let mut facts = facts.clone();
     // Other facts, such as the answer of a web server, belong to one step.
-    facts.live.retain(|wanted, _| matches!(wanted, Wanted::Document(_) | Wanted::Sound(_)));
+    facts.live.retain(|wanted, _| {
+        matches!(wanted, Wanted::Document(_) | Wanted::Sound(_) | Wanted::HoldMusic(_))
+    });
     while planned.len() < PLANNED_MAX {
         let (application, cursor) = planned.last().unwrap_or(step);
         if cursor.memory == END {

@@ -95,7 +95,9 @@ impl World {
             Wanted::MailboxesOf(user) => all("vmbox", "owner_id", user),
             Wanted::Mailbox(number) => all("vmbox", "mailbox", number),
             Wanted::MessagesOf(mailbox) => all("message", "mailbox_id", mailbox),
-            Wanted::Sound(hash) => vec![(format!("/recordings/{hash}.wav"), Fields::new())],
+            Wanted::Sound(hash) | Wanted::HoldMusic(hash) => {
+                vec![(format!("/recordings/{hash}.wav"), Fields::new())]
+            }
             Wanted::Prompt(name) => all("media", "prompt_id", name),
             Wanted::Carriers => all("resource", "type", "resource"),
             // A document simulates a price list: its `tariffs` has the prices by number.

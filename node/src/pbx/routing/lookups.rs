@@ -1,10 +1,13 @@
 //! Looks up what a step has to know at this moment.
 
+use std::time::Duration;
+
 use fipple_callflow::engine::{Account, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_model::{Audio, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
 use serde_json::Value;
+use tokio::time::timeout;
 
 use super::Router;
 use crate::Error;
@@ -14,7 +17,23 @@ use crate::pbx::rates::Found;
 use crate::pbx::stream_ticket::{SCRIPT_FEATURE, seal};
 use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 
+/// How long phones wait to ring while new hold music is copied to their switch. The copying then
+/// continues for later calls.
+const HOLD_MUSIC_WAIT: Duration = Duration::from_millis(500);
+
 impl Router {
+    /// The path of a recording's copy on the call's switch, if there is one.
+    async fn copy_of(
+        &self,
+        account: &Account,
+        hash: &str,
+        call: &AccountCall<'_>,
+    ) -> Vec<(String, Fields)> {
+        let Some(sound) = SoundId::new(&database_of(&account.id), hash) else { return Vec::new() };
+        let path = self.sounds.place(&call.channel.switch, &sound).await;
+        path.map(|path| (path, Fields::new())).into_iter().collect()
+    }
+
     /// The ticket for a stream; none if the switch could not use it.
     async fn ticket(
         &self,
@@ -41,12 +60,10 @@ impl Router {
         call: &AccountCall<'_>,
     ) -> Result<Vec<(String, Fields)>, Error> {
         Ok(match wanted {
-            Wanted::Sound(hash) => {
-                let path = match SoundId::new(&database_of(&account.id), hash) {
-                    Some(sound) => self.sounds.place(&call.channel.switch, &sound).await,
-                    None => None,
-                };
-                path.map(|path| (path, Fields::new())).into_iter().collect()
+            Wanted::Sound(hash) => self.copy_of(account, hash, call).await,
+            Wanted::HoldMusic(hash) => {
+                let copy = self.copy_of(account, hash, call);
+                timeout(HOLD_MUSIC_WAIT, copy).await.unwrap_or_default()
             }
             Wanted::Variable(name) if name == Privacy::VARIABLE => {
                 let all = call.switch.variables("").await?;
@@ -131,6 +148,7 @@ impl Router {
                 self.all(&database, "media", |one| Media(one).prompt_id() == Some(name)).await?
             }
             Wanted::Sound(_)
+            | Wanted::HoldMusic(_)
             | Wanted::Variable(_)
             | Wanted::Ticket(_)
             | Wanted::Speaker
