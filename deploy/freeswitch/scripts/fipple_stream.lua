@@ -133,10 +133,11 @@ local function sleep(ms)
 end
 
 -- What other steps have set for their own legs. A click-to-call's loopback must stay in the call,
--- because this script runs on it.
+-- because this script runs on it. The handoff comes in custom headers of the BYE.
 local WHILE_TALKING = {
   "continue_on_fail", "true", "hangup_after_bridge", "false", "fail_on_single_reject", "",
   "execute_on_pre_bridge_fipple", "", "temp_hold_music", "silence", "loopback_bowout", "false",
+  "sip_copy_custom_headers", "",
 }
 
 local function talk(music)
