@@ -2,7 +2,7 @@
 import { below, isAdmin, isOperator } from "./session.js";
 import { isSoftphone } from "./softphone.js";
 import { useAnswer, useData } from "./store.js";
-import { fromGregorian } from "./times.js";
+import { fromGregorian, toGregorian } from "./times.js";
 
 /** Events keep the lists of admins fresh. Users get none, so their pages ask more often. */
 const interval = () => (isAdmin() ? 15 : 3);
@@ -86,8 +86,12 @@ export const soundOfRecording = (recording) => ({
   path: below(`recordings/${recording.id}/raw`),
 });
 
-/** @param {string} call @returns {Sound[]} */
-export function useRecordings(call) {
-  const path = below(`recordings?paginate=false&filter_call=${encodeURIComponent(call)}`);
+/** @param {Call} call @returns {Sound[]} */
+export function useRecordings({ id, aliases, legs }) {
+  const ids = encodeURIComponent(JSON.stringify([id, ...aliases]));
+  // The index finds one ID only. The times keep a search for several short.
+  const end = toGregorian(Math.max(...legs.map((leg) => leg.ended_at_ms ?? Date.now())) + 60_000);
+  const times = `&created_from=${toGregorian(legs[0].started_at_ms)}&created_to=${end}`;
+  const path = below(`recordings?paginate=false&filter_call=${ids}${aliases.length ? times : ""}`);
   return useData(isAdmin() && path)?.map(soundOfRecording) ?? [];
 }

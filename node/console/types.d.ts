@@ -137,6 +137,7 @@ interface Leg {
 
 interface Call {
   id: string;
+  aliases: string[];
   dialled: string;
   dialled_name: string;
   outcome: string | null;

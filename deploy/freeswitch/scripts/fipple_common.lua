@@ -76,6 +76,18 @@ function Common.variable_of(uuid, name)
   return value:sub(1, 4) ~= "-ERR" and value or ""
 end
 
+-- The leg itself, or the one at the other end of its loopback.
+function Common.beyond_loopback(uuid)
+  local twin = Common.variable_of(uuid, "other_loopback_leg_uuid")
+  return twin ~= "" and Common.variable_of(twin, "bridge_to") or uuid
+end
+
+-- Has fipple_party.lua correct the displays whenever this leg is bridged.
+function Common.follow_party(uuid)
+  local hook = "execute_on_pre_bridge_fipple_party lua fipple_party.lua bridged"
+  api:execute("uuid_setvar", uuid .. " " .. hook)
+end
+
 -- Names must not contain characters that are special in the switch's hash, variables or commands.
 function Common.is_name(text)
   return text ~= nil and text ~= "" and not text:find("[%s%c;:,/|'\"\\$]")

@@ -97,6 +97,7 @@ local function park(lot, place, ...)
 end
 
 local function keep(lot, place, ...)
+  Common.follow_party(session:get_uuid())
   local first, last = place:match("^auto%.out%.(%d+)%.(%d+)$")
   local slot = first and longest_wait(lot, tonumber(first), tonumber(last))
   if slot then

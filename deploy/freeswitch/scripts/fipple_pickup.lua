@@ -20,6 +20,7 @@ local CLAIM_SECONDS = 3
 local HANDOVER_MS = 3000
 
 local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 
 -- The switch's channels, the oldest first, each as its UUID and a function that reads a column.
 local function channels()
@@ -86,6 +87,7 @@ else
   end
   local caller, leg = find(lamps)
   if caller then
+    Common.follow_party(session:get_uuid())
     -- The phone that rang would have recorded the call.
     local recording = api:execute("uuid_getvar", leg .. " " .. RECORDING)
     if recording:match("^lua ") then

@@ -41,23 +41,33 @@ return function(session)
     session:setVariable("fipple_party_name", variable("caller_id_name"))
     session:setVariable("fipple_party_number", variable("caller_id_number"))
   end
-  local mode = mode_of(variable)
+  local function replace(part, value)
+    local real = variable("caller_id_" .. part)
+    if real ~= value then
+      session:setVariable("fipple_party_" .. part, value)
+      local kept = "fipple_withheld_" .. part .. "_" .. session:get_uuid():sub(-8)
+      session:setVariable(kept, session:getVariable(kept) or real)
+      session:execute("set_profile_var", "caller_id_" .. part .. "=" .. value)
+    end
+  end
+  local mode, number = mode_of(variable), variable("caller_id_number")
   if not mode then
+    -- A phone's username need not be its extension.
+    local extension = variable("fipple_party_number")
+    local is_own = number == variable("sip_from_user") and variable("direction") == "inbound"
+    if is_own and extension ~= number and extension ~= "" and variable("fipple_device") ~= "" then
+      replace("number", extension)
+    end
     return {}
   end
-  local name, number = variable("caller_id_name"), variable("caller_id_number")
+  local name = variable("caller_id_name")
   -- A caller without a name has the number in its place.
   local hides_name = mode ~= "number" or name == number or name == "Anonymous"
   local shown = {
     name = hides_name and "Anonymous" or nil, number = mode ~= "name" and "anonymous" or nil,
   }
   for part, value in pairs(shown) do
-    local real = variable("caller_id_" .. part)
-    if real ~= value then
-      session:setVariable("fipple_party_" .. part, value)
-      session:setVariable("fipple_withheld_" .. part .. "_" .. session:get_uuid():sub(-8), real)
-      session:execute("set_profile_var", "caller_id_" .. part .. "=" .. value)
-    end
+    replace(part, value)
   end
   -- An attended transfer can overwrite the variables with the INVITE's headers.
   session:setVariable(MODE, mode)

@@ -108,6 +108,7 @@ local function wait(queue, seconds, most, needs, music, realm, misses)
   end
   hash("insert", queue, needs .. " " .. (misses or MISSES))
   session:setVariable(IS_OVER, "")
+  Common.follow_party(session:get_uuid())
   session:setVariable("fifo_caller_exit_key", LEAVE_KEY)
   -- A transfer of the agent needs the same variables as a transfer of the caller.
   session:setVariable("fifo_export", "force_transfer_context,execute_on_blind_transfer_fipple")

@@ -7,12 +7,16 @@
 --          seconds together. If there is a digit, both parties can press it after `*` to pause the
 --          recording, and to start it. Both hear the file.
 --          As a step outside a bridge, it records until the call ends.
+--   API: lua fipple_record.lua toggle <uuid> <path> <seconds> [<most>]
 --   Application: lua fipple_record.lua <path> <seconds> toggle [<most>]
 --          Runs when somebody has pressed the digit.
---   Application: lua fipple_record.lua end
---          Runs when a recorded bridge ends.
+--   Application: lua fipple_record.lua end [<uuid>]
+--          Runs when a recorded bridge with this party ends.
+--   Application: lua fipple_record.lua leave
+--          Runs when the inner half of a recorded loopback is transferred.
 --   API: lua fipple_record.lua pause|resume <uuid>
---          A pause lasts through transfers. Resuming begins a new file.
+--          A pause lasts through transfers. Resuming begins a new file. If another switch records
+--          the call, the answer names the leg there.
 --   API: lua fipple_record.lua next <uuid> <path> <number> <most>
 --          Begins a new file, if the file with this number is still being written.
 --   API: lua fipple_record.lua tell <uuid> <file>
@@ -21,7 +25,7 @@
 --
 -- <path> ends with a number, which each file replaces with its start in Unix milliseconds: steps
 -- count from 1 again after a transfer. The leg's variables fipple_recording_<number> name the
--- files, so that its CDR has them.
+-- files, so that its CDR has them, and fipple_recorded_<number> who talks in them.
 
 local VERSION = "fipple_record 1"
 
@@ -44,6 +48,10 @@ local FOLLOW, RULE, PAUSED =
   "execute_on_pre_bridge_fipple_follow", "fipple_record_rule", "fipple_record_paused"
 
 local BRIDGE_ENDS = "execute_on_post_bridge_fipple"
+
+-- The switch at which a call began records it, whatever happens at the next one. It says so in its
+-- INVITE, and with this header of a SIP INFO: an attended transfer can begin that in mid-call.
+local RECORDED_THERE = "sip_info_h_X-fipple-recorded"
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -71,6 +79,12 @@ local function pair_of(leg)
   return { leg, peer ~= "" and peer or nil }
 end
 
+-- The same without a loopback between them.
+local function parties_of(leg)
+  local peer = pair_of(leg)[2]
+  return { leg, peer and Common.beyond_loopback(peer) }
+end
+
 -- The first of these legs that is being recorded, and the file.
 local function writer_among(legs)
   for _, leg in ipairs(legs) do
@@ -81,14 +95,46 @@ local function writer_among(legs)
   end
 end
 
+-- The leg on another switch that records this pair, if any.
+local function remote_writer(legs)
+  for _, leg in ipairs(legs) do
+    local remote = get(leg, "fipple_remote_leg")
+    if remote ~= "" and get(leg, RECORDED_THERE) ~= "" then
+      return remote
+    end
+  end
+end
+
+local function tell_next_switch(legs)
+  for _, leg in ipairs(legs) do
+    if get(leg, "fipple_remote_phone") ~= "" and get(leg, "fipple_remote_leg") == "" then
+      set({ leg }, RECORDED_THERE, "true")
+      api:execute("uuid_send_info", leg)
+    end
+  end
+end
+
 local function file_of(path, number)
   return path:match("^(.*)%-%d+$") .. "-" .. number .. ".wav"
+end
+
+-- Who talks, the older leg first: each as "<user>:<number in hex>:<name in hex>".
+local function describe(legs)
+  local function age(leg) return tonumber(get(leg, "created_time")) or 0 end
+  table.sort(legs, function(one, other) return age(one) < age(other) end)
+  for index, leg in ipairs(legs) do
+    local number, name = get(leg, "fipple_party_number"), get(leg, "fipple_party_name")
+    local words = { get(leg, "fipple_user"), Common.to_hex(number), Common.to_hex(name) }
+    legs[index] = table.concat(words, ":")
+  end
+  return table.concat(legs, " ")
 end
 
 local function begin_file(leg, path, seconds, most)
   local number = api:execute("strmicroepoch"):match("^(%d+)%d%d%d")
   local file = file_of(path, number)
   set({ leg }, "fipple_recording_" .. number, file)
+  set({ leg }, "fipple_recorded_" .. number, describe(parties_of(leg)))
   set({ leg }, "record_sample_rate", "8000")
   api:execute("uuid_record", leg .. " start " .. file .. " " .. seconds)
   most = tonumber(most or "") or MOST_SECONDS
@@ -105,12 +151,14 @@ local function start(legs, rule)
     return
   end
   local scope, path, seconds, most = rule:match("^(%S+) (%S+) (%d+) ?(%d*)$")
+  -- A loopback leaves the call after a second, and the conversation continues.
+  local writer = Common.beyond_loopback(legs[1]) ~= legs[1] and legs[2] or legs[1]
   if scope == "bridge" then
-    set({ legs[1] }, BRIDGE_ENDS, "lua fipple_record.lua end")
+    set({ writer }, BRIDGE_ENDS, "lua fipple_record.lua end " .. (parties_of(writer)[2] or ""))
   else
-    set({ legs[1] }, "recording_follow_transfer", "true")
+    set({ writer }, "recording_follow_transfer", "true")
   end
-  begin_file(legs[1], path, seconds, most)
+  begin_file(writer, path, seconds, most)
 end
 
 local function stop(legs)
@@ -140,6 +188,7 @@ end
 local function pause(legs)
   set(legs, PAUSED, "true")
   stop(legs)
+  stop({ Common.beyond_loopback(legs[1]), parties_of(legs[1])[2] })
 end
 
 local function resume(legs)
@@ -156,10 +205,11 @@ local function follow(legs, path, seconds, announcement, most)
   set(legs, RULE, table.concat({ "bridge", path, seconds, most }, " "))
   local command = { "lua fipple_record.lua", path, seconds, "start -", announcement, most }
   set(legs, FOLLOW, table.concat(command, " "))
+  tell_next_switch(legs)
 end
 
-local function toggle(path, seconds, most)
-  local legs = pair_of(session:get_uuid())
+local function toggle(leg, path, seconds, most)
+  local legs = pair_of(leg)
   if writer_among(legs) then
     return pause(legs)
   elseif not any(legs, RULE) then
@@ -200,7 +250,14 @@ local function record_bridge(legs, path, seconds, announcement, most)
   follow({ legs[1], legs[2], outer }, path, seconds, announcement, most)
   if any(legs, PAUSED) then
     pause(legs)
-  elseif not outer and claim(legs) then
+  elseif outer then
+    -- The inner half can be transferred before the loopback has left the call.
+    local far = pair_of(outer)
+    set(legs, "execute_on_blind_transfer_fipple_record", "lua fipple_record.lua leave")
+    if far[2] and claim(legs) then
+      start(far, get(outer, RULE))
+    end
+  elseif claim(legs) then
     start(legs, get(legs[1], RULE))
     if announcement ~= "-" then
       -- The other party is only there in a moment, and has to hear it too.
@@ -210,12 +267,22 @@ local function record_bridge(legs, path, seconds, announcement, most)
   end
 end
 
+-- Unlike bind_meta_app, this passes on the digits that mean nothing here.
+local function bind(digit, path, seconds, most)
+  local command = table.concat({ "toggle", session:get_uuid(), path, seconds, most }, " ")
+  -- A new realm replaces that of an earlier bridge.
+  local realm = "fipple" .. Common.now_ms()
+  session:execute("bind_digit_action",
+    realm .. ",*" .. digit .. ",api:lua,fipple_record.lua " .. command .. ",both")
+end
+
 local function prepare(path, seconds, action, digit, announcement, most)
-  if digit ~= "-" then
-    local again = "lua::fipple_record.lua " .. path .. " " .. seconds .. " toggle " .. (most or "")
-    session:execute("bind_meta_app", digit .. " ab ai " .. again)
-  end
   local legs = pair_of(session:get_uuid())
+  if remote_writer(legs) then
+    return tell_next_switch(legs)
+  elseif digit ~= "-" then
+    bind(digit, path, seconds, most)
+  end
   if action == "start" and legs[2] then
     record_bridge(legs, path, seconds, announcement, most)
   elseif action == "start" then
@@ -226,25 +293,44 @@ end
 
 local CONTROLS = { pause = pause, resume = resume }
 
+local function control(action, leg)
+  if not Common.exists(leg) then
+    return "-ERR no such channel"
+  end
+  local legs, has_changed = pair_of(leg), Common.script("fipple_party.lua").has_changed
+  local remote = remote_writer(legs)
+  if remote then
+    return "+OK " .. remote
+  elseif not any(legs, RULE) and (has_changed(legs[1]) or has_changed(legs[2] or leg)) then
+    return "-ERR the call was transferred at another switch, which may record it"
+  end
+  action(legs)
+  return "+OK"
+end
+
 if argv[1] == "version" then
   stream:write("+OK " .. VERSION .. "\n")
 elseif CONTROLS[argv[1]] then
-  local exists = Common.exists(argv[2] or "")
-  if exists then
-    CONTROLS[argv[1]](pair_of(argv[2]))
-  end
-  stream:write(exists and "+OK\n" or "-ERR no such channel\n")
+  stream:write(control(CONTROLS[argv[1]], argv[2] or "") .. "\n")
 elseif argv[1] == "end" then
   -- A leg that has hung up has no UUID, and its recording ends with it.
   local legs = { (session:get_uuid()) }
-  set(legs, BRIDGE_ENDS, "")
-  stop(legs)
+  local was_loopback = Common.variable("last_bridge_to") ~= argv[2]
+  if not (was_loopback and Common.variable("signal_bond") == argv[2]) then
+    set(legs, BRIDGE_ENDS, "")
+    stop(legs)
+  end
+elseif argv[1] == "leave" then
+  local outer = outer_loopback({ session:get_uuid() })
+  stop(outer and pair_of(outer) or {})
 elseif argv[1] == "tell" then
   tell(argv[2], argv[3])
 elseif argv[1] == "next" then
   continue(argv[2], argv[3], argv[4], argv[5])
+elseif argv[1] == "toggle" then
+  toggle(argv[2], argv[3], argv[4], argv[5])
 elseif argv[3] == "toggle" then
-  toggle(argv[1], argv[2], argv[4])
+  toggle(session:get_uuid(), argv[1], argv[2], argv[4])
 else
   prepare(argv[1], argv[2], argv[3], argv[4], argv[5], argv[6])
 end

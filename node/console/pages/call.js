@@ -96,7 +96,7 @@ function Told({ call, path }) {
   /** @type {Story | undefined} */
   const story = useData(path, 5);
   const messages = useMessages()?.filter((message) => message.call === call.id) ?? [];
-  const recordings = useRecordings(call.id);
+  const recordings = useRecordings(call);
   if (!story) return html`<${Waiting} />`;
   const tones = { clear: "good", some_gaps: "warn", hard_to_understand: "bad" };
   const textOf = (/** @type {Story["moments"][0]} */ { text, node_name }) =>

@@ -18,16 +18,20 @@ view! {
         direction: &'a str = "direction";
         /// The leg's account.
         account_id: &'a str = "fipple_account";
-        /// The leg's phone.
-        device_id: &'a str = "fipple_device";
+        /// The number that phones show for the party at its far end.
+        party_number: &'a str = "fipple_party_number";
         /// Who used that phone when the leg was created.
         user_id: &'a str = "fipple_user";
         /// Such as `sofia/internal/101@acme.example`.
         channel_name: &'a str = "channel_name";
         /// The first leg of the call, if this leg or one that dialed it was transferred.
         origin: Option<&'a str> = "fipple_origin";
-        /// The other half of a loopback.
-        loopback_twin: Option<&'a str> = "other_loopback_leg_uuid";
+        /// The leg on another switch from which this one came.
+        remote_leg: Option<&'a str> = "fipple_remote_leg";
+        /// For a leg between switches, the `USERNAME@REALM` of the phone that it is for.
+        remote_phone: Option<&'a str> = "fipple_remote_phone";
+        /// The account of the phone that this switch rings for another one.
+        called_account_id: &'a str = "fipple_called_account";
         /// The second leg of a phone that made an attended transfer.
         consultation: Option<&'a str> = "refer_uuid";
         /// The last conference that it joined.
@@ -70,6 +74,8 @@ view! {
         agent_answered_s: Option<u64> = "fifo_epoch_start_bridge";
         /// `ACCOUNT/CALLS`, if a limit on concurrent calls refused it.
         limit_reached: &'a str = "fipple_limit_reached";
+        /// Whether the switch has deleted a recording of it that had no audio.
+        has_discarded_recording: bool = "RECORD_DISCARDED";
         /// The length of its last recording.
         recorded_ms: u64 = "record_ms";
         /// How many fax pages were transferred.
@@ -124,6 +130,11 @@ impl<'a> CdrVariables<'a> {
         text(self.0, name)
     }
 
+    /// The leg's phone, even if that is at another switch and has transferred the call there.
+    pub fn device_id(self) -> &'a str {
+        self.first_of(&["fipple_device", "fipple_dialed_device"]).unwrap_or_default()
+    }
+
     /// The gateway or address of the leg's carrier.
     pub fn carrier(self) -> Option<&'a str> {
         self.first_of(&["fipple_carrier", "sip_gateway_name"])
@@ -137,7 +148,19 @@ impl<'a> CdrVariables<'a> {
         caller.or_else(|| self.first_of(&["fipple_parent", "originating_leg_uuid", "originator"]))
     }
 
-    /// Whether its phone made a blind transfer.
+    /// If this inbound leg is the second half of a loopback or of a call between switches, the
+    /// first half.
+    pub fn first_half(self) -> Option<&'a str> {
+        let is_loopback = self.channel_name().starts_with("loopback/");
+        self.first_of(&["other_loopback_leg_uuid"]).filter(|_| is_loopback).or(self.remote_leg())
+    }
+
+    /// Whether only another switch's leg tells applications about this one.
+    pub fn is_for_another_switch(self) -> bool {
+        self.account_id().is_empty() && !self.called_account_id().is_empty()
+    }
+
+    /// Whether its phone made a blind transfer, or an application did in its name.
     pub fn has_transferred_blind(self) -> bool {
         self.named("transfer_to").starts_with("blind:")
     }
@@ -146,6 +169,13 @@ impl<'a> CdrVariables<'a> {
     pub fn swapped_caller_id(self, part: &str) -> Option<&'a str> {
         self.first_of(&["original_caller_id_number"])?;
         self.first_of(&[&format!("fipple_party_{part}")])
+    }
+
+    /// The `name` or `number` that the switch has presented on this outbound leg.
+    pub fn presented_caller_id(self, part: &str) -> Option<&'a str> {
+        let user = self.sip_from().split_once('@').map(|(user, _)| user);
+        let display = self.first_of(&["sip_from_display"]).filter(|_| part == "name");
+        self.first_of(&[&format!("origination_caller_id_{part}")]).or(display).or(user)
     }
 
     /// The call's controlling leg. The switch changes `call_uuid` when the caller hangs up first.

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::fields::at;
-use crate::{Account, view};
+use crate::{Account, List, view};
 
 /// An account's default quota, in MB: nine hours at the best quality.
 const MEDIA_QUOTA_MB: u64 = 1_024;
@@ -17,6 +17,12 @@ view! {
         caller_name: &'a str = "caller_name";
         /// The number that the caller dialed.
         dialed_number: &'a str = "dialled_number";
+        /// The name of the party that the caller talks to.
+        callee_name: &'a str = "callee_name";
+        /// That party's number.
+        callee_number: &'a str = "callee_number";
+        /// The users who talk in it; none in recordings of earlier releases.
+        users: Option<List<'a, &'a str>> = "users";
     }
 
     /// The cluster's S3 store for audio.

@@ -32,6 +32,7 @@ pub use facts::{Facts, Wanted};
 pub use outcome::Outcome;
 pub use plan::planned_after;
 pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program, text};
+pub use recall::RECALL_STEP;
 pub(crate) use recall::transferor;
 pub(crate) use state::{Last, Stored, fields_after, states, with_fields};
 pub(crate) use turn::Turn;

@@ -8,6 +8,9 @@ use super::{Fields, Turn, Wanted};
 /// How long the transferor's phone rings, in seconds.
 const RING_S: u64 = 30;
 
+/// The `id` of the pause with which a recall begins. Timelines know it by that.
+pub const RECALL_STEP: &str = "recall";
+
 view! {
     struct Settings {
         is_recall: bool = "recall";
@@ -34,7 +37,8 @@ pub(super) fn steps(turn: &Turn<'_>) -> Option<Fields> {
         ring["children"] = json!({ "_": { "module": "voicemail", "data": { "id": mailbox } } });
     }
     // A phone with one line is busy until it has ended its own leg.
-    match json!({ "module": "sleep", "data": { "duration": 1 }, "children": { "_": ring } }) {
+    let pause = json!({ "duration": 1, "id": RECALL_STEP });
+    match json!({ "module": "sleep", "data": pause, "children": { "_": ring } }) {
         Value::Object(first) => Some(first),
         _ => None,
     }

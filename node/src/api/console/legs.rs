@@ -1,6 +1,6 @@
 //! Calls as the console and spreadsheets show them, whether they are up or have ended.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_protocol::peer::ChannelInfo;
 use serde::Serialize;
@@ -35,6 +35,8 @@ pub(super) struct Leg {
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Call {
     pub(super) id: String,
+    /// The other values of `call` in its records and recordings, such as a consultation's.
+    pub(super) aliases: BTreeSet<String>,
     /// The number that the caller has dialed, and the name of its callflow.
     pub(super) dialled: String,
     pub(super) dialled_name: String,
@@ -52,7 +54,7 @@ pub(super) struct Call {
 
 impl Leg {
     fn of(record: &Record, call: &history::Call, owners: &Owners) -> Self {
-        let (name, number) = record.party();
+        let (name, number) = (record.party().0, record.party_number());
         Self {
             id: record.uuid.clone(),
             name: name.to_owned(),
@@ -83,8 +85,10 @@ impl Call {
         let parties = call.parties().into_iter().enumerate();
         // Whoever consults already has a leg in the call.
         let parties = parties.filter(|(index, leg)| *index == 0 || !call.is_consultation(leg));
+        let aliases = call.legs.iter().map(|leg| leg.call.clone()).filter(|id| id != call.id());
         Some(Self {
             id: call.id().to_owned(),
+            aliases: aliases.collect(),
             dialled: dialed.clone(),
             dialled_name: String::new(),
             outcome: Some(call.outcome()),

@@ -45,8 +45,11 @@ impl Spreadsheet {
         let (caller, others) = call.legs.split_first().unwrap_or((&nobody, &[]));
         let ends = call.legs.iter().filter_map(|leg| leg.ended_at_ms);
         let answered = others.iter().filter(|leg| leg.has_talked);
-        let names = answered
-            .filter_map(|leg| [&*leg.name, &*leg.number].into_iter().find(|it| !it.is_empty()));
+        let mut names: Vec<_> = answered
+            .filter_map(|leg| [&*leg.name, &*leg.number].into_iter().find(|it| !it.is_empty()))
+            .collect();
+        // Whoever gets a failed transfer back has answered twice.
+        names.dedup();
         let length_ms = ends.max().unwrap_or_default().saturating_sub(caller.started_at_ms);
         let result = match call.outcome {
             _ if call.is_missed => "missed",
@@ -59,7 +62,7 @@ impl Spreadsheet {
             text(&caller.number),
             text(&call.dialled_name),
             text(&call.dialled),
-            text(&names.collect::<Vec<_>>().join(" + ")),
+            text(&names.join(" + ")),
             result.to_owned(),
             (length_ms / 1_000).to_string(),
             (call.talk_ms / 1_000).to_string(),

@@ -22,6 +22,7 @@ use crate::api::switches::broadcast::ask_attached;
 use crate::control::calls::Calls;
 use crate::control::switch::commands::word;
 use crate::pbx::accounts::{Problems, Rejection};
+use crate::pbx::directory::device_of_registration;
 use crate::pbx::routing::Trial;
 use crate::store::documents::BROWSER_DEVICE;
 
@@ -30,6 +31,12 @@ pub(super) const PHONE_CONTEXT: &str = "fipple_phones";
 
 /// How long a phone rings that is to dial a number, in seconds, as in Kazoo.
 const QUICKCALL_SECONDS: u32 = 30;
+
+/// The device in whose name an application transfers a channel: see `fipple_arrival.lua`.
+const TRANSFEROR_VARIABLE: &str = "fipple_transferor";
+
+/// How many switches are asked for a call's recording. Each transfer to another site adds one.
+const RECORDING_HOPS_MAX: usize = 8;
 
 const GET: Method = Method::GET;
 const PUT: Method = Method::PUT;
@@ -156,12 +163,20 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 /// A channel, if it belongs to the account.
 async fn channel(state: &ApiState, account: &str, uuid: &str) -> Result<ChannelInfo, Failure> {
+    let find = async |uuid: &str| {
+        let wanted = uuid.to_owned();
+        state.ask_calls(|calls: Calls| async move { calls.find(&wanted).await }).await.ok()
+    };
     let unknown = || Rejection::Unknown(format!("channel {uuid:?}"));
-    let wanted = uuid.to_owned();
-    let find = |calls: Calls| async move { calls.find(&wanted).await };
-    let found = state.ask_calls(find).await.map_err(|_| unknown())?;
-    let is_own = found.account.as_deref() == Some(account);
-    Ok(Some(found).filter(|_| is_own).ok_or_else(unknown)?)
+    let found = find(uuid).await.ok_or_else(unknown)?;
+    let owner = match (&found.account, &found.bridged_to) {
+        // A leg from another switch has no account until it is transferred.
+        (None, Some(peer)) if device_of_registration(&found.destination_number).is_some() => {
+            find(peer).await.and_then(|peer| peer.account)
+        }
+        (own, _) => own.clone(),
+    };
+    Ok(Some(found).filter(|_| owner.as_deref() == Some(account)).ok_or_else(unknown)?)
 }
 
 fn uuid(request: &AccountRequest) -> &str {
@@ -262,12 +277,36 @@ pub(in crate::api) async fn control_channel(
     if let ChannelCommand::Transfer { extension, .. } = &command {
         word("extension", extension)?;
         if let Ok(leg) = channel(state, account, &uuid).await {
-            let (device, caller_number) = (leg.device.as_deref(), &*leg.caller_id_number);
-            let call = Trial { account, device, caller_number, number: extension };
-            authorize_transfer(state, call, &leg.switch).await?;
+            prepare_transfer(state, account, leg, extension).await?;
         }
     }
     let run = |calls: Calls| async move { calls.command_once(&uuid, command, None).await };
+    state.ask_calls(run).await?;
+    Ok(())
+}
+
+/// Fails if the outbound policy refuses a transfer. It is made in the name of the phone that the
+/// party talks to, if that may call the number, and so returns there if it fails.
+async fn prepare_transfer(
+    state: &ApiState,
+    account: &str,
+    leg: ChannelInfo,
+    number: &str,
+) -> Result<(), Failure> {
+    let caller_number = &*leg.caller_id_number;
+    let own = Trial { account, device: leg.device.as_deref(), caller_number, number };
+    let transferor = match &leg.bridged_to {
+        Some(peer) => channel(state, account, peer).await.ok().and_then(|peer| peer.device),
+        None => None,
+    };
+    let Some(device) = transferor else { return authorize_transfer(state, own, &leg.switch).await };
+    let by_phone = Trial { device: Some(&device), ..own };
+    if let Err(refusal) = authorize_transfer(state, by_phone, &leg.switch).await {
+        return authorize_transfer(state, own, &leg.switch).await.map_err(|_| refusal);
+    }
+    word("uuid", &leg.uuid).and(word("device", &device))?;
+    let command = format!("uuid_setvar {} {TRANSFEROR_VARIABLE} {device}", leg.uuid);
+    let run = |calls: Calls| async move { calls.switch_api(&leg.switch, &command).await };
     state.ask_calls(run).await?;
     Ok(())
 }
@@ -279,16 +318,22 @@ async fn control_recording(
     uuid: &str,
     verb: &str,
 ) -> Result<(), Failure> {
-    let ChannelInfo { uuid, switch, .. } = channel(state, account, uuid).await?;
-    word("uuid", &uuid)?;
-    let command = format!("lua fipple_record.lua {verb} {uuid}");
-    let run = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
-    if state.ask_calls(run).await?.starts_with("+OK") {
-        return Ok(());
+    let mut leg = uuid.to_owned();
+    for _ in 0..RECORDING_HOPS_MAX {
+        let ChannelInfo { uuid, switch, .. } = channel(state, account, &leg).await?;
+        word("uuid", &uuid)?;
+        let command = format!("lua fipple_record.lua {verb} {uuid}");
+        let run = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
+        // The answer names a leg on another switch if that one records the call.
+        match state.ask_calls(run).await?.strip_prefix("+OK").map(str::trim) {
+            Some("") => return Ok(()),
+            Some(remote) => remote.clone_into(&mut leg),
+            None => break,
+        }
     }
     let message = format!(
-        "The switch did not {verb} the recording. The call may have ended, or the switch's scripts \
-         are of an earlier release."
+        "The switch did not {verb} the recording. The call may have ended or continue at another \
+         switch, or the switch's scripts are of an earlier release."
     );
     Err(Failure::new(StatusCode::CONFLICT, "conflict", message))
 }

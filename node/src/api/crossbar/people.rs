@@ -121,7 +121,11 @@ async fn recordings(request: AccountRequest) -> Result<Response, Failure> {
     own.extend(owned_by(&devices, id).filter_map(Device::sip_username).map(str::to_owned));
     let is_own = |recording: &Fields| {
         let recording = Recording(recording);
-        own.iter().any(|it| it == recording.caller_number() || it == recording.dialed_number())
+        let numbers = [recording.caller_number(), recording.dialed_number()];
+        match recording.users() {
+            Some(mut users) => users.any(|user| user == id),
+            None => own.iter().any(|it| numbers.contains(&it.as_str())),
+        }
     };
     let (accounts, place) = (&request.state.accounts, (request.account(), kind("recordings")?));
     let (rights, mut query) = (request.rights()?, request.query()?);

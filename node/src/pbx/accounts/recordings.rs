@@ -13,8 +13,14 @@ use crate::store::documents::database_of;
 use crate::store::documents::recordings::Position;
 
 /// The fields that the parameter `text` searches.
-fn searched(recording: Recording<'_>) -> [&str; 3] {
-    [recording.caller_name(), recording.caller_number(), recording.dialed_number()]
+fn searched(recording: Recording<'_>) -> [&str; 5] {
+    [
+        recording.caller_name(),
+        recording.caller_number(),
+        recording.dialed_number(),
+        recording.callee_name(),
+        recording.callee_number(),
+    ]
 }
 
 /// The filters that the store's orders can answer without reading other documents.

@@ -32,6 +32,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// - A telephone system gets the number that was called.
 /// - The headers are cleared. Otherwise, they would reach the phone, and carriers after a transfer.
 /// - A phone that forwards the call with a 302 sends the caller on, as a transfer does.
+/// - Both legs' CDRs name the account, the call and the other switch's leg.
 ///
 /// The second extension is the far end of probes between switches. Its number is none that a
 /// carrier could send, because a switch may have the address of one. It sends silence first,
@@ -46,6 +47,13 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set" data="force_transfer_context=fipple_switches" inline="true"/>
 <action application="set" data="hangup_after_bridge=true" inline="true"/>
 <action application="set" data="fipple_contacts=${sofia_contact(*/$1*$2)}" inline="true"/>
+</condition>
+<condition field="${sip_h_X-fipple-leg}" break="never"
+  expression="^([\w.-]{1,64}) ([\w.-]{1,64}) ?(recorded|)$">
+<action application="multiset" inline="true"
+  data="^^;fipple_remote_leg=$1;fipple_origin=$2;sip_info_h_X-fipple-recorded=$3;sip_h_X-fipple-leg="/>
+<action application="set" inline="true"
+  data="execute_on_blind_transfer_fipple=lua fipple_arrival.lua"/>
 </condition>
 <condition field="${sip_h_X-fipple-number}" expression="^(\+?[0-9*#]{1,36})$" break="never">
 <action application="set" data="sip_h_X-fipple-number=" inline="true"/>
@@ -69,10 +77,18 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set" inline="true"
   data="fipple_emergency_test_number=${user_data($1 var fipple_emergency_test_number)}"/>
 <action application="set" data="fipple_srtp=${user_data($1 var rtp_secure_media)}" inline="true"/>
+<action application="set" data="fipple_remote_phone=$1" inline="true"/>
+</condition>
+<condition field="${fipple_remote_leg}/${fipple_remote_phone}" expression="./." break="never">
+<action application="set" inline="true"
+  data="fipple_of=fipple_origin=${fipple_origin},fipple_called_account=${fipple_called_account}"/>
+<action application="set" inline="true"
+  data="fipple_link=execute_on_originate_fipple=lua fipple_legs.lua link ${fipple_remote_phone}"/>
 </condition>
 <condition>
 <action application="set"
   data="fipple_leg=presence_id=${fipple_lamp},sip_auto_answer=${sip_auto_answer_detected}"/>
+<action application="set" data="fipple_leg=${fipple_leg},${fipple_of},${fipple_link}"/>
 <action application="bridge"
   data="{${fipple_leg},sip_sticky_contact=false,rtp_secure_media=${fipple_srtp}}${fipple_contacts}"/>
 </condition>
@@ -131,7 +147,10 @@ pub(super) fn leg_variables(login: Option<(&str, &str)>, ticket: &str) -> Vec<St
     // FreeSWITCH also sends a NOTIFY to a phone that is to answer by itself. Another FreeSWITCH
     // takes it for an order to answer, and sends the caller to its extension `auto_answer`.
     let quiet = "sip_auto_answer_suppress_notify=true".to_owned();
-    [format!("sofia_session_timeout={SESSION_S}"), quiet, ticket].into_iter().chain(name).collect()
+    // Only the new leg knows its UUID. Scripts of earlier releases ignore the word.
+    let link = "execute_on_originate_fipple_link=lua fipple_legs.lua link".to_owned();
+    let timer = format!("sofia_session_timeout={SESSION_S}");
+    [timer, quiet, link, ticket].into_iter().chain(name).collect()
 }
 
 /// Keeps the switch open to the others as they come and go, until it is canceled.

@@ -113,7 +113,8 @@ impl Found {
     }
 
     fn phone(&self) -> Phone<'_> {
-        let user = self.owner.as_ref().map(|user| fipple_model::User::new("", user));
+        let id = self.device().user_id().unwrap_or_default();
+        let user = self.owner.as_ref().map(|user| fipple_model::User::new(id, user));
         Phone { account: self.account(), user, device: self.device() }
     }
 

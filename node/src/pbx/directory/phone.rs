@@ -123,6 +123,9 @@ impl Phone<'_> {
             ("fipple_device", self.device.id.to_owned()),
             ("user_context", CONTEXT.to_owned()),
             ("force_transfer_context", CONTEXT.to_owned()),
+            // If the bridge of a phone on hold ends late, FreeSWITCH hangs up the held party, even
+            // after a transfer (`switch_ivr_bridge.c`). This way, only one that is left alone ends.
+            ("hold_hangup_xfer_exten", "hangup:inline".to_owned()),
             // mod_voicemail would look for a mailbox of its own each time that the phone registers.
             ("send-message-query-on-register", "false".to_owned()),
         ];

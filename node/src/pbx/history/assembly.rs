@@ -1,9 +1,11 @@
-//! Groups legs into calls, and finds their conversations.
+//! Groups legs into calls.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 
-use super::call::{Call, Segment};
-use crate::pbx::records::{LegKind, Record};
+use super::call::Call;
+use super::segments::segments;
+use crate::pbx::records::{Facts, LegKind, Record};
 
 /// The calls of these legs, the latest first. It reads no configuration and no clock, and neither
 /// the order of the legs nor duplicates matter.
@@ -58,11 +60,9 @@ fn oldest(older: &mut [usize], mut index: usize) -> usize {
 }
 
 fn call(mut legs: Vec<Record>) -> Call {
-    // A leg and the one that it dials can start within one tick of the switch's clock.
-    let is_root = |leg: &Record| leg.call == leg.uuid && leg.parent().is_none();
-    let mut oldest = legs.iter().take_while(|leg| leg.created_at_ms == legs[0].created_at_ms);
-    let root = oldest.position(is_root).unwrap_or(0);
+    let root = root(&legs);
     legs[..=root].rotate_right(1);
+    name_remote_phones(&mut legs);
     let by_uuid: BTreeMap<&str, usize> =
         legs.iter().enumerate().map(|(index, leg)| (&*leg.uuid, index)).collect();
     let named = legs.iter().flat_map(Record::relatives);
@@ -71,43 +71,37 @@ fn call(mut legs: Vec<Record>) -> Call {
     Call { segments: segments(&legs, &by_uuid), legs, missing }
 }
 
-/// Early media is bridged without an answer, and a cell phone's voicemail answers without being
-/// bridged. A conversation needs both.
-fn segments(legs: &[Record], by_uuid: &BTreeMap<&str, usize>) -> Vec<Segment> {
-    let peer = |index: usize| by_uuid.get(legs[index].bridge()?.0).copied();
-    let twin = |link: usize| match legs[link].is_outbound() {
-        true => legs
-            .iter()
-            .position(|leg| leg.kind() == LegKind::Link && leg.parent() == Some(&legs[link].uuid)),
-        false => by_uuid.get(legs[link].parent()?).copied(),
-    };
-    let far_end = |index: usize| match legs[index].kind() {
-        LegKind::Link => peer(twin(index)?).filter(|far| legs[*far].kind() != LegKind::Link),
-        _ => Some(index),
-    };
-    let mut starts: BTreeMap<[usize; 2], u64> = BTreeMap::new();
-    for (index, leg) in legs.iter().enumerate() {
-        let Some((one, other)) = far_end(index).zip(peer(index).and_then(far_end)) else {
+fn parent_of(legs: &[Record], leg: usize) -> Option<usize> {
+    let parent = legs[leg].parent()?;
+    legs.iter().position(|leg| leg.uuid == parent)
+}
+
+/// The leg that began the call.
+fn root(legs: &[Record]) -> usize {
+    // A leg and the one that it dials can start within one tick of the switch's clock.
+    let is_root = |leg: &Record| leg.call == leg.uuid && leg.parent().is_none();
+    let mut oldest = legs.iter().take_while(|leg| leg.created_at_ms == legs[0].created_at_ms);
+    // A leg is older than its parent if its switch's clock is behind.
+    let ancestors = successors(oldest.position(is_root).or(Some(0)), |leg| parent_of(legs, *leg));
+    ancestors.take(legs.len()).last().unwrap_or(0)
+}
+
+/// A phone at another switch has three legs. The first knows whom it calls, but outlasts the last
+/// if the phone transfers the call. So the last one gets that identity.
+fn name_remote_phones(legs: &mut [Record]) {
+    for phone in 0..legs.len() {
+        if legs[phone].kind() != LegKind::Phone || !legs[phone].device.is_empty() {
             continue;
-        };
-        let answers = legs[one].answered_at_ms.zip(legs[other].answered_at_ms);
-        if let Some(((_, bridged_ms), (first_ms, second_ms))) = leg.bridge().zip(answers)
-            && one != other
-        {
-            let start_ms = starts.entry([one.min(other), one.max(other)]).or_default();
-            *start_ms = (*start_ms).max(bridged_ms).max(first_ms).max(second_ms);
         }
+        let first = parent_of(legs, phone).and_then(|second| parent_of(legs, second));
+        let Some(first) = first else { continue };
+        let Record { device, callee_id_name, callee_id_number, destination_number, .. } =
+            legs[first].clone();
+        let Some(facts) = &mut legs[first].facts else { continue };
+        facts.kind = LegKind::Link;
+        let (user, own) = (facts.user.clone(), legs[phone].clone());
+        let facts = own.facts.clone().map(|facts| Facts { user, ..facts });
+        legs[phone] =
+            Record { device, callee_id_name, callee_id_number, destination_number, facts, ..own };
     }
-    let segment = |(pair, started_at_ms): (&[usize; 2], &u64)| {
-        // A phone that has transferred its party can take seconds to hang up.
-        let later = starts.iter().filter(|(next, at_ms)| {
-            *at_ms > started_at_ms && next.iter().any(|leg| pair.contains(leg))
-        });
-        let ends = later.map(|(_, at_ms)| *at_ms).chain(pair.map(|leg| legs[leg].ended_at_ms));
-        let ended_at_ms = ends.min().unwrap_or_default().max(*started_at_ms);
-        Segment { legs: *pair, started_at_ms: *started_at_ms, ended_at_ms }
-    };
-    let mut segments: Vec<_> = starts.iter().map(segment).collect();
-    segments.sort_by_key(|segment| segment.started_at_ms);
-    segments
 }

@@ -49,7 +49,7 @@ impl Call {
         self.legs.iter().all(|leg| !self.missing.contains(&leg.call))
     }
 
-    /// The legs without loopbacks, the caller first. Never empty.
+    /// The legs without links, the caller first. Never empty.
     pub(crate) fn parties(&self) -> Vec<&Record> {
         let real: Vec<_> = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link).collect();
         if real.is_empty() { vec![self.first()] } else { real }

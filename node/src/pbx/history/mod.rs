@@ -9,6 +9,7 @@ mod call;
 mod lookup;
 #[cfg(feature = "console")]
 mod outcome;
+mod segments;
 #[cfg(test)]
 mod tests;
 

@@ -27,7 +27,7 @@ fn legs_of(history: &str) -> Vec<Record> {
 
 fn talks(call: &Call) -> Vec<[String; 2]> {
     let numbers = |segment: &call::Segment| {
-        let mut numbers = segment.legs.map(|leg| call.legs[leg].party().1.to_owned());
+        let mut numbers = segment.legs.map(|leg| call.legs[leg].party_number().to_owned());
         numbers.sort();
         numbers
     };
@@ -77,6 +77,35 @@ fn neither_order_nor_duplicates_nor_other_calls_matter() {
     for one in captured() {
         assert!(calls.contains(&assemble(one.records)[0]), "{}", one.history);
     }
+}
+
+#[test]
+fn the_clock_of_a_second_switch_does_not_matter() {
+    let history = "even-remote dial:phone blind:mobile blind:phone";
+    let outline = |call: &Call| {
+        let mut talks = talks(call);
+        talks.sort();
+        (call.id().to_owned(), talks)
+    };
+    for skew_ms in [-60_000, 60_000] {
+        let mut legs = legs_of(history);
+        for leg in legs.iter_mut().filter(|leg| leg.switch == "fs2") {
+            let events = leg.events.iter_mut().map(|event| &mut event.at_ms);
+            let times = [&mut leg.created_at_ms, &mut leg.ended_at_ms].into_iter();
+            for at_ms in times.chain(&mut leg.answered_at_ms).chain(events) {
+                *at_ms = at_ms.saturating_add_signed(skew_ms);
+            }
+        }
+        assert_eq!(outline(&assemble(legs)[0]), outline(&assemble(legs_of(history))[0]));
+    }
+}
+
+#[test]
+fn a_phone_at_another_switch_is_a_party_even_without_the_records_there() {
+    let mut legs = legs_of("even-remote in:phone blind:mobile");
+    legs.retain(|leg| leg.switch == "fs1");
+    let calls = assemble(legs);
+    assert!(talks(&calls[0]).concat().contains(&"102".to_owned()) && !calls[0].is_missed());
 }
 
 #[test]

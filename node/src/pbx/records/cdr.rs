@@ -22,10 +22,13 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let time_ms = |us: u64| Some(us / 1_000).filter(|ms| *ms > 0);
 
     let is_outbound = variables.direction() == "outbound";
-    let destination = profile.destination().unwrap_or_default();
+    // Between switches, a phone goes by the name of its registration.
+    let remote_phone = variables.remote_phone().and_then(|login| Some(login.split_once('@')?.0));
+    let destination = remote_phone.or(profile.destination()).unwrap_or_default();
     // The switch calls a phone by the name in its registration, which tells people nothing.
     let called = variables.dialed_user().filter(|_| is_outbound).unwrap_or(destination);
     let dialed = profile.originators().next().and_then(|caller| caller.destination());
+    let dialed = dialed.filter(|_| !variables.is_for_another_switch());
     // The leg of a called phone has the name with which that phone would call others.
     let is_called_phone = is_outbound && !variables.device_id().is_empty();
     let own_name = variables.own_name().filter(|_| is_called_phone);
@@ -36,8 +39,14 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         _ => uri.to_owned(),
     };
 
+    // A transfer or a queue makes a called party the caller in its own profile.
+    let is_swapped =
+        is_outbound && [called, variables.party_number()].contains(&profile.caller_number());
     // `fipple_privacy.lua` has taken a withheld caller ID out of the profile.
     let caller_id = |part: &str, shown: &str| {
+        if is_swapped {
+            return variables.presented_caller_id(part).unwrap_or(shown).to_owned();
+        }
         let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
         let withheld = variables.named(&format!("fipple_withheld_{part}_{end}"));
         let own = Some(withheld).filter(|it| !it.is_empty()).or(variables.swapped_caller_id(part));
@@ -48,7 +57,10 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let mut record = Record {
         ended_at_ms,
         uuid: uuid.to_owned(),
-        account: variables.account_id().to_owned(),
+        account: match variables.is_for_another_switch() {
+            true => variables.called_account_id().to_owned(),
+            false => variables.account_id().to_owned(),
+        },
         device: variables.device_id().to_owned(),
         carrier: variables.carrier().unwrap_or_default().to_owned(),
         call: variables.call_id().unwrap_or(uuid).to_owned(),

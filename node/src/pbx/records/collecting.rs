@@ -177,7 +177,7 @@ where
         let answer = self.command(script::read(names)).await?;
         let now_ms = self.records.inner.log.now_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
-        let (mut documents, mut stories, mut calls) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
         for (name, content) in script::lines(&answer)?.filter_map(script::file) {
             answered += 1;
             let content = match content {
@@ -195,8 +195,11 @@ where
                 }
             }
             documents.extend(faxes::read(&parsed.0, &record));
-            let call = SwitchCdr::of(&parsed.0).variables().call_id();
-            calls.push(call.unwrap_or(&record.uuid).to_owned());
+            let variables = SwitchCdr::of(&parsed.0).variables();
+            if !variables.is_for_another_switch() {
+                let call = variables.call_id().unwrap_or(&record.uuid).to_owned();
+                ended.push((record.clone(), call));
+            }
             records.push(record);
             stored.push(name.to_owned());
         }
@@ -208,7 +211,8 @@ where
         // node dies. A webhook must not delay the records.
         self.records.keep(records.clone()).await?;
         self.records.inner.log.append(&stories).await?;
-        self.records.announce(&records, calls).await?;
+        let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
+        self.records.announce(&ended, calls).await?;
         if !stored.is_empty() {
             let answer = self.command(script::delete(&stored)).await?;
             if let Some(problem) = script::lines(&answer)?.next() {
@@ -242,19 +246,19 @@ where
 
     /// Whether something was recorded: a caller who hangs up at the beep leaves an empty file.
     async fn is_kept(&self, recorded: &Recorded) -> Result<bool, CollectionProblem> {
-        let Some(path) = &recorded.message else { return Ok(true) };
+        let Some(path) = &recorded.file else { return Ok(true) };
         let length = match Length::question(path) {
             Some(question) => Length::read(&self.command(question).await?),
             None => Length::Unknown,
         };
-        let is_message = recorded.is_message(length);
-        if !is_message
+        let is_kept = recorded.is_kept(length);
+        if !is_kept
             && matches!(length, Length::Ms(_))
             && let Some(removal) = Length::removal(path)
         {
             self.command(removal).await?;
         }
-        Ok(is_message)
+        Ok(is_kept)
     }
 
     /// Whether the switch will never finish a file.

@@ -23,7 +23,7 @@ pub(crate) enum LegKind {
     Pstn,
     /// A node that relays audio to a voice agent.
     Bot,
-    /// One half of a loopback.
+    /// One half of a loopback, or a leg that came from another switch.
     Link,
     #[default]
     #[serde(other)]
@@ -41,6 +41,9 @@ pub(crate) struct Facts {
     /// Who used the phone at that time.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) user: String,
+    /// The phone's extension at that time, which need not be its username.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) extension: String,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,21 +81,27 @@ pub(crate) struct Event {
 /// Completes a record that has its parties and times.
 pub(super) fn read(record: &mut Record, cdr: SwitchCdr<'_>) {
     let variables = cdr.variables();
-    let is_link = variables.channel_name().starts_with("loopback/");
-    let parent = match record.is_outbound() {
-        true => variables.parent(),
-        false => variables.loopback_twin().filter(|_| is_link),
-    };
+    let parent = if record.is_outbound() { variables.parent() } else { variables.first_half() };
     // The calls of flows stay with the leg that controls them.
     if !record.account.is_empty() {
-        let origin = variables.origin().filter(|_| record.is_outbound());
+        let origin = variables.origin().filter(|_| record.is_outbound() || parent.is_some());
         record.call = origin.or(parent).unwrap_or(&record.uuid).to_owned();
     }
-    record.facts = Some(Facts {
-        kind: if is_link { LegKind::Link } else { record.kind() },
-        parent: parent.unwrap_or_default().to_owned(),
-        user: variables.user_id().to_owned(),
-    });
+    let is_link = variables.channel_name().starts_with("loopback/")
+        || !record.is_outbound() && parent.is_some();
+    let kind = if is_link {
+        LegKind::Link
+    } else if variables.is_for_another_switch() {
+        // The leg on the caller's switch names the device and the user.
+        LegKind::Phone
+    } else {
+        record.kind()
+    };
+    let (parent, user) = (parent.unwrap_or_default().to_owned(), variables.user_id().to_owned());
+    // A phone that withholds its number has a word there.
+    let is_extension = |it: &&str| kind == LegKind::Phone && *it != "anonymous";
+    let extension = Some(variables.party_number()).filter(is_extension).unwrap_or_default().into();
+    record.facts = Some(Facts { kind, parent, user, extension });
     let offers = steps::offers(cdr, &record.uuid).take(OFFERS_MAX);
     let offers = offers.map(|(at_ms, user)| Event { user, ..event(EventKind::Offered, at_ms) });
     let mut events: Vec<_> = offers.chain(bridge(record, variables)).collect();
@@ -146,6 +155,12 @@ impl Record {
 
     pub(crate) fn parent(&self) -> Option<&str> {
         self.facts.as_ref().map(|facts| &*facts.parent).filter(|parent| !parent.is_empty())
+    }
+
+    /// The number by which people know the party at its far end.
+    pub(crate) fn party_number(&self) -> &str {
+        let extension = self.facts.as_ref().map(|facts| &*facts.extension);
+        extension.filter(|extension| !extension.is_empty()).unwrap_or(self.party().1)
     }
 
     /// The other leg of its last bridge, and the earliest time at which that began.

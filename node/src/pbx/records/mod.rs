@@ -50,7 +50,7 @@ use crate::{Error, Shared};
 use lost::Lost;
 
 pub(crate) use events::ended;
-pub(crate) use facts::{EventKind, LegKind};
+pub(crate) use facts::{EventKind, Facts, LegKind};
 pub(crate) use record::Record;
 
 /// How many days records are kept unless the operator says otherwise.

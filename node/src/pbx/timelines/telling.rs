@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fipple_callflow::engine::RECALL_STEP;
 use fipple_rest::account::{AudioQuality, Moment, Story};
 use serde_json::{Value, json};
 
@@ -37,7 +38,7 @@ impl<'a> Party<'a> {
         if leg.kind() == LegKind::Bot {
             return Self { leg, name: "The program".to_owned() };
         }
-        let (name, number) = leg.party();
+        let (name, number) = (leg.party().0, leg.party_number());
         // A phone is called under the name of its registration or its contact, such as
         // `101-0x55f13b26`, which tells people nothing.
         let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'+');
@@ -156,6 +157,9 @@ impl<'a> Party<'a> {
 fn of_step((at_ms, step): (u64, Step), caller: &str, names: &Names) -> Option<Moment> {
     let node = |id: &String| names.get(id).unwrap_or(id).clone();
     let (kind, text, about) = match step {
+        Step::Module { module, document } if module == "sleep" && document == RECALL_STEP => {
+            ("step", wording::RECALL.to_owned(), json!({ "module": module }))
+        }
         Step::Module { module, document } => {
             let text = wording::module(&module, names.get(&document))?;
             ("step", text, json!({ "module": module, "document": document }))
@@ -193,6 +197,15 @@ fn of_step((at_ms, step): (u64, Step), caller: &str, names: &Names) -> Option<Mo
     Some(moment(at_ms, kind, text, about))
 }
 
+/// Whether a leg has changed its owner only because it was connected with another call.
+fn is_merge(call: &Call, (at_ms, step): &(u64, Step)) -> bool {
+    let has_dialed =
+        |one: usize, other: usize| call.legs[other].parent() == Some(&call.legs[one].uuid);
+    let mut merges = call.segments.iter().filter(|it| !has_dialed(it.legs[0], it.legs[1]));
+    matches!(step, Step::Takeover { .. })
+        && merges.any(|merge| merge.started_at_ms.abs_diff(*at_ms) <= TOGETHER_MS)
+}
+
 /// The story of a call. `steps` has those of each leg, by UUID.
 pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) -> Story {
     let parties: Vec<_> = call.parties().into_iter().map(|leg| Party::of(leg, names)).collect();
@@ -201,6 +214,7 @@ pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) 
     moments.extend(others.iter().filter(|it| !it.leg.is_outbound()).map(|it| it.joins(call)));
     for leg in &call.legs {
         let (name, own) = (Party::of(leg, names).name, steps.get(&leg.uuid).into_iter().flatten());
+        let own = own.filter(|step| !is_merge(call, step));
         moments.extend(own.filter_map(|step| of_step(step.clone(), &name, names)));
     }
     let called = others.iter().filter(|other| other.leg.is_outbound());

@@ -44,12 +44,18 @@ pub(super) fn module(module: &str, name: Option<&String>) -> Option<String> {
     Some(format!("The call goes to {place}"))
 }
 
+/// The first step of a call that returns to its transferor.
+pub(super) const RECALL: &str = "The transfer fails, and the call returns";
+
 /// A called party does not take the call.
 pub(super) fn not_taken(cause: &str, party: &str) -> String {
     match cause {
         "USER_BUSY" => format!("{party} is busy"),
         "CALL_REJECTED" => format!("{party} declines the call"),
-        "NO_ANSWER" | "ALLOTTED_TIMEOUT" => format!("{party} does not answer"),
+        // The last is that of a phone that rings out after the call was transferred to it.
+        "NO_ANSWER" | "ALLOTTED_TIMEOUT" | "ATTENDED_TRANSFER" => {
+            format!("{party} does not answer")
+        }
         "NO_USER_RESPONSE" | "RECOVERY_ON_TIMER_EXPIRE" => format!("{party} does not respond"),
         "REDIRECTION_TO_NEW_DESTINATION" => format!("{party} forwards the call"),
         "UNALLOCATED_NUMBER" | "NO_ROUTE_DESTINATION" => format!("{party} does not exist"),

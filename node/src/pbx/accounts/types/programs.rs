@@ -130,13 +130,16 @@ pub(super) const TASKS: Type = Type {
     )
 };
 
-static RECORDING_FIELDS: [Field; 6] = [
+static RECORDING_FIELDS: [Field; 9] = [
     text("call", "The UUID of the call"),
     text("caller_name", "The caller's name"),
     text("caller_number", "The caller's number"),
     text("dialled_number", "The number that the caller dialed"),
+    text("callee_name", "The name of the party that the caller talks to"),
+    text("callee_number", "That party's number"),
     integer("timestamp", "When the call ended, in seconds since the year 0", 0, INTEGER_MAX),
     text("switch", "The switch that recorded it"),
+    list("users", "The IDs of the users who talk in it", &ANY_TEXT),
 ];
 pub(super) const RECORDINGS: Type = Type {
     naming: Naming::ReadOnly,
