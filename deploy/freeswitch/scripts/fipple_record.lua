@@ -13,7 +13,7 @@
 --   Application: lua fipple_record.lua end [<uuid>]
 --          Runs when a recorded bridge with this party ends.
 --   Application: lua fipple_record.lua leave
---          Runs when the inner half of a recorded loopback is transferred.
+--          Runs when a bridge of a recorded loopback's inner half ends.
 --   API: lua fipple_record.lua pause|resume <uuid>
 --          A pause lasts through transfers. Resuming begins a new file. If another switch records
 --          the call, the answer names the leg there.
@@ -253,7 +253,7 @@ local function record_bridge(legs, path, seconds, announcement, most)
   elseif outer then
     -- The inner half can be transferred before the loopback has left the call.
     local far = pair_of(outer)
-    set(legs, "execute_on_blind_transfer_fipple_record", "lua fipple_record.lua leave")
+    set({ get(outer, "other_loopback_leg_uuid") }, BRIDGE_ENDS, "lua fipple_record.lua leave")
     if far[2] and claim(legs) then
       start(far, get(outer, RULE))
     end
@@ -321,8 +321,10 @@ elseif argv[1] == "end" then
     stop(legs)
   end
 elseif argv[1] == "leave" then
-  local outer = outer_loopback({ session:get_uuid() })
-  stop(outer and pair_of(outer) or {})
+  local outer = Common.variable("other_loopback_leg_uuid")
+  local far = pair_of(outer)[2]
+  -- If the loopback leaves the call, that leg has its new partner already.
+  stop(far and get(far, "signal_bond") == outer and { far } or {})
 elseif argv[1] == "tell" then
   tell(argv[2], argv[3])
 elseif argv[1] == "next" then
