@@ -3,6 +3,7 @@
 import pytest
 
 from provider import Provider
+from records_audit import audit_records
 from rig import running_cluster
 from tenant import Tenant
 
@@ -11,6 +12,9 @@ def pytest_addoption(parser):
     parser.addoption("--history", action="append", help="play only this history")
     parser.addoption("--random", type=int, default=20, help="how many random histories to play")
     parser.addoption("--seed", type=int, default=1, help="the seed of the random histories")
+    parser.addoption("--no-pairs", action="store_true", help="play only random histories")
+    parser.addoption("--shrink", action="store_true", help="shorten the histories that fail")
+    parser.addoption("--lanes", type=int, default=5, help="how many histories run at once")
     parser.addoption("--cdrs", help="a file for the CDRs of the histories that pass")
     parser.addoption("--kills", action="store_true", help="kill nodes during the histories")
 
@@ -21,6 +25,7 @@ def provider(request):
     count, has_streams = getattr(request.module, "SWITCHES", 1), hasattr(request.module, "STREAMS")
     with running_cluster(request, count, has_streams=has_streams) as cluster:
         yield Provider(cluster)
+        audit_records(cluster)
 
 
 @pytest.fixture

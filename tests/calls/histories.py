@@ -1,4 +1,4 @@
-"""Call histories, such as `in:queue blind:mobile`: a start and transfers, each as MOVE:TARGET."""
+"""Call histories, such as `postpaid in:queue blind:mobile`: settings, a start and transfers."""
 
 STARTS, MOVES = ["in", "dial", "quick", "click"], ["blind", "attended", "early", "rest"]
 
@@ -7,7 +7,28 @@ PHONES = [
     "phone", "group", "redirect", "queue", "pickup", "menu", "pivot", "stream", "park", "recall",
 ]  # fmt: skip
 OUTSIDE = ["mobile", "forward", "group-mobile", "redirect-mobile", "pivot-mobile", "stream-mobile"]
-TARGETS = PHONES + OUTSIDE
+# Targets that return the call to whoever transferred it.
+FAILING = ["busy", "unanswered", "wrong"]
+TARGETS = [*PHONES, *OUTSIDE, "conference", *FAILING]
+
+# The only moves that lead to these targets.
+ONLY_BY = {
+    "park": ["blind", "early"],
+    "recall": ["blind", "early"],
+    "conference": [*STARTS, "blind", "early", "rest"],
+    "busy": ["blind", "rest"],
+    "wrong": ["blind", "rest"],
+    "unanswered": ["blind", "early", "rest"],
+}
+
+# The phones that are at the second switch.
+REMOTE = {"even-remote": ("102", "104"), "odd-remote": ("101", "103", "105")}
+
+# Each switch has its own queues, parking lots and conferences, and pickup works within one.
+LOCAL_ONLY = {"queue", "pickup", "park", "recall", "conference"}
+
+# Without them, an account is prepaid, records all calls, and has no key that pauses a recording.
+ACCOUNT_SETTINGS = ["postpaid", "unrecorded", "record-key"]
 
 # Starts after which the caller is not simply a customer who has called a phone.
 PRELUDES = [
@@ -23,19 +44,37 @@ PRELUDES = [
 
 
 def moves_of(history):
-    return [tuple(word.split(":")) for word in history.split()]
+    return [tuple(word.split(":")) for word in history.split() if ":" in word]
+
+
+def settings_of(history):
+    return {word for word in history.split() if ":" not in word}
+
+
+def remote_phones(history):
+    return next((REMOTE[word] for word in history.split() if word in REMOTE), ())
+
+
+def hang_up_s(history):
+    """`quit-1500`: the party that should stay hangs up 1.5 s after the last move begins."""
+    words = (word for word in history.split() if word.startswith("quit-"))
+    return next((int(word.removeprefix("quit-")) / 1000 for word in words), None)
 
 
 def is_possible(history):
-    """Only a phone can transfer, and only a transfer parks."""
-    phones = 0
-    for index, (move, target) in enumerate(moves_of(history)):
+    """Only a phone can transfer, and nothing follows a conference."""
+    phones, moves = 0, moves_of(history)
+    for index, (move, target) in enumerate(moves):
         if (move in STARTS) != (index == 0) or (index and not phones):
             return False
-        if target in ("park", "recall") and move not in ("blind", "early"):
+        if move not in ONLY_BY.get(target, [move]):
             return False
-        phones += (move != "in" if index == 0 else -1) + (target in PHONES)
-    return True
+        if target == "conference" and index + 1 < len(moves):
+            return False
+        if target in LOCAL_ONLY and remote_phones(history):
+            return False
+        phones += (move != "in" if index == 0 else -1) + (target in PHONES + FAILING)
+    return bool(moves)
 
 
 def pairs():
@@ -49,19 +88,24 @@ def pairs():
 
 def invent(dice):
     """A history of two to four moves. Common ones are more likely."""
+    settings = [setting for setting in ACCOUNT_SETTINGS if dice.random() < 0.2]
+    if dice.random() < 0.25:
+        settings.append(dice.choice(list(REMOTE)))
+    if dice.random() < 0.2:
+        settings.append(f"quit-{dice.randrange(0, 4000, 50)}")
     while True:
         moves = [dice.choice(STARTS + STARTS[:2] * 2)]
         moves += dice.choices(MOVES + MOVES[:2], k=dice.randint(1, 3))
         targets = dice.choices(TARGETS + ["phone", "mobile"] * 3, k=len(moves))
-        history = " ".join(map(":".join, zip(moves, targets, strict=True)))
+        history = " ".join([*settings, *map(":".join, zip(moves, targets, strict=True))])
         if is_possible(history):
             return history
 
 
 def shrink(history, fails):
-    """Leaves out transfers as long as the history still fails."""
+    """Leaves out transfers and settings as long as the history still fails."""
     words = history.split()
-    for index in range(len(words) - 1, 0, -1):
+    for index in reversed(range(len(words))):
         shorter = " ".join(words[:index] + words[index + 1 :])
         if is_possible(shorter) and fails(shorter):
             return shrink(shorter, fails)

@@ -14,6 +14,12 @@ from waiting import wait_for
 # The switch plays the first four sounds itself.
 TONES = list(SOUNDS)[4:]
 
+RECORD_ALL = {"any": {"any": {"enabled": True}}}
+
+
+class HungUpError(Exception):
+    """A party has hung up while the test waited for something."""
+
 
 class Office(Tenant):
     """107 redirects, 108 never answers, and 109 is forwarded to a mobile. Each leg has a tone of
@@ -22,22 +28,48 @@ class Office(Tenant):
     PHONES = ("101", "102", "103", "104", "105", "107", "108")
 
     def __init__(self, provider, cents=500_000, **fields):
-        fields = {"call_recording": {"any": {"any": {"enabled": True}}}} | fields
+        fields = {"call_recording": RECORD_ALL} | fields
         super().__init__(provider, cents=cents, **fields)
         serial = self.did[-3:]
         self.mobile, self.customer = f"+49171{serial}000", f"+49160{serial}7777"
         self.change(f"users/{self.users['109']}", call_forward={"number": f"{self.mobile}9"})
         for peer in [*self.phones.values(), provider.trunk]:
             peer.script = []
-        self.numbers = set()
+        self.numbers, self.settings = set(), set()
         self.begin()
+
+    def username(self, extension):
+        """Phones must show extensions, which need not be usernames."""
+        return f"desk{extension}" if int(extension) % 2 else extension
+
+    def configure(self, settings):
+        """Applies the account settings of a history."""
+        if settings != self.settings:
+            key = {"numbers": {"2": {"module": "record_call"}}}
+            self.rest("PATCH", "limits", {"prepaid": "postpaid" not in settings})
+            self.change(
+                "",
+                call_recording=None if "unrecorded" in settings else RECORD_ALL,
+                metaflows=key if "record-key" in settings else None,
+            )
+        self.settings = settings
 
     def begin(self):
         """Forgets the previous call."""
         self.legs, self.talks, self.tones = [], [], itertools.cycle(TONES)
         self.since_ms, self.balance = time.time() * 1000, self.rest("GET", "credit")["balance"]
+        # The recordings that the audit has fetched, by ID.
+        self.audio = {}
+        # Whether a party has hung up in mid-transfer, and how many calls the list should have.
+        self.is_cut_short, self.call_count = False, 1
         for phone in self.phones.values():
-            phone.received, phone.messages = [], []
+            phone.received, phone.messages, phone.dialogs, phone.log = [], [], {}, []
+
+    def wait_for(self, what, condition, seconds=15):
+        found = wait_for(what, lambda: self.is_cut_short or condition(), seconds)
+        if self.is_cut_short:
+            raise HungUpError
+        return found
 
     def number(self, number, make_flow):
         """Gives a number its callflow, unless it has one."""
@@ -73,6 +105,8 @@ class Office(Tenant):
 
     def dial(self, who, number):
         """A phone dials a number, or the "customer" the DID of an extension."""
+        if self.is_cut_short:
+            raise HungUpError
         tone = next(self.tones)
         if who in self.phones:
             leg = self.phones[who].call(number, plays=tone)
@@ -90,7 +124,7 @@ class Office(Tenant):
             legs = (leg for leg in list(peer.received) if not leg.has_ended)
             return next((leg for leg in legs if party in self.phones or leg.number == party), None)
 
-        leg = wait_for(f"{party} rings", waiting, seconds)
+        leg = self.wait_for(f"{party} rings", waiting, seconds)
         peer.received.remove(leg)
         leg.party = party
         self.legs.append(leg)
@@ -98,12 +132,19 @@ class Office(Tenant):
         return leg
 
     def answer(self, leg):
+        self.wait_for(f"{leg.party} still rings", lambda: not leg.has_ended, 0.1)
         leg.answer(Answer(0, 200, sound=next(self.tones)))
         return leg
 
     def talk(self, one, other):
         """Two parties hear each other. The audit looks for their conversation."""
-        talk(one, other, within=15)
+        self.wait_for("both answer", lambda: one.status == other.status == 200)
+        try:
+            talk(one, other, within=15, gives_up=lambda: self.is_cut_short)
+        except AssertionError:
+            if self.is_cut_short:
+                raise HungUpError from None
+            raise
         self.talks.append((one, other))
 
     def connect(self, who, number, party=None):
@@ -112,6 +153,15 @@ class Office(Tenant):
         called = self.answer(self.rung(party or number))
         self.talk(caller, called)
         return caller, called
+
+    def adopt_ringing(self):
+        """Adds the legs that the switch has rung, and that the test has not waited for."""
+        for name, peer in [*self.phones.items(), (None, self.provider.trunk)]:
+            for leg in list(peer.received):
+                if name or leg.number.startswith(self.mobile):
+                    peer.received.remove(leg)
+                    leg.party = name or leg.number
+                    self.legs.append(leg)
 
     def hang_up(self):
         for leg in self.legs:
@@ -134,7 +184,9 @@ class Office(Tenant):
         def records():
             found = self.own_records()
             real = [record for record in found if record["facts"]["kind"] in ("phone", "pstn")]
-            return len(real) >= len(self.legs) and found
+            # A phone at the second switch has a leg on both.
+            doubled = [one for one in real if one["facts"]["kind"] == "phone" and not one["device"]]
+            return len(real) - len(doubled) >= len(self.legs) and found
 
         return wait_for("each leg has a CDR", records, 40)
 
@@ -145,8 +197,12 @@ def transfer(leg, to):
         leg.transfer(to)
     else:
         leg.connect(to)
-    assert leg.answer_to("REFER") == 202
-    time.sleep(0.5)
+
+    def notifies():
+        own = (one for one in leg.peer.messages if one.header("Call-ID") == leg.id)
+        return any(one.start.startswith("NOTIFY") and "100" not in one.body for one in own)
+
+    wait_for("the switch reports the transfer", lambda: leg.has_ended or notifies(), 8, 0.005)
     leg.hang_up()
 
 

@@ -1,10 +1,21 @@
 """Plays a history. The model is the pair of legs that talk: each move replaces a phone in it."""
 
+import threading
 import time
+from urllib.error import HTTPError
 
 from audit import audit, money
-from histories import OUTSIDE, STARTS, TARGETS, moves_of
-from office import display, transfer
+from histories import (
+    ACCOUNT_SETTINGS,
+    FAILING,
+    OUTSIDE,
+    STARTS,
+    TARGETS,
+    hang_up_s,
+    moves_of,
+    settings_of,
+)
+from office import HungUpError, display, transfer
 from peer import Answer
 from tenant import step
 from waiting import wait_for
@@ -24,31 +35,78 @@ class Player:
     def play(self, history):
         """Returns what is wrong."""
         office, faults, pair = self.office, [], None
+        office.configure(settings_of(history) & set(ACCOUNT_SETTINGS))
         moves = [(*move, person) for move, person in zip(moves_of(history), PEOPLE, strict=False)]
         numbers = [self.number_of(*move) for move in moves]
         # Recordings have their time in whole seconds.
         time.sleep(1)
         office.begin()
+        self.quit_s = self.quitter = None
         try:
-            for (move, target, person), number in zip(moves, numbers, strict=True):
-                stays, new = self.make_move(pair, move, target, person, number)
-                office.talk(stays, new)
-                faults += self.check_display(new, stays) + self.check_display(stays, new)
-                pair = stays, new
-            pair[len(history) % 2].hang_up()
-            wait_for("all legs end", lambda: all(leg.has_ended for leg in office.legs), 8)
+            for index, (move, target, person) in enumerate(moves):
+                self.quit_s = hang_up_s(history) if index + 1 == len(moves) else None
+                pair = self.make_move(pair, move, target, person, numbers[index])
+                office.talk(*pair)
+                if target == "conference":
+                    # It is not recorded, and each member has a call of their own.
+                    office.talks.pop()
+                    office.call_count += 1
+                else:
+                    faults += self.check_display(*pair) + self.check_display(*pair[::-1])
+            if self.quitter:
+                self.quitter.join()
+            for leg in pair if target == "conference" else [pair[len(history) % 2]]:
+                leg.hang_up()
+        except HungUpError:
+            pass
         except (AssertionError, OSError) as error:
-            return [*faults, f"audio: at {move}:{target}: {error}", *audit(office, [money])]
-        return faults + audit(office)
+            # A transfer fails, and REST finds no call, if the other party has just hung up.
+            if not office.is_cut_short:
+                return [*faults, f"audio: at {move}:{target}: {error}", *audit(office, [money])]
+        return faults + self.check_end() + audit(office)
+
+    def quit_later(self, leg):
+        def quit():
+            self.office.is_cut_short = True
+            leg.hang_up()
+
+        if self.quit_s is not None:
+            self.quitter = threading.Timer(self.quit_s, quit)
+            self.quitter.start()
+
+    def check_end(self):
+        """No leg rings on, or stays up without a party."""
+        office = self.office
+        if office.is_cut_short:
+            # Whoever has dialed to consult or to pick up gives up. A parked caller would not.
+            time.sleep(1)
+            for leg in office.legs[1:]:
+                if not leg.request:
+                    leg.hang_up()
+            time.sleep(1 + self.patience_s)
+
+        def left():
+            office.adopt_ringing()
+            return [leg.party for leg in office.legs if not leg.has_ended]
+
+        try:
+            wait_for("all legs end", lambda: not left(), 8)
+        except AssertionError:
+            return [f"audio: {left()} stay after the other party has hung up"]
+        return []
 
     def check_display(self, leg, other):
-        """A phone shows the other party's number."""
-        if leg.party not in self.office.phones:
-            return []
-        shown = display(leg)[1]
-        return (
-            [] if shown == other.party else [f"display: {leg.party} has {shown} for {other.party}"]
-        )
+        """A phone shows the other party. A carrier is told a number of the account."""
+        office, (name, number) = self.office, display(leg)
+        if leg.party in office.phones:
+            known = f"User {other.party}" if other.party in office.phones else other.party
+            is_right = number == other.party and known in (name or number)
+        else:
+            asserted = leg.request and leg.request.header("P-Asserted-Identity")
+            is_right = not leg.request or office.did in (asserted or number)
+        if leg.request and (own := [it for it in leg.request.lines if "X-fipple" in it]):
+            return [f"display: {leg.party} gets {own}"]
+        return [] if is_right else [f"display: {leg.party} has {name} {number} for {other.party}"]
 
     def number_of(self, move, target, person):
         """Creates what the target needs, and returns the number that leads there."""
@@ -63,6 +121,9 @@ class Player:
             found = office.add("menus", timeout=20000, media={"greeting": "silence_stream://100"})
             return step("menu", id=found) | {"children": {"1": ring}}
 
+        def conference():
+            return step("conference", id=office.add("conferences", member={"join_muted": False}))
+
         flows = {
             "group": lambda: group(person, "108", "109"),
             "group-mobile": lambda: group("108", "109"),
@@ -71,17 +132,19 @@ class Player:
             "pivot-mobile": lambda: pivot(mobile),
             "stream": lambda: agent(ring),
             "stream-mobile": lambda: agent(mobile),
+            "conference": conference,
+            "unanswered": lambda: office.ring("108", 4),
             "recall": lambda: step("park", slot=f"1{person[-1]}", default_ringback_timeout=4000),
         }
-        # The outbound policy lets REST send an outside party only to a callflow's number.
-        if move in ("in", "rest"):
+        if move == "in":
             flows["mobile"] = lambda: mobile
         if target in flows:
             return office.number(f"{40 + TARGETS.index(target)}{person[1:]}", flows[target])
         if target == "queue":
             return office.queue_of(person)
-        numbers = {"phone": person, "mobile": office.mobile + person[-1], "forward": "109"}
-        return (numbers | {"pickup": "108", "park": f"*3{person[-1]}"}).get(target, "107")
+        numbers = {"phone": person, "forward": "109", "pickup": "108", "busy": "108"}
+        numbers |= dict.fromkeys(["mobile", "wrong"], office.mobile + person[-1])
+        return (numbers | {"park": f"*3{person[-1]}"}).get(target, "107")
 
     def make_move(self, pair, move, target, person, number):
         """Returns the leg that stays in the call, and the new one."""
@@ -92,11 +155,13 @@ class Player:
             (office.quickcall if move == "quick" else office.click)("101", number)
             stays = office.answer(office.rung("101"))
         if move in STARTS:
+            self.quit_later(stays)
             return stays, self.reach(target, person, number, stays)
         stays, actor = pair if pair[1].party in office.phones else pair[::-1]
+        self.quit_later(stays)
         if move == "rest":
             self.transfer_by_rest(actor, number)
-            return stays, self.reach(target, person, number, stays)
+            return stays, self.reach(target, person, number, stays, actor.party)
         actor.hold(True)
         time.sleep(0.5)
         if move == "blind":
@@ -105,7 +170,7 @@ class Player:
         asks = office.dial(actor.party, number)
 
         def connect_early():
-            wait_for(
+            office.wait_for(
                 "the transferor hears ringing",
                 lambda: max(asks.progress, default=0) in (180, 183, 200),
             )
@@ -124,21 +189,33 @@ class Player:
     def transfer_by_rest(self, actor, number):
         path = f"devices/{self.office.devices[actor.party]}/channels"
 
-        def bridged():
-            return [one["other_leg"] for one in self.office.rest("GET", path) if one["other_leg"]]
+        def transfers():
+            legs = [one["other_leg"] for one in self.office.rest("GET", path) if one["other_leg"]]
+            try:
+                return legs and self.office.rest("POST", f"channels/{legs[0]}", action) == {}
+            except HTTPError as error:
+                # The loopback of a click-to-call can leave between the two requests.
+                if error.code != 404:
+                    raise
 
-        other = wait_for("REST lists the call", bridged, 5 + self.patience_s)[0]
-        self.office.rest("POST", f"channels/{other}", {"action": "transfer", "target": number})
+        action = {"action": "transfer", "target": number}
+        self.office.wait_for("REST transfers the call", transfers, 5 + self.patience_s)
 
-    def reach(self, target, person, number, caller, parker=None, meanwhile=lambda: None):
+    def reach(self, target, person, number, caller, transferor=None, meanwhile=lambda: None):
         """Plays the called side, and returns the leg that takes the call."""
         office = self.office
-        if target in ("park", "recall"):
-            wait_for("the slot answers", caller.is_up)
+        if target in FAILING:
+            leg = office.rung(number if target == "wrong" else "108")
+            meanwhile()
+            if target != "unanswered":
+                leg.answer(Answer(0, 404 if target == "wrong" else 486))
+            return office.answer(office.rung(transferor))
+        if target in ("park", "recall", "conference"):
+            office.wait_for("the switch answers", caller.is_up)
             time.sleep(2)
             meanwhile()
             if target == "recall":
-                return office.answer(office.rung(parker))
+                return office.answer(office.rung(transferor))
             time.sleep(2 + self.patience_s)
             return office.dial(person, number)
         digit = "9" if target in ("forward", "group-mobile") else person[-1]
@@ -150,7 +227,7 @@ class Player:
         if target == "group":
             office.rung(f"{office.mobile}9")
         if target == "menu":
-            wait_for("the menu answers", caller.is_up)
+            office.wait_for("the menu answers", caller.is_up)
             time.sleep(1.5 + self.patience_s)
             caller.sound.press("1")
         leg = office.rung("108" if target == "pickup" else party)

@@ -2,8 +2,12 @@
 
 import json
 import re
+import time
+from collections import deque
+from http.client import HTTPException
 
 from peer import Peer
+from sip import Message
 from waiting import wait_for
 
 TRUNK_HOST, PHONE_HOST = "127.0.61.1", "127.0.62.1"
@@ -21,6 +25,8 @@ class Endpoint(Peer):
 
     def __init__(self, *arguments, **login):
         self.messages = []
+        # The latest messages in both directions: their time, Call-ID and summary.
+        self.trace = deque(maxlen=2000)
         # Headers for its INVITEs, including the one after a challenge.
         self.headers = []
         super().__init__(*arguments, **login)
@@ -30,14 +36,27 @@ class Endpoint(Peer):
         added = ["User-Agent: Yealink", "Allow: INVITE, ACK, BYE, CANCEL, NOTIFY, REFER, UPDATE"]
         added += self.headers if text.startswith("INVITE") else []
         start, rest = text.split("\r\n", 1)
+        self.note("sends", Message(text))
         super().post("\r\n".join([start, *added, rest]))
+
+    def note(self, verb, message):
+        self.trace.append((time.time(), message.header("Call-ID"), f"{verb} {message.summary}"))
+
+    def next_hop(self, message):
+        """A trunk gets calls from both switches."""
+        call = self.dialogs.get(message.header("Call-ID"))
+        request = message if message.status else call and call.request
+        sender = request and re.search(r" ([\d.]+:\d+)", request.header("Via"))
+        return address(sender[1]) if sender else self.switch
 
     def asked(self, one, request):
         self.messages.append(request)
+        self.note("gets", request)
         super().asked(one, request)
 
     def answered(self, one, answer):
         self.messages.append(answer)
+        self.note("gets", answer)
         super().answered(one, answer)
 
     def lines_with(self, pattern):
@@ -57,8 +76,19 @@ class Provider:
 
     def rest(self, method, path, data=None, kind="application/json"):
         body = json.dumps({"data": data}).encode() if isinstance(data, dict) else data
-        node = next(iter(self.cluster.nodes))
-        return json.loads(self.cluster.ask(node, method, f"/v2/{path}", body, kind))["data"]
+        return json.loads(self.ask(method, path, body, kind))["data"]
+
+    def ask(self, method, path, *body):
+        """The body of an answer. If a test has just killed the node, it asks the next one."""
+        node = next(iter(list(self.cluster.nodes)))
+        process = self.cluster.nodes.get(node)
+        try:
+            return self.cluster.ask(node, method, f"/v2/{path}", *body)
+        except (OSError, HTTPException):
+            time.sleep(0.2)
+            if process and process.poll() is None:
+                raise
+        return self.ask(method, path, *body)
 
     def add_trunk(self, name, plays, order):
         peer = Endpoint(plays, name, TRUNK_HOST, address(self.switch.external))

@@ -70,10 +70,13 @@ class Tenant:
     def pay(self, cents):
         self.cluster.run("credit", "pay", self.id, str(cents / 100), "--id", secrets.token_hex(4))
 
+    def username(self, extension):
+        return extension
+
     def add_user(self, name, **fields):
         fields |= {"presence_id": name, "caller_id": {"internal": {"number": name}}}
         user = self.users[name] = self.add("users", first_name="User", last_name=name, **fields)
-        login = {"username": name, "password": self.password}
+        login = {"username": self.username(name), "password": self.password}
         self.devices[name] = self.add("devices", owner_id=user, sip=login)
         self.add_number(name, step("user", id=user, timeout=20))
 
@@ -83,8 +86,8 @@ class Tenant:
 
     def register(self, name, switch):
         login = {"realm": self.realm, "password": self.password}
-        phone = Endpoint(name, name, PHONE_HOST, address(switch.sip), **login).register()
-        self.provider.phones.append(phone)
+        phone = Endpoint(name, self.username(name), PHONE_HOST, address(switch.sip), **login)
+        self.provider.phones.append(phone.register())
         return phone
 
     def flow(self, flow, number="200"):

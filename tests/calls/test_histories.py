@@ -1,45 +1,57 @@
 """After any transfers, a call is right in audio, money, recordings, lists, timeline and display."""
 
 import json
-import queue
 import random
 import threading
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from applications import Applications
-from histories import invent, pairs, shrink
+from histories import invent, pairs, remote_phones, shrink
 from office import Office
 from player import Player
 
-STREAMS = True
-
-# How many histories run at once, each in an office of its own. Two cores carry that much audio.
-LANES = 5
+STREAMS, SWITCHES = True, 2
 
 
 def pytest_generate_tests(metafunc):
     options = metafunc.config.option
     dice = random.Random(options.seed)
-    found = options.history or pairs() + [invent(dice) for _ in range(options.random)]
+    found = [] if options.no_pairs else pairs()
+    found = options.history or found + [invent(dice) for _ in range(options.random)]
     names = [history.replace(" ", "+") for history in found]
     metafunc.parametrize("history", found, ids=names)
 
 
-def kill_nodes(cluster, is_over):
+def kill_nodes(cluster, is_over, building):
     while not is_over.wait(random.uniform(10, 16)):
-        if attached := cluster.attached():
-            cluster.kill(attached)
-            is_over.wait(2.5)
-            cluster.settle()
+        with building:
+            if attached := cluster.attached():
+                cluster.kill(attached)
+        is_over.wait(2.5)
+        cluster.settle()
 
 
 def capture(file, history, office):
     talks = [sorted(leg.party for leg in legs) for legs in office.talks]
-    line = json.dumps({"history": history, "talks": talks, "records": office.own_records()})
+    content = {"history": history, "talks": talks, "records": office.own_records()}
+    line = json.dumps(content, separators=(",", ":"))
     with open(file, "a") as lines:
         lines.write(f"{line}\n")
+
+
+def trace(file, office):
+    """Writes the SIP messages of all parties in order, what they heard, and the CDRs."""
+    ids = {leg.id: leg.party for leg in office.legs}
+    logs = [entry for peer in {leg.peer for leg in office.legs} for entry in list(peer.trace)]
+    sip = [
+        f"{at:.3f} {ids[call]} {call[:4]} {what}" for at, call, what in sorted(logs) if call in ids
+    ]
+    heard = [f"{leg.party}: {leg.sound.story()}" for leg in office.legs]
+    content = {"sip": sip, "heard": heard, "records": office.own_records()}
+    file.write_text(json.dumps(content, indent=1))
 
 
 @pytest.fixture(scope="module")
@@ -47,32 +59,45 @@ def results(request, provider):
     """Plays all selected histories in the background."""
     items = [item for item in request.session.items if item.module is request.module]
     histories = list(dict.fromkeys(item.callspec.params["history"] for item in items))
-    kills, applications, players = request.config.option.kills, Applications(), queue.Queue()
+    options, applications = request.config.option, Applications()
+    # The players that are free, by the phones that their office has at the second switch.
+    idle, building = defaultdict(list), threading.Lock()
 
-    def play(history):
-        player = players.get()
+    def play(history, cdrs=None):
+        remote = remote_phones(history)
+        with building:
+            player = idle[remote].pop() if idle[remote] else None
+            office = player.office if player else Office(provider, remote=remote)
+            player = player or Player(office, applications, patience_s=3 * options.kills)
         try:
             faults = player.play(history)
-            if not faults and request.config.option.cdrs:
-                capture(request.config.option.cdrs, history, player.office)
-            if faults and (shortest := shrink(history, player.play)) != history:
-                faults.append(f"{shortest} fails too")
+            if faults:
+                trace(provider.cluster.folder / f"{history.replace(' ', '+')}.json", office)
+            elif cdrs:
+                capture(cdrs, history, office)
             return faults
         finally:
-            player.office.hang_up()
-            players.put(player)
+            office.hang_up()
+            for leg in office.legs:
+                leg.peer.dialogs.pop(leg.id, None)
+            idle[remote].append(player)
+
+    def play_and_shrink(history):
+        faults = play(history, options.cdrs)
+        if faults and options.shrink and (shortest := shrink(history, play)) != history:
+            faults.append(f"{shortest} fails too")
+        return faults
 
     is_over = threading.Event()
-    with ThreadPoolExecutor(LANES) as pool, ThreadPoolExecutor(1) as killer:
-        for office in pool.map(lambda _: Office(provider), histories[:LANES]):
-            players.put(Player(office, applications, patience_s=3 * kills))
-        if kills:
-            killer.submit(kill_nodes, provider.cluster, is_over)
-        yield {history: pool.submit(play, history) for history in histories}
+    with ThreadPoolExecutor(options.lanes) as pool, ThreadPoolExecutor(1) as killer:
+        if options.kills:
+            killer.submit(kill_nodes, provider.cluster, is_over, building)
+        yield {history: pool.submit(play_and_shrink, history) for history in histories}
         is_over.set()
         pool.shutdown(cancel_futures=True)
     provider.end_calls()
 
 
 def test_history(results, history):
-    assert not results[history].result()
+    faults = results[history].result()
+    assert not faults, "; ".join(faults)

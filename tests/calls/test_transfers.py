@@ -1,15 +1,19 @@
 """Transfers that fail, calls that are missed, and recordings that are paused."""
 
 import time
+from urllib.error import HTTPError
 
 import pytest
 
+from applications import Applications
 from audit import audit, has_conversation, money, recordings
 from company import talk
 from office import Office, display, transfer
 from peer import RINGS, Answer
-from tenant import step
+from tenant import deny, step
 from waiting import wait_for
+
+STREAMS, SWITCHES = True, 2
 
 
 @pytest.fixture
@@ -51,6 +55,21 @@ def test_failed_transfer_returns(office, failure):
     office.talk(customer, again)
     assert display(again) == ("User 102", "102")
     assert not audit(office)
+
+
+def test_rest_transfers_in_the_name_of_the_phone(office):
+    office = office()
+    office.change(f"users/{office.users['101']}", call_restriction=deny("mobile"))
+    customer, desk = office.connect("customer", "101")
+    channel = office.rest("GET", f"devices/{office.devices['101']}/channels")[0]["other_leg"]
+    with pytest.raises(HTTPError, match="403"):
+        office.rest("POST", f"channels/{channel}", {"action": "transfer", "target": office.mobile})
+    talk(customer, desk)
+    office.rest("POST", f"channels/{channel}", {"action": "transfer", "target": "102"})
+    office.talk(customer, office.answer(office.rung("102")))
+    assert not audit(office)
+    story = office.rest("GET", f"calls/{channel}/story")["moments"]
+    assert [one["device"] for one in story if one["kind"] == "transfers"] == [office.devices["101"]]
 
 
 def test_unanswered_return_reaches_the_transferors_mailbox(office):
@@ -121,11 +140,22 @@ def test_outbound_and_second_phone_are_not_missed(office):
     assert missed(office) == 0
 
 
+def test_missed_at_the_second_switch(office):
+    office = office(remote=["102"])
+    customer = office.dial("customer", "102")
+    office.rung("102")
+    customer.hang_up()
+    office.finish()
+    assert [missed(office, user) for user in (None, "102")] == [1, 1]
+    assert len(office.rest("GET", f"users/{office.users['102']}/cdrs")) == 1
+    assert "*" not in "".join(record["destination_number"] for record in office.own_records())
+
+
 def test_calls_stay_with_their_user_when_the_phone_changes_hands(office):
     office = office()
     office.connect("101", f"{office.mobile}1")
-    office.finish()
     office.change(f"devices/{office.devices['101']}", owner_id=office.users["102"])
+    office.finish()
     lists = [office.calls(f"user={office.users[name]}") for name in ["101", "102"]]
     assert [[call["legs"][0]["name"] for call in calls] for calls in lists] == [["User 101"], []]
     cdrs = [office.rest("GET", f"users/{office.users[name]}/cdrs") for name in ["101", "102"]]
@@ -145,9 +175,22 @@ def test_a_transfer_is_written_with_all_nodes_dead(office):
     assert not audit(office)
 
 
+def test_users_have_the_recordings_of_their_own_conversations(office):
+    office = office()
+    customer, desk = office.connect("customer", "101")
+    transfer(desk, "102")
+    colleague = office.answer(office.rung("102"))
+    office.talk(customer, colleague)
+    assert not audit(office)
+    for leg in desk, colleague:
+        [file] = recordings(office, f"users/{office.users[leg.party]}/recordings")
+        assert has_conversation(file, [customer, leg])
+
+
+@pytest.mark.parametrize("remote", [[], ["101", "102"]], ids=["one switch", "two switches"])
 @pytest.mark.parametrize("way", ["REST", "key"])
-def test_a_pause_of_the_recording_lasts_through_a_transfer(office, way):
-    office = office(metaflows={"numbers": {"2": {"module": "record_call"}}})
+def test_a_pause_of_the_recording_lasts_through_a_transfer(office, way, remote):
+    office = office(remote=remote, metaflows={"numbers": {"2": {"module": "record_call"}}})
 
     def control(leg, action):
         if way == "key":
@@ -175,6 +218,16 @@ def test_a_pause_of_the_recording_lasts_through_a_transfer(office, way):
     customer.sound.plays = first
     assert sum(has_conversation(file, [customer, desk]) for file in files) == 1
     assert not any(has_conversation(file, [customer, colleague]) for file in files)
+
+
+def test_a_voice_agent_hands_off_an_anonymous_caller(office):
+    office, applications = office(), Applications()
+    office.cluster.run("account", "allow", office.id, applications.address)
+    number = office.flow(applications.agent(office.ring("101")))
+    caller = office.call("customer", number, headers=["Privacy: id"])
+    desk = office.answer(office.rung("101"))
+    talk(caller, desk)
+    assert display(desk) == ("Anonymous", "anonymous")
 
 
 def test_names_arrive_whole(office):

@@ -26,6 +26,7 @@ class Cluster:
         self.fipple, self.folder, self.switch = fipple, folder, switch
         self.switches = [switch, *others]
         self.nodes = {}
+        self.killed = 0
         # The release of each node, if a test upgrades them.
         self.programs = {}
         # The address at which each node serves phones and REST.
@@ -141,6 +142,7 @@ class Cluster:
 
     def kill(self, *names):
         """Kills nodes, without a warning."""
+        self.killed += len(names)
         for name in names:
             self.nodes[name].send_signal(signal.SIGKILL)
         for name in names:

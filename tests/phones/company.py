@@ -95,12 +95,12 @@ class Company:
         return "\n".join(lines)
 
 
-def talk(*calls, within=10):
+def talk(*calls, within=10, gives_up=lambda: False):
     """Two parties hear each other, from the moment on at which both have answered."""
     wait_for("somebody answers", lambda: all(call.status == 200 for call in calls), within)
     since = time.monotonic()
     for hearing, speaking in [calls, calls[::-1]]:
-        hears(hearing, speaking.sound.plays, within=within, since=since)
+        hears(hearing, speaking.sound.plays, within=within, since=since, gives_up=gives_up)
 
 
 def accept(mobile, within=10):
@@ -110,11 +110,11 @@ def accept(mobile, within=10):
     mobile.sound.press("1")
 
 
-def hears(call, sound, seconds=1, within=10, since=0.0):
+def hears(call, sound, seconds=1, within=10, since=0.0, gives_up=lambda: False):
     """A party hears a sound."""
     end = time.monotonic() + within
     while call.sound.seconds(sound, since) < seconds:
-        if time.monotonic() < end:
+        if time.monotonic() < end and not gives_up():
             time.sleep(0.1)
             continue
         heard = call.sound.story()

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from launcher import missing
+from records_audit import audit_records
 from rig import registered_phones, running_cluster
 
 
@@ -73,6 +74,7 @@ def cluster(request):
     """Three nodes and the file's number of SWITCHES."""
     with running_cluster(request, getattr(request.module, "SWITCHES", 1)) as running:
         yield running
+        audit_records(running)
 
 
 @pytest.fixture(autouse=True)

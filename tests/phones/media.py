@@ -121,6 +121,8 @@ class Sound:
         # Every how many packets one is lost on the way to the switch, if any.
         self.loses_every = None
         self.pieces, self.names = {}, {}
+        # The RFC 4733 digits that have come, by their timestamps.
+        self.digits = {}
         # What makes each frame from its number, instead of the tone.
         self.says = None
         # Each frame that has come, with its time, after a test has made this a list.
@@ -162,7 +164,9 @@ class Sound:
                 data = self.socket.recv(2048)
             except (BlockingIOError, ConnectionRefusedError):
                 return
-            if data[1] & 0x7F == 0:
+            if data[1] & 0x7F == 101:
+                self.digits[data[4:8]] = "0123456789*#ABCD"[data[12] % 16]
+            elif data[1] & 0x7F == 0:
                 if self.frames is not None:
                     self.frames.append((time.monotonic(), data[12:]))
                 self.pieces.setdefault(int((now - self.began) / PIECE_S), bytearray()).extend(
