@@ -12,8 +12,8 @@
 
 local VERSION = "fipple_party 1"
 
--- The pauses before each correction. The first lets the switch's own update pass. mod_sofia drops an
--- update while another is under way, and sends none that changes nothing.
+-- The pauses before each correction. The first lets the switch's own update pass. mod_sofia drops
+-- an update while another is under way, and sends none that changes nothing.
 local PAUSES_MS = { 300, 900 }
 
 -- Longer than another switch takes to tell of a transfer that crosses the last correction.
@@ -107,7 +107,8 @@ end
 local function will_be_recorded(leg)
   local caller, hook = get(leg, "originating_leg_uuid"), "execute_on_pre_bridge_fipple"
   local hooks = get(leg, hook) .. get(caller, hook) .. get(caller, hook .. "_follow")
-  return hooks:find(" start ", 1, true) or get(caller, "sip_info_h_X-fipple-recorded") ~= ""
+  return hooks:find(" start ", 1, true)
+    or headers_of(caller) and get(caller, "sip_info_h_X-fipple-recorded") ~= ""
 end
 
 local Party = {}

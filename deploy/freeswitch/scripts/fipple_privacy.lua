@@ -43,8 +43,8 @@ return function(session)
   end
   local function replace(part, value)
     local real = variable("caller_id_" .. part)
+    session:setVariable("fipple_party_" .. part, value)
     if real ~= value then
-      session:setVariable("fipple_party_" .. part, value)
       local kept = "fipple_withheld_" .. part .. "_" .. session:get_uuid():sub(-8)
       session:setVariable(kept, session:getVariable(kept) or real)
       session:execute("set_profile_var", "caller_id_" .. part .. "=" .. value)

@@ -20,7 +20,7 @@ view! {
         account_id: &'a str = "fipple_account";
         /// The number that phones show for the party at its far end.
         party_number: &'a str = "fipple_party_number";
-        /// Who used that phone when the leg was created.
+        /// Who used its phone when the leg was created.
         user_id: &'a str = "fipple_user";
         /// Such as `sofia/internal/101@acme.example`.
         channel_name: &'a str = "channel_name";

@@ -8,6 +8,7 @@ pub(super) mod agents;
 mod apps;
 mod branding;
 mod carriers;
+mod channel_control;
 mod channels;
 mod click_to_call;
 mod connectivity;
@@ -37,7 +38,7 @@ use crate::pbx::accounts::Rejection;
 use crate::pbx::accounts::types::{Type, type_of_collection};
 
 #[cfg(feature = "websocket")]
-pub(super) use channels::control_channel;
+pub(super) use channel_control::control_channel;
 
 /// All routes of these resources.
 pub(super) fn routes() -> Vec<Route> {

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use super::call::Segment;
 use crate::pbx::records::{LegKind, Record};
 
-/// How many links are followed from one party. Real calls have a few, but damaged records could make
-/// a loop.
+/// How many links are followed from one party. Real calls have a few, but damaged records could
+/// make a loop.
 const LINKS_MAX: usize = 64;
 
-/// The conversations of a call, in order of their start. They lead through loopbacks and from switch
-/// to switch.
+/// The conversations of a call, in order of their start. They lead through loopbacks and from
+/// switch to switch.
 pub(super) fn segments(legs: &[Record], by_uuid: &BTreeMap<&str, usize>) -> Vec<Segment> {
-    let (bridges, is_link) =
-        (bridges(legs, by_uuid), |leg: usize| legs[leg].kind() == LegKind::Link);
+    let bridges = bridges(legs, by_uuid);
+    let is_link = |leg: usize| legs[leg].kind() == LegKind::Link;
     let other_half = |link: usize| match legs[link].is_outbound() {
         true => (0..legs.len()).find(|leg| {
             let second = &legs[*leg];
@@ -24,10 +24,10 @@ pub(super) fn segments(legs: &[Record], by_uuid: &BTreeMap<&str, usize>) -> Vec<
     let mut found: BTreeMap<[usize; 2], Segment> = BTreeMap::new();
     for party in (0..legs.len()).filter(|leg| !is_link(*leg)) {
         // The legs that the party's audio reaches, for how long, and how far their clock is ahead.
-        let mut reached = vec![(party, 0, u64::MAX, 0)];
+        let mut reached = vec![(party, 0, u64::MAX, 0_i64)];
         for _ in 0..LINKS_MAX {
             let Some((leg, from_ms, until_ms, ahead_ms)) = reached.pop() else { break };
-            let own_ms = |at_ms: u64| at_ms.saturating_add_signed(-ahead_ms);
+            let own_ms = |at_ms: u64| at_ms.saturating_add_signed(ahead_ms.saturating_neg());
             for bridge in bridges.iter().filter(|bridge| bridge.legs.contains(&leg)) {
                 let peer = bridge.legs[usize::from(bridge.legs[0] == leg)];
                 let started_at_ms = own_ms(bridge.started_at_ms).max(from_ms);

@@ -51,6 +51,7 @@ pub(crate) struct Media {
     pub(crate) call: String,
     caller_number: String,
     dialled_number: String,
+    callee_number: String,
     from_number: String,
     to_number: String,
 }
@@ -118,11 +119,12 @@ impl Rules {
         let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { return false };
         let media = Media::read(fields);
         let callers = media.category().and_then(|_| self.orders.callers(account, media.at_ms()?));
-        let Media { caller_number, dialled_number, from_number, to_number, call, .. } = media;
-        let numbers = [caller_number, dialled_number, from_number, to_number];
+        let Media { caller_number, dialled_number, callee_number, call, .. } = &media;
+        let numbers =
+            [caller_number, dialled_number, callee_number, &media.from_number, &media.to_number];
         self.erases_account(account)
             || callers.is_some_and(|callers| {
-                callers.has_call(&call) || numbers.iter().any(|it| callers.find(it).is_some())
+                callers.has_call(call) || numbers.iter().any(|it| callers.find(it).is_some())
             })
     }
 
