@@ -31,6 +31,8 @@ class Audit:
 
     def faults(self):
         records = self.get(f"records?limit={RECORDS_MAX}")["data"]
+        # Of the oldest calls, some legs may be beyond the limit.
+        since_ms = records[RECORDS_MAX // 2]["ended_at_ms"] if len(records) == RECORDS_MAX else 0
         for account in {record["account"] for record in records} - {""}:
             try:
                 calls = self.calls(account)
@@ -39,18 +41,19 @@ class Audit:
                 if error.code != 404:
                     raise
                 continue
-            yield from self.of_legs([one for one in records if one["account"] == account], calls)
+            own = [one for one in records if one["account"] == account]
+            yield from self.of_legs(own, calls, since_ms)
             yield from self.of_recordings(account, calls)
             for call in calls[:TIMELINES_MAX]:
                 if not self.get(f"accounts/{account}/calls/{call['id']}/story")["data"]["moments"]:
                     yield f"{call['id']} has no timeline"
 
-    def of_legs(self, records, calls):
-        """Each leg that was answered or paid is in one call, and a conversation is not missed."""
+    def of_legs(self, records, calls, since_ms):
+        """Each leg that was answered is in one call, and a conversation is not missed."""
         listed = Counter(leg["id"] for call in calls for leg in call["legs"])
         events = [event for record in records for event in record.get("events", [])]
         consultations = {event.get("leg") for event in events if event["kind"] == "transferred"}
-        for record in records:
+        for record in (one for one in records if one["ended_at_ms"] >= since_ms):
             is_party = record.get("facts", {}).get("kind") in ("phone", "pstn")
             # The phone's own leg stands for the one to its switch.
             is_remote = any(

@@ -22,6 +22,10 @@ local CROSSING_MS = 1000
 -- What the leg of a phone needs that is rung for another switch.
 local FROM_DIRECTORY = { "fipple_party_name", "fipple_party_number", "hold_hangup_xfer_exten" }
 
+-- Whether the switch copies a leg's X- headers to the legs that it dials. With "true", it also
+-- relays those of an INFO.
+local COPIES_HEADERS = "sip_copy_custom_headers"
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get = Common.variable_of
@@ -85,13 +89,29 @@ local function display(viewer, number, name)
   end
 end
 
+-- A switch in the middle of a call passes on what the others tell each other, but to nobody else.
+local function relay(leg, is_wanted)
+  if is_wanted or get(leg, COPIES_HEADERS) == "true" then
+    set(leg, COPIES_HEADERS, tostring(is_wanted))
+  end
+end
+
+local function follow_links(leg, peer)
+  -- If this switch records the call, the earlier one must not seem to.
+  local is_middle = headers_of(leg) and headers_of(peer) and get(leg, "fipple_record_rule") == ""
+  for _, own in ipairs({ leg, peer }) do
+    if headers_of(own) then
+      set(own, "sip_ignore_remote_cid", "")
+      relay(own, is_middle or false)
+    end
+  end
+end
+
 local function show(leg)
   for_both(leg, tell_switch)
   for _, ms in ipairs(PAUSES_MS) do
     freeswitch.msleep(ms)
-    if headers_of(leg) then
-      set(leg, "sip_ignore_remote_cid", "")
-    end
+    follow_links(leg, get(leg, "bridge_to"))
     for_both(leg, display)
   end
   freeswitch.msleep(CROSSING_MS)
@@ -128,7 +148,7 @@ function Party.link(login)
   local recorded = will_be_recorded(uuid) and " recorded" or ""
   session:setVariable("sip_h_X-fipple-leg", uuid .. " " .. call .. recorded)
   -- If this leg is transferred, phones and carriers must not get its ticket.
-  session:setVariable("sip_copy_custom_headers", "false")
+  session:setVariable(COPIES_HEADERS, "false")
   -- While the phone rings, the other switch calls it "Outbound Call".
   session:setVariable("sip_ignore_remote_cid", "true")
   -- Without a caller's codec it would be Opus, with which FreeSWITCH loses the DTMF that it relays.
@@ -143,6 +163,7 @@ end
 
 -- Makes a leg between switches that is being transferred stand for whoever is behind it now.
 function Party.adopt()
+  relay(session:get_uuid(), false)
   local number, name = party_of(session:get_uuid())
   if number ~= Common.variable("fipple_party_number") then
     session:setVariable("fipple_party_number", number)

@@ -350,8 +350,10 @@ impl Router {
             return Ok((username.to_owned(), device.name().to_owned()));
         }
         let mut party = call.switch.variables(PARTY_PREFIX).await?;
-        let name = party.remove("name").unwrap_or_default();
-        Ok(party.remove("number").map_or_else(own, |number| (number, name)))
+        let Some(number) = party.remove("number") else { return Ok(own()) };
+        // Without a name, the switch would send the one in the leg's swapped caller profile.
+        let name = party.remove("name").unwrap_or_else(|| number.clone());
+        Ok((number, name))
     }
 
     /// The folder for fipple's recordings on the call's switch.
