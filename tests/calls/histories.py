@@ -83,6 +83,8 @@ def pairs():
     found += [f"in:phone {move}:{target}" for move in MOVES for target in TARGETS]
     ends = [f"{move}:{target}" for move in MOVES[:2] for target in ("phone", "mobile")]
     found += [f"{prelude} {end}" for prelude in PRELUDES for end in ends]
+    # Both pivots are the first step of the same leg.
+    found.append("dial:pivot rest:pivot-mobile")
     return list(filter(is_possible, found))
 
 

@@ -32,20 +32,23 @@ class Player:
         self.office, self.applications, self.patience_s = office, applications, patience_s
         office.cluster.run("account", "allow", office.id, applications.address)
 
-    def play(self, history):
+    def prepare(self, history):
+        """Configures the office. Returns each move with its target, person and number."""
+        self.office.configure(settings_of(history) & set(ACCOUNT_SETTINGS))
+        moves = [(*move, person) for move, person in zip(moves_of(history), PEOPLE, strict=False)]
+        return [(*move, self.number_of(*move)) for move in moves]
+
+    def play(self, history, moves):
         """Returns what is wrong."""
         office, faults, pair = self.office, [], None
-        office.configure(settings_of(history) & set(ACCOUNT_SETTINGS))
-        moves = [(*move, person) for move, person in zip(moves_of(history), PEOPLE, strict=False)]
-        numbers = [self.number_of(*move) for move in moves]
         # Recordings have their time in whole seconds.
         time.sleep(1)
         office.begin()
         self.quit_s = self.quitter = None
         try:
-            for index, (move, target, person) in enumerate(moves):
+            for index, (move, target, person, number) in enumerate(moves):
                 self.quit_s = hang_up_s(history) if index + 1 == len(moves) else None
-                pair = self.make_move(pair, move, target, person, numbers[index])
+                pair = self.make_move(pair, move, target, person, number)
                 office.talk(*pair)
                 if target == "conference":
                     # It is not recorded, and each member has a call of their own.

@@ -3,8 +3,10 @@
 import json
 import random
 import threading
+import time
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 import pytest
 
@@ -25,13 +27,32 @@ def pytest_generate_tests(metafunc):
     metafunc.parametrize("history", found, ids=names)
 
 
-def kill_nodes(cluster, is_over, building):
-    while not is_over.wait(random.uniform(10, 16)):
-        with building:
-            if attached := cluster.attached():
-                cluster.kill(attached)
-        is_over.wait(2.5)
-        cluster.settle()
+class Killer:
+    """Kills the attached node again and again. A change of settings could die with its node, so
+    those wait, and the kills wait for them."""
+
+    def __init__(self, cluster):
+        self.cluster, self.is_over = cluster, threading.Event()
+        self.turn, self.changes = threading.Lock(), set()
+
+    @contextmanager
+    def held_off(self):
+        with self.turn:
+            self.changes.add(threading.get_ident())
+        try:
+            yield
+        finally:
+            self.changes.remove(threading.get_ident())
+
+    def run(self):
+        while not self.is_over.wait(random.uniform(6, 10)):
+            with self.turn:
+                while self.changes:
+                    time.sleep(0.1)
+                if attached := self.cluster.attached():
+                    self.cluster.kill(attached)
+                self.is_over.wait(2.5)
+                self.cluster.settle()
 
 
 def capture(file, history, office):
@@ -61,16 +82,18 @@ def results(request, provider):
     histories = list(dict.fromkeys(item.callspec.params["history"] for item in items))
     options, applications = request.config.option, Applications()
     # The players that are free, by the phones that their office has at the second switch.
-    idle, building = defaultdict(list), threading.Lock()
+    idle, building, killer = defaultdict(list), threading.Lock(), Killer(provider.cluster)
 
     def play(history, cdrs=None):
         remote = remote_phones(history)
-        with building:
-            player = idle[remote].pop() if idle[remote] else None
+        with killer.held_off():
+            with building:
+                player = idle[remote].pop() if idle[remote] else None
             office = player.office if player else Office(provider, remote=remote)
             player = player or Player(office, applications, patience_s=3 * options.kills)
+            moves = player.prepare(history)
         try:
-            faults = player.play(history)
+            faults = player.play(history, moves)
             if faults:
                 trace(provider.cluster.folder / f"{history.replace(' ', '+')}.json", office)
             elif cdrs:
@@ -88,12 +111,12 @@ def results(request, provider):
             faults.append(f"{shortest} fails too")
         return faults
 
-    is_over = threading.Event()
-    with ThreadPoolExecutor(options.lanes) as pool, ThreadPoolExecutor(1) as killer:
+    with ThreadPoolExecutor(options.lanes) as pool, ThreadPoolExecutor(1) as background:
         if options.kills:
-            killer.submit(kill_nodes, provider.cluster, is_over, building)
+            background.submit(killer.run)
         yield {history: pool.submit(play_and_shrink, history) for history in histories}
-        is_over.set()
+        killer.is_over.set()
+        print(f"{provider.cluster.killed} nodes were killed")
         pool.shutdown(cancel_futures=True)
     provider.end_calls()
 

@@ -27,6 +27,9 @@ const KEPT_MAX: usize = 8_192;
 /// 64 KB, and takes several times that in memory.
 const KEPT_MAX_BYTES: usize = 4 * 1024 * 1024;
 
+/// The epoch of a call's last transfer. Its steps count from the start again after each.
+const ARRIVED_VARIABLE: &str = "fipple_arrived";
+
 /// Reaches the web servers of accounts.
 #[async_trait]
 pub(crate) trait PivotClient: Send + Sync {
@@ -123,7 +126,9 @@ impl Router {
         call: &AccountCall<'_>,
     ) -> Option<Fields> {
         let uuid = &call.channel.uuid;
-        let id = format!("{uuid}-{}", call.channel.done);
+        let transfer = call.switch.variable(ARRIVED_VARIABLE).await.ok().flatten();
+        let transfer = transfer.map(|epoch| format!("-{epoch}")).unwrap_or_default();
+        let id = format!("{uuid}-{}{transfer}", call.channel.done);
         let ask = async || {
             let answer = self.pivots.ask(account, &id, request).await;
             let report = |problem: &Problem| {
