@@ -89,7 +89,7 @@ def results(request, provider):
         with killer.held_off():
             with building:
                 player = idle[remote].pop() if idle[remote] else None
-            office = player.office if player else Office(provider, remote=remote)
+                office = player.office if player else Office(provider, remote=remote)
             player = player or Player(office, applications, patience_s=3 * options.kills)
             moves = player.prepare(history)
         try:

@@ -33,6 +33,10 @@ class DeskPhone:
         self.ringing = {}
         self.lamps = {}
         threading.Thread(target=self.serve, daemon=True).start()
+        self.register()
+
+    def register(self):
+        """The switch grants two minutes."""
         answer = self.ask(Call(f"sip:{self.realm}", self.uri(self.name)), "REGISTER")
         assert answer.start.split()[1] == "200", answer.start
 
