@@ -4,7 +4,6 @@ use axum::http::StatusCode;
 use fipple_model::{Fields, view};
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 
-use super::channels::{PHONE_CONTEXT, channel};
 use crate::api::calls::dry_run::authorize_transfer;
 #[cfg(feature = "streams")]
 use crate::api::calls::streams::{self, Afterwards};
@@ -13,7 +12,11 @@ use crate::api::state::ApiState;
 use crate::control::calls::Calls;
 use crate::control::switch::commands::word;
 use crate::pbx::accounts::{Problems, Rejection};
+use crate::pbx::directory::device_of_registration;
 use crate::pbx::routing::Trial;
+
+/// The dialplan context for the calls of phones.
+pub(super) const PHONE_CONTEXT: &str = "fipple_phones";
 
 /// The device in whose name an application transfers a channel: see `fipple_arrival.lua`.
 const TRANSFEROR_VARIABLE: &str = "fipple_transferor";
@@ -30,6 +33,28 @@ view! {
         target: &'a str = "target";
         leg: &'a str = "leg";
     }
+}
+
+/// A channel, if it belongs to the account.
+pub(super) async fn channel(
+    state: &ApiState,
+    account: &str,
+    uuid: &str,
+) -> Result<ChannelInfo, Failure> {
+    let find = async |uuid: &str| {
+        let wanted = uuid.to_owned();
+        state.ask_calls(|calls: Calls| async move { calls.find(&wanted).await }).await.ok()
+    };
+    let unknown = || Rejection::Unknown(format!("channel {uuid:?}"));
+    let found = find(uuid).await.ok_or_else(unknown)?;
+    let owner = match (&found.account, &found.bridged_to) {
+        // A leg from another switch has no account until it is transferred.
+        (None, Some(peer)) if device_of_registration(&found.destination_number).is_some() => {
+            find(peer).await.and_then(|peer| peer.account)
+        }
+        (own, _) => own.clone(),
+    };
+    Ok(Some(found).filter(|_| owner.as_deref() == Some(account)).ok_or_else(unknown)?)
 }
 
 /// Hangs up or transfers a channel of an account. Some clients of Kazoo have the action in

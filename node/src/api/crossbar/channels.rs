@@ -8,7 +8,7 @@ use fipple_protocol::peer::{ChannelInfo, OriginateCommand, PhoneDials};
 use serde_json::{Map, Value, json};
 
 use super::below;
-use super::channel_control::control_channel;
+use super::channel_control::{channel, control_channel};
 use super::registrations::{Devices, devices};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::calls::dry_run::authorize_call;
@@ -20,12 +20,8 @@ use crate::api::state::ApiState;
 use crate::api::switches::broadcast::ask_attached;
 use crate::control::calls::Calls;
 use crate::pbx::accounts::Rejection;
-use crate::pbx::directory::device_of_registration;
 use crate::pbx::routing::Trial;
 use crate::store::documents::BROWSER_DEVICE;
-
-/// The dialplan context for the calls of phones.
-pub(super) const PHONE_CONTEXT: &str = "fipple_phones";
 
 /// How long a phone rings that is to dial a number, in seconds, as in Kazoo.
 const QUICKCALL_SECONDS: u32 = 30;
@@ -140,28 +136,6 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
         .map(|channel| shown(&request, channel, &devices))
         .collect();
     Ok(Success::ok(&found)?.with("page_size", found.len()).into_response())
-}
-
-/// A channel, if it belongs to the account.
-pub(super) async fn channel(
-    state: &ApiState,
-    account: &str,
-    uuid: &str,
-) -> Result<ChannelInfo, Failure> {
-    let find = async |uuid: &str| {
-        let wanted = uuid.to_owned();
-        state.ask_calls(|calls: Calls| async move { calls.find(&wanted).await }).await.ok()
-    };
-    let unknown = || Rejection::Unknown(format!("channel {uuid:?}"));
-    let found = find(uuid).await.ok_or_else(unknown)?;
-    let owner = match (&found.account, &found.bridged_to) {
-        // A leg from another switch has no account until it is transferred.
-        (None, Some(peer)) if device_of_registration(&found.destination_number).is_some() => {
-            find(peer).await.and_then(|peer| peer.account)
-        }
-        (own, _) => own.clone(),
-    };
-    Ok(Some(found).filter(|_| owner.as_deref() == Some(account)).ok_or_else(unknown)?)
 }
 
 fn uuid(request: &AccountRequest) -> &str {

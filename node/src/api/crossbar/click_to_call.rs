@@ -8,7 +8,8 @@ use fipple_model::{ClickToCall, DialFirst, view};
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
 use serde_json::{Value, json};
 
-use super::channels::{PHONE_CONTEXT, start_call};
+use super::channel_control::PHONE_CONTEXT;
+use super::channels::start_call;
 use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::calls::dry_run::authorize_call;
