@@ -330,7 +330,8 @@ impl Router {
     }
 
     /// The number and name of the caller. The channel of a party that was called, and then
-    /// transferred or made to dial, names somebody else.
+    /// transferred or made to dial, names somebody else. So can that of a transferred caller, if a
+    /// node has read it after a pickup or a queue.
     async fn caller(
         &self,
         call: &AccountCall<'_>,
@@ -338,7 +339,8 @@ impl Router {
     ) -> Result<(String, String), Error> {
         let (channel, device) = (&call.channel, &call.origin.device);
         let own = || (channel.caller_id_number.clone(), channel.caller_id_name.clone());
-        if channel.direction != "outbound" {
+        let is_inbound = channel.direction != "outbound";
+        if is_inbound && (!device.is_empty() || call.origin.actor.is_empty()) {
             return Ok(own());
         }
         if !device.is_empty()
@@ -350,7 +352,9 @@ impl Router {
             return Ok((username.to_owned(), device.name().to_owned()));
         }
         let mut party = call.switch.variables(PARTY_PREFIX).await?;
-        let Some(number) = party.remove("number") else { return Ok(own()) };
+        // A trunk has to get a withheld number, which only the channel has.
+        let number = party.remove("number").filter(|it| !is_inbound || it != "anonymous");
+        let Some(number) = number else { return Ok(own()) };
         // Without a name, the switch would send the one in the leg's swapped caller profile.
         let name = party.remove("name").unwrap_or_else(|| number.clone());
         Ok((number, name))
