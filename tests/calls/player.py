@@ -55,7 +55,7 @@ class Player:
                     office.talks.pop()
                     office.call_count += 1
                 else:
-                    faults += self.check_displays(pair)
+                    faults += self.check_display(*pair) + self.check_display(*pair[::-1])
             if self.quitter:
                 self.quitter.join()
             for leg in pair if target == "conference" else [pair[len(history) % 2]]:
@@ -97,14 +97,6 @@ class Player:
         except AssertionError:
             return [f"audio: {left()} stay after the other party has hung up"]
         return []
-
-    def check_displays(self, pair):
-        """The switch corrects a display half a second after a loopback has left the call."""
-        for pause_s in 0, 1:
-            time.sleep(pause_s)
-            if not (faults := self.check_display(*pair) + self.check_display(*pair[::-1])):
-                break
-        return faults
 
     def check_display(self, leg, other):
         """A phone shows the other party. A carrier is told a number of the account."""
