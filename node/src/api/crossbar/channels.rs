@@ -241,7 +241,9 @@ pub(super) async fn start_call(
     originate: OriginateCommand,
 ) -> Result<Response, Failure> {
     let state = request.state.clone();
-    let start = |calls: Calls| async move { calls.originate_once(originate, None).await };
+    let preference = state.catalog.preference(request.account());
+    let switches: Vec<_> = preference.order(None).iter().map(|it| it.name.clone()).collect();
+    let start = |calls: Calls| async move { calls.originate_among(&switches, originate).await };
     let place = state.places.waiting.take(request.who())?;
     if request.method == GET {
         crate::spawn(async move {

@@ -13,6 +13,7 @@ pub(crate) mod listing;
 pub(crate) mod load;
 pub(crate) mod locations;
 pub(crate) mod metrics;
+mod originate;
 pub(crate) mod owned;
 #[cfg_attr(not(feature = "planted"), path = "unplanted.rs")]
 mod planted;
@@ -54,7 +55,8 @@ pub use callflow::{AccountCall, Callflows, SwitchStore};
 pub use config::CallsConfig;
 pub use listing::Listing;
 pub use metrics::CallMetrics;
-pub use route::{Commanded, Originated};
+pub use originate::Originated;
+pub use route::Commanded;
 pub use trace::CallTrace;
 
 /// How long leaving waits for the calls to be handed over, in milliseconds: as long as one round of

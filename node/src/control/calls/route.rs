@@ -6,9 +6,8 @@ use std::sync::MutexGuard;
 use std::time::Duration;
 
 use fipple_protocol::NodeId;
-use fipple_protocol::call::Flow;
 use fipple_protocol::peer::{
-    ChannelCommand, ChannelInfo, IdempotencyKey, OriginateCommand, Refusal, Request, Response,
+    ChannelCommand, ChannelInfo, IdempotencyKey, Refusal, Request, Response,
 };
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
@@ -19,7 +18,6 @@ use crate::cluster::{Member, MemberState, Members, Role, SwitchLink};
 use crate::control::attached::peers::accepted;
 use crate::control::attached::trace::{Part, What};
 use crate::control::switch::Fence;
-use crate::control::switch::attachment::originate_deadline;
 use crate::control::switch::attachment::{COMMAND_HOP_MS, SWITCH_JOB_TIMEOUT_MS};
 use crate::control::switch::identifiers::random_id;
 use crate::net::Locked;
@@ -53,15 +51,6 @@ pub struct Commanded {
     /// The switch's reply.
     pub result: String,
     /// This request did nothing: the command had already run under the same key.
-    pub repeated: bool,
-}
-
-/// A call that has been started.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Originated {
-    /// The channel that was answered.
-    pub uuid: String,
-    /// This request did nothing: the call had already been started under the same key.
     pub repeated: bool,
 }
 
@@ -167,71 +156,6 @@ impl Calls {
         Err(Refusal::TimedOut { detail })
     }
 
-    /// As [`Calls::originate_once`], without a key.
-    ///
-    /// # Errors
-    /// If the call was not started.
-    pub async fn originate(&self, originate: OriginateCommand) -> Result<String, Refusal> {
-        self.originate_once(originate, None).await.map(|originated| originated.uuid)
-    }
-
-    /// Starts a call, only once for each key, and waits for an answer. Returns the uuid of the
-    /// channel that answered.
-    ///
-    /// # Errors
-    /// If the call was not started. With a key, also if it is unknown whether the call already
-    /// exists.
-    pub async fn originate_once(
-        &self,
-        originate: OriginateCommand,
-        key: Option<&IdempotencyKey>,
-    ) -> Result<Originated, Refusal> {
-        let running = self.running()?;
-        if let Some(flow) = originate.flow.as_deref().filter(|flow| !self.has_flow(flow)) {
-            let flows: Vec<_> = self.inner.flows.keys().map(String::as_str).collect();
-            let detail = format!("there is no flow {flow:?}, only {}", flows.join(", "));
-            return Err(Refusal::InvalidArgument { detail });
-        }
-        let uuid = key.map(IdempotencyKey::call_uuid);
-        let started = match &uuid {
-            Some(uuid) => self.started(&running, uuid).await?,
-            None => None,
-        };
-        let (switch, node) = match started {
-            Some(there) => there,
-            None => running.attached_to(originate.switch.as_deref()).await?,
-        };
-        let deadline = originate_deadline(&originate);
-        let request = Request::Originate { switch, originate, uuid: uuid.clone() };
-        match (text(running.peers.request(node, request, deadline).await), uuid) {
-            (Err(Refusal::Repeated { started, .. }), Some(uuid)) => {
-                Ok(Originated { uuid: started.unwrap_or(uuid), repeated: true })
-            }
-            (started, _) => started.map(|uuid| Originated { uuid, repeated: false }),
-        }
-    }
-
-    /// Whether calls can follow a flow. Every node has the same flows.
-    fn has_flow(&self, name: &str) -> bool {
-        name.is_empty() || name == Flow::ACCOUNT || self.inner.flows.contains_key(name)
-    }
-
-    /// The switch that has a call under this uuid, and the node attached to it. Any attached switch
-    /// would do for a new call, but an earlier request under the same key may have chosen another
-    /// one.
-    async fn started(
-        &self,
-        running: &Running,
-        uuid: &str,
-    ) -> Result<Option<(String, NodeId)>, Refusal> {
-        let deadline = Instant::now() + Duration::from_millis(COMMAND_DEADLINE_MS);
-        match self.locate(running, uuid, deadline).await {
-            Ok((_, location)) => Ok(Some((location.switch, location.attached))),
-            Err(Refusal::UnknownChannel { .. }) => Ok(None),
-            Err(refusal) => Err(refusal),
-        }
-    }
-
     /// Runs any API command of a switch; its whole result.
     ///
     /// # Errors
@@ -315,7 +239,7 @@ impl Calls {
     }
 
     /// Looks for a channel until it is found, or certainly is nowhere.
-    async fn locate(
+    pub(super) async fn locate(
         &self,
         running: &Running,
         channel: &str,
@@ -510,9 +434,7 @@ impl Running {
                 switch: name.clone(),
                 detail: detail.to_owned(),
             };
-            let up = members.all.values().filter(|member| member.state != MemberState::Down);
-            let mut facts = up.flat_map(|member| &member.switches).filter(|fact| fact.name == name);
-            if facts.any(|fact| fact.link != SwitchLink::Unreachable) {
+            if is_within_reach(members, &name) {
                 return Some(Search::Unsure(unavailable("a node is about to attach to it")));
             }
             out_of_reach = Some(Search::OutOfReach(unavailable(
@@ -523,7 +445,10 @@ impl Running {
     }
 
     /// A switch and the node attached to it. Waits for one if there is none yet.
-    async fn attached_to(&self, switch: Option<&str>) -> Result<(String, NodeId), Refusal> {
+    pub(super) async fn attached_to(
+        &self,
+        switch: Option<&str>,
+    ) -> Result<(String, NodeId), Refusal> {
         let deadline = Instant::now() + Duration::from_millis(COMMAND_DEADLINE_MS);
         loop {
             let members = self.peers.members().borrow().clone();
@@ -591,6 +516,13 @@ pub(super) fn attached_node(members: &Members, switch: &str) -> Option<NodeId> {
     members.all.values().find(|member| is_attached(member, switch)).map(|member| member.id)
 }
 
+/// Whether a node that is up reaches a switch. If none is attached, one is about to be.
+pub(super) fn is_within_reach(members: &Members, switch: &str) -> bool {
+    let up = members.all.values().filter(|member| member.state != MemberState::Down);
+    let mut facts = up.flat_map(|member| &member.switches);
+    facts.any(|fact| fact.name == switch && fact.link != SwitchLink::Unreachable)
+}
+
 /// Whether a member says that it is attached to a switch.
 pub(super) fn is_attached(member: &Member, switch: &str) -> bool {
     let mut facts = member.switches.iter().filter(|fact| fact.name == switch);
@@ -631,7 +563,7 @@ fn may_run_twice(command: &ChannelCommand) -> bool {
     }
 }
 
-fn text(response: Response) -> Result<String, Refusal> {
+pub(super) fn text(response: Response) -> Result<String, Refusal> {
     match accepted(response)? {
         Response::Text(text) => Ok(text),
         _ => Ok(String::new()),
