@@ -116,10 +116,15 @@ async fn ask_nodes(keeper: &Keeper<'_>, form: Vec<u8>) -> Option<String> {
 }
 
 async fn ask_local(keeper: &Keeper<'_>, form: &[u8]) -> Option<Vec<u8>> {
-    let node = keeper.desired.borrow().as_ref()?.nodes.first()?.clone();
+    let nodes = keeper.desired.borrow().as_ref()?.nodes.clone();
     let login = STANDARD.encode(format!("{}:{}", keeper.machine.name, keeper.machine.password));
-    let request = Request::post("/fetch").header(AUTHORIZATION, format!("Basic {login}"));
-    node_api::send(&keeper.host, &node, request, form.to_vec()).await.ok().map(Into::into)
+    for node in &nodes {
+        let request = Request::post("/fetch").header(AUTHORIZATION, format!("Basic {login}"));
+        if let Ok(answer) = node_api::send(&keeper.host, node, request, form.to_vec()).await {
+            return Some(answer.into());
+        }
+    }
+    None
 }
 
 /// The module expands variables, backslashes and quotes before it parses the XML.

@@ -61,7 +61,7 @@ impl File for Removed {
 pub(crate) struct Desired {
     pub(crate) settings: Settings,
     pub(crate) certificate: Option<Certificate>,
-    /// The local node, which gets directory lookups first.
+    /// The nodes on this machine. They get directory lookups in this order, before any standby.
     pub(crate) nodes: Vec<NodeApi>,
 }
 
