@@ -85,6 +85,9 @@ def pairs():
     found += [f"{prelude} {end}" for prelude in PRELUDES for end in ends]
     # Both pivots are the first step of the same leg.
     found.append("dial:pivot rest:pivot-mobile")
+    # The first switch is in the middle of the call: it has dialed one leg, or both.
+    found.append("even-remote dial:phone attended:redirect early:phone")
+    found.append("odd-remote quick:phone early:group attended:mobile blind:pivot")
     return list(filter(is_possible, found))
 
 

@@ -76,6 +76,11 @@ function Common.variable_of(uuid, name)
   return value:sub(1, 4) ~= "-ERR" and value or ""
 end
 
+-- Sets a variable of any channel. An empty value removes it.
+function Common.set(uuid, name, value)
+  api:execute("uuid_setvar", uuid .. " " .. name .. " " .. value)
+end
+
 -- The leg itself, or the one at the other end of its loopback.
 function Common.beyond_loopback(uuid)
   local twin = Common.variable_of(uuid, "other_loopback_leg_uuid")
@@ -84,8 +89,7 @@ end
 
 -- Has fipple_party.lua correct the displays whenever this leg is bridged.
 function Common.follow_party(uuid)
-  local hook = "execute_on_pre_bridge_fipple_party lua fipple_party.lua bridged"
-  api:execute("uuid_setvar", uuid .. " " .. hook)
+  Common.set(uuid, "execute_on_pre_bridge_fipple_party", "lua fipple_party.lua bridged")
 end
 
 -- Names must not contain characters that are special in the switch's hash, variables or commands.

@@ -59,7 +59,7 @@ local get = Common.variable_of
 
 local function set(legs, name, value)
   for _, leg in ipairs(legs) do
-    api:execute("uuid_setvar", leg .. " " .. name .. " " .. value)
+    Common.set(leg, name, value)
   end
 end
 
@@ -297,7 +297,7 @@ local function control(action, leg)
   if not Common.exists(leg) then
     return "-ERR no such channel"
   end
-  local legs, has_changed = pair_of(leg), Common.script("fipple_party.lua").has_changed
+  local legs, has_changed = pair_of(leg), Common.script("fipple_link.lua").has_changed
   local remote = remote_writer(legs)
   if remote then
     return "+OK " .. remote

@@ -17,11 +17,8 @@ local POLL_MS = 100
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
-local script, exists, now, get = Common.script, Common.exists, Common.now, Common.variable_of
-
-local function set(uuid, name, value)
-  api:execute("uuid_setvar", uuid .. " " .. name .. " " .. value)
-end
+local script, exists, now = Common.script, Common.exists, Common.now
+local get, set = Common.variable_of, Common.set
 
 -- One of the variables between a leg's brackets.
 local function setting(leg, name)

@@ -4,7 +4,7 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 38] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 39] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
@@ -14,6 +14,7 @@ pub(crate) const SCRIPTS: [(&str, Packed); 38] = [
     ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_standby.lua", packed!("fipple_standby.lua")),
     ("fipple_privacy.lua", packed!("fipple_privacy.lua")),
+    ("fipple_link.lua", packed!("fipple_link.lua")),
     ("fipple_party.lua", packed!("fipple_party.lua")),
     ("fipple_tones.lua", packed!("fipple_tones.lua")),
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
