@@ -1,6 +1,7 @@
 //! Turns a PDF into the pages of a fax, and back. FreeSWITCH sends and receives faxes as TIFF
 //! files.
 
+mod omissions;
 mod received;
 mod rendering;
 

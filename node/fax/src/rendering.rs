@@ -14,6 +14,7 @@ use tiff::encoder::{Rational, TiffEncoder};
 use tiff::tags::Tag;
 
 use crate::POINTS_PER_INCH;
+use crate::omissions::{Omissions, is_cut_off, is_dynamic_form};
 
 /// The most pages of a fax. They take about an hour.
 pub const PAGES_MAX: usize = 100;
@@ -33,7 +34,11 @@ const GREYS: std::ops::Range<u32> = 96..208;
 const DITHER: [[u32; 4]; 4] = [[0, 8, 2, 10], [12, 4, 14, 6], [3, 11, 1, 9], [15, 7, 13, 5]];
 
 /// The rows of a page, and their number. A wide page is turned on its side.
-fn draw<'a>(page: &'a Page<'a>, cache: &RenderCache<'a>) -> (Vec<u8>, u32) {
+fn draw<'a>(
+    page: &'a Page<'a>,
+    cache: &RenderCache<'a>,
+    settings: &InterpreterSettings,
+) -> (Vec<u8>, u32) {
     let (width, height) = page.render_dimensions();
     let is_turned = width > height;
     let [across, along] =
@@ -44,7 +49,7 @@ fn draw<'a>(page: &'a Page<'a>, cache: &RenderCache<'a>) -> (Vec<u8>, u32) {
     let (x_scale, y_scale) = if is_turned { (y_scale, x_scale) } else { (x_scale, y_scale) };
     let crisp = RenderSettings { aliasing_threshold: Some(110), ..RenderSettings::default() };
     let paper = PixmapSettings { x_scale, y_scale, bg_color: WHITE };
-    let picture = render(page, cache, &InterpreterSettings::default(), &crisp, &paper);
+    let picture = render(page, cache, settings, &crisp, &paper);
     let size = [picture.width(), picture.height()].map(u32::from);
     let [columns, rows] = if is_turned { [size[1], size[0]] } else { size };
     let margin = WIDTH.saturating_sub(columns) / 2;
@@ -104,12 +109,24 @@ fn write(pages: &[(Vec<u8>, u32)]) -> TiffResult<Vec<u8>> {
 /// Why the file cannot be sent.
 pub fn to_tiff(pdf: Vec<u8>) -> Result<(Vec<u8>, usize), String> {
     let unreadable = "the file is not a PDF, is damaged, or needs a password";
+    let remedy = "Print it to a new PDF, and send that";
+    let is_cut_off = is_cut_off(&pdf);
     let pdf = Pdf::new(pdf).map_err(|_| unreadable)?;
+    if is_cut_off {
+        return Err("the PDF is cut off: save or download it again".to_owned());
+    } else if is_dynamic_form(&pdf) {
+        return Err(format!("the PDF is a form that only Adobe Reader can draw. {remedy}"));
+    }
     let count = pdf.pages().len();
     if !(1..=PAGES_MAX).contains(&count) {
         return Err(format!("the PDF has {count} pages, and a fax may have 1 to {PAGES_MAX}"));
     }
-    let cache = RenderCache::new();
-    let pages: Vec<_> = pdf.pages().iter().map(|page| draw(page, &cache)).collect();
+    let (cache, mut omissions, mut pages) = (RenderCache::new(), Omissions::default(), Vec::new());
+    for (page, number) in pdf.pages().iter().zip(1..) {
+        pages.push(draw(page, &cache, &omissions.settings()));
+        if let Some(what) = omissions.of(&pdf, page) {
+            return Err(format!("page {number} would be incomplete: {what}. {remedy}"));
+        }
+    }
     Ok((write(&pages).map_err(|error| error.to_string())?, count))
 }

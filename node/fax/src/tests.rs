@@ -50,3 +50,59 @@ fn other_files_are_refused() {
     let (tiff, _) = to_tiff(pdf(&[[300.0, 300.0]])).unwrap();
     assert_eq!((to_pdf(b"RIFF"), to_pdf(&tiff[..tiff.len() / 2])), (None, None));
 }
+
+/// A page that writes `text` in `font`, with one annotation. Object 7 is an empty appearance, and 8
+/// one with text.
+fn page_with(font: &str, text: &str, annotation: &str) -> Vec<u8> {
+    let stream = |content: &str| {
+        format!("<</BBox[0 0 99 20]/Length {}>>stream\n{content}\nendstream", content.len())
+    };
+    let objects = [
+        "<</Type/Catalog/Pages 2 0 R>>".to_owned(),
+        "<</Type/Pages/Kids[3 0 R]/Count 1>>".to_owned(),
+        "<</Type/Page/Parent 2 0 R/MediaBox[0 0 99 99]/Contents 4 0 R/Annots[6 0 R]\
+         /Resources<</Font<</F 5 0 R>>>>>>"
+            .to_owned(),
+        stream(&format!("BT /F 9 Tf {text} Tj ET")),
+        format!("<</Type/Font{font}>>"),
+        format!("<</Type/Annot/Rect[0 0 99 20]{annotation}>>"),
+        stream("/Tx BMC EMC"),
+        stream("BT /F 9 Tf (20 mg) Tj ET"),
+    ];
+    let objects = objects.iter().zip(1..).map(|(it, id)| format!("{id} 0 obj\n{it}\nendobj\n"));
+    format!("%PDF-1.4\n{}trailer<</Root 1 0 R>>\n%%EOF", objects.collect::<String>()).into()
+}
+
+const HELVETICA: &str = "/Subtype/Type1/BaseFont/Helvetica";
+
+#[test]
+fn what_a_viewer_would_have_to_draw_is_refused() {
+    for (annotation, why) in [
+        ("/Subtype/Widget/FT/Tx/V(20 mg)", "form field"),
+        ("/Subtype/Widget/FT/Tx/V(20 mg)/AP<</N 7 0 R>>", "form field"),
+        ("/Subtype/Widget/Parent<</FT/Tx/V(20 mg)>>", "form field"),
+        ("/Subtype/Widget/FT/Btn/V/Yes/AS/Off/AP<</N<</Yes 8 0 R>>>>", "form field"),
+        ("/Subtype/FreeText/Contents(urgent)", "comment"),
+        ("/Subtype/Widget/FT/Tx/V(20 mg)/AP<</N 8 0 R>>", ""),
+        ("/Subtype/Widget/FT/Tx/V(20 mg)/F 2", ""),
+        ("/Subtype/Widget/FT/Tx/V()", ""),
+        ("/Subtype/Widget/FT/Btn/V/Off/AS/Off/AP<</N<</Yes 8 0 R>>>>", ""),
+        ("/Subtype/Widget/Parent<</FT/Btn/V/Other>>/AS/Off/AP<</N<</This 8 0 R>>>>", ""),
+        ("/Subtype/Link", ""),
+    ] {
+        let said = to_tiff(page_with(HELVETICA, "(Dose)", annotation)).err().unwrap_or_default();
+        assert!(said.contains(why) && said.is_empty() == why.is_empty(), "{annotation}: {said}");
+    }
+}
+
+#[test]
+fn a_missing_font_or_end_is_refused() {
+    let japanese = "/Subtype/Type0/BaseFont/MS-Mincho/Encoding/UniJIS-UCS2-H/DescendantFonts[\
+                    <</Subtype/CIDFontType2/BaseFont/MS-Mincho/FontDescriptor<</Flags 4>>>>]";
+    let said = to_tiff(page_with(japanese, "<65E5672C>", "")).unwrap_err();
+    assert!(said.starts_with("page 1 would be incomplete: some text needs a font"), "{said}");
+    let whole = page_with(HELVETICA, "(Dose)", "");
+    let cut = [&whole[..], b"\n9 0 obj\n<</Length 99>>stream"].concat();
+    assert!(to_tiff(cut).unwrap_err().contains("cut off"));
+    assert!(to_tiff([&whole[..], &[0; 2_000]].concat()).is_ok(), "scanners pad their files");
+}
