@@ -7,6 +7,7 @@
 //! publishes signed `facts` about itself, probes detect failures, and `membership` combines both
 //! into the list of [`Members`] that the rest of the node uses.
 
+mod advertised;
 mod allowance;
 mod authority;
 mod clocks;
@@ -223,7 +224,7 @@ impl Cluster {
         }
         check_text("api", config.api_address.as_deref().unwrap_or_default())?;
         let advertised = match &config.advertise {
-            Some(advertise) => Some(resolve(&host, advertise).await?),
+            Some(name) => advertised::resolve(&*host.network, name).await,
             None => None,
         };
         let identity = Arc::new(identity);
@@ -293,6 +294,13 @@ impl Cluster {
         tasks.spawn(boxed(
             watchdog.clone().vital("registry", upkeep::run(peers.clone(), statements)),
         ));
+        if let Some(name) = config.advertise.filter(|_| advertised.is_none()) {
+            tasks.spawn(boxed(advertised::wait_for(
+                name,
+                host.network.clone(),
+                publication.clone(),
+            )));
+        }
         let mut seeds = config.seeds;
         seeds.extend(seeds::recall(&host)?);
         for seed in seeds {
@@ -604,14 +612,4 @@ fn own_facts(
         more_switches: Some(0),
         storage: Some(Storage::Healthy as u8),
     }
-}
-
-async fn resolve(host: &Host, advertise: &str) -> Result<SocketAddr, Error> {
-    let wrong = |detail: String| Error::Configuration { origin: "advertise".into(), detail };
-    let addresses = host.network.resolve(advertise).await;
-    // After a power cut the name server may come up later than this node, so the error is one that
-    // the service manager retries.
-    let addresses =
-        addresses.map_err(Error::io(format!("resolve the advertised address {advertise}")))?;
-    addresses.into_iter().next().ok_or_else(|| wrong(format!("{advertise} resolves to no address")))
 }

@@ -60,6 +60,8 @@ pub(super) struct Publication {
     pub(super) leaving: bool,
     pub(super) load: Load,
     pub(super) storage: Storage,
+    /// The advertised address, if its name was resolved only after the start.
+    pub(super) advertised: Option<SocketAddr>,
 }
 
 /// The members' task.
@@ -410,6 +412,11 @@ impl Membership {
         self.own.leaving = publication.leaving;
         self.own.load = publication.load;
         self.own.storage = Some(publication.storage as u8);
+        if let Some(address) = publication.advertised {
+            (self.own.address, self.own.site_address) = (address.to_string(), None);
+            self.learns_address = false;
+            self.peers.set_own_address(address);
+        }
         self.tell_what_changed();
     }
 

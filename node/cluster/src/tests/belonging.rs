@@ -473,14 +473,17 @@ async fn a_node_goes_on_while_its_disk_takes_a_new_member() {
 }
 
 #[tokio::test]
-async fn an_address_that_cannot_be_resolved_yet_is_no_wrong_setting() {
+async fn a_node_runs_before_its_name_resolves_and_advertises_it_then() {
     let directory = TestDirectory::new("power-cut");
     let mut host = directory.host();
     let identity = found(&host, "lab", "first").unwrap();
     host.network = Arc::new(Cable { network: host.network, pulled: Arc::default() });
     let advertise = Some(format!("{UNKNOWN_NAME}:7400"));
     let config = ClusterConfig { advertise, ..config("power-cut", &[]) };
-    // The service manager retries after this error, but not after a wrong setting.
-    let started = Cluster::start(host, config, identity, Arc::new(Answers::default())).await;
-    assert!(matches!(started.err(), Some(Error::Io { .. })));
+    let network = host.network.clone();
+    let node = Cluster::start(host, config, identity, Arc::new(Answers::default())).await.unwrap();
+    let known = "192.0.2.7:7400";
+    crate::advertised::wait_for(known.into(), network, node.inner.publication.clone()).await;
+    until(|| format!("{:?}", node.members().borrow().all[&node.local()].address).contains(known))
+        .await;
 }
