@@ -2,7 +2,7 @@
 #   docker build --file deploy/docker/Dockerfile --target pbx --tag fipple-pbx .
 #   docker build --file deploy/docker/Dockerfile --tag fipple .
 FROM rust:1-alpine AS build
-RUN apk add --no-cache musl-dev
+RUN apk add --no-cache ca-certificates musl-dev
 WORKDIR /fipple
 COPY . .
 # A static program without `fipple demo`.
@@ -33,6 +33,8 @@ ENTRYPOINT ["/sbin/tini", "--", "/usr/bin/fipple", "up", "--foreground"]
 # The default image: only a node, without a shell or libraries.
 FROM scratch
 COPY --from=build /fipple/target/release/fipple /usr/bin/fipple
+# For ACME, S3, email, webhooks and every other server with TLS.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 # A new volume gets the owner of the directory that it is mounted on. Containers can share a join
 # token in /join.
 COPY --from=build --chown=7400:7400 /empty /var/lib/fipple
@@ -40,7 +42,7 @@ COPY --from=build --chown=7400:7400 /empty /join
 USER 7400:7400
 VOLUME /var/lib/fipple
 ENV FIPPLE_API=0.0.0.0:8000 FIPPLE_LOG_FORMAT=json
-EXPOSE 7400/udp 8000/tcp
+EXPOSE 443/tcp 7400/udp 8000/tcp
 HEALTHCHECK --interval=10s --timeout=5s --start-period=10s CMD ["/usr/bin/fipple", "status"]
 # The node needs up to 20 s to hand its calls and switches to other nodes: run the container with
 # --stop-timeout 30.

@@ -5,7 +5,8 @@
 # To run a FreeSWITCH too, set FREESWITCH_IMAGE and FIPPLE_SWITCH_PASSWORD in your shell, and add
 # `--profile switch`. To attach one that runs elsewhere, set FIPPLE_SWITCH=fs1=HOST:PORT instead of
 # the image. The nodes serve the console and REST on ports 8001, 8002 and 8003 of this machine. Each
-# node's admin key is in the file admin.key in its volume.
+# node's admin key is in the file admin.key in its volume. For HTTPS with ACME, set
+# FIPPLE_PUBLISH_HTTPS=443, which opens alpha's port to the network.
 name: fipple
 
 x-image: &image
@@ -50,8 +51,10 @@ services:
     environment:
       <<: *environment
       FIPPLE_ADVERTISE: alpha:7400
+      FIPPLE_STREAMS: 172.30.74.101:7402
+    networks: { default: { ipv4_address: 172.30.74.101 } }
     volumes: [alpha:/var/lib/fipple]
-    ports: ["127.0.0.1:8001:8000"]
+    ports: ["127.0.0.1:8001:8000", "${FIPPLE_PUBLISH_HTTPS:-127.0.0.1:8443}:443"]
     depends_on:
       invite: { condition: service_completed_successfully }
 
@@ -63,6 +66,8 @@ services:
       FIPPLE_ADVERTISE: beta:7400
       FIPPLE_SEEDS: alpha:7400
       FIPPLE_TOKEN_FILE: /join/token
+      FIPPLE_STREAMS: 172.30.74.102:7402
+    networks: { default: { ipv4_address: 172.30.74.102 } }
     volumes: [beta:/var/lib/fipple, "join:/join:ro"]
     ports: ["127.0.0.1:8002:8000"]
     depends_on:
@@ -74,6 +79,8 @@ services:
       <<: *joins
       FIPPLE_NAME: gamma
       FIPPLE_ADVERTISE: gamma:7400
+      FIPPLE_STREAMS: 172.30.74.103:7402
+    networks: { default: { ipv4_address: 172.30.74.103 } }
     volumes: [gamma:/var/lib/fipple, "join:/join:ro"]
     ports: ["127.0.0.1:8003:8000"]
     depends_on:
