@@ -1,11 +1,13 @@
 //! `fipple flow check`: the faults in a callflow, before a caller finds them.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use fipple_callflow::engine::{Account, Compiler, Fields, Problem, Program, check, references};
-use fipple_model::{Callflow, Step};
+use fipple_callflow::engine::{
+    Account, Compiler, Fields, Problem, Program, check, check_with_kinds, references,
+};
+use fipple_model::{Callflow, Document, Step};
 use fipple_rest::read_data;
 use serde_json::{Value, json};
 
@@ -55,7 +57,7 @@ pub(super) async fn run(data_dir: &Path, command: Flow, json: bool) -> Result<()
             let documents = Documents::of(Client::open(data_dir)?, account).await?;
             let program = documents.compile(&callflow).await?;
             let existing = documents.existing(&program).await?;
-            check(&program, &existing)
+            check_with_kinds(&program, &existing)
         }
     };
     if json {
@@ -150,12 +152,12 @@ impl Documents {
         }
     }
 
-    /// Those of the documents that a callflow names which exist.
-    async fn existing(&self, program: &Program) -> Result<BTreeSet<String>, Error> {
-        let mut existing = BTreeSet::new();
+    /// Those of the documents that a callflow names which exist, with their kinds.
+    async fn existing(&self, program: &Program) -> Result<BTreeMap<String, String>, Error> {
+        let mut existing = BTreeMap::new();
         for id in references(program) {
-            if self.get(&id).await?.is_some() {
-                existing.insert(id);
+            if let Some(fields) = self.get(&id).await? {
+                existing.insert(id, Document(&fields).kind().to_owned());
             }
         }
         Ok(existing)

@@ -1,7 +1,8 @@
 //! Finds the faults in a callflow that people can fix.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::Node;
 use super::program::{PROGRAM_MAX_NODES, Program};
 use super::values::wrong_values;
 use crate::modules::{MODULES, Nature, module};
@@ -32,6 +33,11 @@ pub fn references(program: &Program) -> BTreeSet<String> {
 /// Finds unknown modules, wrong settings, dead ends, loops and missing documents. `existing` has
 /// those of the [`references`] that exist.
 pub fn check(program: &Program, existing: &BTreeSet<String>) -> Vec<Problem> {
+    check_with_kinds(program, &existing.iter().map(|id| (id.clone(), String::new())).collect())
+}
+
+/// Also finds documents of the wrong kind. `existing` has the `pvt_type` of each, if that is known.
+pub fn check_with_kinds(program: &Program, existing: &BTreeMap<String, String>) -> Vec<Problem> {
     let mut problems = Vec::new();
     if program.nodes.len() >= PROGRAM_MAX_NODES {
         let text = format!(
@@ -65,7 +71,7 @@ pub fn check(program: &Program, existing: &BTreeSet<String>) -> Vec<Problem> {
     problems
 }
 
-fn problems_at(program: &Program, index: u32, existing: &BTreeSet<String>) -> Vec<String> {
+fn problems_at(program: &Program, index: u32, existing: &BTreeMap<String, String>) -> Vec<String> {
     let node = &program.nodes[index as usize];
     let name = &node.module;
     let Some(module) = module(name) else {
@@ -85,10 +91,15 @@ fn problems_at(program: &Program, index: u32, existing: &BTreeSet<String>) -> Ve
     let refers = module.refers(node);
     let missing = refers.compiled.into_iter().chain(refers.live);
     texts.extend(
-        missing.filter(|id| !existing.contains(id)).map(|id| {
+        missing.filter(|id| !existing.contains_key(id)).map(|id| {
             format!("the account has no document `{id}`: create it, or name another one")
         }),
     );
+    for (id, wanted) in kinds_wanted(node) {
+        if let Some(kind) = existing.get(id).filter(|kind| !kind.is_empty() && *kind != wanted) {
+            texts.push(format!("`{id}` is a {kind} document, and this step needs a {wanted}"));
+        }
+    }
     match module.nature(node) {
         Nature::Ends if !node.children.is_empty() => {
             texts.push(format!("nothing can follow `{name}`: remove the steps below it"));
@@ -116,6 +127,22 @@ fn problems_at(program: &Program, index: u32, existing: &BTreeSet<String>) -> Ve
         );
     }
     texts
+}
+
+/// The documents that a step names, each with the `pvt_type` that it needs. All IDs look alike.
+fn kinds_wanted(node: &Node) -> Vec<(&str, &str)> {
+    let kind = match node.module.as_str() {
+        same @ ("callflow" | "conference" | "device" | "directory" | "menu" | "user") => same,
+        "acdc_member" | "acdc_queue" => "queue",
+        "play" => "media",
+        "voicemail" => "vmbox",
+        "page_group" | "ring_group" => {
+            let endpoints = node.settings().endpoints();
+            return endpoints.map(|one| (one.id(), one.kind_in_step().word())).collect();
+        }
+        _ => return Vec::new(),
+    };
+    vec![(node.id(), kind)]
 }
 
 /// Whether a call can come back to this step without running an application.

@@ -23,7 +23,7 @@ use crate::dialplan::emergency_step;
 use crate::modules::{Module, module};
 use crate::policy::Verdict;
 
-pub use check::{Problem, check, references};
+pub use check::{Problem, check, check_with_kinds, references};
 pub use compile::Compiler;
 pub(crate) use cursor::FORWARDINGS_MAX;
 use cursor::HOPS_OF_FORWARDING;
