@@ -6,7 +6,7 @@ use fipple_callflow::system_timezone;
 use fipple_model::{Callflow, Summary};
 use fipple_rest::account::{CallRoute, RouteRefusal};
 use fipple_rest::read;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::account_switches;
 use super::client::{Client, segment};
@@ -233,7 +233,7 @@ pub(super) async fn phone(
     let ring = json!({ "module": "device", "data": { "id": id }, "children": {} });
     let numbers: Vec<_> = std::iter::once(&extension).chain(&number).collect();
     let callflow = json!({ "name": extension, "numbers": numbers, "flow": ring });
-    if let Err(error) = client.put(&format!("{path}/callflows"), callflow).await {
+    if let Err(error) = add_callflow(client, &path, &extension, callflow).await {
         // Without its extension, the phone would only be in the way of the next attempt.
         let device = format!("{path}/devices/{}", segment(id));
         client.send_for_data(hyper::Method::DELETE, &device).await?;
@@ -262,6 +262,38 @@ pub(super) async fn phone(
          outbound proxy\n{backup}",
         account.realm.unwrap_or_default()
     ))
+}
+
+/// Creates a phone's callflow. One that a deleted phone has left behind passes to its successor,
+/// with its other numbers.
+async fn add_callflow(
+    client: &Client,
+    path: &str,
+    extension: &str,
+    mut callflow: Value,
+) -> Result<(), Error> {
+    let Err(error) = client.put(&format!("{path}/callflows"), callflow.clone()).await else {
+        return Ok(());
+    };
+    let all = client.get(&format!("{path}/callflows?paginate=false&full_docs=true")).await?;
+    let has_it = |one: &Summary<'_>| Callflow(one.0).numbers().any(|number| number == extension);
+    let Some(holder) = Summary::all(&all).find(has_it) else { return Err(error) };
+    let (old, place) = (Callflow(holder.0), format!("{path}/callflows/{}", segment(holder.id())));
+    let step = old.first_step().filter(|step| step.module() == "device" && step.is_last());
+    let device = step.map(|step| format!("{path}/devices/{}", segment(step.data().id())));
+    if let Some(device) = device
+        && let Err(Error::Answer { status: 404, .. }) = client.get(&device).await
+    {
+        let new = Callflow::of(&callflow).numbers();
+        let numbers: std::collections::BTreeSet<_> = old.numbers().chain(new).collect();
+        callflow["numbers"] = json!(numbers);
+        return client.patch(&place, callflow).await.map(drop);
+    }
+    let Error::Answer { status, code, message } = error else { return Err(error) };
+    let (name, id) = (holder.name(), holder.id());
+    let message =
+        format!("{message}. The callflow {name} ({id}) has {extension}: edit or delete it");
+    Err(Error::Answer { status, code, message })
 }
 
 /// A sub-account on its parent's trunk only gets calls to the numbers that are assigned to it.
