@@ -10,4 +10,8 @@
   <param name="local-network-acl" value="rfc1918.auto"/>
   <!-- Other switches register here. Their lookup at a node that hangs must hold up no call. -->
   <param name="inbound-reg-in-new-thread" value="true"/>
+  <!-- The CDR gets the whole P-Asserted-Identity, with the STIR/SHAKEN result in it. -->
+  <param name="p-asserted-id-parse" value="verbatim"/>
+  <!-- TLS with certificate checks. With the star, the file may be missing. -->
+  <X-PRE-PROCESS cmd="include" data="$${conf_dir}/sip_profiles/fipple/trunk_tls*.xml"/>
 </include>

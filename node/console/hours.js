@@ -131,25 +131,139 @@ export function aboutTimes({ kind, members, region, closures = [] }) {
   return parts.filter(Boolean).join(", ") || t`never`;
 }
 
+/** @typedef {{ name: string, zone?: string, isRange?: boolean, value: string }} Property */
+
+/** The properties of each event, without those of its alarms. @param {string} text */
+function eventsIn(text) {
+  const whole = text.replace(/\r?\n[ \t]/g, "").replace(/^BEGIN:VALARM.*?^END:VALARM/gims, "");
+  const lines = /^([\w-]+)((?:;(?:[^:"\n]|"[^"\n]*")*)?):(.*)/gm;
+  return [...whole.matchAll(/^BEGIN:VEVENT(.*?)^END:VEVENT/gims)].map(([, event]) =>
+    [...event.matchAll(lines)].map(([, name, parameters, value]) => ({
+      name: name.toUpperCase(),
+      zone: /TZID="?([^;"]*)/i.exec(parameters)?.[1],
+      isRange: /RANGE=/i.test(parameters),
+      value: value.trim(),
+    })),
+  );
+}
+
 /**
- * The events of an iCalendar file, as days on which the office is closed.
- * @param {string} text @returns {Closure[]}
+ * What clocks in a zone show at a moment, as if that were UTC.
+ * @param {number} ms @param {string} [timeZone]
  */
-export function readCalendar(text) {
-  const events = text.replace(/\r?\n[ \t]/g, "").split("BEGIN:VEVENT");
-  return events.slice(1).flatMap((event) => {
-    const field = (/** @type {string} */ name) =>
-      new RegExp(`^${name}(?:;[^:\\n]*)?:(.*)`, "m").exec(event)?.[1].trim() ?? "";
-    const day = (/** @type {string} */ stamp, shift = 0) => {
-      const [, year, month, date] = /^(\d{4})(\d\d)(\d\d)/.exec(stamp) ?? [];
-      return year && new Date(Date.UTC(+year, +month - 1, +date + shift)).toJSON().slice(0, 10);
+const wallClock = (ms, timeZone) =>
+  Date.parse(`${new Date(ms).toLocaleString("sv", { timeZone }).replace(" ", "T")}Z`);
+
+/**
+ * A date or time of a calendar on the office's clock, as if that were UTC.
+ * @param {Omit<Property, "name">} stamp @param {string | undefined} timezone
+ * @param {(zone: string) => void} unknownZone
+ */
+function localTime({ zone, value }, timezone, unknownZone) {
+  const [, ...parts] = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)\d*(Z?))?$/.exec(value) ?? [];
+  const [year, month, day, hour, minute, utc] = parts;
+  const written = Date.UTC(+year, +month - 1, +day, +(hour ?? 0), +(minute ?? 0));
+  if (!hour || !(utc || zone)) return written;
+  try {
+    const offset = (/** @type {number} */ ms) => (utc ? 0 : wallClock(ms, zone) - ms);
+    return wallClock(written - offset(written - offset(written)), timezone);
+  } catch {
+    unknownZone(zone);
+    return written;
+  }
+}
+
+/** @param {string} duration Such as P1DT2H. */
+function durationMs(duration) {
+  const units = /** @type {Record<string, number>} */ ({ W: 7 * DAY_S, D: DAY_S, H: 3600, M: 60 });
+  const parts = [...duration.matchAll(/(\d+)([WDHM])/g)];
+  return parts.reduce((sum, [, count, unit]) => sum + +count * units[unit] * 1000, 0);
+}
+
+const dayOf = (/** @type {number} */ ms) => new Date(ms).toJSON().slice(0, 10);
+const clockOf = (/** @type {number} */ ms) =>
+  ms % (DAY_S * 1000) ? new Date(ms).toJSON().slice(11, 16) : undefined;
+
+/** @param {string} name @param {number} start @param {number} end @returns {Closure} */
+function closureOf(name, start, end) {
+  const [from, until] = [dayOf(start), dayOf(end - 1)];
+  const days = { from, until: until > from ? until : undefined };
+  return { name, ...days, start: clockOf(start), end: clockOf(end), yearly: false };
+}
+
+/**
+ * The events of an iCalendar file as closures. `tell` hears what is left out or in doubt.
+ * @param {string} text @param {string} [timezone] The office's.
+ * @param {(remark: string) => void} [tell] @returns {Closure[]}
+ */
+export function readCalendar(text, timezone, tell = () => {}) {
+  const events = eventsIn(text);
+  const all = (/** @type {Property[]} */ event, /** @type {string} */ name) =>
+    event.filter((one) => one.name === name);
+  const field = (/** @type {Property[]} */ event, /** @type {string} */ name) =>
+    all(event, name)[0]?.value ?? "";
+  const changes = events.filter((event) => field(event, "RECURRENCE-ID"));
+  if (events.length < (text.match(/^BEGIN:VEVENT/gim)?.length ?? 0)) {
+    tell(t`The file is cut off: its last event is left out.`);
+  }
+  return events.flatMap((event) => {
+    const name = field(event, "SUMMARY")
+      .replace(/\\n/gi, " ")
+      .replace(/\\(.)/g, "$1")
+      .slice(0, 128);
+    const leaveOut = (/** @type {string} */ why) => {
+      tell(t`${name} is left out: ${why}`);
+      return /** @type {Closure[]} */ ([]);
     };
-    // An event of whole days ends on the day after its last one.
-    const [end, from] = [field("DTEND"), day(field("DTSTART"))];
-    const until = day(end, /^\d{8}(T000000Z?)?$/.test(end) ? -1 : 0);
-    const name = field("SUMMARY").replace(/\\(.)/g, "$1").slice(0, 128);
-    // A rule such as "the first Monday" does not fall on the same date each year.
-    const yearly = /FREQ=YEARLY/.test(field("RRULE")) && !/BYDAY/.test(field("RRULE"));
-    return from ? [{ name, from, until: until > from ? until : undefined, yearly }] : [];
+    const local = (/** @type {Omit<Property, "name">} */ stamp) =>
+      localTime(stamp, timezone, (zone) => tell(t`Times in ${zone} count as the office's time.`));
+    const times = (/** @type {Property[]} */ properties) =>
+      properties.flatMap(({ zone, value }) =>
+        value.split(",").map((value) => local({ zone, value })),
+      );
+    if (/^CANCELL?ED/i.test(field(event, "STATUS"))) return leaveOut(t`it is canceled.`);
+    const [[start], [given]] = [times(all(event, "DTSTART")), times(all(event, "DTEND"))];
+    const isWholeDay = field(event, "DTSTART").length === 8;
+    const written = given === undefined ? durationMs(field(event, "DURATION")) : given - start;
+    const length = written || (isWholeDay ? DAY_S * 1000 : 0);
+    // A repeat that was moved or canceled is an event of its own.
+    const moved = field(event, "RECURRENCE-ID")
+      ? []
+      : changes
+          .filter((other) => field(other, "UID") === field(event, "UID"))
+          .flatMap((other) => all(other, "RECURRENCE-ID"));
+    const [more, canceled] = [
+      times(all(event, "RDATE")),
+      times([...all(event, "EXDATE"), ...moved]),
+    ];
+    if ([start, written, ...more, ...canceled].some((ms) => !Number.isFinite(ms))) {
+      return leaveOut(t`its dates cannot be read.`);
+    }
+    if (length <= 0) return leaveOut(t`it has no end.`);
+    const [rule, ...others] = [...all(event, "RRULE"), ...all(event, "EXRULE")];
+    const isShifted = dayOf(start).replaceAll("-", "") !== field(event, "DTSTART").slice(0, 8);
+    const isOdd =
+      others.length > 0 ||
+      moved.some((one) => one.isRange) ||
+      /HOUR|MINUTE|SECOND/.test(rule?.value);
+    if (rule && (isOdd || isShifted)) return leaveOut(t`it repeats in a way that closures cannot.`);
+    const closure = closureOf(name, start, start + length);
+    const except = canceled.map(dayOf);
+    const single = [...(rule ? [] : [start]), ...more].filter((ms) => !except.includes(dayOf(ms)));
+    const singles = [...new Set(single)].map((ms) => closureOf(name, ms, ms + length));
+    if (!rule) return singles;
+    const lastDay = (/** @type {string} */ _, /** @type {string} */ value) => {
+      const sinceMidnight = value.length > 8 ? start % (DAY_S * 1000) : 0;
+      // Exchange ends a series of whole days with its last midnight, in UTC.
+      const isMidnight = isWholeDay && value.endsWith("00Z");
+      const ms = isMidnight
+        ? local({ value: value.slice(0, -1) }) + (DAY_S / 2) * 1000
+        : local({ value }) - sinceMidnight;
+      return `UNTIL=${dayOf(ms).replaceAll("-", "")}`;
+    };
+    const repeats = /^FREQ=YEARLY(;INTERVAL=1)?$/.test(rule.value)
+      ? { yearly: true }
+      : { rrule: rule.value.replace(/UNTIL=(\d{8}(?:T\d{6}Z?)?)/, lastDay) };
+    return [{ ...closure, ...repeats, except: except.length ? except : undefined }, ...singles];
   });
 }

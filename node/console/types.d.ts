@@ -131,6 +131,8 @@ interface Leg {
   answered_at_ms: number | null;
   ended_at_ms: number | null;
   has_talked: boolean;
+  verstat: string | null;
+  attestation: string | null;
   sound: string | null;
   application: string | null;
 }
@@ -298,7 +300,11 @@ interface Closure {
   name: string;
   from: string;
   until?: string;
+  start?: string;
+  end?: string;
   yearly?: boolean;
+  rrule?: string;
+  except?: string[];
 }
 
 interface Step {

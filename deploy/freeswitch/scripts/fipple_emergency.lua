@@ -10,7 +10,7 @@
 -- Nodes keep two kinds of files here, with lines of "<key> <value>". Either may be missing:
 --
 --   routes.<account>   gateway, fallbacks, callback
---   trunk.<gateway>    owner, prefix, suffix, variables, caller_format, fixed_caller
+--   trunk.<gateway>    owner, prefix, suffix, variables, caller_format, fixed_caller, identity
 --
 -- No timer here ends an attempt: FreeSWITCH hides a 100 Trying from scripts, so it would cut off a
 -- slow PSAP. The profile's timer-T1X64 gives up on a silent address after 5 seconds.
@@ -109,13 +109,22 @@ local function look_up(route, wait_ms)
   return result ~= "" and resolver.words(result:sub(2)) or nil, result:sub(1, 1) == "+"
 end
 
+-- With TLS the URI keeps the server's name, because the certificate is checked against that.
+local function uri_of(gateway, address)
+  local ip, port = address:match("^(.*):(%d+)$")
+  if gateway.transport == "tls" then
+    address = gateway.server:gsub(":%d+$", "") .. ":" .. port .. ";maddr=" .. ip
+  end
+  return "sip:" .. address .. ";transport=" .. gateway.transport
+end
+
 local function via_proxy(gateway, address)
-  return "sip_route_uri=sip:" .. address .. ";transport=" .. gateway.transport
+  return "sip_route_uri=" .. uri_of(gateway, address)
 end
 
 -- Unlike a proxy, a Route header leaves the rest of the dialog to the carrier.
 local function via_route(gateway, address)
-  return "sip_invite_route_uri=<sip:" .. address .. ";transport=" .. gateway.transport .. ";lr>"
+  return "sip_invite_route_uri=<" .. uri_of(gateway, address) .. ";lr>"
 end
 
 -- After one lookup has timed out, no gateway with a known address waits for its own.
@@ -167,7 +176,11 @@ local function attempt(route, gateway, via)
   variables[#variables + 1] = trunk.variables
   variables[#variables + 1] = via
   local number = (trunk.prefix or "") .. variable("fipple_emergency_number") .. (trunk.suffix or "")
-  session:setVariable("effective_caller_id_number", caller_id(route, trunk))
+  local caller = caller_id(route, trunk)
+  if trunk.identity and caller:find("^%+?%d+$") then
+    variables[#variables + 1] = trunk.identity:gsub("%%s", caller)
+  end
+  session:setVariable("effective_caller_id_number", caller)
   session:setVariable("fipple_emergency_route", route.name)
   session:setVariable("sip_invite_failure_status", "")
   route.attempts = route.attempts + 1

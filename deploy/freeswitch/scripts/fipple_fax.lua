@@ -2,8 +2,9 @@
 -- meanwhile.
 --
 --   API: lua fipple_fax.lua send <attempt> <account> <places or -> t38|plain <path> <from> <leg>...
---          Begins an attempt, unless it has begun. The path of the TIFF file, the sender's number
---          and the dial strings are in hex. The legs are tried in turn.
+--          Begins an attempt, unless it has begun. The path of the TIFF file, the sender and the
+--          dial strings are in hex. The sender is a number, a name and a time zone, with NULs
+--          between them. The legs are tried in turn.
 --   API: lua fipple_fax.lua state <attempt>
 --          Answers +OK with `unknown`, `running`, `sent <pages>` or `failed <pages> <cause>`.
 --   API: lua fipple_fax.lua version
@@ -35,12 +36,15 @@ local function state_of(attempt)
 end
 
 local function transmit(leg, manner, path, from)
+  local number, name, zone = from:match("^([^%z]*)%z?([^%z]*)%z?(.*)")
   local settings = {
     fax_enable_t38 = tostring(manner == "t38"), fax_disable_v17 = tostring(manner ~= "t38"),
-    fax_use_ecm = "true", fax_ident = from, fax_header = from,
+    fax_use_ecm = "true", fax_ident = number, fax_timezone = zone,
+    -- mod_spandsp decodes it like a URL, and prints no header without it.
+    fax_header = ((name ~= "" and name or number):gsub("[%%$]", { ["%"] = "%25", ["$"] = "%24" })),
   }
-  for name, value in pairs(settings) do
-    leg:setVariable(name, value)
+  for variable, value in pairs(settings) do
+    leg:setVariable(variable, value)
   end
   leg:execute("txfax", path)
   local pages = tonumber(leg:getVariable("fax_document_transferred_pages")) or 0

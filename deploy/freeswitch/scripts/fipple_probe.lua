@@ -5,6 +5,9 @@
 --          Begins an attempt, unless it has begun. The dial strings are in hex, and are tried in
 --          turn. Answers `+OK running`, or +OK, the attempt's age in milliseconds, and its result
 --          as JSON: see `Measured` in node/src/services/probes/result.rs.
+--   API: lua fipple_probe.lua ring <attempt> <account> <places or -> <leg>...
+--          The same for the test of a trunk. It plays a tone instead of measuring, and its result
+--          has the SIP response.
 --   API: lua fipple_probe.lua version
 
 local VERSION = "fipple_probe 1"
@@ -14,6 +17,9 @@ local RINGS_SECONDS = 30
 
 -- How long the far end has after its answer to begin the echo, in milliseconds.
 local SETTLES_MS = 1000
+
+-- How long a leg that has ended may take to run its hangup hook.
+local HOOK_MS = 500
 
 -- How long the switch remembers an attempt. A node takes over within seconds.
 local KEPT_SECONDS = 600
@@ -84,9 +90,38 @@ local function call(attempt, account, places, ...)
   return result
 end
 
+local function ring(attempt, account, places, ...)
+  local key = attempt .. ".response"
+  local variables = ("originate_timeout=%d,api_hangup_hook=lua fipple_probe.lua ended %s")
+    :format(RINGS_SECONDS, attempt)
+  local leg, cause, has_dialled =
+    script("fipple_dial.lua").outside(variables, account, places, { ... })
+  local result = { cause = cause }
+  if leg then
+    result.response, result.codec = "200 OK", leg:getVariable("read_codec")
+    result.srtp = leg:getVariable("rtp_has_crypto")
+    leg:execute("playback", "tone_stream://%(400,200,660);loops=3")
+    leg:hangup("NORMAL_CLEARING")
+  end
+  freeswitch.msleep(HOOK_MS)
+  result.response = result.response or has_dialled and hash("select", key):match("^%d.*") or nil
+  hash("delete", key)
+  return result
+end
+
+local function note_response(attempt)
+  local status = env:getHeader("variable_sip_invite_failure_status")
+  if status then
+    local phrase = env:getHeader("variable_sip_invite_failure_phrase") or ""
+    hash("insert", attempt .. ".response", status .. " " .. phrase:sub(1, 100))
+  end
+end
+
+local KINDS = { call = call, ring = ring }
+
 local function run(attempt)
   local began_ms = now_ms()
-  local has_run, result = pcall(call, unpack(argv, 2))
+  local has_run, result = pcall(KINDS[argv[3]], attempt, unpack(argv, 4))
   result = has_run and result or { obstacle = tostring(result) }
   hash("insert", attempt, ("%.0f %s"):format(began_ms, to_json(result)))
   hash("delete", attempt .. ".rang")
@@ -96,7 +131,8 @@ local function state_of(attempt)
   if hash("insert_ifempty", attempt, "running"):sub(1, 3) == "+OK" then
     local forget = "+%d fipple-probes hash delete/fipple_probes/%s"
     api:execute("sched_api", forget:format(KEPT_SECONDS, attempt))
-    api:execute("luarun", "fipple_probe.lua run " .. table.concat(argv, " ", 2))
+    local words = { "fipple_probe.lua run", attempt, argv[1], table.concat(argv, " ", 3) }
+    api:execute("luarun", table.concat(words, " "))
   end
   local began_ms, result = hash("select", attempt):match("^(%d+) (.*)$")
   return result and ("%d %s"):format(math.max(0, now_ms() - began_ms), result) or "running"
@@ -109,8 +145,10 @@ elseif command == "run" and attempt then
   run(attempt)
 elseif command == "rang" and attempt then
   hash("insert_ifempty", attempt .. ".rang", ("%.0f"):format(now_ms()))
-elseif command == "call" and attempt and argv[5] then
+elseif command == "ended" and attempt then
+  note_response(attempt)
+elseif KINDS[command] and attempt and argv[5] then
   stream:write("+OK " .. state_of(attempt) .. "\n")
 else
-  stream:write("-USAGE: fipple_probe.lua call <attempt> <account> <places> <leg>...\n")
+  stream:write("-USAGE: fipple_probe.lua call|ring <attempt> <account> <places> <leg>...\n")
 end

@@ -10,6 +10,8 @@
 --   API: lua fipple_resolver.lua list
 --          Answers +OK, then "<gateway> <server> <address>..." for each gateway that has been up
 --          with its present server.
+--   API: lua fipple_resolver.lua dig <transport> <server>
+--          Answers +OK, then each address of `host` or `host:port`. Blocks while DNS is silent.
 --   API: lua fipple_resolver.lua flaws <gateway>
 --          Answers +OK, then "slow" if a handwritten gateway's profile delays failover, and "dns"
 --          if the gateway cannot do without DNS.
@@ -70,14 +72,18 @@ local function is_handwritten(name)
   return not api:execute("sofia_gateway_data", name .. " ivar fipple_settings"):find("^%x+%s*$")
 end
 
--- Only the operator's own gateways can have one, and their status does not show it.
+-- A gateway's status does not show it.
 local function outbound_proxy(name)
   if not is_handwritten(name) then
-    return nil
+    return api:execute("sofia_gateway_data", name .. " ivar fipple_proxy"):match("^[%w%[]%S*")
   end
   local start = sofia_configuration():find('<gateway name="' .. name .. '"', 1, true)
   local settings = start and configuration:match(".-</gateway>", start) or ""
   return settings:match('name="outbound%-proxy" value="([^"]+)"')
+end
+
+local function needs_dns(server)
+  return server:find("^[^%[]*%a") ~= nil
 end
 
 -- A gateway, from its XML status. `server` is the next hop: `host` or `host:port`.
@@ -90,7 +96,7 @@ local function parse(name, status)
     name = name,
     profile = status:match("<profile>(.-)</profile>"),
     server = server,
-    needs_dns = server:find("^[^%[]*%a") ~= nil,
+    needs_dns = needs_dns(server),
     has_outbound_proxy = outbound ~= nil,
     has_password = status:find("<password>yes<") ~= nil,
     registers = not status:find("<state>NOREG<"),
@@ -124,9 +130,12 @@ local answers = {}
 -- at which the gateway is registered comes first, or else the one that came first last time.
 local function resolve(gateway)
   if not gateway.needs_dns then
-    return { gateway.server .. (gateway.server:find(":%d+$") and "" or ":5060") }
+    local port = gateway.transport == "tls" and ":5061" or ":5060"
+    return { gateway.server .. (gateway.server:find(":%d+$") and "" or port) }
   end
-  local question = gateway.family .. " --" .. gateway.transport .. " sip:" .. gateway.server
+  -- Without SRV, sofia_dig finds an address for TLS only by this scheme.
+  local scheme = gateway.transport == "tls" and " sips:" or " sip:"
+  local question = gateway.family .. " --" .. gateway.transport .. scheme .. gateway.server
   answers[question] = answers[question] or api:execute("sofia_dig", question)
   local registrar = api:execute("hash", "select/" .. REGISTRARS .. gateway.name)
   local best = gateway.registers and registrar:match("^%S+:%d+$") or remembered(gateway)[1]
@@ -209,6 +218,13 @@ local function list()
   return table.concat(lines, "\n")
 end
 
+local function dig(transport, server)
+  local addresses = resolve({
+    name = "", server = server, needs_dns = needs_dns(server), transport = transport, family = "-4",
+  })
+  return "+OK " .. table.concat(addresses, " ")
+end
+
 local function flaws(name)
   local gateway = find(name)
   if not (gateway and gateway.profile and is_handwritten(name)) then
@@ -229,13 +245,15 @@ elseif command == "list" then
   reply = list()
 elseif command == "flaws" and argv[2] then
   reply = flaws(argv[2])
+elseif command == "dig" and argv[3] then
+  reply = dig(argv[2], argv[3])
 elseif command == "refresh" then
   refresh()
 elseif command == "lookup" and argv[4] then
   lookup(argv[2], argv[3], argv[4])
 else
   reply = "-USAGE: fipple_resolver.lua refresh | list | flaws <gateway>"
-    .. " | lookup <gateway> <uuid> <variable>"
+    .. " | dig <transport> <server> | lookup <gateway> <uuid> <variable>"
 end
 if stream then
   stream:write(reply .. "\n")

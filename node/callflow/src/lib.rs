@@ -6,6 +6,7 @@
 mod attempts;
 mod caller;
 mod carriers;
+mod closures;
 mod dial;
 mod dialplan;
 pub mod engine;

@@ -22,6 +22,7 @@ view! {
         api_key_id: &'a str = "api_key_id";
         track: &'a str = "track" or "both";
         parameters: Option<&'a Value> = "parameters";
+        reconnects: bool = "reconnect";
     }
 }
 
@@ -75,6 +76,9 @@ pub fn stream_wish(
     wish.insert("url".to_owned(), settings.url().into());
     wish.insert("parameters".to_owned(), parameters.into());
     wish.insert("api_key_id".to_owned(), key.into());
+    if settings.reconnects() {
+        wish.insert("reconnect".to_owned(), true.into());
+    }
     if listens {
         wish.insert("track".to_owned(), track.into());
     }

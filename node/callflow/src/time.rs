@@ -1,10 +1,11 @@
 //! Time rules: whether a moment lies in business hours, on a holiday and so on.
 
-use fipple_model::{Closure, Cycle, Ordinal, TimeRule};
+use fipple_model::{Cycle, Ordinal, TimeRule};
 use jiff::Timestamp;
-use jiff::civil::{Date, Weekday};
+use jiff::civil::{Date, Time, Weekday};
 use jiff::tz::TimeZone;
 
+use crate::closures::is_closed;
 use crate::engine::Fields;
 use crate::holidays::holidays;
 
@@ -59,6 +60,7 @@ pub fn system_timezone() -> String {
 #[derive(Clone, Debug)]
 pub(crate) struct Moment {
     date: Date,
+    time: Time,
     /// What the clock shows, in seconds after midnight.
     second: u64,
     zone: TimeZone,
@@ -75,7 +77,7 @@ impl Moment {
             .map(|part| u64::from(part.unsigned_abs()));
         let second = hour * 3_600 + minute * 60 + second;
         let gregorian_s = now_ms / 1_000 + GREGORIAN_1970_S;
-        Some(Self { date: local.date(), second, zone, gregorian_s })
+        Some(Self { date: local.date(), time: local.time(), second, zone, gregorian_s })
     }
 
     /// The day.
@@ -121,7 +123,9 @@ impl Moment {
         let Some(cycle) = rule.cycle() else { return false };
         let (distance, fits) = match cycle {
             Cycle::Date => return start == Some(date),
-            Cycle::Holidays => return is_holiday(rule, date),
+            Cycle::Holidays => {
+                return is_holiday(rule, date) || is_closed(rule, date.to_datetime(self.time));
+            }
             Cycle::Daily => (days(date) - days(first), true),
             Cycle::Weekly => {
                 ((monday(date) - monday(first)) / 7, is_weekday(rule, date).unwrap_or(true))
@@ -142,20 +146,9 @@ impl Moment {
     }
 }
 
-/// Whether this is a public holiday in the rule's region, or one of its own closing days.
+/// Whether this is a public holiday in the rule's region.
 fn is_holiday(rule: TimeRule<'_>, date: Date) -> bool {
-    let is_closed = |closure: Closure<'_>| {
-        let Ok(first) = closure.first_day().parse::<Date>() else { return false };
-        let last = closure.last_day().parse().unwrap_or(first);
-        if !closure.is_yearly() {
-            return (first..=last).contains(&date);
-        }
-        let [first, last, date] = [first, last, date].map(|one| (one.month(), one.day()));
-        // It can span New Year.
-        if first <= last { (first..=last).contains(&date) } else { date >= first || date <= last }
-    };
-    rule.closures().any(is_closed)
-        || holidays(rule.region(), date.year()).iter().any(|(day, _)| *day == date)
+    holidays(rule.region(), date.year()).iter().any(|(day, _)| *day == date)
 }
 
 /// Days since 1970.

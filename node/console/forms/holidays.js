@@ -4,10 +4,10 @@ import { readCalendar, regionName } from "../hours.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
-import { below } from "../session.js";
+import { account, below } from "../session.js";
 import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
-import { locale, t, told } from "../words.js";
+import { list, locale, t, told } from "../words.js";
 
 /** @param {string} day */
 const dayText = (day) =>
@@ -19,24 +19,37 @@ export function HolidaysForm({ document: rule, saved, beside }) {
   const [closures, setClosures] = useState(rule?.closures ?? []);
   const regions = useData(below("holidays"));
   const days = useData(region && below(`holidays/${region}`));
+  const [remarks, setRemarks] = useState([]);
   const reading = useAction();
   if (!regions) return html`<${Waiting} />`;
   const options = regions
     .map((/** @type {{ id: string }} */ one) => [one.id, regionName(one)])
     .toSorted(([, one], [, other]) => one.localeCompare(other, locale));
   const submit = async (/** @type {{ name: string }} */ { name }) => {
-    const own = closures.map((one) => ({ ...one, until: one.until || undefined }));
+    const own = closures.map((one) =>
+      Object.fromEntries(Object.entries(one).filter(([, value]) => value !== "")),
+    );
     const fields = { name, cycle: "holidays", region, closures: own };
     saved(await save("temporal_rules", rule?.id, fields));
   };
   const read = async (/** @type {File} */ file) => {
-    const found = readCalendar(await file.text());
-    if (!found.length) throw new Error(t`This file has no events. Export the calendar as .ics.`);
+    const said = new Set();
+    const found = readCalendar(await file.text(), account?.timezone, (remark) => said.add(remark));
+    if (!found.length && !said.size) {
+      throw new Error(t`This file has no events. Export the calendar as .ics.`);
+    }
     const today = new Date().toJSON().slice(0, 10);
-    const isNew = (/** @type {Closure} */ one) =>
-      (one.yearly || (one.until ?? one.from) >= today) &&
-      closures.every(({ from, name }) => from !== one.from || name !== one.name);
-    setClosures([...closures, ...found.filter(isNew)]);
+    const coming = found.filter(
+      (one) => one.yearly || one.rrule || (one.until ?? one.from) >= today,
+    );
+    if (coming.length < found.length)
+      said.add(t`Past events are left out: ${found.length - coming.length}`);
+    const isReplaced = (/** @type {Closure} */ old) =>
+      coming.some(
+        (one) => one.from === old.from && one.start === old.start && one.name === old.name,
+      );
+    setClosures([...closures.filter((old) => !isReplaced(old)), ...coming]);
+    setRemarks([...said]);
   };
   return html`
     <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
@@ -65,6 +78,7 @@ export function HolidaysForm({ document: rule, saved, beside }) {
       <${Field} name="calendar" type="file" accept=".ics,text/calendar"
         label=${t`Add the events of a calendar file`}
         onChange=${(event) => reading.run(() => read(event.target.files[0]))} />
+      <div role="status">${remarks.map((remark) => html`<p>${remark}</p>`)}</div>
       <${Refused} refusal=${reading.refusal} />
     </${Form}>`;
 }
@@ -81,6 +95,12 @@ function ClosureFields({ closure, change }) {
         ${input("from", t`First day`, { type: "date", required: true })}
         ${input("until", t`Last day`, { type: "date", min: closure.from })}
       </div>
+      <div class="pair">
+        ${input("start", t`Closed from`, { type: "time" })}
+        ${input("end", t`Closed until`, { type: "time" })}
+      </div>
+      ${closure.rrule !== undefined && input("rrule", t`Repeats (iCalendar rule)`)}
+      ${closure.except && html`<p>${t`Not on ${list(closure.except.map(dayText))}`}</p>`}
       <div class="buttons">
         <label class="check">
           <input type="checkbox" checked=${Boolean(closure.yearly)}

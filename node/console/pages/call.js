@@ -30,6 +30,7 @@ export function CallPanel({ id, live }) {
   const about = `${caller.number} · ${day(caller.started_at_ms)}, ${clock(caller.started_at_ms)}`;
   return html`
     <${Panel} title=${`${partyOf(caller)} → ${calledOf(call)}`} about=${about} back="/calls">
+      <${Verification} caller=${caller} />
       <${Lanes} legs=${call.legs} />
       ${live && isAdmin() && html`<${Controls} call=${call} />`}
       ${
@@ -38,6 +39,19 @@ export function CallPanel({ id, live }) {
           : html`<p class="hint">${t`The story of this call appears here when it has ended.`}</p>`
       }
     </${Panel}>`;
+}
+
+/** The carrier's STIR/SHAKEN result. @param {{ caller: Leg }} properties */
+function Verification({ caller: { verstat, attestation } }) {
+  if (!verstat && !attestation) return null;
+  const [tone, text] = {
+    "TN-Validation-Passed": ["good", t`The carrier has verified the caller ID`],
+    "TN-Validation-Failed": ["bad", t`The caller ID failed verification, and may be spoofed`],
+  }[verstat ?? ""] ?? ["", t`The caller ID is not verified`];
+  return html`
+    <p class="connection tone-${tone}">
+      <span class="dot" />${text}${attestation && ` (${t`attestation ${attestation}`})`}
+    </p>`;
 }
 
 /** Who rang and talked when, as bars. @param {{ legs: Leg[] }} properties */

@@ -1,14 +1,16 @@
 // Who connects the office with the public telephone network.
 import { ask } from "../api.js";
 import { ensureCallflow, entriesIn, reread, save, useDocuments } from "../documents.js";
+import { PresetField, SignalingFields, signalingIn } from "../forms/signaling.js";
 import { SmscFields, hostAndPort, smscIn } from "../forms/smsc.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { PhoneCall } from "../parts/phone-call.js";
+import { TrunkTest } from "../parts/trunk-test.js";
 import { account, below, isOperator } from "../session.js";
 import { useData } from "../store.js";
-import { html, useRef } from "../ui.js";
+import { html, useRef, useState } from "../ui.js";
 import { capital, t, told } from "../words.js";
 
 /** The fields of a gateway with the format of a number. */
@@ -54,7 +56,7 @@ export function Carriers({ id }) {
 
 /** @param {FormProperties} properties */
 function Details({ document: carrier, saved }) {
-  const [all, number] = [useGateways(), useRef()];
+  const [all, number, [preset, setPreset]] = [useGateways(), useRef(), useState(undefined)];
   const stored = useData(isOperator() && carrier && storedPath(carrier.id));
   if (carrier && isOperator() && !(stored && all)) return html`<${Waiting} />`;
   const gateways = (all ?? []).filter(({ resource_id }) => resource_id === carrier?.id);
@@ -71,11 +73,15 @@ function Details({ document: carrier, saved }) {
   };
   return html`
     ${gateways.length > 0 && html`<ul class="rows">${gateways.map(row)}</ul>`}
-    <${CarrierForm} carrier=${carrier} addresses=${stored?.pvt_addresses ?? []} saved=${saved}
+    ${!carrier && html`<${PresetField} chosen=${preset} choose=${setPreset} />`}
+    <${CarrierForm} key=${preset?.id} preset=${preset} carrier=${carrier} saved=${saved}
+      addresses=${stored?.pvt_addresses ?? []}
       isPinned=${gateways.some((one) => one.is_for_emergencies)} />
     ${
       carrier &&
       html`
+      <h3>${t`Test`}</h3>
+      <${TrunkTest} id=${carrier.id} />
       <h3>${t`Test call`}</h3>
       <label class="field">
         ${t`A number outside, such as your mobile phone`}<input type="tel" ref=${number} />
@@ -87,11 +93,12 @@ function Details({ document: carrier, saved }) {
 
 /**
  * `isPinned`: an operator has made it the account's emergency gateway.
- * @param {{ carrier?: Doc, addresses: string[], isPinned: boolean,
+ * @param {{ carrier?: Doc, preset?: Doc, addresses: string[], isPinned: boolean,
  *   saved: (carrier: Doc) => void }} properties
  */
-function CarrierForm({ carrier, addresses, isPinned, saved }) {
-  const [[gateway = {}, ...others], id] = [carrier?.gateways ?? [], useRef(carrier?.id)];
+function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
+  const [gateway = preset?.gateway ?? {}, ...others] = carrier?.gateways ?? [];
+  const id = useRef(carrier?.id);
   const isFirst = useDocuments("resources")?.length === 0;
   const takesEmergencies = isPinned || Boolean(carrier?.emergency);
   const pin = (/** @type {string | null} */ name) =>
@@ -105,10 +112,11 @@ function CarrierForm({ carrier, addresses, isPinned, saved }) {
     const password = username && (values.password || gateway.password);
     const [invite_format, caller_id_format] = FORMATS.map((name) => values[name] || undefined);
     const sent = { ping: values.ping, invite_format, caller_id_format };
-    const own = { ...gateway, server, port, username, password, ...sent };
+    const own = { ...gateway, server, port, username, password, ...sent, ...signalingIn(values) };
     const fields = {
       ...Object.fromEntries(OPTIONAL.map((name) => [name, values[name] || null])),
       caller_id_number: values.caller_id_number.replace(/\(0\)|[^+\d]/g, "") || null,
+      identity_header: values.identity_header === "asserted" ? null : values.identity_header,
       name: values.name,
       enabled: values.enabled,
       emergency: [true, "yes"].includes(values.emergencies),
@@ -119,7 +127,9 @@ function CarrierForm({ carrier, addresses, isPinned, saved }) {
     id.current = written.id;
     await ensureCallflow("no_match", "Outside", { module: "resources", data: {} });
     if (isOperator() && server) {
-      const allowed = new Set([...entriesIn(values.addresses), ...(username ? [] : [server])]);
+      const hops = [server, hostAndPort(values.outbound_proxy).server].filter(Boolean);
+      const trusted = username && values.register ? [] : hops;
+      const allowed = new Set([...entriesIn(values.addresses), ...trusted]);
       await ask("PATCH", storedPath(written.id), { pvt_addresses: [...allowed] });
     }
     if (isOperator() && isPinned && !fields.emergency) await pin(null);
@@ -139,7 +149,8 @@ function CarrierForm({ carrier, addresses, isPinned, saved }) {
   const present = gateway.server && [gateway.server, gateway.port].filter(Boolean).join(":");
   return html`
     <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
-      <${Field} name="name" label=${t`Name`} initial=${carrier?.name} required first=${!carrier} />
+      <${Field} name="name" label=${t`Name`} initial=${(carrier ?? preset)?.name} required
+        first=${!carrier && !preset} />
       <${Field} name="server" label=${t`Server`} initial=${present}
         hint=${t`Your carrier may call it the registrar or the SIP domain.`} />
       <div class="pair">
@@ -162,6 +173,8 @@ function CarrierForm({ carrier, addresses, isPinned, saved }) {
         initial=${gateway.ping !== false} />
       <${Field} name="enabled" type="checkbox" label=${t`Use this carrier`}
         initial=${carrier?.enabled !== false} />
+      <${SignalingFields} carrier=${carrier ?? preset?.trunk ?? {}} gateway=${gateway}
+        needs=${preset?.needs ?? []} />
       <${OutboundFields} carrier=${carrier ?? {}} gateway=${gateway} />
       <${SmscFields} smpp=${carrier?.smpp} />
     </${Form}>`;

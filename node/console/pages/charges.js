@@ -36,9 +36,18 @@ function added(/** @type {Doc[]} */ entries, /** @type {string} */ field) {
   const sums = new Map();
   for (const entry of entries) {
     const key = [entry[field], entry.currency, entry.cost_currency].join();
-    const sum = sums.get(key) ?? { ...entry, calls: 0, seconds: 0, price: 0n, tax: 0n, cost: 0n };
+    const sum = sums.get(key) ?? {
+      ...entry,
+      calls: 0,
+      seconds: 0,
+      billed: 0,
+      price: 0n,
+      tax: 0n,
+      cost: 0n,
+    };
     sum.calls += entry.calls;
     sum.seconds += entry.seconds;
+    sum.billed += entry.charged_seconds ?? 0;
     for (const name of AMOUNTS) sum[name] += millionths(entry[name]);
     sums.set(key, sum);
   }
@@ -59,16 +68,25 @@ export function Charges() {
   const isSeller = entries.some((entry) => entry.resource_id);
   /** @param {string} heading @param {Doc[]} sums @param {(sum: Doc) => string} nameOf */
   const table = (heading, sums, nameOf) => {
-    const headings = [heading, t`Calls`, t`Talk time`, t`Price`, t`Taxes`, t`Cost`];
+    const headings = [
+      heading,
+      t`Calls`,
+      t`Talk time`,
+      t`Billed minutes`,
+      t`Price`,
+      t`Taxes`,
+      t`Cost`,
+    ];
     const row = (/** @type {Doc} */ sum) => [
       nameOf(sum),
       sum.calls.toLocaleString(locale),
       span(sum.seconds * 1000),
+      (sum.billed / 60).toLocaleString(locale, { maximumFractionDigits: 1 }),
       money(sum.price, sum.currency),
       money(sum.tax, sum.currency),
       ...(isSeller ? [money(sum.cost, sum.cost_currency)] : []),
     ];
-    return html`<${Table} label=${heading} headings=${headings.slice(0, isSeller ? 6 : 5)}
+    return html`<${Table} label=${heading} headings=${headings.slice(0, isSeller ? 7 : 6)}
       rows=${sums.map(row)} figuresFrom=${1} />`;
   };
   /** @param {string} heading @param {Doc[]} own @param {string} id @param {string} name */

@@ -4,9 +4,15 @@ import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { refresh, useAnswer } from "../store.js";
 import { html } from "../ui.js";
-import { t } from "../words.js";
+import { capital, t, told } from "../words.js";
 
 const PATH = "/v2/databases/cluster/documents/email";
+
+/** @param {Record<string, string>} values */
+async function test({ to }) {
+  const { problem } = await ask("POST", "/v2/email/test", { to });
+  if (problem) throw new Error(capital(told(problem)));
+}
 
 export function Email() {
   const { data: settings, refusal } = useAnswer(PATH);
@@ -52,5 +58,15 @@ export function Email() {
             placeholder="phones@example.com" />
         </${Form}>
       </div>
+      ${
+        settings &&
+        html`
+        <div class="card">
+          <${Form} submit=${test} button=${t`Send a test email`}
+            done=${t`The server has accepted it.`}>
+            <${Field} name="to" type="email" label=${t`Test recipient`} required />
+          </${Form}>
+        </div>`
+      }
     </div>`;
 }

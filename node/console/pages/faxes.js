@@ -29,9 +29,10 @@ async function download(path) {
 }
 
 /** @param {Doc} fax */
-function stateOf({ status, error }) {
+function stateOf({ status, error, email_problem }) {
   const name = { pending: t`Waiting`, processing: t`Being sent`, failed: t`Failed` }[status];
-  return [name ?? (error ? t`Incomplete` : t`Complete`), error && told(error)]
+  const unsent = email_problem && t`The last email did not arrive: ${email_problem}`;
+  return [name ?? (error ? t`Incomplete` : t`Complete`), error && told(error), unsent]
     .filter(Boolean)
     .join(": ");
 }

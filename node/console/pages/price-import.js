@@ -3,14 +3,19 @@ import { ask } from "../api.js";
 import { reread } from "../documents.js";
 import { rateText } from "../money.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
+import {
+  IMPORT_S,
+  Layout,
+  NO_CHOICES,
+  SPREADSHEETS,
+  queryOf,
+  withLabels,
+} from "../parts/layout.js";
 import { Table } from "../parts/table.js";
 import { below } from "../session.js";
 import { date } from "../times.js";
-import { html, useState } from "../ui.js";
-import { capital, locale, t, told } from "../words.js";
-
-/** How long the node may take for a file, with its upload, in seconds. */
-const IMPORT_S = 180;
+import { html, useRef, useState } from "../ui.js";
+import { locale, t, told } from "../words.js";
 
 /** The labels of the fields, by the flags that the node's refusals name. */
 const labels = () => ({
@@ -18,34 +23,37 @@ const labels = () => ({
   steps: t`Minimum/increment`,
   dates: t`Order in dates`,
   price: t`Column with the price`,
+  from: t`First day of the new prices`,
+  "ignore-remarks": t`Ignore remarks about charges`,
 });
 
-/** @param {Record<string, any>} values @param {boolean} isDryRun */
-async function send({ file, ...options }, isDryRun) {
-  const query = new URLSearchParams({ ...options, dry_run: `${isDryRun}` });
+/** @param {Record<string, any>} values @param {Doc} choices @param {boolean} isPreview */
+function send({ file, ...options }, choices, isPreview) {
+  const query = new URLSearchParams({ ...options, ...queryOf(choices), preview: `${isPreview}` });
   const body = new Blob([file], { type: "application/octet-stream" });
-  try {
-    return await ask("POST", below(`ratedecks/raw?${query}`), body, IMPORT_S);
-  } catch (refusal) {
-    const named = (/** @type {string} */ flag) => `“${labels()[flag.slice(2)] ?? flag}”`;
-    refusal.fields.file &&= refusal.fields.file.replace(/--\w+/g, named);
-    throw refusal;
-  }
+  return ask("POST", below(`ratedecks/raw?${query}`), body, IMPORT_S);
 }
 
 /** @param {{ deck?: Doc, saved: (deck: Doc) => void }} properties */
 export function PriceImport({ deck, saved }) {
   const [[read, setRead], { run, refusal, isBusy }] = [useState(), useAction()];
-  const preview = async (/** @type {Record<string, any>} */ typed) => {
-    const values = { name: deck?.name, ...typed };
+  const last = useRef({ file: undefined, choices: NO_CHOICES });
+  /** @param {Record<string, any>} values @param {Doc} choices */
+  const show = async (values, choices) => {
+    last.current = { file: values.file, choices };
+    setRead({ values, choices, found: await send(values, choices, true) });
+  };
+  const preview = (/** @type {Record<string, any>} */ typed) => {
     setRead(undefined);
-    setRead({ values, found: await send(values, true) });
+    const choices = typed.file === last.current.file ? last.current.choices : NO_CHOICES;
+    return show({ name: deck?.name, ...typed }, choices);
   };
   const store = async () => {
-    const stored = await send(read.values, false);
+    const stored = await send(read.values, read.choices, false);
     await reread("ratedecks");
     saved(stored);
   };
+  const problem = read?.found.layout.problem;
   const orders = [
     ["", t`As the file shows it`],
     ["dmy", t`Day first`],
@@ -55,7 +63,7 @@ export function PriceImport({ deck, saved }) {
     <div onInput=${() => setRead(undefined)}>
       <${Form} submit=${preview} button=${t`Show what would change`} done="">
         ${!deck && html`<${Field} name="name" label=${t`Name`} required first />`}
-        <${Field} name="file" type="file" accept=".csv,.txt,.tsv,.xlsx" label=${t`File`} required
+        <${Field} name="file" type="file" accept=${SPREADSHEETS} label=${t`File`} required
           hint=${t`CSV or XLSX, as the carrier has sent it.`} />
         ${
           deck &&
@@ -71,16 +79,21 @@ export function PriceImport({ deck, saved }) {
           <${Field} name="dates" label=${labels().dates} options=${orders} />
           <${Field} name="price" label=${labels().price} />
         </div>
-        <${Field} name="from" type="date" label=${t`First day of the new prices`} />
+        <${Field} name="from" type="date" label=${labels().from} />
+        <${Field} name="ignore_remarks" type="checkbox" label=${labels()["ignore-remarks"]} />
       </${Form}>
     </div>
     ${
       read &&
       html`
-      <${Preview} ...${read.found} isReplacing=${!deck && Boolean(read.found.id)} />
+      ${problem && html`<p class="refused" role="alert">${withLabels(problem, labels())}</p>`}
+      ${!problem && html`<${Preview} ...${read.found} isReplacing=${!deck && read.found.id} />`}
+      <${Layout} layout=${read.found.layout} choices=${read.choices}
+        choose=${(/** @type {Doc} */ choices) => run(() => show(read.values, choices))} />
       <${Refused} refusal=${refusal} />
+      ${isBusy && html`<progress aria-label=${t`Reading the file…`} />`}
       <div class="buttons">
-        <button class="main" aria-disabled=${Boolean(isBusy)} onClick=${() => run(store)}>
+        <button class="main" disabled=${Boolean(problem || isBusy)} onClick=${() => run(store)}>
           ${t`Store these prices`}
         </button>
       </div>`
@@ -92,7 +105,6 @@ function Preview(found) {
   const [all, added, dearer, cheaper, gone] = ["prefixes", "new", "dearer", "cheaper", "gone"].map(
     (name) => found[name].toLocaleString(locale),
   );
-  const column = (/** @type {Doc} */ one) => [one.heading, capital(told(one.meaning))];
   const sample = (/** @type {Doc} */ { prefix, name, rate, from_ms }) => [
     prefix,
     name,
@@ -118,8 +130,6 @@ function Preview(found) {
       html`<${Table} label=${t`The largest increases`} rows=${found.increases.map(increase)}
         headings=${[t`The largest increases`, t`Destination`, t`Before`, t`After`]} />`
     }
-    <${Table} label=${t`Columns`} headings=${[t`Column`, t`Read as`]}
-      rows=${found.columns.map(column)} />
     <${Table} label=${t`Some prices from the file`} rows=${found.samples.map(sample)}
       headings=${[t`Prefix`, t`Destination`, t`Price`, t`Valid from`]} />`;
 }

@@ -31,6 +31,16 @@ const sections = () => [
     [
       ["sip_port", t`Port for phones`],
       ["trunk_port", t`Port for trunks`],
+      ["trunk_tls_port", t`TLS port for trunks`],
+      [
+        "trunk_tls_check",
+        t`Certificates of carriers`,
+        t`A wildcard certificate has no exact name.`,
+        [
+          ["name", t`Check the issuer and the exact name`],
+          ["issuer", t`Check only the issuer`],
+        ],
+      ],
       [
         "tls",
         t`TLS and browser phones`,

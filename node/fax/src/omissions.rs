@@ -42,9 +42,10 @@ const MARKUPS: [&str; 13] = [
 /// How many parents of a form field are asked for its value. They can form a loop.
 const PARENTS_MAX: usize = 16;
 
-/// Whether objects follow the last end mark. The parser would draw whatever it can still find.
+/// Whether objects follow the last trailer. The parser would draw whatever it can still find.
 pub(crate) fn is_cut_off(file: &[u8]) -> bool {
-    let end = file.windows(5).rposition(|bytes| bytes == b"%%EOF");
+    let last = |mark: &[u8]| file.windows(mark.len()).rposition(|bytes| bytes == mark);
+    let end = last(b"%%EOF").or_else(|| last(b"trailer"));
     end.is_none_or(|end| contains(&file[end..], b" obj"))
 }
 

@@ -140,6 +140,17 @@ impl<'a> CdrVariables<'a> {
         self.first_of(&["fipple_carrier", "sip_gateway_name"])
     }
 
+    /// The headers in which carriers report their STIR/SHAKEN verification, best first.
+    pub fn verifications(self) -> impl Iterator<Item = &'a str> {
+        let names = ["sip_P-Asserted-Identity", "sip_full_from", "sip_h_X-Twilio-VerStat"];
+        names.into_iter().map(move |name| self.named(name))
+    }
+
+    /// The STIR/SHAKEN attestation, if the carrier has a header of its own for it.
+    pub fn attestation(self) -> Option<&'a str> {
+        self.first_of(&["sip_h_P-Attestation-Indicator", "sip_h_X-Attest-Level"])
+    }
+
     /// The leg for which this one was dialed. A queue's agent can get another caller than the one
     /// that it rang for.
     pub fn parent(self) -> Option<&'a str> {

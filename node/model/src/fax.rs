@@ -13,6 +13,8 @@ view! {
         error: &'a str = "error";
         /// The sender's number.
         from_number: &'a str = "from_number";
+        /// The sender's name.
+        from_name: &'a str = "from_name";
         /// The recipient's number.
         to_number: &'a str = "to_number";
         /// The page count.

@@ -37,14 +37,41 @@ view! {
 }
 
 view! {
-    /// Days on which an office is closed.
+    /// A time in which an office is closed.
     pub struct Closure {
         /// Such as `2026-12-24`.
         first_day: &'a str = "from";
         /// Empty for a single day.
         last_day: &'a str = "until";
-        /// Whether it repeats every year.
+        /// When it starts on the first day, such as `13:00`. Empty for midnight.
+        start: &'a str = "start";
+        /// When it ends on the last day. Empty for midnight.
+        end: &'a str = "end";
+        /// Whether it repeats on the same dates every year.
         is_yearly: bool = "yearly";
+        /// How else it repeats, as in iCalendar.
+        recurrence: &'a str = "rrule";
+        /// The first days of the repeats that are canceled.
+        exceptions: List<'a, &'a str> = "except";
+    }
+}
+
+impl Closure<'_> {
+    /// What its repeats are stored under.
+    pub fn key(self) -> String {
+        format!("{} {}", self.first_day(), self.recurrence())
+    }
+}
+
+impl<'a> TimeRule<'a> {
+    /// The field with the days on which closures repeat. The node that saves the rule computes
+    /// them, so routers and calls need no recurrence engine.
+    pub const REPEATS: &'static str = "pvt_repeats";
+
+    /// The days on which a closure with a recurrence rule starts again.
+    pub fn repeats(self, closure: Closure<'_>) -> impl Iterator<Item = &'a str> + use<'a> {
+        let days = self.0.get(Self::REPEATS).and_then(|all| all.get(closure.key())?.as_str());
+        days.unwrap_or_default().split_whitespace()
     }
 }
 

@@ -204,6 +204,10 @@ view! {
         password: Option<&'a Value> = "password";
         /// What the carrier wants in that field of a bind.
         system_type: &'a str = "system_type";
+        /// What `data_coding` 0 means there: `gsm` or `latin1`.
+        default_alphabet: &'a str = "default_alphabet";
+        /// How many parts it takes in a second, if that is known.
+        parts_per_second: Option<u64> = "parts_per_second";
     }
 }
 

@@ -185,3 +185,116 @@ fn damaged_and_contradictory_lists_are_refused_with_their_rows() {
         assert!(import(bytes, &options(), &Deck::default()).unwrap_err().contains(reason));
     }
 }
+
+/// A list whose lines are separated by `|`.
+fn list(text: &str, options: &Options, before: &Deck) -> Result<(Deck, Preview), String> {
+    import(text.replace('|', "\n").as_bytes(), options, before)
+}
+
+fn choosing(columns: &[(&str, &str)]) -> Options {
+    let mut options = Options { currency: Some("EUR".into()), ..options() };
+    options.choices.columns = columns.iter().map(|&(a, b)| (a.into(), b.into())).collect();
+    options
+}
+
+#[test]
+fn the_layouts_of_carriers_and_billing_programs_are_read_as_they_are() {
+    let options = Options { steps: "60/60".parse().ok(), ..choosing(&[]) };
+    for (text, expected) in [
+        (
+            "ISO,Country,Description,Price / min,Origination Prefixes,Destination Prefixes|\
+             DE,,Mobile,0.3,,\"49151, 49160\"|DE,,From Europe,0.04,\"31, 33\",\"49151, 49160\"",
+            "Mobile 0.30 +0.00 60/60",
+        ),
+        (
+            "Origination Prefixes,Destination Prefixes,Interval 1,Interval N,Rate,Price Per Call|\
+             ,49151,30,6,0.3,0.01",
+            "0.30 +0.01 30/6",
+        ),
+        (
+            "prefix,rate_cost,internal_rate_cost,rate_increment,rate_minimum,rate_name,weight,\
+             ratedeck_id,direction|49,0.3,0.1,6,30,DE,10,7,outbound|49,0.01,0,6,30,DE,10,7,inbound",
+            "DE 0.30 +0.00 30/6",
+        ),
+        ("prefix,sell rate,initblock,billingblock,status|49,0.3,30,6,1", "0.30 +0.00 30/6"),
+        ("Prefix,Rate (p/min)|49,4.5", "0.045 +0.00 60/60"),
+        ("Prefix,Rate c / min|49,4.5", "0.045 +0.00 60/60"),
+        ("Prefix,Rate,Status|49,0.1,Current|4915,0.2,Inactive", "0.10 +0.00 60/60"),
+        ("Prefix,Rate,Enabled|49,0.1,1|4915,0.2,0", "0.10 +0.00 60/60"),
+        ("Prefix,Rate,End date|49,0.1,9999-12-31|4915,0.2,2026-12-25", "0.10 +0.00 60/60"),
+    ] {
+        let (deck, _) = list(text, &options, &Deck::default()).unwrap();
+        assert_eq!(price_on(&deck, "4915112345", TODAY), expected, "{text}");
+    }
+    let (deck, _) = list("Code,Cost,Grace Time|49,3,25", &options, &Deck::default()).unwrap();
+    assert_eq!(deck.find("49", 0).unwrap().1.rate.free_seconds, 25);
+}
+
+#[test]
+fn what_could_change_a_price_is_asked_about_and_can_be_answered() {
+    let steps = |options| Options { steps: "60/60".parse().ok(), ..options };
+    for (text, question, answer, expected) in [
+        ("Prefix,Rate,Minimum,Block|49,0.3,30,6", "\"Block\" has", ("Block", "increment"), "30/6"),
+        ("Prefix,Rate,Status|49,0.3,0|4915,1,1", "status \"1\"", ("C", "inactive"), "0.30 +"),
+        ("Prefix,Rate ct,Setup|49,3,5", "its unit", ("setup", "connection fee"), "0.03 +5.00"),
+        ("Code,Other code,Rate|1,49,0.3", "all mean", ("B", "prefix"), "0.30 +"),
+    ] {
+        let refusal = list(text, &steps(choosing(&[])), &Deck::default()).unwrap_err();
+        assert!(refusal.contains(question), "{refusal}");
+        let (deck, _) = list(text, &steps(choosing(&[answer])), &Deck::default()).unwrap();
+        assert!(price_on(&deck, "4915112345", TODAY).contains(expected), "{text}");
+    }
+    let by_letters = steps(choosing(&[("A", "prefix"), ("B", "price per minute")]));
+    assert_eq!(list("49,0.1|43,0.2", &by_letters, &Deck::default()).unwrap().1.prefixes, 2);
+    let wrong = steps(choosing(&[("Peak", "not used")]));
+    let refusal = list("Prefix,Rate|49,1", &wrong, &Deck::default()).unwrap_err();
+    assert_eq!(refusal, "the file has no column \"Peak\"");
+}
+
+#[test]
+fn remarks_give_the_date_and_the_currency_or_stop_the_import() {
+    let text = "Effective date:,1 Feb 2027|Currency: USD|Billing: 30/6|Prefix,Rate|49,0.1";
+    let (deck, preview) = list(text, &options(), &Deck::default()).unwrap();
+    assert_eq!((&*preview.currency, &*price_on(&deck, "4930", "2027-01-31")), ("USD", "none"));
+    assert_eq!(price_on(&deck, "4930", "2027-02-01"), "0.10 +0.00 30/6");
+    assert!(list(text, &choosing(&[]), &Deck::default()).unwrap_err().contains("EUR and USD"));
+    let text = "Prefix,Rate EUR,Billing|49,0.1,1/1|A connection fee of 0.05 applies";
+    assert!(list(text, &options(), &Deck::default()).unwrap_err().contains("--ignore-remarks"));
+    assert!(list(text, &Options { ignores_remarks: true, ..options() }, &Deck::default()).is_ok());
+}
+
+#[test]
+fn a_number_keeps_its_price_until_the_row_that_replaces_it_applies() {
+    let heading = "Prefix,Rate EUR,Billing,Valid from,Valid until";
+    let old = format!("{heading}|33,0.01,1/1|53,0.7,1/1|49,0.01,1/1|4915,0.2,1/1|44,0.5,1/1");
+    let (before, _) = list(&old, &options(), &Deck::default()).unwrap();
+    let new = format!(
+        "{heading}|33,0.01,1/1,2026-01-01|33,0.005,1/1,2027-01-01,2027-01-31|\
+         537,0.6,1/1,2027-01-05|49,0.1,1/1,2027-01-06"
+    );
+    let (deck, preview) = list(&new, &options(), &before).unwrap();
+    for (number, day, expected) in [
+        ("5372345678", "2027-01-04", "0.70"),
+        ("5372345678", "2027-01-05", "0.60"),
+        ("5352345678", "2027-01-05", "none"),
+        ("4915112345", "2027-01-05", "0.20"),
+        ("4915112345", "2027-01-06", "0.10"),
+        ("4420123456", TODAY, "none"),
+        ("3312345678", "2027-01-31 23:59", "0.005"),
+        ("3312345678", "2027-02-01", "0.01"),
+    ] {
+        assert!(price_on(&deck, number, day).starts_with(expected), "{number} on {day}");
+    }
+    assert!(preview.notes.iter().any(|it| it.starts_with("4915 goes on 2027-01-06")));
+}
+
+#[test]
+fn an_sms_list_by_country_gets_the_price_of_its_most_expensive_network() {
+    let prefixes = |iso: &str| Vec::from_iter((iso == "DE").then(|| "49".to_owned()));
+    let options = Options { prefixes_of_country: Some(prefixes), ..choosing(&[]) };
+    let text = "ISO,Country,Description,Price / msg|DE,,A,0.09|DE,,B,0.11|DE,,C,0.1";
+    let (deck, _) = list(text, &options, &Deck::default()).unwrap();
+    assert_eq!(price_on(&deck, "4915112345", TODAY), "B 0.11 +0.00 60/60");
+    let for_calls = text.replace("msg", "min");
+    assert!(list(&for_calls, &options, &Deck::default()).unwrap_err().contains("no row has"));
+}

@@ -1,8 +1,20 @@
 //! Reads tables as people and their spreadsheets save them: CSV in any usual encoding and with any
-//! separator, or the first sheet of an XLSX workbook.
+//! separator, or XLSX. [`import`] is the one way in for rate decks and lists of people.
 
+mod importer;
 mod text;
 mod workbook;
+
+pub use importer::{Choices, ColumnUse, Importer, Layout, SheetState, SheetUse, import, plain};
+
+/// The largest file: some 500,000 rows of CSV. It is in memory as a whole.
+pub const FILE_MAX_BYTES: usize = 32 * 1024 * 1024;
+
+/// The most columns with values. The exports of phone systems have up to 200.
+const COLUMNS_MAX: usize = 1_000;
+
+/// The longest row. Some carriers put thousands of prefixes into one cell.
+const ROW_MAX_BYTES: usize = 1024 * 1024;
 
 /// A row in which at least one cell has a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,22 +32,79 @@ impl Row {
     }
 }
 
-/// Hands each row of a file to `take`. All rows at once would need ten times the file's size.
+/// Reads yes or no, also as programs and spreadsheets in other languages write it.
+pub fn flag(cell: &str) -> Option<bool> {
+    match cell.trim().to_lowercase().as_str() {
+        "1" | "true" | "yes" | "y" | "wahr" | "ja" | "vrai" | "vero" | "verdadero" => Some(true),
+        "0" | "false" | "no" | "n" | "falsch" | "nein" | "faux" | "falso" => Some(false),
+        _ => None,
+    }
+}
+
+/// Hands each row of a file with one sheet to `take`. All rows at once would need ten times the
+/// file's size.
 ///
 /// # Errors
 /// What is wrong with the file and what to do, or the first error of `take`.
 pub fn read(file: &[u8], mut take: impl FnMut(Row) -> Result<(), String>) -> Result<(), String> {
-    let mut take = |row: Row| -> Result<(), String> {
-        if row.cells.iter().all(String::is_empty) { Ok(()) } else { take(row) }
-    };
-    match file {
-        [b'P', b'K', 3, 4, ..] => workbook::read(file, &mut take),
-        [0xd0, 0xcf, 0x11, 0xe0, ..] => {
-            Err("this workbook is encrypted, or in the old format XLS: save it as CSV".to_owned())
+    let (mut book, mut has_rows) = (Book::open(file)?, false);
+    for sheet in book.sheets().iter().filter(|sheet| !sheet.is_hidden) {
+        let is_further = has_rows;
+        book.read(sheet, &mut |row| {
+            if is_further {
+                return Err("this workbook has several sheets: save the right one as CSV".into());
+            }
+            has_rows = true;
+            take(row).map(|()| true)
+        })?;
+    }
+    Ok(())
+}
+
+/// Takes a row, and says whether to go on.
+type Take<'a> = &'a mut dyn FnMut(Row) -> Result<bool, String>;
+
+#[derive(Default)]
+struct Sheet {
+    /// Empty in a CSV file.
+    name: String,
+    is_hidden: bool,
+}
+
+enum Book<'a> {
+    Text(&'a [u8]),
+    Workbook(Box<workbook::Workbook<'a>>),
+}
+
+impl<'a> Book<'a> {
+    fn open(file: &'a [u8]) -> Result<Self, String> {
+        match file {
+            [b'P', b'K', 3, 4, ..] => Ok(Self::Workbook(workbook::Workbook::open(file)?.into())),
+            [0xd0, 0xcf, 0x11, 0xe0, ..] => {
+                Err("this workbook is encrypted, or in the old format XLS: save it as CSV".into())
+            }
+            [b'%', b'P', b'D', b'F', ..] => Err("this is a PDF: ask for CSV or XLSX".to_owned()),
+            _ => Ok(Self::Text(file)),
         }
-        [b'%', b'P', b'D', b'F', ..] => Err("this is a PDF: ask for CSV or XLSX".to_owned()),
-        _ => text::read(file, &mut take),
+    }
+
+    fn sheets(&self) -> Vec<Sheet> {
+        match self {
+            Self::Text(_) => vec![Sheet::default()],
+            Self::Workbook(workbook) => workbook.sheets(),
+        }
+    }
+
+    fn read(&mut self, sheet: &Sheet, take: Take<'_>) -> Result<(), String> {
+        let mut take =
+            |row: Row| if row.cells.iter().all(String::is_empty) { Ok(true) } else { take(row) };
+        match self {
+            Self::Text(file) => text::read(file, &mut take),
+            Self::Workbook(workbook) => workbook.read(&sheet.name, &mut take),
+        }
     }
 }
 
-type Take<'a> = &'a mut dyn FnMut(Row) -> Result<(), String>;
+fn too_wide(row: usize) -> String {
+    format!("row {row} has more than {COLUMNS_MAX} columns")
+}

@@ -1,11 +1,12 @@
 //! CSV and its relatives.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use csv::{Reader, ReaderBuilder, Trim};
-use encoding_rs::{Encoding, WINDOWS_1252};
+use csv::{ByteRecord, Reader, ReaderBuilder};
+use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 
-use crate::{Row, Take};
+use crate::{COLUMNS_MAX, ROW_MAX_BYTES, Row, Take, too_wide};
 
 /// The later one wins if two fit equally well: commas also occur in names and prices.
 const SEPARATORS: [u8; 4] = [b',', b'|', b';', b'\t'];
@@ -14,51 +15,82 @@ const SEPARATORS: [u8; 4] = [b',', b'|', b';', b'\t'];
 const SAMPLED_ROWS: usize = 200;
 
 pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), String> {
-    let text = decoded(file)?.replace("\r\n", "\n").replace('\r', "\n");
+    let (text, encoding) = ascii_compatible(file)?;
     let (separator, text) = separator_of(&text);
-    let mut number = 0;
-    for record in reader(separator, text).records() {
-        let record = record.map_err(|error| error.to_string())?;
-        // The reader skips empty lines, which are rows too.
-        let start = record.position().map_or(0, |position| position.byte() as usize);
-        let rest = text.as_bytes().get(start..).unwrap_or_default();
-        number += 1 + rest.iter().take_while(|byte| **byte == b'\n').count();
-        take(Row { number, cells: record.iter().map(plain).collect() })?;
+    let (mut records, mut record) = (reader(separator, text), ByteRecord::new());
+    let (mut number, mut width) = (0, 0);
+    loop {
+        let start = records.position().byte() as usize;
+        number += 1 + empty_lines_at(text, start);
+        // The reader would hold a row of any length.
+        records.get_mut().set_limit(ROW_MAX_BYTES as u64 + 1);
+        if !records.read_byte_record(&mut record).map_err(|error| error.to_string())? {
+            return Ok(());
+        }
+        if record.iter().any(|cell| has_rows(cell, separator, width)) {
+            return Err(format!("row {number} has a quotation mark that is never closed"));
+        }
+        if records.get_ref().limit() == 0 {
+            return Err(format!("row {number} is longer than 1 MB: are its line breaks missing?"));
+        }
+        if record.iter().skip(COLUMNS_MAX).any(|cell| !cell.trim_ascii().is_empty()) {
+            return Err(too_wide(number));
+        }
+        width = record.len();
+        let cells = record.iter().take(COLUMNS_MAX);
+        let cells = cells.map(|cell| plain(encoding.decode_without_bom_handling(cell).0.trim()));
+        if !take(Row { number, cells: cells.collect() })? {
+            return Ok(());
+        }
     }
-    Ok(())
 }
 
-fn decoded(file: &[u8]) -> Result<String, String> {
+/// The text in an encoding in which separators are single bytes. Only UTF-16 needs a copy.
+fn ascii_compatible(file: &[u8]) -> Result<(Cow<'_, [u8]>, &'static Encoding), String> {
     let Some((encoding, mark)) = Encoding::for_bom(file) else {
         // Excel's plain "CSV" has the encoding of Windows.
-        let windows = |_| WINDOWS_1252.decode(file).0.into_owned();
-        return Ok(str::from_utf8(file).map_or_else(windows, str::to_owned));
+        return Ok((file.into(), if str::from_utf8(file).is_ok() { UTF_8 } else { WINDOWS_1252 }));
     };
-    let text = encoding.decode_without_bom_handling_and_without_replacement(&file[mark..]);
-    let damaged = || format!("this {} text is damaged: save it again", encoding.name());
-    text.map(Into::into).ok_or_else(damaged)
+    match encoding.decode_without_bom_handling_and_without_replacement(&file[mark..]) {
+        Some(Cow::Borrowed(text)) => Ok((text.as_bytes().into(), UTF_8)),
+        Some(Cow::Owned(text)) => Ok((text.into_bytes().into(), UTF_8)),
+        None => Err(format!("this {} text is damaged: save it again", encoding.name())),
+    }
 }
 
-fn reader(separator: u8, text: &str) -> Reader<&[u8]> {
+fn reader(separator: u8, text: &[u8]) -> Reader<std::io::Take<&[u8]>> {
     let mut reader = ReaderBuilder::new();
-    reader.delimiter(separator).trim(Trim::All).has_headers(false).flexible(true);
-    reader.from_reader(text.as_bytes())
+    reader.delimiter(separator).has_headers(false).flexible(true);
+    reader.from_reader(std::io::Read::take(text, ROW_MAX_BYTES as u64))
+}
+
+/// The reader skips empty lines, which are rows too. It leaves the LF of a CRLF to the next row.
+fn empty_lines_at(text: &[u8], start: usize) -> usize {
+    let breaks = (start..text.len()).take_while(|at| matches!(text[*at], b'\r' | b'\n'));
+    breaks.filter(|at| !text[..=*at].ends_with(b"\r\n")).count()
+}
+
+/// Whether a cell has swallowed rows that are as wide as the one before.
+fn has_rows(cell: &[u8], separator: u8, width: usize) -> bool {
+    let mut lines = cell.split(|byte| matches!(byte, b'\r' | b'\n')).skip(1);
+    lines.any(|line| line.split(|byte| *byte == separator).count() >= width.max(2))
 }
 
 /// The separator, and the text without the line `sep=;` that may name it.
-fn separator_of(text: &str) -> (u8, &str) {
-    let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
-    if let [b's', b'e', b'p', b'=', separator, ..] = first.trim_start_matches('"').as_bytes() {
-        return (*separator, rest);
+fn separator_of(text: &[u8]) -> (u8, &[u8]) {
+    let first = text.split(|byte| matches!(byte, b'\r' | b'\n')).next().unwrap_or_default();
+    if let [b's', b'e', b'p', b'=', separator, ..] = first.strip_prefix(b"\"").unwrap_or(first) {
+        let rest = &text[first.len()..];
+        return (*separator, rest.strip_prefix(b"\r\n").or(rest.get(1..)).unwrap_or_default());
     }
     // The right one splits most rows into the same number of cells.
     let alike_rows = |separator: &u8| -> usize {
         let mut by_width: BTreeMap<usize, usize> = BTreeMap::new();
-        for record in reader(*separator, text).records().take(SAMPLED_ROWS).flatten() {
+        for record in reader(*separator, text).byte_records().take(SAMPLED_ROWS).flatten() {
             *by_width.entry(record.len()).or_default() += 1;
         }
         // One row alone is no pattern, unless it is the headings.
-        let splits = |rows: &usize| *rows > 1 || first.contains(char::from(*separator));
+        let splits = |rows: &usize| *rows > 1 || first.contains(separator);
         by_width.split_off(&2).into_values().filter(splits).max().unwrap_or_default()
     };
     let fitting = SEPARATORS.into_iter().filter(|separator| alike_rows(separator) > 0);
@@ -67,7 +99,8 @@ fn separator_of(text: &str) -> (u8, &str) {
 
 /// A cell without what keeps a spreadsheet from taking it for a number: `="0301"`.
 fn plain(cell: &str) -> String {
-    cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')).unwrap_or(cell).to_owned()
+    let cell = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')).unwrap_or(cell);
+    if cell.contains('\r') { cell.replace("\r\n", "\n").replace('\r', "\n") } else { cell.into() }
 }
 
 #[cfg(test)]
@@ -82,7 +115,38 @@ mod tests {
             ("name,number\n\"a;b\",1\n\"c;d\",2\n", b','),
             ("name\nAnn\n", b','),
         ] {
-            assert_eq!(separator_of(text).0, separator, "{text}");
+            assert_eq!(separator_of(text.as_bytes()).0, separator, "{text}");
         }
+    }
+
+    fn numbers(text: &str) -> Result<Vec<usize>, String> {
+        let mut all = Vec::new();
+        read(text.as_bytes(), &mut |row| {
+            all.push(row.number);
+            Ok(true)
+        })?;
+        Ok(all)
+    }
+
+    #[test]
+    fn empty_lines_count_as_rows_with_any_line_break() {
+        for end in ["\n", "\r\n", "\r"] {
+            let text = ["", "a,b,c", "", "", "\"two", "lines, too\",2,3", "4,5,6", ""].join(end);
+            assert_eq!(numbers(&text).unwrap(), [2, 5, 6], "{end:?}");
+        }
+    }
+
+    #[test]
+    fn rows_that_would_be_lost_or_fill_the_memory_are_refused() {
+        for (text, reason) in [
+            ("a,b\n1,2\n\"3,4\n5,6\n".to_owned(), "row 3 has a quotation mark"),
+            ("a,b\n\"1,2\n3,4\n5\",6\n7,8\n".to_owned(), "row 2 has a quotation mark"),
+            (format!("a,b\n\"1,2\n{}", "3,4\n".repeat(1 << 19)), "row 2 has a quotation mark"),
+            (format!("a,b\n{}", ",".repeat(2 << 20)), "row 2 is longer"),
+            (format!("a,b\n{}", "1,".repeat(1_001)), "row 2 has more than 1000 columns"),
+        ] {
+            assert!(numbers(&text).unwrap_err().starts_with(reason), "{reason}");
+        }
+        assert_eq!(numbers(&"1,2\n".repeat(1 << 19)).unwrap().len(), 1 << 19);
     }
 }

@@ -1,60 +1,108 @@
 //! XLSX workbooks.
 
-use std::io::{self, Cursor, Read};
+use std::io::{self, BufRead, BufReader, Cursor, Read};
 
-use calamine::{DataRef, Reader, Xlsx};
+use calamine::{DataRef, Reader, SheetType, SheetVisible, Xlsx};
 use zip::ZipArchive;
 
-use crate::{Row, Take};
+use crate::{COLUMNS_MAX, ROW_MAX_BYTES, Row, Sheet, Take, too_wide};
 
-/// How large a workbook may be once it is unpacked, in bytes: some 700,000 rows of six cells. The
-/// reader keeps all texts in memory, and a small file can unpack to gigabytes.
+/// How large a workbook may be once it is unpacked, in bytes: some 700,000 rows of six cells. A
+/// small file can unpack to gigabytes.
 const UNPACKED_MAX_BYTES: u64 = 200_000_000;
 
-/// Columns beyond these are left out. One cell in the last column would make a row of 16,384.
-const COLUMNS_MAX: usize = 200;
+/// The parts that the reader keeps in memory, and their limit. Each tag counts as the string that
+/// it may become.
+const KEPT: [&str; 4] = ["sharedstrings.xml", "styles.xml", "workbook.xml", ".rels"];
+const KEPT_MAX_BYTES: usize = 64_000_000;
+const TAG_BYTES: usize = 24;
 
-/// The longest cell, in bytes. Any number of cells can share one text.
-const CELL_MAX_BYTES: usize = 4_096;
+/// The most XML between two cells. The reader holds a cell whole.
+const GAP_MAX_BYTES: usize = 8_000_000;
 
-pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), String> {
-    if unpacked_bytes(file).map_err(unreadable)? > UNPACKED_MAX_BYTES {
-        return Err("this workbook is too large: save it as CSV".to_owned());
+/// Each has a line in the preview.
+const SHEETS_MAX: usize = 100;
+
+pub(crate) struct Workbook<'a>(Xlsx<Cursor<&'a [u8]>>);
+
+impl<'a> Workbook<'a> {
+    pub(crate) fn open(file: &'a [u8]) -> Result<Self, String> {
+        if !fits(file).map_err(unreadable)? {
+            return Err("this workbook is too large: save it as CSV".to_owned());
+        }
+        let workbook = Xlsx::new(Cursor::new(file)).map_err(unreadable)?;
+        if workbook.sheets_metadata().len() > SHEETS_MAX {
+            return Err(format!("a workbook can have {SHEETS_MAX} sheets"));
+        }
+        Ok(Self(workbook))
     }
-    let mut workbook = Xlsx::new(Cursor::new(file)).map_err(unreadable)?;
-    let first = workbook.sheet_names().into_iter().next().unwrap_or_default();
-    let mut cells = workbook.worksheet_cells_reader(&first).map_err(unreadable)?;
-    let mut row = Row::default();
-    while let Some(cell) = cells.next_cell().map_err(unreadable)? {
-        let (line, column) = cell.get_position();
-        let (number, column) = ((line as usize).saturating_add(1), column as usize);
-        if number != row.number {
-            take(std::mem::replace(&mut row, Row { number, cells: Vec::new() }))?;
-        }
-        let text = text_of(cell.get_value());
-        if text.len() > CELL_MAX_BYTES {
-            return Err(format!("row {number} has a cell of more than {CELL_MAX_BYTES} bytes"));
-        }
-        if column < COLUMNS_MAX && !text.is_empty() {
+
+    pub(crate) fn sheets(&self) -> Vec<Sheet> {
+        let tables = self.0.sheets_metadata().iter().filter(|it| it.typ == SheetType::WorkSheet);
+        let sheet = |it: &calamine::Sheet| Sheet {
+            name: it.name.clone(),
+            is_hidden: it.visible != SheetVisible::Visible,
+        };
+        tables.map(sheet).collect()
+    }
+
+    pub(crate) fn read(&mut self, sheet: &str, take: Take<'_>) -> Result<(), String> {
+        let mut cells = self.0.worksheet_cells_reader(sheet).map_err(unreadable)?;
+        let (mut row, mut bytes) = (Row::default(), 0);
+        while let Some(cell) = cells.next_cell().map_err(unreadable)? {
+            let (line, column) = cell.get_position();
+            let (number, column) = ((line as usize).saturating_add(1), column as usize);
+            if number != row.number {
+                bytes = 0;
+                if !take(std::mem::replace(&mut row, Row { number, cells: Vec::new() }))? {
+                    return Ok(());
+                }
+            }
+            let text = text_of(cell.get_value());
+            // Any number of cells can share one text.
+            bytes += text.len();
+            if bytes > ROW_MAX_BYTES {
+                return Err(format!("row {number} is longer than 1 MB"));
+            } else if text.is_empty() {
+                continue;
+            } else if column >= COLUMNS_MAX {
+                return Err(too_wide(number));
+            }
             row.cells.resize(row.cells.len().max(column + 1), String::new());
             row.cells[column] = text;
         }
+        take(row).map(drop)
     }
-    take(row)
 }
 
 fn unreadable(error: impl std::fmt::Display) -> String {
     format!("this is no XLSX workbook, or a damaged one ({error}): save it as CSV")
 }
 
-/// Counts up to just beyond the limit. The sizes that an archive states may be false.
-fn unpacked_bytes(file: &[u8]) -> io::Result<u64> {
-    let (mut archive, mut bytes) = (ZipArchive::new(Cursor::new(file))?, 0);
+/// Unpacks all parts to check the limits. The sizes that an archive states may be false.
+fn fits(file: &[u8]) -> io::Result<bool> {
+    let mut archive = ZipArchive::new(Cursor::new(file))?;
+    let (mut room, mut kept) = (UNPACKED_MAX_BYTES + 1, 0);
     for index in 0..archive.len() {
-        let mut part = archive.by_index(index)?.take(UNPACKED_MAX_BYTES + 1 - bytes);
-        bytes += io::copy(&mut part, &mut io::sink())?;
+        let part = archive.by_index(index)?;
+        let name = part.name().unwrap_or_default().to_lowercase();
+        let is_kept = KEPT.iter().any(|end| name.ends_with(end));
+        let (mut part, mut gap) = (BufReader::new(part.take(room)), 0);
+        while let chunk @ [_, ..] = part.fill_buf()? {
+            let length = chunk.len();
+            if is_kept {
+                kept += length + TAG_BYTES * chunk.iter().filter(|byte| **byte == b'<').count();
+            } else if name.contains("worksheets/") {
+                gap = if chunk.windows(2).any(|end| end == b"c>") { 0 } else { gap + length };
+            }
+            room -= length as u64;
+            if room == 0 || kept > KEPT_MAX_BYTES || gap > GAP_MAX_BYTES {
+                return Ok(false);
+            }
+            part.consume(length);
+        }
     }
-    Ok(bytes)
+    Ok(true)
 }
 
 fn text_of(value: &DataRef<'_>) -> String {

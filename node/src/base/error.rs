@@ -189,6 +189,9 @@ pub enum Error {
         /// The switch, as the operator named it.
         switch: String,
     },
+    /// A command has run, and a part of it has failed: a step of a test, or a row of an import.
+    #[error("{0}")]
+    Incomplete(String),
     /// The demonstration failed. Everything that it started has been stopped.
     #[error("{0}")]
     Demo(String),

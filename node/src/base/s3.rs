@@ -15,12 +15,9 @@ use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
-use crate::base::external::encrypt;
+use crate::base::external::{connect, encrypt};
 use crate::base::http_client::{Body, send_once};
-use crate::net::{BoxStream, Host};
-
-/// How long each of the server's addresses has to accept a connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+use crate::net::Host;
 
 /// How long a signed request is valid. The clocks of the node and the server may differ.
 const SIGNED_FOR: Duration = Duration::from_secs(15 * 60);
@@ -204,24 +201,12 @@ impl Client {
     }
 
     async fn exchange(&self, request: Request<Body>) -> io::Result<Response<Bytes>> {
-        let mut stream = self.connect().await?;
+        let (mut stream, _) = connect(&*self.host.network, &self.address).await?;
         if let Some(name) = &self.tls_name {
             stream = encrypt(stream, name).await?;
         }
         let (head, body) = send_once(stream, request).await?.into_parts();
         Ok(Response::from_parts(head, body.read(RESPONSE_MAX_BYTES).await?))
-    }
-
-    async fn connect(&self) -> io::Result<BoxStream> {
-        let mut failure = io::Error::other("its name has no address");
-        for address in self.host.network.resolve(&self.address).await? {
-            failure = match timeout(CONNECT_TIMEOUT, self.host.network.connect_tcp(address)).await {
-                Ok(Ok(stream)) => return Ok(stream),
-                Ok(Err(error)) => error,
-                Err(_) => ErrorKind::TimedOut.into(),
-            };
-        }
-        Err(failure)
     }
 }
 

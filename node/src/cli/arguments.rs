@@ -237,7 +237,7 @@ pub(super) enum Command {
     /// Check callflows
     #[command(subcommand)]
     Flow(super::flow::Flow),
-    /// Add or remove carriers, which connect accounts with the public telephone network
+    /// Add, test or remove carriers, which connect accounts with the public telephone network
     #[command(subcommand, after_help = super::carriers::EXAMPLES)]
     Carrier(super::carriers::Carrier),
     /// List carriers, and whether each is up
@@ -588,6 +588,12 @@ pub(super) struct Install {
     /// `auto` at first, then as before]
     #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["remove", "dialplan"])]
     pub(super) public: Option<super::install::address::Public>,
+    /// Let trunks use TLS. A carrier's certificate needs its exact `name`, or only a trusted
+    /// `issuer` [default: as before]
+    #[cfg(feature = "console")]
+    #[arg(long, value_name = "CHECK", conflicts_with_all = ["remove", "dialplan"])]
+    #[arg(value_parser = ["name", "issuer", "off"])]
+    pub(super) trunk_tls: Option<String>,
     #[cfg(feature = "console")]
     #[command(flatten)]
     pub(super) web: super::install::web::Web,

@@ -1,6 +1,6 @@
 //! `fipple docs edit`: a document in the user's own editor.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use fipple_rest::{Envelope, read};
@@ -70,16 +70,21 @@ async fn write(
     client.write(Method::POST, path, &fields, revision).await.map(Some)
 }
 
+/// The program and its options: `code --wait`, or a path with spaces, quoted or not.
+fn words_of(editor: &str) -> Vec<String> {
+    if Path::new(editor).is_file() {
+        return vec![editor.to_owned()];
+    }
+    // Outside quotes, a shell would drop the backslashes of a Windows path.
+    let as_shell = shlex::split(editor).filter(|_| !cfg!(windows) || editor.contains('"'));
+    as_shell.unwrap_or_else(|| editor.split_whitespace().map(str::to_owned).collect())
+}
+
 fn run_editor(file: &Path) -> Result<(), Error> {
-    let editor = ["VISUAL", "EDITOR"]
-        .into_iter()
-        .find_map(std::env::var_os)
-        .unwrap_or_else(|| EDITOR.into());
-    let editor = editor.to_string_lossy().into_owned();
-    // It may contain options: `code --wait`.
-    let mut words = editor.split_whitespace();
-    let program = PathBuf::from(words.next().unwrap_or(EDITOR));
-    let ended = Command::new(&program).args(words).arg(file).status();
+    let mut named = ["VISUAL", "EDITOR"].into_iter().filter_map(|name| std::env::var(name).ok());
+    let editor = named.find(|text| !text.trim().is_empty()).unwrap_or_else(|| EDITOR.into());
+    let mut words = words_of(&editor).into_iter();
+    let ended = Command::new(words.next().unwrap_or_default()).args(words).arg(file).status();
     let ended = ended.map_err(Error::io(format!("run the editor {editor}")))?;
     if ended.success() {
         return Ok(());

@@ -8,6 +8,8 @@ mod phones;
 mod samples;
 mod stock;
 #[cfg(feature = "console")]
+mod trunk_tls;
+#[cfg(feature = "console")]
 pub(super) mod web;
 
 use std::net::IpAddr;
@@ -33,7 +35,7 @@ const NAME: &str = "fs1";
 
 pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), Error> {
     #[cfg(feature = "console")]
-    let web = arguments.web.clone().check()?;
+    let (web, tls) = (arguments.web.clone().check()?, arguments.trunk_tls.clone());
     let Install {
         name,
         conf,
@@ -111,10 +113,11 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
     };
     #[cfg(feature = "console")]
     lines.extend(if remove {
-        web::remove(&folders.conf)
+        [web::remove(&folders.conf)?, trunk_tls::remove(&folders.conf)?].concat()
     } else {
-        web::install(&folders.conf, &web)
-    }?);
+        let conf = &folders.conf;
+        [web::install(conf, &web)?, trunk_tls::install(conf, tls.as_deref())?].concat()
+    });
     lines.push("Restart FreeSWITCH while no call is up:  systemctl restart freeswitch".into());
     if !remove {
         lines.push(format!("Then see what is missing:  fipple switch check {}", config.address));

@@ -61,6 +61,8 @@ mod manual;
 mod notices;
 #[cfg(feature = "console")]
 mod people;
+#[cfg(feature = "console")]
+mod people_import;
 mod permissions;
 mod phones;
 #[cfg(feature = "stewards")]
@@ -81,6 +83,8 @@ mod setup;
 mod sink;
 #[cfg(feature = "sinks")]
 mod sinks;
+#[cfg(feature = "rates")]
+mod spreadsheets;
 mod status;
 mod story;
 mod support;

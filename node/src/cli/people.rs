@@ -13,12 +13,13 @@ use super::table::{Table, cell, counted, or_dash};
 use crate::Error;
 use crate::base::passwords;
 use crate::net::Host;
-use crate::pbx::accounts::people;
+use crate::pbx::accounts::people::split_name;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
   fipple person add Office 'Ada Lovelace'
   fipple person add Office 'Ben Okafor' --extension 120 --number '+44 20 7946 0120' --login ben
+  fipple person import Office extensions.csv
   fipple person change Office 120 --may-call national
   fipple person remove Office 'Ben Okafor'
   fipple people Office";
@@ -32,7 +33,7 @@ pub(super) enum Person {
     Add {
         /// The account's name or ID
         account: String,
-        /// The first and the last name
+        /// Such as 'Ada Lovelace', 'van Gogh, Vincent' or Kitchen
         name: String,
         /// Give him no phone
         #[arg(long)]
@@ -50,6 +51,8 @@ pub(super) enum Person {
         #[command(flatten)]
         settings: Settings,
     },
+    /// Add the people in a spreadsheet, or in an export of FreePBX, FusionPBX, 3CX or Microsoft 365
+    Import(super::people_import::Options),
     /// Give a person another phone, and print what to enter on it
     Phone(Who),
     /// Remove a person with his phones, mailbox and messages, and take him out of groups
@@ -96,7 +99,7 @@ pub(super) struct Settings {
 impl Settings {
     /// The request, and the new console password in it.
     fn request(self, name: Option<&str>, host: &Host) -> Result<(Value, Option<String>), Error> {
-        let names = name.map(split_name).transpose()?;
+        let names = name.map(split_name);
         let password =
             self.login.as_ref().map(|_| passwords::password(&*host.random, PASSWORD_LENGTH));
         let password = password.transpose()?;
@@ -121,12 +124,6 @@ impl Settings {
         }
         Ok((request, password))
     }
-}
-
-/// `Ada Lovelace`, or `van Gogh, Vincent`.
-fn split_name(name: &str) -> Result<(&str, &str), Error> {
-    let advice = "write the first and the last name, such as 'Ada Lovelace' or 'van Gogh, Vincent'";
-    people::split_name(name).ok_or(Error::Usage(advice.to_owned()))
 }
 
 async fn path_of(client: &Client, account: &str) -> Result<String, Error> {
@@ -176,6 +173,7 @@ pub(super) async fn person(
             let (request, password) = settings.request(name.as_deref(), host)?;
             (password, client.patch(&who.path(client).await?, request).await?)
         }
+        Person::Import(wanted) => return super::people_import::import(client, wanted, json).await,
         Person::Phone(who) => {
             let path = format!("{}/phones", who.path(client).await?);
             let phone = client.post(&path, json!({})).await?;
@@ -293,8 +291,8 @@ mod tests {
 
     #[test]
     fn a_name_is_read_in_both_orders() {
-        assert_eq!(split_name(" Mary Ann Evans ").unwrap(), ("Mary Ann", "Evans"));
-        assert_eq!(split_name("van Gogh, Vincent").unwrap(), ("Vincent", "van Gogh"));
-        assert!(split_name("Cher").is_err());
+        assert_eq!(split_name(" Mary Ann Evans "), ("Mary Ann", "Evans"));
+        assert_eq!(split_name("van Gogh, Vincent"), ("Vincent", "van Gogh"));
+        assert_eq!(split_name("Cher"), ("Cher", ""));
     }
 }

@@ -28,6 +28,7 @@ use tokio::time::{Instant, sleep};
 use super::belonging::write_secret;
 use super::client::{Client, segment};
 use super::files;
+use super::notices::report_export;
 use crate::Error;
 use crate::net::Locked;
 
@@ -238,8 +239,9 @@ async fn hear(client: &Client, wanted: &Options, waiting: &Waiting) {
 /// Connects to the server again and again.
 async fn serve(client: &Client, wanted: &Options, waiting: &Waiting) {
     loop {
-        if let Err(problem) = exchange(client, wanted, waiting).await {
+        if let Err(problem) = exchange(client, wanted, waiting).await.map_err(|it| it.to_string()) {
             eprintln!("the RabbitMQ server is away: {problem}");
+            report_export(client, &wanted.url, Some(&problem)).await;
         }
         // What was sent and not confirmed is sent again.
         waiting.state().sent = 0;
@@ -254,6 +256,7 @@ async fn exchange(client: &Client, wanted: &Options, waiting: &Waiting) -> Resul
     let connection = Connection::connect(&wanted.url, ConnectionProperties::default()).await?;
     let (events, mut commands) = prepare(&connection, wanted).await?;
     eprintln!("connected with the RabbitMQ server");
+    report_export(client, &wanted.url, None).await;
     let (mut unconfirmed, mut running) = (FuturesOrdered::new(), FuturesUnordered::new());
     // The commands of a call run one after the other.
     let mut later: BTreeMap<String, VecDeque<Delivery>> = BTreeMap::new();

@@ -104,6 +104,9 @@ pub(super) async fn run(
     let mut last_problem = Some(String::new());
     loop {
         let problem = follower.catch_up().await.err().map(|error| error.to_string());
+        if problem.is_some() || last_problem.is_some() {
+            super::notices::report_export(client, &to, problem.as_deref()).await;
+        }
         if problem != last_problem {
             match &problem {
                 Some(problem) => eprintln!("warning: {problem}. The records wait on the nodes"),

@@ -14,7 +14,7 @@ use crate::pbx::records::totals::{Group, Subtotal, Subtotals, Totals};
 use crate::pbx::records::{Record, csv};
 use crate::store::journal::time_text;
 
-const COLUMNS: [&str; 10] = [
+const COLUMNS: [&str; 11] = [
     "month",
     "account",
     "carrier",
@@ -25,6 +25,7 @@ const COLUMNS: [&str; 10] = [
     "currency",
     "cost",
     "cost_currency",
+    "charged_seconds",
 ];
 
 /// After how many records the command says how far it is: every few seconds.
@@ -101,8 +102,17 @@ impl<'a> Adder<'a> {
         is_csv: bool,
     ) -> Result<(), Error> {
         let mut rows = Vec::new();
-        let mut table =
-            Table::new(["MONTH", "ACCOUNT", "CARRIER", "CALLS", "MINUTES", "PRICE", "TAX", "COST"]);
+        let mut table = Table::new([
+            "MONTH",
+            "ACCOUNT",
+            "CARRIER",
+            "CALLS",
+            "MINUTES",
+            "PRICE",
+            "TAX",
+            "COST",
+            "BILLED MINUTES",
+        ]);
         for (group, total) in self.totals().0 {
             let account = name(client, &group.account_id, &group.account_id).await;
             let carrier = name(client, &group.seller_id, &group.resource_id).await;
@@ -115,6 +125,7 @@ impl<'a> Adder<'a> {
                 amount(total.price, &group.currency),
                 amount(total.tax, &group.currency),
                 amount(total.cost, &group.cost_currency),
+                format!("{:.1}", total.charged_seconds as f64 / 60.0),
             ]);
             let mut row = total.with(&group);
             row["account"] = account.into();

@@ -39,6 +39,7 @@ pub(crate) struct Pbx {
     pub(crate) directory: Directory,
     pub(crate) events: Events,
     pub(crate) lookup_inbox: LookupInbox,
+    pub(crate) outages: crate::base::outages::Outages,
     pub(crate) provisioning: Provisioning,
     #[cfg(any(feature = "rates", feature = "stewards"))]
     pub(crate) rates: Rates,
@@ -82,6 +83,7 @@ impl Pbx {
             accounts: Accounts::new(host.clone(), documents.clone(), node),
             directory: Directory::new(documents.clone(), routes.clone()),
             provisioning: Provisioning::new(host.clone(), documents.clone()),
+            outages: Default::default(),
             lookup_inbox: LookupInbox::default(),
             store,
             calls,

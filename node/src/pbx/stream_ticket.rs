@@ -92,6 +92,8 @@ mod opened {
         pub(crate) track: Option<String>,
         /// Where the program can hand the caller over to.
         pub(crate) branches: Vec<String>,
+        /// Whether every dropped connection is a failure.
+        pub(crate) reconnect: bool,
         last_day: u64,
     }
 

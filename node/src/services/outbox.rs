@@ -55,6 +55,8 @@ pub(crate) struct Outbox {
     pub(crate) documents: Documents,
     pub(crate) cluster: Cluster,
     pub(crate) log: Log,
+    #[cfg(any(feature = "stewards", feature = "streams"))]
+    pub(crate) outages: crate::base::outages::Outages,
 }
 
 impl Outbox {

@@ -182,6 +182,7 @@ impl Services {
             directory: pbx.directory.clone(),
             sounds: sounds.clone(),
             health: lookups.health.clone(),
+            outages: pbx.outages.clone(),
             alerts: inboxes.alerts,
             copies: start_copies(pbx, tasks, metrics),
             #[cfg(feature = "server")]
@@ -266,6 +267,8 @@ fn outbox(pbx: &Pbx, tasks: &Tasks) -> Outbox {
         documents: pbx.store.documents.clone(),
         cluster: tasks.cluster.clone(),
         log: pbx.store.log.clone(),
+        #[cfg(any(feature = "stewards", feature = "streams"))]
+        outages: pbx.outages.clone(),
     }
 }
 

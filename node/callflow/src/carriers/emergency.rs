@@ -1,9 +1,9 @@
 //! A trunk's settings for emergency calls. The switch applies them itself, without a node: see
 //! `fipple_emergency.lua`.
 
-use fipple_model::Gateway;
+use fipple_model::{Gateway, IdentityHeader};
 
-use super::invite::codecs_and_headers;
+use super::invite::{codecs_and_headers, identity};
 use super::numbers::in_format;
 use crate::dial::is_number;
 use crate::number::calling_code;
@@ -26,6 +26,9 @@ pub struct EmergencyInvite {
     pub caller_format: String,
     /// The only caller ID that the carrier accepts, if it has one.
     pub fixed_caller: String,
+    /// The variables for its identity header, with `%s` for the caller ID. Empty if the switch's
+    /// own `P-Asserted-Identity` does.
+    pub identity: String,
 }
 
 impl EmergencyInvite {
@@ -34,7 +37,12 @@ impl EmergencyInvite {
         let number = Some(gateway.affix(SUBSCRIBER)).filter(|it| is_number(it)).unwrap_or_default();
         let (prefix, suffix) = number.rsplit_once(SUBSCRIBER).unwrap_or_default();
         let country = gateway.trunk.country().unwrap_or(country);
+        let identity = match gateway.trunk.identity_header() {
+            IdentityHeader::Asserted => String::new(),
+            _ => identity(gateway, "%s", false).join(","),
+        };
         Self {
+            identity,
             prefix: prefix.to_owned(),
             suffix: suffix.to_owned(),
             variables: codecs_and_headers(gateway, true).join(","),

@@ -1,6 +1,6 @@
 //! What a gateway is sent: the numbers, headers and codecs.
 
-use fipple_model::{AssertedIdentity, Classifier, Gateway};
+use fipple_model::{AssertedIdentity, Classifier, Gateway, IdentityHeader};
 
 use super::numbers::{CALLED, CALLING, in_format, rewritten};
 use crate::caller::Caller;
@@ -21,6 +21,9 @@ pub const RATED_NUMBER: &str = "fipple_number";
 /// more than 1,300 bytes does not fit into one UDP packet.
 pub(super) const HEADERS_MAX: usize = 8;
 const HEADER_MAX_BYTES: usize = 200;
+
+/// Keeps the switch from adding a `P-Asserted-Identity` of its own.
+const NOT_ASSERTED: &str = "sip_cid_type=none";
 
 /// A call through one gateway.
 pub(crate) struct Invite<'a> {
@@ -72,29 +75,30 @@ impl Invite<'_> {
     /// The headers that tell the carrier whose call it is. Without any, the switch asserts the
     /// caller ID, and carriers refuse one that does not belong to their customer.
     pub(crate) fn identity(&self) -> Vec<String> {
-        const NOT_ASSERTED: &str = "sip_cid_type=none";
         let (trunk, caller, mut variables) = (self.gateway.trunk, self.caller, Vec::new());
         let (fixed, is_withheld) = (trunk.fixed_caller_id(), self.privacy.hides_number);
-        let uri = |number: &str| format!("<sip:{}@{}>", self.calling(number), self.domain());
+        let uri = |number: &str| format!("<sip:{}@{}>", self.calling(number), domain(self.gateway));
         // The switch dials the account's own number if a call leaves as it came.
         let forwarder = self.diverted_by.filter(|own| *own != self.number);
         let forwarder = forwarder.map(|own| fixed.unwrap_or(own));
         if let Some(own) = forwarder.filter(|_| trunk.wants_diversion()) {
             variables.push(header("Diversion", &format!("{};reason=unknown;counter=1", uri(own))));
         }
+        let is_automatic = trunk.identity_header() == IdentityHeader::Asserted;
         let asserted = match trunk.asserted_identity() {
-            AssertedIdentity::Caller if !is_withheld => return variables,
+            AssertedIdentity::Caller if !is_withheld && is_automatic => return variables,
             AssertedIdentity::Caller => None,
             AssertedIdentity::Account => forwarder,
             AssertedIdentity::Fixed(number) => Some(number),
         };
         // The carrier still has to know who calls, and keeps it to itself (RFC 3325).
         let own = fixed.or(caller.public_number()).or(forwarder);
-        let asserted = asserted.or(own.filter(|_| is_withheld));
+        let asserted = asserted.or(own.filter(|_| is_withheld || !is_automatic));
         variables.extend(is_withheld.then(|| header("Privacy", "id")));
         if let Some(number) = asserted {
-            variables.extend([NOT_ASSERTED.into(), header("P-Asserted-Identity", &uri(number))]);
+            variables.extend(identity(self.gateway, &self.calling(number), is_withheld));
         } else if is_withheld
+            || !is_automatic
             || fixed.is_none() && self.number.starts_with('+') && caller.is_extension()
         {
             // The carrier then shows the number of the login.
@@ -114,11 +118,27 @@ impl Invite<'_> {
         };
         text::number(&rewritten(self.gateway.trunk, CALLING, number))
     }
+}
 
-    /// The domain of the addresses in headers.
-    fn domain(&self) -> &str {
-        self.gateway.domains().find(|name| is_plain(name, ".-_")).unwrap_or("unknown.invalid")
-    }
+/// The domain of the addresses in headers.
+fn domain(gateway: Gateway<'_>) -> &str {
+    gateway.domains().find(|name| is_plain(name, ".-_")).unwrap_or("unknown.invalid")
+}
+
+/// The variables that put a number into the trunk's identity header.
+pub(super) fn identity(gateway: Gateway<'_>, number: &str, is_withheld: bool) -> Vec<String> {
+    let uri = format!("<sip:{number}@{}>", domain(gateway));
+    let own = match gateway.trunk.identity_header() {
+        IdentityHeader::Asserted => Some(header("P-Asserted-Identity", &uri)),
+        IdentityHeader::Preferred => Some(header("P-Preferred-Identity", &uri)),
+        IdentityHeader::RemoteParty => {
+            let privacy = if is_withheld { "full" } else { "off" };
+            let value = format!("{uri};party=calling;screen=yes;privacy={privacy}");
+            Some(header("Remote-Party-ID", &value))
+        }
+        IdentityHeader::None => None,
+    };
+    [NOT_ASSERTED.to_owned()].into_iter().chain(own).collect()
 }
 
 /// `omits_privacy` leaves out the gateway's own `Privacy` header.

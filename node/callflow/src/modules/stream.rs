@@ -61,7 +61,7 @@ impl Module for Stream {
     }
 
     fn settings(&self) -> &'static [&'static str] {
-        &["api_key_id", "parameters", "play_before", "url"]
+        &["api_key_id", "parameters", "play_before", "reconnect", "url"]
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -121,7 +121,7 @@ impl Module for Listen {
     }
 
     fn settings(&self) -> &'static [&'static str] {
-        &["api_key_id", "parameters", "track", "url"]
+        &["api_key_id", "parameters", "reconnect", "track", "url"]
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

@@ -95,6 +95,20 @@ pub fn calling_code(home: &str) -> &'static str {
     country(home).code
 }
 
+/// The prefixes of a country's numbers, such as `49` for `DE` and `1876` for `JM`. A country that
+/// cannot be told from the others with its calling code has that code.
+pub fn prefixes_of_country(name: &str) -> Vec<String> {
+    /// No country needs more to be told from the others.
+    const LEADING_DIGITS_MAX: u32 = 4;
+    let Plan { code, leading, .. } = country(name);
+    let all = (1..=LEADING_DIGITS_MAX).filter(|_| !leading.0.is_empty()).flat_map(|digits| {
+        (0..10_u32.pow(digits)).map(move |it| format!("{it:0width$}", width = digits as usize))
+    });
+    let own: Vec<_> =
+        all.filter(|it| leading.contains(it)).map(|it| format!("{code}{it}")).collect();
+    if own.is_empty() && !code.is_empty() { vec![(*code).to_owned()] } else { own }
+}
+
 /// An account's country, such as `US`: its `country` if that is known, or else its time zone's.
 /// Empty if neither tells.
 pub fn account_country(account: &fipple_model::Fields) -> String {

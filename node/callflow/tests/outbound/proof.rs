@@ -145,7 +145,7 @@ fn fault(mut office: Office, way: Way, number: Spelling, rules: &[Restriction]) 
 }
 
 #[test]
-#[ignore = "takes one core for a minute: .ci/run runs it"]
+#[ignore = "takes one core for a minute: .ci/thorough runs it"]
 fn each_restriction_holds_for_every_way_and_spelling() {
     let (mut calls, mut faults) = (0, Vec::new());
     for number in spellings() {

@@ -80,6 +80,11 @@ pub trait Network: Send + Sync {
     /// A TCP connection. The caller sets the time-out.
     async fn connect_tcp(&self, address: SocketAddr) -> io::Result<BoxStream>;
 
+    /// A connection to a Unix socket of this machine.
+    async fn connect_unix(&self, _path: &std::path::Path) -> io::Result<BoxStream> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
     /// The addresses of `host:port`, where `host` is a name or an address. An unknown name is an
     /// error.
     async fn resolve(&self, host_and_port: &str) -> io::Result<Vec<SocketAddr>>;

@@ -105,6 +105,11 @@ impl Network for SystemNetwork {
         Ok(PlainUdpSocket::new(tokio::net::UdpSocket::from_std(socket)?))
     }
 
+    #[cfg(unix)]
+    async fn connect_unix(&self, path: &Path) -> io::Result<BoxStream> {
+        Ok(Box::new(tokio::net::UnixStream::connect(path).await?))
+    }
+
     fn default_address(&self) -> Option<IpAddr> {
         // An address for documentation (RFC 5737), which only a default route covers.
         address_towards("198.51.100.1:9").ok()

@@ -40,9 +40,20 @@ pub(super) fn currency_in(text: &str) -> Option<&'static str> {
 /// Whether a heading says that its prices are in hundredths.
 pub(super) fn is_in_cents(heading: &str) -> bool {
     let heading = heading.to_lowercase();
-    let hundredths = ["ct", "cent", "cents", "eurocent", "pence", "ppm", "rp", "rappen"];
+    let hundredths = ["ct", "cent", "cents", "eurocent", "pence", "ppm", "cpm", "rp", "rappen"];
+    let compact = heading.replace(' ', "");
+    let is_unit = |unit: &str| {
+        let per_minute = compact.split_once(&format!("{unit}/m"));
+        compact.contains(&format!("({unit})"))
+            || per_minute.is_some() && words(&heading).any(|word| word == unit)
+    };
     heading.contains('¢')
-        || heading.split(|c: char| !c.is_alphabetic()).any(|w| hundredths.contains(&w))
+        || words(&heading).any(|word| hundredths.contains(&word))
+        || ["p", "c"].into_iter().any(is_unit)
+}
+
+pub(super) fn words(text: &str) -> impl DoubleEndedIterator<Item = &str> {
+    text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty())
 }
 
 /// A price in a cell.

@@ -1,8 +1,8 @@
 //! Finds out what the columns of a list mean, by the words in their headings.
 
-use fipple_sheet::Row;
+use fipple_sheet::{Row, plain};
 
-use super::amounts::currency_in;
+use super::amounts::{currency_in, is_in_cents, words};
 
 /// What a column has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,157 +14,254 @@ pub(super) enum Meaning {
     /// The first three or six digits of a number in North America, and the second three.
     Npa,
     Nxx,
+    /// Such as `DE`. It stands for the prefixes of an SMS list that has none.
+    Country,
     Name,
     Price,
     Fee,
     Steps,
     Minimum,
     Increment,
+    /// Shorter calls cost nothing.
+    FreeSeconds,
     Date,
+    EndDate,
     Status,
+    /// Free text, which may begin with a status.
+    Comment,
+    Active,
+    Inactive,
+    /// The row is only for callers with these prefixes.
+    Callers,
+    Direction,
     Currency,
     Unused,
+    /// Not used either, as long as it has no numbers.
+    Unknown,
 }
+
+use Meaning::{
+    Active, AreaCode, Callers, Comment, Country, CountryCode, Currency, Date, Direction, EndDate,
+    Fee, FreeSeconds, Inactive, Increment, Minimum, Name, Npa, Nxx, Prefix, Price, Status, Steps,
+    Unknown, Unused,
+};
+
+/// What users call the meanings, and whether the amounts are in hundredths.
+const NAMES: [(&str, Meaning, bool); 25] = [
+    ("not used", Unused, false),
+    ("prefix", Prefix, false),
+    ("country code", CountryCode, false),
+    ("area code", AreaCode, false),
+    ("NPA", Npa, false),
+    ("exchange code", Nxx, false),
+    ("ISO country", Country, false),
+    ("destination", Name, false),
+    ("price per minute", Price, false),
+    ("price per minute in hundredths", Price, true),
+    ("connection fee", Fee, false),
+    ("connection fee in hundredths", Fee, true),
+    ("minimum and increment", Steps, false),
+    ("minimum", Minimum, false),
+    ("increment", Increment, false),
+    ("free seconds", FreeSeconds, false),
+    ("valid from", Date, false),
+    ("valid until", EndDate, false),
+    ("status", Status, false),
+    ("comment", Comment, false),
+    ("active", Active, false),
+    ("inactive", Inactive, false),
+    ("caller prefixes", Callers, false),
+    ("direction", Direction, false),
+    ("currency", Currency, false),
+];
+
+/// What a user can choose for a column.
+pub const MEANINGS: [&str; NAMES.len()] = {
+    let (mut all, mut at) = ([""; NAMES.len()], 0);
+    while at < all.len() {
+        all[at] = NAMES[at].0;
+        at += 1;
+    }
+    all
+};
 
 /// Headings are compared without case, spaces and signs. The first entry decides of which a heading
 /// contains a word; `=` before a word wants the whole heading.
-const WORDS: [(Meaning, &str); 17] = [
-    (Meaning::Unused, "previous former oldrate oldprice bisher enddate until expir gültigbis iso"),
-    (Meaning::Date, "date effective validfrom =from gültig datum"),
-    (Meaning::Status, "status change =comment =comments =action änderung"),
-    (Meaning::Name, "name description"),
-    (Meaning::Fee, "connect setup surcharge flagfall percall verbindung =fee"),
-    (Meaning::Minimum, "minimum initial first mindur mintime mindest"),
-    (Meaning::Increment, "increment interval subsequent additional"),
-    (Meaning::Steps, "=billing billingterm billingstep takt pulse rounding =step =steps"),
-    (Meaning::Npa, "npa"),
-    (Meaning::Nxx, "=nxx"),
-    (Meaning::CountryCode, "countrycode countryprefix =cc landesvorwahl ländervorwahl"),
-    (Meaning::AreaCode, "areacode citycode =area breakout ortsvorwahl netzvorwahl =ndc"),
-    (Meaning::Price, "rate price cost tarif preis permin"),
-    (Meaning::Price, "=inter =intra interstate intrastate indeterm jurisd =ij"),
-    (Meaning::Currency, "currency währung"),
-    (Meaning::Prefix, "prefix code digits vorwahl präfix numberingplan"),
-    (Meaning::Name, "destination country ziel =land zone"),
+const WORDS: [(Meaning, &str); 28] = [
+    (Unused, "previous former oldrate oldprice bisher updated modified created ratecent"),
+    (Unused, "ratedeck rategroup ratecard version suffix weight internalrate =routes"),
+    (Unused, "=mcc =mnc =mccmnc =ocn =lata =asr =acd =no =nr =row =line"),
+    (Callers, "originat callerid callerprefix anumber"),
+    (Direction, "=direction"),
+    (EndDate, "enddate stopdate until expir validto dateto gültigbis"),
+    (Date, "date effective validfrom =from gültig datum"),
+    (Status, "status"),
+    (Active, "=active =enabled =aktiv"),
+    (Inactive, "=inactive =disabled"),
+    (Comment, "change =comment =comments =action änderung"),
+    (Name, "name description"),
+    (FreeSeconds, "grace nocharge freesec freetime includedsec freisek"),
+    (Fee, "connect setup surcharge flagfall percall verbindung =fee"),
+    (Minimum, "minimum initial initblock first mindur mintime mindest =interval1"),
+    (Increment, "increment interval subsequent additional billingblock"),
+    (Steps, "=billing billingterm billingstep takt pulse rounding =step =steps"),
+    (Npa, "npa"),
+    (Nxx, "=nxx"),
+    (Country, "=iso =iso2 =isocode isocountry countryiso"),
+    (CountryCode, "countrycode countryprefix =cc landesvorwahl ländervorwahl"),
+    (AreaCode, "areacode citycode =area breakout ortsvorwahl netzvorwahl =ndc"),
+    (Price, "rate price cost tarif preis permin"),
+    (Price, "=inter =intra interstate intrastate indeterm jurisd =ij =default"),
+    (Price, "=peak =offpeak =daytime =evening =weekend"),
+    (Currency, "currency währung"),
+    (Prefix, "prefix code digits vorwahl präfix numberingplan"),
+    (Name, "destination country ziel =land zone"),
 ];
 
 /// North America has prices within a state, between states, and for callers from elsewhere.
-const JURISDICTIONS: [&str; 5] = ["inter", "intra", "indeterm", "jurisd", "ij"];
+const JURISDICTIONS: [&str; 6] = ["inter", "intra", "indeterm", "jurisd", "ij", "default"];
 
 impl Meaning {
     fn of(heading: &str) -> Self {
+        if words(&heading.to_lowercase()).next_back() == Some("id")
+            && !plain(heading).contains("caller")
+        {
+            return Unused;
+        }
         let plain = plain(heading);
         let fits = |word: &str| word.strip_prefix('=').map_or(plain.contains(word), |w| w == plain);
         let found = WORDS.iter().find(|(_, words)| words.split(' ').any(fits));
         // A column of prices may have only their currency as its heading.
-        let other = if currency_in(heading).is_some() { Self::Price } else { Self::Unused };
+        let other = if currency_in(heading).is_some() { Price } else { Unknown };
         found.map_or(other, |(meaning, _)| *meaning)
-    }
-
-    /// What the preview calls it.
-    pub(super) fn word(self) -> &'static str {
-        match self {
-            Self::Prefix => "prefix",
-            Self::CountryCode => "country code",
-            Self::AreaCode | Self::Npa => "area code",
-            Self::Nxx => "exchange code",
-            Self::Name => "destination",
-            Self::Price => "price per minute",
-            Self::Fee => "connection fee",
-            Self::Steps => "minimum and increment",
-            Self::Minimum => "minimum",
-            Self::Increment => "increment",
-            Self::Date => "valid from",
-            Self::Status => "status",
-            Self::Currency => "currency",
-            Self::Unused => "not used",
-        }
     }
 }
 
-fn plain(heading: &str) -> String {
-    heading.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+/// A column of a list.
+#[derive(Debug)]
+pub(super) struct Column {
+    pub(super) heading: String,
+    pub(super) meaning: Meaning,
+    pub(super) is_in_cents: bool,
+    /// Whether the user has said what it means.
+    pub(super) is_chosen: bool,
+}
+
+impl Column {
+    fn new(heading: &str, chosen: Option<&str>, price_column: Option<&str>) -> Self {
+        let chosen = NAMES.iter().find(|(name, ..)| Some(*name) == chosen);
+        let guessed = || match (Meaning::of(heading), price_column) {
+            (_, Some(wanted)) if plain(wanted) == plain(heading) => Price,
+            (Price, Some(_)) => Unused,
+            (meaning, _) => meaning,
+        };
+        let meaning = chosen.map_or_else(guessed, |(_, meaning, _)| *meaning);
+        let in_cents = || matches!(meaning, Price | Fee) && is_in_cents(heading);
+        let is_in_cents = chosen.map_or_else(in_cents, |(.., is_in_cents)| *is_in_cents);
+        Self { heading: heading.to_owned(), meaning, is_in_cents, is_chosen: chosen.is_some() }
+    }
+
+    /// What the preview calls its meaning.
+    pub(super) fn word(&self) -> &'static str {
+        let is_it = |it: &&(_, _, _)| (it.1, it.2) == (self.meaning, self.is_in_cents);
+        NAMES.iter().find(is_it).unwrap_or(&NAMES[0]).0
+    }
 }
 
 /// The columns of a list.
-#[derive(Debug)]
-pub(super) struct Columns {
-    pub(super) headings: Vec<String>,
-    pub(super) meanings: Vec<Meaning>,
-}
+#[derive(Debug, Default)]
+pub(super) struct Columns(pub(super) Vec<Column>);
 
 impl Columns {
-    /// Reads a row as headings; none if it lacks a prefix or a price.
-    pub(super) fn read(row: &Row, price_column: Option<&str>) -> Result<Option<Self>, String> {
-        let meaning = |heading: &String| match (Meaning::of(heading), price_column) {
-            (_, Some(wanted)) if plain(wanted) == plain(heading) => Meaning::Price,
-            (Meaning::Price, Some(_)) => Meaning::Unused,
-            (meaning, _) => meaning,
-        };
-        let meanings = row.cells.iter().map(meaning).collect();
-        let mut columns = Self { headings: row.cells.clone(), meanings };
-        let prefixes = [Meaning::Prefix, Meaning::CountryCode, Meaning::AreaCode, Meaning::Npa];
-        if !prefixes.into_iter().any(|one| columns.has(one)) || !columns.has(Meaning::Price) {
-            return Ok(None);
+    pub(super) fn new(headings: &[String], chosen: &[Option<&str>], price: Option<&str>) -> Self {
+        let all = headings.iter().zip(chosen);
+        let mut columns = Self(all.map(|(it, chosen)| Column::new(it, *chosen, price)).collect());
+        // The user's choice replaces the guess.
+        let chosen = columns.0.iter().filter(|it| it.is_chosen && it.meaning != Name);
+        for meaning in Vec::from_iter(chosen.map(|it| it.meaning)) {
+            columns.rename(meaning, Unused);
         }
-        columns.settle()?;
-        Ok(Some(columns))
-    }
-
-    /// Decides between columns that seem to have the same.
-    fn settle(&mut self) -> Result<(), String> {
-        if !self.has(Meaning::Prefix) && !self.has(Meaning::CountryCode) {
-            self.rename(Meaning::AreaCode, Meaning::Prefix);
+        if !columns.has(Prefix) && !columns.has(CountryCode) {
+            columns.rename(AreaCode, Prefix);
         }
-        if self.has(Meaning::Prefix) && self.has(Meaning::AreaCode) {
-            match self.has(Meaning::CountryCode) {
-                true => self.rename(Meaning::AreaCode, Meaning::Unused),
-                false => self.rename(Meaning::Prefix, Meaning::CountryCode),
+        if columns.has(Prefix) && columns.has(AreaCode) {
+            match columns.has(CountryCode) {
+                true => columns.rename(AreaCode, Unused),
+                false => columns.rename(Prefix, CountryCode),
             }
         }
-        let prices: Vec<_> = self.all(Meaning::Price).map(|at| plain(&self.headings[at])).collect();
-        let is_regional = |heading: &String| JURISDICTIONS.iter().any(|one| heading.contains(one));
-        if prices.len() > 1 && !prices.iter().all(is_regional) {
-            let names = self.names(Meaning::Price);
+        // A list for calls needs prefixes, because mobile networks cost more.
+        if columns.has_prefixes() || !columns.is_for_sms() {
+            columns.rename(Country, Unused);
+        }
+        columns
+    }
+
+    fn has_prefixes(&self) -> bool {
+        [Prefix, CountryCode, AreaCode, Npa].into_iter().any(|one| self.has(one))
+    }
+
+    pub(super) fn is_for_sms(&self) -> bool {
+        let is_per_message =
+            |it: &Column| ["msg", "sms", "message"].iter().any(|w| plain(&it.heading).contains(w));
+        self.all(Price).any(|(_, column)| is_per_message(column))
+    }
+
+    /// Whether they say which numbers cost how much.
+    pub(super) fn are_complete(&self) -> bool {
+        (self.has_prefixes() || self.has(Country)) && self.has(Price)
+    }
+
+    /// Refuses columns that seem to have the same.
+    pub(super) fn check(&self) -> Result<(), String> {
+        let prices: Vec<_> = self.all(Price).map(|(_, it)| (plain(&it.heading), it)).collect();
+        let is_regional = |heading: &str| JURISDICTIONS.iter().any(|one| heading.contains(one));
+        if prices.len() > 1 && !prices.iter().all(|(name, it)| it.is_chosen || is_regional(name)) {
+            let names = self.names(Price);
             return Err(format!("the columns {names} all have prices: choose one with --price"));
         }
-        if prices.iter().any(|heading| heading.contains("persec") || heading.contains("prosek")) {
+        if prices
+            .iter()
+            .any(|(heading, _)| heading.contains("persec") || heading.contains("prosek"))
+        {
             return Err("the prices are per second: ask for prices per minute".to_owned());
         }
         // Of these, a list may have several.
-        let many = [Meaning::Price, Meaning::Name, Meaning::Status, Meaning::Unused];
-        let mut single = self.meanings.iter().filter(|meaning| !many.contains(meaning));
-        match single.find(|meaning| self.all(**meaning).count() > 1) {
-            Some(meaning) => Err(format!(
-                "the columns {} all mean \"{}\": remove or rename those that do not apply",
-                self.names(*meaning),
-                meaning.word()
+        let many = [Price, Name, Status, Comment, Callers, Unused, Unknown];
+        let mut single = self.0.iter().filter(|column| !many.contains(&column.meaning));
+        match single.find(|column| self.all(column.meaning).count() > 1) {
+            Some(column) => Err(format!(
+                "the columns {} all mean \"{}\": choose one with --column",
+                self.names(column.meaning),
+                column.word()
             )),
             None => Ok(()),
         }
     }
 
+    /// Changes a guess.
     fn rename(&mut self, old: Meaning, new: Meaning) {
-        self.meanings.iter_mut().filter(|one| **one == old).for_each(|one| *one = new);
+        for column in self.0.iter_mut().filter(|it| it.meaning == old && !it.is_chosen) {
+            (column.meaning, column.is_in_cents) = (new, false);
+        }
     }
 
     fn names(&self, meaning: Meaning) -> String {
-        let names: Vec<_> =
-            self.all(meaning).map(|at| format!("{:?}", self.headings[at])).collect();
+        let names: Vec<_> = self.all(meaning).map(|(_, it)| format!("{:?}", it.heading)).collect();
         names.join(" and ")
     }
 
-    /// The places of the columns with a meaning.
-    pub(super) fn all(&self, meaning: Meaning) -> impl Iterator<Item = usize> {
-        (0..self.meanings.len()).filter(move |at| self.meanings[*at] == meaning)
+    /// The columns with a meaning, and their places.
+    pub(super) fn all(&self, meaning: Meaning) -> impl Iterator<Item = (usize, &Column)> {
+        self.0.iter().enumerate().filter(move |(_, column)| column.meaning == meaning)
     }
 
     pub(super) fn has(&self, meaning: Meaning) -> bool {
-        self.meanings.contains(&meaning)
+        self.all(meaning).next().is_some()
     }
 
     /// The cell of a row with a meaning; empty if the list has no such column.
     pub(super) fn cell<'a>(&self, row: &'a Row, meaning: Meaning) -> &'a str {
-        self.all(meaning).next().map_or("", |at| row.cell(at))
+        self.all(meaning).next().map_or("", |(at, _)| row.cell(at))
     }
 }

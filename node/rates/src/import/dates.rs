@@ -1,9 +1,21 @@
 //! The dates from which prices apply. Times are in UTC, as carriers state them.
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
 
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
+
+use super::Options;
+use super::list::{Line, OPEN};
+use super::remarks::Remarks;
+
+/// The most different dates in a list. Each is kept as text until the end.
+const DATES_MAX: usize = 100_000;
+
+/// An end date this far ahead, such as 2099-12-31, stands for none.
+const NEVER_S: u32 = 10 * 365 * DAY_S;
+const DAY_S: u32 = 86_400;
 
 /// Months in words, as English spreadsheets shorten them.
 const MONTHS: [&str; 12] =
@@ -38,15 +50,112 @@ pub(super) struct Readings {
 }
 
 impl Readings {
-    /// Of a row without a date.
-    pub(super) const ALWAYS: Self = Self { day_first: Some(0), month_first: Some(0) };
-
     pub(super) fn in_order(self, order: DateOrder) -> Option<u32> {
         match order {
             DateOrder::DayFirst => self.day_first,
             DateOrder::MonthFirst => self.month_first,
         }
     }
+}
+
+/// The dates of a list. What they mean is known only after its last row.
+#[derive(Default)]
+pub(super) struct Dates {
+    /// Each as it is written, with its place from 1. 0 stands for none.
+    places: BTreeMap<String, u32>,
+    /// What each can mean, and the first row that has it.
+    readings: Vec<(Readings, usize)>,
+}
+
+impl Dates {
+    pub(super) fn place_of_start(&mut self, cell: &str, row: usize) -> Result<u32, String> {
+        // Databases write an empty date as 0000-00-00.
+        if cell.is_empty() || cell.starts_with("0000") {
+            return Ok(0);
+        } else if let Some(place) = self.places.get(cell) {
+            return Ok(*place);
+        } else if self.readings.len() == DATES_MAX {
+            return Err(format!("a list can have {DATES_MAX} different dates"));
+        }
+        let wrong = || format!("{cell:?} is not a date such as 2027-02-01, or not in UTC");
+        let readings = Some(cell).filter(|cell| cell.len() < 50).and_then(read_date);
+        self.readings.push((readings.ok_or_else(wrong)?, row));
+        self.places.insert(cell.to_owned(), self.readings.len() as u32);
+        Ok(self.readings.len() as u32)
+    }
+
+    pub(super) fn place_of_end(&mut self, cell: &str, row: usize) -> Result<u32, String> {
+        let is_never = ["9999", "2999", "3000"].iter().any(|year| cell.contains(year));
+        self.place_of_start(if is_never || cell == "-" { "" } else { cell }, row)
+    }
+
+    /// Replaces the places in these lines by times. Returns notes for the preview.
+    pub(super) fn apply(
+        &mut self,
+        lines: &mut [Line],
+        remarks: &Remarks,
+        options: &Options,
+    ) -> Result<Vec<String>, String> {
+        let needs_start = options.from_s.is_none() && lines.iter().any(|line| line.from_s == 0);
+        let stated = match &Vec::from_iter(remarks.dates.iter().filter(|_| needs_start))[..] {
+            [] => 0,
+            [date] if read_date(date).is_some() => self.place_of_start(date, 0)?,
+            all => {
+                return Err(format!(
+                    "it is unclear when the prices apply, because the file says {all:?}: give the \
+                     time with --from"
+                ));
+            }
+        };
+        let order = self.order(options.dates)?;
+        let time =
+            |place: u32| self.readings.get(place.checked_sub(1)? as usize)?.0.in_order(order);
+        for line in &mut *lines {
+            line.from_s = time(line.from_s).or(time(stated)).unwrap_or_default();
+            let end = time(line.until_s).filter(|end| *end < options.now_s.saturating_add(NEVER_S));
+            // A day without a time counts whole.
+            line.until_s = end.map_or(OPEN, |end| end + if end % DAY_S == 0 { DAY_S } else { 0 });
+        }
+        let ended = lines.iter().filter(|line| line.until_s <= options.now_s).count();
+        let notes = [
+            (!self.readings.is_empty()).then(|| "Dates and times are in UTC.".to_owned()),
+            time(stated).map(|at_s| format!("The file says that it applies from {}.", day(at_s))),
+            (ended > 0).then(|| format!("Prices whose end date has passed are left out: {ended}.")),
+        ];
+        Ok(notes.into_iter().flatten().collect())
+    }
+
+    /// One date such as 13/1/2027 tells how all are written.
+    fn order(&self, chosen: Option<DateOrder>) -> Result<DateOrder, String> {
+        let first = |fits: &dyn Fn(&Readings) -> bool| {
+            let all = self.places.iter().map(|(cell, at)| (self.readings[*at as usize - 1], cell));
+            let (row, cell) =
+                all.filter(|(it, _)| fits(&it.0)).map(|(it, cell)| (it.1, cell)).min()?;
+            Some(if row == 0 { format!("{cell:?}") } else { format!("row {row}: {cell:?}") })
+        };
+        let against = |order: DateOrder| first(&|readings| readings.in_order(order).is_none());
+        let shown = match (against(DateOrder::DayFirst), against(DateOrder::MonthFirst)) {
+            (Some(_), None) => Some(DateOrder::MonthFirst),
+            (_, Some(_)) => Some(DateOrder::DayFirst),
+            (None, None) => None,
+        };
+        let Some(order) = chosen.or(shown) else {
+            return match first(&|readings| readings.day_first != readings.month_first) {
+                Some(date) => Err(format!(
+                    "{date} can be read in two ways: give --dates dmy if the day comes first, or \
+                     --dates mdy if the month does"
+                )),
+                None => Ok(DateOrder::DayFirst),
+            };
+        };
+        against(order).map_or(Ok(order), |date| Err(format!("{date} has day and month swapped")))
+    }
+}
+
+/// Such as `2027-02-01`.
+pub(super) fn day(at_s: u32) -> String {
+    let time = jiff::Timestamp::from_second(at_s.into()).unwrap_or_default();
+    TimeZone::UTC.to_datetime(time).date().to_string()
 }
 
 /// Reads `2027-02-01` or `2027-02-01 12:00` in UTC, as Unix seconds.

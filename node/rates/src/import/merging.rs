@@ -1,11 +1,14 @@
 //! Puts a list together with the one before it: a price stays until the new one applies.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Options;
-use super::rows::List;
+use super::list::{Line, List, OPEN};
 use crate::deck::{BLOCKED, CLOSED, Entry};
 use crate::{DECK_ENTRIES_MAX, Deck, Prefix, Price};
+
+/// The most rows for one prefix if some have an end date: each is compared with all others.
+const PERIODS_MAX: usize = 100;
 
 /// The entries of one prefix.
 pub(super) fn entries_of(entries: &[Entry], prefix: Prefix) -> &[Entry] {
@@ -21,13 +24,18 @@ pub(super) fn all_prefixes(some: &[Entry], others: &[Entry]) -> Vec<Prefix> {
     prefixes
 }
 
-pub(super) fn merge(before: &Deck, list: &List, options: &Options) -> Result<Deck, String> {
+pub(super) fn merge(before: &Deck, list: &mut List, options: &Options) -> Result<Deck, String> {
     let start_s = options.from_s.unwrap_or_default().max(options.now_s);
-    let (new, mut builder) = (sorted(list)?, Builder::default());
+    let (new, mut builder) = (sorted(list, options.now_s)?, Builder::default());
+    let earliest_s = list.lines.iter().map(|line| line.from_s).min().unwrap_or_default();
     for prefix in all_prefixes(&before.entries, &new) {
-        let closed = [Entry { prefix, from_s: 0, price: CLOSED }];
+        let closed;
         let own = match entries_of(&new, prefix) {
-            [] if !options.has_only_changes => &closed[..],
+            [] if !options.has_only_changes => {
+                let from_s = replaced_s(prefix, &before.entries, &new).max(earliest_s);
+                closed = [Entry { prefix, from_s, price: CLOSED }];
+                &closed[..]
+            }
             own => own,
         };
         let first_s = own.first().map_or(u32::MAX, |entry| entry.from_s.max(start_s));
@@ -46,26 +54,63 @@ pub(super) fn merge(before: &Deck, list: &List, options: &Options) -> Result<Dec
     Ok(deck)
 }
 
+/// When the rows apply that take over the numbers of a prefix that is gone: the new longer prefixes
+/// that it is split into, and the shorter one that gets the rest.
+fn replaced_s(gone: Prefix, old: &[Entry], new: &[Entry]) -> u32 {
+    let after = &new[new.partition_point(|entry| entry.prefix < gone)..];
+    let longer = &after[..after.partition_point(|entry| entry.prefix.common(gone) == gone)];
+    let parts = longer.chunk_by(|one, other| one.prefix == other.prefix).map(|all| &all[0]);
+    let parts = parts.filter(|part| entries_of(old, part.prefix).is_empty());
+    let shorter = std::iter::successors(Some(gone), |it| (it.0 > 0).then(|| it.shortened()));
+    let rest = shorter.skip(1).find_map(|prefix| entries_of(new, prefix).first());
+    parts.chain(rest).map(|entry| entry.from_s).max().unwrap_or_default()
+}
+
 /// The entries of a list. Refuses a prefix with two prices for the same time.
-fn sorted(list: &List) -> Result<Vec<Entry>, String> {
-    let mut lines: Vec<_> = list.lines.iter().map(|line| (list.start_s(line), line)).collect();
-    lines.sort_by_key(|(from_s, line)| (line.prefix, *from_s));
-    let charge = |price: u32| list.prices.get(price as usize).map(|one| one.rate).ok_or(price);
-    for pair in lines.windows(2) {
-        if let [(first_s, first), (second_s, second)] = pair
-            && (first.prefix, first_s) == (second.prefix, second_s)
-            && charge(first.price) != charge(second.price)
-        {
+fn sorted(list: &mut List, now_s: u32) -> Result<Vec<Entry>, String> {
+    let charge =
+        |line: &Line| list.prices.get(line.price as usize).map(|it| it.rate).ok_or(line.price);
+    // Of two entries for the same time, the later one counts.
+    let cost = |line: &Line| charge(line).ok().map(|rate| rate.per_minute);
+    list.lines.sort_unstable_by_key(|it| (it.prefix, it.from_s, cost(it), it.sheet, it.row));
+    let mut entries = Vec::with_capacity(list.lines.len());
+    for lines in list.lines.chunk_by(|one, other| one.prefix == other.prefix) {
+        let prefix = lines[0].prefix;
+        let current = lines.iter().filter(|line| line.until_s > now_s);
+        let mut pairs = current.clone().zip(current.skip(1));
+        let clash =
+            pairs.find(|(one, other)| one.from_s == other.from_s && charge(one) != charge(other));
+        if let Some((one, other)) = clash.filter(|_| !list.takes_highest) {
+            let mut both = [one, other];
+            both.sort_by_key(|line| (line.sheet, line.row));
+            let [first, second] = both.map(|line| list.place(line));
             return Err(format!(
-                "rows {} and {} have different prices for the prefix {}: remove one",
-                first.row, second.row, first.prefix
+                "rows {first} and {second} have different prices for the prefix {prefix}: \
+                 remove one"
             ));
         }
+        if lines.iter().all(|line| line.until_s == OPEN) {
+            entries.extend(lines.iter().map(|it| Entry {
+                prefix,
+                from_s: it.from_s,
+                price: it.price,
+            }));
+        } else if lines.len() > PERIODS_MAX {
+            return Err(format!("the prefix {prefix} has more than {PERIODS_MAX} rows"));
+        } else {
+            entries.extend(periods(lines));
+        }
     }
-    let entries = lines.into_iter();
-    Ok(entries
-        .map(|(from_s, line)| Entry { prefix: line.prefix, from_s, price: line.price })
-        .collect())
+    Ok(entries)
+}
+
+/// At each start or end, the row applies that has begun last and has not ended.
+fn periods(lines: &[Line]) -> impl Iterator<Item = Entry> {
+    let times: BTreeSet<_> = lines.iter().flat_map(|it| [it.from_s, it.until_s]).collect();
+    times.into_iter().filter(|at_s| *at_s != OPEN).map(|from_s| {
+        let line = lines.iter().rfind(|line| (line.from_s..line.until_s).contains(&from_s));
+        Entry { prefix: lines[0].prefix, from_s, price: line.map_or(CLOSED, |line| line.price) }
+    })
 }
 
 /// Collects entries in their order, with the prices that they need.

@@ -1,18 +1,25 @@
 //! Reads price lists as carriers send them.
 //!
-//! `columns` finds the headings, `rows` reads what is below them with `prefixes`, `amounts` and
-//! `dates`, `merging` puts that together with the list before, and `preview` says what changes.
-//! Whatever can be read in two ways is refused: a wrong price costs money on every call.
+//! `columns` knows the headings, `rows` reads what is below them with `prefixes`, `amounts`,
+//! `dates` and `status`, and `remarks` what is around them. `merging` puts that together with the
+//! list before, and `preview` says what changes. Whatever can be read in two ways is refused: a
+//! wrong price costs money on every call.
 
 mod amounts;
 mod columns;
 mod dates;
+mod list;
 mod merging;
 mod prefixes;
 mod preview;
+mod remarks;
 mod rows;
+mod status;
+
+use fipple_sheet::{Choices, Layout};
 
 pub use amounts::Steps;
+pub use columns::MEANINGS;
 pub use dates::{DateOrder, read_iso_time};
 pub use preview::{Change, Column, Preview, Sample};
 
@@ -35,6 +42,12 @@ pub struct Options {
     pub price_column: Option<String>,
     /// The currency, such as `EUR`. A file that names another one is refused.
     pub currency: Option<String>,
+    /// The sheets to read, and what columns mean.
+    pub choices: Choices,
+    /// Whether to go on although a remark seems to be about prices.
+    pub ignores_remarks: bool,
+    /// Finds the prefixes of an ISO country code, for SMS lists that have none.
+    pub prefixes_of_country: Option<fn(&str) -> Vec<String>>,
 }
 
 /// Reads a file. Returns the deck that replaces `before`, and what people have to see before that.
@@ -43,8 +56,23 @@ pub struct Options {
 /// What is wrong or ambiguous, in which row, and what to do. Options have the names of the flags
 /// of `fipple rates import`.
 pub fn import(file: &[u8], options: &Options, before: &Deck) -> Result<(Deck, Preview), String> {
-    let list = rows::read(file, options)?;
-    let deck = merging::merge(before, &list, options)?;
-    let preview = Preview::new(list, before, &deck, options);
+    import_showing(file, options, before, &mut Layout::default())
+}
+
+/// The same, and `layout` gets how the file was read, after an error too.
+///
+/// # Errors
+/// As for [`import`].
+pub fn import_showing(
+    file: &[u8],
+    options: &Options,
+    before: &Deck,
+    layout: &mut Layout,
+) -> Result<(Deck, Preview), String> {
+    let mut reader = rows::Reader::new(options);
+    fipple_sheet::import(file, &options.choices, &mut reader, layout)?;
+    let mut list = reader.finish()?;
+    let deck = merging::merge(before, &mut list, options)?;
+    let preview = Preview::new(list, layout, before, &deck, options);
     Ok((deck, preview))
 }

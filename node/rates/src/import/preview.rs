@@ -2,13 +2,13 @@
 
 use std::cmp::{Ordering, Reverse};
 
+use fipple_sheet::{Layout, SheetState};
 use serde::Serialize;
 
 use super::Options;
-use super::amounts::is_in_cents;
-use super::columns::Meaning;
+use super::dates::day;
+use super::list::List;
 use super::merging::{all_prefixes, entries_of};
-use super::rows::List;
 use crate::{Deck, Prefix, Price, Rate};
 
 /// How many rows and how many changes are shown.
@@ -79,19 +79,23 @@ pub struct Change {
 }
 
 impl Preview {
-    pub(super) fn new(list: List, before: &Deck, after: &Deck, options: &Options) -> Self {
-        let columns = list.columns.headings.iter().zip(&list.columns.meanings);
-        let columns = columns.filter(|(heading, _)| !heading.is_empty());
-        let column = |(heading, meaning): (&String, &Meaning)| Column {
-            heading: heading.clone(),
-            meaning: meaning.word(),
-        };
+    pub(super) fn new(
+        list: List,
+        layout: &Layout,
+        before: &Deck,
+        after: &Deck,
+        options: &Options,
+    ) -> Self {
+        let first = layout.sheets.iter().filter(|sheet| sheet.state == SheetState::Read).take(1);
+        let columns = first.flat_map(|sheet| &sheet.columns);
         let mut preview = Self {
-            columns: columns.map(column).collect(),
-            notes: notes(&list),
+            columns: columns
+                .map(|it| Column { heading: it.heading.clone(), meaning: it.meaning })
+                .collect(),
             samples: samples(&list),
             announced: after.entries.iter().filter(|entry| entry.from_s > options.now_s).count(),
             currency: list.currency,
+            notes: list.notes,
             ..Self::default()
         };
         let mut increases = Vec::new();
@@ -101,7 +105,11 @@ impl Preview {
             match (old, new) {
                 (None, None) => {}
                 (None, Some(_)) => preview.new += 1,
-                (Some(_), None) => preview.gone += 1,
+                (Some(_), None) => {
+                    preview.gone += 1;
+                    let is_shown = preview.gone <= SHOWN;
+                    preview.notes.extend(is_shown.then(|| removal(after, prefix, options.now_s)));
+                }
                 (Some(old), Some(new)) => {
                     let [was, is] = [old, new].map(|price| price.rate.typical_price().0);
                     match is.cmp(&was) {
@@ -130,26 +138,32 @@ fn samples(list: &List) -> Vec<Sample> {
     let spread = list.lines.iter().step_by(list.lines.len().div_ceil(SHOWN).max(1));
     let samples = spread.filter_map(|line| {
         let Price { rate, name } = list.prices.get(line.price as usize)?.clone();
-        let from_ms = Some(u64::from(list.start_s(line)) * 1_000).filter(|from_ms| *from_ms > 0);
-        Some(Sample { row: line.row, prefix: line.prefix.to_string(), name, rate, from_ms })
+        let from_ms = Some(u64::from(line.from_s) * 1_000).filter(|from_ms| *from_ms > 0);
+        Some(Sample {
+            row: line.row as usize,
+            prefix: line.prefix.to_string(),
+            name,
+            rate,
+            from_ms,
+        })
     });
     samples.collect()
 }
 
-fn notes(list: &List) -> Vec<String> {
-    let (columns, mut notes) = (&list.columns, Vec::new());
-    if columns.all(Meaning::Price).count() > 1 {
-        notes.push("Each row has several prices. The highest one applies.".to_owned());
+/// When a prefix goes, and what its numbers cost then.
+fn removal(after: &Deck, prefix: Prefix, now_s: u32) -> String {
+    let at_s = entries_of(&after.entries, prefix).last().map_or(0, |it| it.from_s).max(now_s);
+    match after.find(&prefix.to_string(), at_s.into()) {
+        Some((shorter, price)) => format!(
+            "{prefix} goes on {}. Numbers without a longer prefix then cost {}, as {shorter} does.",
+            day(at_s),
+            price.rate.per_minute
+        ),
+        None => {
+            format!(
+                "{prefix} goes on {}. Numbers without a longer prefix then have no price.",
+                day(at_s)
+            )
+        }
     }
-    let of_money = columns.all(Meaning::Price).chain(columns.all(Meaning::Fee));
-    for heading in of_money.map(|at| &columns.headings[at]).filter(|one| is_in_cents(one)) {
-        notes.push(format!("The amounts in {heading} are in hundredths."));
-    }
-    if columns.has(Meaning::Date) {
-        notes.push("Dates and times are in UTC.".to_owned());
-    }
-    if list.remarks > 0 {
-        notes.push(format!("Rows with only a remark are left out: {}.", list.remarks));
-    }
-    notes
 }

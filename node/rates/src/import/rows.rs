@@ -2,138 +2,192 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_sheet::Row;
+use fipple_sheet::{Importer, Row};
 
-use super::amounts::{DOLLAR, Steps, currency_in, is_in_cents, read_amount};
-use super::columns::{Columns, Meaning};
-use super::dates::{DateOrder, Readings, read_date};
+use super::amounts::{DOLLAR, Steps, currency_in, read_amount};
+use super::columns::{Columns, MEANINGS, Meaning};
+use super::dates::Dates;
+use super::list::{Line, List};
+use super::remarks::Remarks;
+use super::status::Statuses;
 use super::{Options, prefixes};
-use crate::deck::{BLOCKED, CLOSED};
+use crate::deck::BLOCKED;
 use crate::{DECK_ENTRIES_MAX, Money, Prefix, Price, Rate};
-
-/// How many rows may precede the headings, such as the carrier's address and terms.
-const PREAMBLE_MAX_ROWS: usize = 100;
 
 /// The longest name of a destination, in characters. It travels with each call.
 const NAME_MAX: usize = 48;
 
-/// How a status begins that takes a prefix off the list.
-const CLOSINGS: [&str; 6] = ["clos", "delet", "remov", "gelösch", "entf", "terminated"];
+/// The most different pairs of a rate and a name, which keeps an import below 200 MB. Lists for
+/// North America have 200,000 prefixes.
+const PRICES_MAX: usize = 250_000;
 
-/// How one begins that says that its numbers cannot be called.
-const BLOCKINGS: [&str; 2] = ["block", "gesperrt"];
-
-/// One prefix of a row.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Line {
-    pub(super) row: usize,
-    pub(super) prefix: Prefix,
-    pub(super) date: Readings,
-    /// A place in the prices, [`CLOSED`] or [`BLOCKED`].
-    pub(super) price: u32,
-}
-
-/// What a file says.
-#[derive(Debug)]
-pub(super) struct List {
-    pub(super) columns: Columns,
-    pub(super) lines: Vec<Line>,
-    pub(super) prices: Vec<Price>,
-    pub(super) order: DateOrder,
-    pub(super) currency: String,
-    /// Rows below the headings that have only a remark.
-    pub(super) remarks: usize,
-}
-
-impl List {
-    /// When a line begins to apply, in Unix seconds; 0 if it has no date.
-    pub(super) fn start_s(&self, line: &Line) -> u32 {
-        line.date.in_order(self.order).unwrap_or_default()
-    }
+/// The rows that are left out, by the reason.
+#[derive(Default)]
+struct LeftOut {
+    remarks: usize,
+    for_some_callers: usize,
+    inbound: usize,
 }
 
 /// A list of which not all rows are read yet.
-struct Reader<'a> {
+pub(super) struct Reader<'a> {
     options: &'a Options,
+    sheets: Vec<String>,
+    /// Those of the present sheet.
     columns: Columns,
-    /// For each column, whether its prices are in hundredths.
-    is_in_cents: Vec<bool>,
+    /// Whether its prefixes repeat the country code from the column next to them.
+    repeats_country: Option<bool>,
+    /// Until `finish`, their times are places in `dates`.
     lines: Vec<Line>,
     places: BTreeMap<Price, u32>,
-    /// Each date as it is written, what it can mean, and the first row that has it.
-    dates: BTreeMap<String, (Readings, usize)>,
+    dates: Dates,
     mark: Option<char>,
     currencies: BTreeSet<String>,
-    /// Whether the prefixes repeat the country code from the column next to them.
-    repeats_country: Option<bool>,
-    remarks: usize,
+    remarks: Remarks,
+    statuses: Statuses,
+    left_out: LeftOut,
+    notes: Vec<String>,
+    takes_highest: bool,
 }
 
-pub(super) fn read(file: &[u8], options: &Options) -> Result<List, String> {
-    let no_headings = || match &options.price_column {
-        Some(heading) => format!("no row has a heading such as Prefix beside {heading:?}"),
-        None => "no row has headings such as Prefix and Rate: add them, or name the column of \
-                 prices with --price"
-            .to_owned(),
-    };
-    let mut reader: Option<Reader<'_>> = None;
-    fipple_sheet::read(file, |row| {
-        let in_row = |problem: String| format!("row {}: {problem}", row.number);
-        match &mut reader {
-            Some(reader) => reader.take(&row).map_err(in_row),
-            None if row.number > PREAMBLE_MAX_ROWS => Err(no_headings()),
-            None => {
-                let columns = Columns::read(&row, options.price_column.as_deref());
-                reader = columns.map_err(in_row)?.map(|columns| Reader::new(options, columns));
-                Ok(())
-            }
-        }
-    })?;
-    reader.ok_or_else(no_headings)?.finish()
-}
+impl Importer for Reader<'_> {
+    const MEANINGS: &'static [&'static str] = &MEANINGS;
 
-impl<'a> Reader<'a> {
-    fn new(options: &'a Options, columns: Columns) -> Self {
-        let of_money = columns.all(Meaning::Price).chain(columns.all(Meaning::Fee));
-        let currencies = of_money.filter_map(|at| currency_in(&columns.headings[at]));
-        Self {
-            options,
-            currencies: currencies.map(str::to_owned).collect(),
-            is_in_cents: columns.headings.iter().map(|heading| is_in_cents(heading)).collect(),
-            columns,
-            lines: Vec::new(),
-            places: BTreeMap::new(),
-            dates: BTreeMap::new(),
-            mark: None,
-            repeats_country: None,
-            remarks: 0,
+    fn no_headings(&self) -> String {
+        match &self.options.price_column {
+            Some(heading) => format!("no row has a heading such as Prefix beside {heading:?}"),
+            None => "no row has headings such as Prefix and Rate: say what the columns are with \
+                     --column"
+                .to_owned(),
         }
+    }
+
+    fn begin(
+        &mut self,
+        sheet: &str,
+        headings: &[String],
+        chosen: &[Option<&'static str>],
+    ) -> Result<bool, String> {
+        self.columns = Columns::new(headings, chosen, self.options.price_column.as_deref());
+        if !self.columns.are_complete() {
+            return Ok(false);
+        }
+        self.columns.check()?;
+        self.sheets.push(sheet.to_owned());
+        (self.repeats_country, self.mark) = (None, None);
+        self.takes_highest |= self.columns.has(Meaning::Country);
+        let mut notes = Vec::new();
+        if self.columns.all(Meaning::Price).count() > 1 {
+            notes.push("Each row has several prices. The highest one applies.".to_owned());
+        }
+        for (_, column) in self.columns.all(Meaning::Price).chain(self.columns.all(Meaning::Fee)) {
+            self.currencies.extend(currency_in(&column.heading).map(str::to_owned));
+            let note = || format!("The amounts in {} are in hundredths.", column.heading);
+            notes.extend(column.is_in_cents.then(note));
+        }
+        notes.retain(|note| !self.notes.contains(note));
+        self.notes.extend(notes);
+        Ok(true)
+    }
+
+    fn meanings(&self) -> Vec<&'static str> {
+        self.columns.0.iter().map(|column| column.word()).collect()
+    }
+
+    fn remark(&mut self, row: &Row) -> Result<(), String> {
+        self.remarks.read(row, self.options.ignores_remarks)
     }
 
     fn take(&mut self, row: &Row) -> Result<(), String> {
         let mut filled = row.cells.iter().filter(|cell| !cell.is_empty());
         let is_text = filled.next().is_some_and(|cell| cell.contains(char::is_alphabetic));
-        if is_text && filled.next().is_none() || row.cells == self.columns.headings {
-            self.remarks += 1;
+        if is_text && filled.next().is_none() {
+            self.left_out.remarks += 1;
+            return self.remark(row);
+        }
+        if row.cells.iter().eq(self.columns.0.iter().map(|column| &column.heading)) {
+            self.left_out.remarks += 1;
             return Ok(());
         }
-        if row.cells.iter().skip(self.columns.headings.len()).any(|cell| !cell.is_empty()) {
-            return Err("it has more cells than there are headings. Prices or names with a comma \
-                        need quotation marks"
-                .to_owned());
+        self.check_unread(row)?;
+        let is_for_all =
+            |cell: &str| matches!(&*cell.to_lowercase(), "" | "*" | "all" | "any" | "row");
+        if !self.columns.all(Meaning::Callers).all(|(at, _)| is_for_all(row.cell(at))) {
+            self.left_out.for_some_callers += 1;
+            return Ok(());
         }
-        let (prefixes, date, price) = (self.prefixes(row)?, self.date(row)?, self.price(row)?);
-        let line = |prefix| Line { row: row.number, prefix, date, price };
+        let direction = self.columns.cell(row, Meaning::Direction).to_lowercase();
+        if direction.starts_with("in") && !direction.contains("out") {
+            self.left_out.inbound += 1;
+            return Ok(());
+        }
+        let (prefixes, price) = (self.prefixes(row)?, self.price(row)?);
+        let from_s =
+            self.dates.place_of_start(self.columns.cell(row, Meaning::Date), row.number)?;
+        let until_s =
+            self.dates.place_of_end(self.columns.cell(row, Meaning::EndDate), row.number)?;
+        let (row, sheet) = (row.number as u32, (self.sheets.len() - 1) as u8);
+        let line = |prefix| Line { prefix, row, from_s, until_s, price, sheet };
         self.lines.extend(prefixes.into_iter().map(line));
         if self.lines.len() > DECK_ENTRIES_MAX {
             return Err(format!("a list can have {DECK_ENTRIES_MAX} prefixes"));
         }
         Ok(())
     }
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(options: &'a Options) -> Self {
+        Self {
+            options,
+            sheets: Vec::new(),
+            columns: Columns::default(),
+            repeats_country: None,
+            lines: Vec::new(),
+            places: BTreeMap::new(),
+            dates: Dates::default(),
+            mark: None,
+            currencies: BTreeSet::new(),
+            remarks: Remarks::default(),
+            statuses: Statuses::default(),
+            left_out: LeftOut::default(),
+            notes: Vec::new(),
+            takes_highest: false,
+        }
+    }
+
+    /// Refuses a row with a value that is not read, and that could change a price.
+    fn check_unread(&self, row: &Row) -> Result<(), String> {
+        if row.cells.iter().skip(self.columns.0.len()).any(|cell| !cell.is_empty()) {
+            return Err("it has more cells than there are headings. Prices or names with a comma \
+                        need quotation marks"
+                .to_owned());
+        }
+        let is_figure = |cell: &str| {
+            cell.contains(|c: char| ('1'..='9').contains(&c))
+                && cell.chars().filter(|c| c.is_alphabetic()).count() < 2
+        };
+        match self.columns.all(Meaning::Unknown).find(|(at, _)| is_figure(row.cell(*at))) {
+            Some((at, column)) => Err(format!(
+                "the column {:?} has {:?}, which may change the price: say what it is with \
+                 --column, or read it as \"not used\"",
+                column.heading,
+                row.cell(at)
+            )),
+            None => Ok(()),
+        }
+    }
 
     fn prefixes(&mut self, row: &Row) -> Result<Vec<Prefix>, String> {
         let cell = |meaning| self.columns.cell(row, meaning);
         let (country, whole) = (cell(Meaning::CountryCode), cell(Meaning::Prefix));
+        if self.columns.has(Meaning::Country) {
+            let iso = cell(Meaning::Country);
+            let all = self.options.prefixes_of_country.map(|of| of(&iso.to_uppercase()));
+            let all = all.filter(|all| !all.is_empty());
+            let all = all.ok_or_else(|| format!("{iso:?} is not a country code such as DE"))?;
+            return Ok(all.iter().filter_map(|digits| Prefix::new(digits)).collect());
+        }
         if self.columns.has(Meaning::Npa) {
             let digits = format!("{}{}", cell(Meaning::Npa), cell(Meaning::Nxx)).replace('-', "");
             // No area code begins with 1.
@@ -155,58 +209,71 @@ impl<'a> Reader<'a> {
             (false, _) => prefixes::apart(country, whole),
             (true, false) => Err(format!(
                 "earlier prefixes begin with their country code, and {whole:?} does not. If none \
-                 has it, name their column Area code"
+                 has it, read their column as \"area code\" with --column"
             )),
         }
     }
 
-    fn date(&mut self, row: &Row) -> Result<Readings, String> {
-        let cell = self.columns.cell(row, Meaning::Date);
-        if cell.is_empty() {
-            return Ok(Readings::ALWAYS);
-        }
-        if let Some((readings, _)) = self.dates.get(cell) {
-            return Ok(*readings);
-        }
-        let wrong = || format!("{cell:?} is not a date such as 2027-02-01, or not in UTC");
-        let readings = read_date(cell).ok_or_else(wrong)?;
-        self.dates.insert(cell.to_owned(), (readings, row.number));
-        Ok(readings)
-    }
-
     fn price(&mut self, row: &Row) -> Result<u32, String> {
-        for status in self.columns.all(Meaning::Status).map(|at| row.cell(at).to_lowercase()) {
-            let begins = |words: &[&str]| words.iter().any(|word| status.starts_with(word));
-            if begins(&CLOSINGS) {
-                return Ok(CLOSED);
-            } else if begins(&BLOCKINGS) {
-                return Ok(BLOCKED);
-            }
+        if let Some(state) = self.statuses.of(&self.columns, row)? {
+            return Ok(state);
         }
         let currency = self.columns.cell(row, Meaning::Currency);
         if !currency.is_empty() {
             let code = currency_in(currency).map_or_else(|| currency.to_uppercase(), str::to_owned);
-            self.currencies.insert(code);
+            self.note_currency(code)?;
         }
         let per_minute = self.highest(row, Meaning::Price)?.ok_or("it has no price")?;
         let connection_fee = self.highest(row, Meaning::Fee)?.unwrap_or_default();
+        if connection_fee != Money::default() {
+            self.check_unit_of_fee()?;
+        }
         let Steps { minimum_s, increment_s } = self.steps(row)?;
+        let free = self.columns.cell(row, Meaning::FreeSeconds);
+        let wrong = |_| format!("{free:?} is not a number of free seconds");
         let rate = Rate {
             per_minute,
             connection_fee,
             minimum_seconds: minimum_s,
             increment_seconds: increment_s,
-            free_seconds: 0,
+            free_seconds: if free.is_empty() { 0 } else { free.parse().map_err(wrong)? },
         };
-        let next = self.places.len() as u32;
-        Ok(*self.places.entry(Price { rate, name: self.name(row) }).or_insert(next))
+        let next = self.places.len();
+        if next > PRICES_MAX {
+            return Err(format!(
+                "a list can have {PRICES_MAX} different prices and names: read the column of \
+                 destinations as \"not used\" with --column"
+            ));
+        }
+        Ok(*self.places.entry(Price { rate, name: self.name(row) }).or_insert(next as u32))
+    }
+
+    /// Stops at the second code, which `finish` would refuse after any number of others.
+    fn note_currency(&mut self, code: String) -> Result<(), String> {
+        self.currencies.insert(code);
+        if self.currencies.len() > 2 { self.currency().map(drop) } else { Ok(()) }
+    }
+
+    /// Beside a price in cents, a fee without a unit may be in either.
+    fn check_unit_of_fee(&self) -> Result<(), String> {
+        let mut fees = self.columns.all(Meaning::Fee).map(|(_, column)| column);
+        let unclear =
+            fees.find(|it| !it.is_chosen && !it.is_in_cents && currency_in(&it.heading).is_none());
+        match unclear.filter(|_| self.columns.all(Meaning::Price).any(|(_, it)| it.is_in_cents)) {
+            Some(fee) => Err(format!(
+                "the prices are in hundredths, and {:?} does not say its unit: choose it with \
+                 --column",
+                fee.heading
+            )),
+            None => Ok(()),
+        }
     }
 
     /// The highest amount in the columns with a meaning; none if all are empty.
     fn highest(&mut self, row: &Row, meaning: Meaning) -> Result<Option<Money>, String> {
         let mut highest = None;
-        for at in self.columns.all(meaning).filter(|at| !row.cell(*at).is_empty()) {
-            let amount = read_amount(row.cell(at), self.is_in_cents[at])?;
+        for (at, column) in self.columns.all(meaning).filter(|(at, _)| !row.cell(*at).is_empty()) {
+            let amount = read_amount(row.cell(at), column.is_in_cents)?;
             if amount.mark.is_some_and(|mark| *self.mark.get_or_insert(mark) != mark) {
                 return Err("some prices have a decimal point, and others a comma".to_owned());
             }
@@ -218,20 +285,24 @@ impl<'a> Reader<'a> {
 
     fn steps(&self, row: &Row) -> Result<Steps, String> {
         let cell = |meaning| self.columns.cell(row, meaning);
-        match [Meaning::Steps, Meaning::Minimum, Meaning::Increment].map(cell) {
-            ["", "", ""] => self.options.steps.ok_or_else(|| {
-                "it does not say how seconds are charged: give --steps, such as 60/60 or 1/1".into()
-            }),
-            ["", "", both] | ["", both, ""] => both.parse(),
-            ["", minimum, increment] => format!("{minimum}/{increment}").parse(),
-            [both, ..] => both.parse(),
+        let given = self.options.steps.or(self.remarks.steps);
+        match ([Meaning::Steps, Meaning::Minimum, Meaning::Increment].map(cell), given) {
+            (["", "", ""], Some(steps)) => Ok(steps),
+            (["", "", ""], None) if self.columns.is_for_sms() => "60/60".parse(),
+            (["", "", ""], None) => {
+                Err("it does not say how seconds are charged: give --steps, such as 60/60 or 1/1"
+                    .into())
+            }
+            (["", "", both] | ["", both, ""], _) => both.parse(),
+            (["", minimum, increment], _) => format!("{minimum}/{increment}").parse(),
+            ([both, ..], _) => both.parse(),
         }
     }
 
     /// A country and a destination may have a column each.
     fn name(&self, row: &Row) -> String {
         let mut name = String::new();
-        for part in self.columns.all(Meaning::Name).map(|at| row.cell(at)) {
+        for part in self.columns.all(Meaning::Name).map(|(at, _)| row.cell(at)) {
             if part.contains(&name) {
                 part.clone_into(&mut name);
             } else if !name.contains(part) {
@@ -241,47 +312,34 @@ impl<'a> Reader<'a> {
         name.chars().map(|c| if c.is_control() { ' ' } else { c }).take(NAME_MAX).collect()
     }
 
-    fn finish(self) -> Result<List, String> {
+    pub(super) fn finish(mut self) -> Result<List, String> {
         if self.lines.is_empty() {
             return Err("the list has no prices below its headings".to_owned());
         }
-        let (order, currency) = (self.order()?, self.currency()?);
+        let currency = self.currency()?;
+        self.notes.extend(self.dates.apply(&mut self.lines, &self.remarks, self.options)?);
+        let LeftOut { remarks, for_some_callers, inbound } = self.left_out;
+        for (count, kind) in [
+            (remarks, "Rows with only a remark"),
+            (for_some_callers, "Rows that are only for some callers"),
+            (inbound, "Rows for inbound calls"),
+        ] {
+            self.notes.extend((count > 0).then(|| format!("{kind} are left out: {count}.")));
+        }
+        let blocked = self.lines.iter().filter(|line| line.price == BLOCKED).count();
+        self.notes.extend((blocked > 0).then(|| format!("Prefixes that are blocked: {blocked}.")));
+        let note = "The list has countries. Each costs as much as its most expensive network.";
+        self.notes.extend(self.takes_highest.then(|| note.to_owned()));
         let mut prices: Vec<_> = self.places.into_iter().collect();
         prices.sort_unstable_by_key(|(_, place)| *place);
         let prices = prices.into_iter().map(|(price, _)| price).collect();
-        let (columns, lines, remarks) = (self.columns, self.lines, self.remarks);
-        Ok(List { columns, lines, prices, order, currency, remarks })
-    }
-
-    /// One date such as 13/1/2027 tells how all are written.
-    fn order(&self) -> Result<DateOrder, String> {
-        let first = |fits: &dyn Fn(&Readings) -> bool| {
-            let fitting = self.dates.iter().filter(|(_, (readings, _))| fits(readings));
-            fitting.map(|(cell, (_, row))| (*row, cell)).min()
-        };
-        let against = |order: DateOrder| first(&|readings| readings.in_order(order).is_none());
-        let shown = match (against(DateOrder::DayFirst), against(DateOrder::MonthFirst)) {
-            (Some(_), None) => Some(DateOrder::MonthFirst),
-            (_, Some(_)) => Some(DateOrder::DayFirst),
-            (None, None) => None,
-        };
-        let Some(order) = self.options.dates.or(shown) else {
-            return match first(&|readings| readings.day_first != readings.month_first) {
-                Some((row, cell)) => Err(format!(
-                    "row {row}: {cell:?} can be read in two ways: give --dates dmy if the day \
-                     comes first, or --dates mdy if the month does"
-                )),
-                None => Ok(DateOrder::DayFirst),
-            };
-        };
-        match against(order) {
-            Some((row, cell)) => Err(format!("row {row}: {cell:?} has day and month swapped")),
-            None => Ok(order),
-        }
+        let Self { sheets, lines, notes, takes_highest, .. } = self;
+        Ok(List { sheets, lines, prices, currency, notes, takes_highest })
     }
 
     fn currency(&self) -> Result<String, String> {
         let mut named = self.currencies.clone();
+        named.extend(self.remarks.currencies.iter().cloned());
         named.extend(self.options.currency.iter().map(|code| code.to_uppercase()));
         // The codes of dollars end with a D.
         if named.iter().any(|code| code.ends_with('D')) {

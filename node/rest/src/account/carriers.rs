@@ -1,6 +1,7 @@
-//! The state of SIP trunks.
+//! The state, presets and tests of SIP trunks.
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 /// The state of one of a carrier's gateways on one switch.
 #[derive(Serialize, Deserialize)]
@@ -31,5 +32,47 @@ impl GatewayState {
     /// Whether the switch has yet to load or register it.
     pub fn is_pending(&self) -> bool {
         matches!(self.state.as_str(), "missing" | "registering")
+    }
+}
+
+/// A carrier's published settings. They have not been tried against the live service.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct TrunkPreset {
+    /// What `fipple carrier add --preset` takes.
+    pub id: String,
+    /// The carrier and its product.
+    pub name: String,
+    /// Where the carrier publishes them.
+    pub source: String,
+    /// What else to do.
+    pub note: String,
+    /// Fields of a gateway.
+    pub gateway: Map<String, Value>,
+    /// Fields of the carrier.
+    pub trunk: Map<String, Value>,
+    /// The gateway's fields that differ for each customer, besides the login.
+    #[serde(default)]
+    pub needs: Vec<String>,
+}
+
+/// One step in the test of a trunk.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct TrunkTestStep {
+    /// The gateway's server; empty for the call, which tries the gateways in turn.
+    pub server: String,
+    /// `settings`, `dns`, `connection`, `registration` or `call`.
+    pub step: String,
+    /// `ok`, `failed`, or `skipped` if nothing is known.
+    pub result: String,
+    /// What happened, with the SIP response if there was one.
+    pub detail: String,
+}
+
+impl TrunkTestStep {
+    /// Whether the step has shown a fault.
+    pub fn has_failed(&self) -> bool {
+        self.result == "failed"
     }
 }

@@ -4,6 +4,7 @@ mod carriers;
 mod credit;
 mod emergency;
 mod import;
+mod lists;
 mod people;
 mod phones;
 mod probes;
@@ -13,10 +14,11 @@ mod retention;
 mod route;
 mod settings;
 
-pub use carriers::GatewayState;
+pub use carriers::{GatewayState, TrunkPreset, TrunkTestStep};
 pub use credit::{Credit, FraudAlarm, LedgerAccount, LedgerEntry, LedgerSource, SwitchBalance};
 pub use emergency::{EmergencyCall, EmergencyStatus, EmergencySwitch, PhoneLocation};
 pub use import::{ImportedAudio, ImportedDocument};
+pub use lists::{ImportColumn, ImportLayout, ImportSheet, PeopleImport};
 pub use people::{DeletedDocument, Mention, Person, PersonPhone, PhoneSettings};
 pub use phones::{
     AccountSwitches, DeviceStatus, Phone, PhoneListing, PhoneServer, RefusedLogin, ZoneServers,
@@ -49,6 +51,7 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<ImportedAudio>();
     schemas.subschema_for::<ImportedDocument>();
     schemas.subschema_for::<LedgerEntry>();
+    schemas.subschema_for::<PeopleImport>();
     schemas.subschema_for::<Person>();
     schemas.subschema_for::<Phone>();
     schemas.subschema_for::<PhoneSettings>();
@@ -64,6 +67,8 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<StoredTotal>();
     schemas.subschema_for::<Story>();
     schemas.subschema_for::<Tariff>();
+    schemas.subschema_for::<TrunkPreset>();
+    schemas.subschema_for::<TrunkTestStep>();
 }
 
 #[cfg(test)]

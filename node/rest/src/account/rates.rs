@@ -65,15 +65,17 @@ pub struct RatedeckUser {
 }
 
 /// How a file was read, and what it changes once all of it applies.
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RatedeckImport {
     /// The deck's ID. Null in the dry run for a new deck.
     pub id: Option<String>,
     /// Such as `EUR`.
     pub currency: String,
-    /// How each column was read.
+    /// How the columns of the first sheet were read.
     pub columns: Vec<RatedeckColumn>,
+    /// All its sheets and columns.
+    pub layout: super::ImportLayout,
     /// The assumptions that the import made.
     pub notes: Vec<String>,
     /// Some rates from all over the file.

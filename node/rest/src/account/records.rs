@@ -31,6 +31,9 @@ pub struct StoredTotal {
     pub has_price: bool,
     /// Calls and seconds, then price, tax and cost in millionths.
     pub amounts: [u64; 5],
+    /// The seconds that the price is for.
+    #[serde(default)]
+    pub charged_seconds: u64,
 }
 
 /// The timeline of a call that has ended.

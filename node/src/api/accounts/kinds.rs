@@ -10,7 +10,7 @@ use crate::api::http::outcome::Failure;
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::{Data, DataOrUnset, List};
 use crate::api::http::route::{LIST, Route, account_route};
-use crate::pbx::accounts::types::{Naming, RECORDING, TYPES, Type};
+use crate::pbx::accounts::types::{Naming, RECORDING, SMS_OPT_OUT, TYPES, Type};
 
 pub(crate) fn routes() -> Vec<Route> {
     TYPES.iter().filter(|kind| kind.collection != "accounts").flat_map(of_kind).collect()
@@ -64,7 +64,9 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
     }
     routes.extend(match kind.naming {
         Naming::Single(_) => vec![read, replace, patch],
-        Naming::ReadOnly if kind.name == RECORDING => vec![list, read, delete],
+        Naming::ReadOnly if [RECORDING, SMS_OPT_OUT].contains(&kind.name) => {
+            vec![list, read, delete]
+        }
         Naming::ReadOnly => vec![list, read],
         Naming::Random | Naming::Number => vec![list, create, read, replace, patch, delete],
     });

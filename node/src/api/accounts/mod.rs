@@ -9,4 +9,6 @@ pub(super) mod history;
 pub(super) mod kinds;
 pub(super) mod logins;
 pub(super) mod request;
+#[cfg(feature = "rates")]
+pub(crate) mod spreadsheets;
 pub(super) mod star_codes;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::{Query as Pairs, RawPathParams, Request};
-use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH};
+use axum::http::header::{CONTENT_TYPE, ETAG};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
@@ -21,6 +21,7 @@ use crate::api::http::body::{self, API_BODY_MAX_BYTES};
 use crate::api::http::capacity::API_TURN_TIMEOUT;
 use crate::api::http::cookie::Browser;
 use crate::api::http::envelope::RequestId;
+use crate::api::http::headers::{credentials, expected, has_cached};
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::server::Peer;
 use crate::api::http::slot::{Slot, wait};
@@ -188,7 +189,7 @@ impl AccountRequest {
     /// The session token or admin key that the client sent.
     pub(crate) fn token(&self) -> Option<&str> {
         let text = |name: &'static str| self.headers.get(name)?.to_str().ok();
-        let bearer = || text("authorization")?.strip_prefix("Bearer ");
+        let bearer = || credentials(&self.headers, "Bearer");
         // A browser can put it only into the URL of a sound.
         let in_query = || self.parameter("auth_token");
         text(TOKEN_HEADER).or_else(bearer).or(self.body_token.as_deref()).or_else(in_query)
@@ -299,17 +300,21 @@ impl AccountRequest {
 
     /// The revision that the document must have, from the header `If-Match`.
     pub(crate) fn expected(&self) -> Result<Option<Revision>, Failure> {
-        let Some(value) = self.headers.get(IF_MATCH) else { return Ok(None) };
-        let text = value.to_str().unwrap_or_default().trim_matches('"');
-        if text == "*" {
-            return Ok(None);
-        }
-        text.parse().map(Some).map_err(|_| malformed("If-Match must contain a revision"))
+        let wrong = || malformed("If-Match must contain a revision");
+        expected(&self.headers).map(|revision| revision.ok_or_else(wrong)).transpose()
     }
 
     /// A query parameter.
     pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
         self.pairs.iter().find(|(present, _)| present == name).map(|(_, value)| value.as_str())
+    }
+
+    /// A query parameter that is `true` or `false`.
+    #[cfg(any(feature = "rates", feature = "tasks"))]
+    pub(crate) fn is_on(&self, name: &str) -> Result<bool, Failure> {
+        let wrong = || crate::pbx::accounts::Problems::one(name, "type", "must be true or false");
+        let value = self.parameter(name).unwrap_or("false").parse();
+        Ok(value.map_err(|_| Rejection::Invalid(wrong()))?)
     }
 
     /// The query parameters that select documents of a list.
@@ -319,9 +324,8 @@ impl AccountRequest {
 
     /// Responds with a document, or with 304 if the client already has this revision.
     pub(crate) fn document(&self, shown: Shown) -> Result<Response, Failure> {
-        let known = self.headers.get(IF_NONE_MATCH).and_then(|value| value.to_str().ok());
         let tag = format!("\"{}\"", shown.revision);
-        if self.method == Method::GET && known == Some(tag.as_str()) {
+        if self.method == Method::GET && has_cached(&self.headers, &tag) {
             return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
         }
         Ok(Success::ok(&shown.data)?.revision(shown.revision).into_response())
@@ -358,7 +362,7 @@ impl AccountRequest {
 
 /// The account's ID and the credentials, for clients that send them with each request.
 pub(crate) fn basic_login(headers: &HeaderMap) -> Option<(String, String)> {
-    let encoded = headers.get(AUTHORIZATION)?.to_str().ok()?.strip_prefix("Basic ")?;
+    let encoded = credentials(headers, "Basic")?;
     let decoded = String::from_utf8(STANDARD.decode(encoded.trim()).ok()?).ok()?;
     let (account, credentials) = decoded.split_once(':')?;
     Some((account.to_owned(), credentials.to_owned()))

@@ -94,7 +94,7 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
         closed.into_iter().filter(|_| next.is_none()).chain(open)
     {
         if slot.seller != own {
-            let [.., cost] = &mut amounts.0;
+            let [.., cost, _] = &mut amounts.0;
             (*cost, slot.item.cost_currency, slot.item.name) = Default::default();
         }
         if slot.seller == own || slot.item.has_price {

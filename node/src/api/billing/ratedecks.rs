@@ -2,13 +2,17 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::number::{account_country, normalized};
+use fipple_callflow::number::{account_country, normalized, prefixes_of_country};
 use fipple_model::{Document, Summary};
-use fipple_rates::import::{Options, Preview, read_iso_time};
-use fipple_rest::account::{RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, Tariff};
+use fipple_rates::import::{MEANINGS, Options, Preview, read_iso_time};
+use fipple_rest::account::{
+    ImportLayout, RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, Tariff,
+};
+use fipple_sheet::FILE_MAX_BYTES;
 use serde_json::Map;
 
 use crate::api::accounts::request::AccountRequest;
+use crate::api::accounts::spreadsheets::{self, choices};
 use crate::api::crossbar::kind;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::paging::invalid;
@@ -16,7 +20,7 @@ use crate::api::http::route::Access::AccountAdmin;
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::{Place, Problems, Rejection, Rights, checked};
-use crate::pbx::rates::{FILE_MAX_BYTES, Found, Import, Stored};
+use crate::pbx::rates::{Found, Import, Stored};
 
 pub(crate) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/ratedecks/{rest}");
@@ -32,6 +36,10 @@ pub(crate) fn routes() -> Vec<Route> {
                 "RatedeckDates",
                 "RatedeckSteps",
                 "RatedeckPrice",
+                "RatedeckIgnoreRemarks",
+                "ImportSheets",
+                "ImportColumns",
+                "ImportPreview",
             ])
             .returns(Data("RatedeckImport")),
         account_route(Method::GET, &path("users"), AccountAdmin, users, "List who has which list")
@@ -54,7 +62,8 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let name = request.parameter("name").unwrap_or_default().trim();
     let named = checked(kind.fields, Map::from_iter([("name".to_owned(), name.into())]))?;
     let mut options = options(&request)?;
-    let is_dry_run = flag(&request, "dry_run")?;
+    let is_preview = request.is_on("preview")?;
+    let is_dry_run = request.is_on("dry_run")? || is_preview;
     let file = request.upload(FILE_MAX_BYTES).await?;
 
     let mut lists = state.accounts.all_of(request.rights()?, account, kind).await?;
@@ -66,8 +75,16 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let before = before.flatten();
     options.currency = options.currency.or_else(|| Some(before.as_ref()?.currency.clone()));
     let list = id.as_deref().zip(before.as_ref());
-    let import = state.rates.read_file(account, list, file, options).await?;
-    let import = import.map_err(|why| Rejection::Invalid(Problems::one("file", "invalid", why)))?;
+    let (layout, import) = state.rates.read_file(account, list, file, options).await?;
+    let layout = spreadsheets::shown(layout, &MEANINGS, import.as_ref().err().cloned());
+    let import = match import {
+        Ok(import) => import,
+        Err(_) if is_preview => {
+            let refused = RatedeckImport { layout, ..RatedeckImport::default() };
+            return Ok(Success::ok(&refused)?.into_response());
+        }
+        Err(why) => return Err(Rejection::Invalid(Problems::one("file", "invalid", why)).into()),
+    };
     if !is_dry_run {
         let (requester, rights) = (request.requester()?, request.rights()?);
         state.accounts.count_list(&requester.caller, import.bytes.len())?;
@@ -79,10 +96,10 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
         let place = Place { account, kind, id: id.as_deref().unwrap_or_default() };
         replace(&request, place, before, &import).await?;
     }
-    Ok(Success::ok(&shown(id, import.preview))?.into_response())
+    Ok(Success::ok(&shown(id, import.preview, layout))?.into_response())
 }
 
-fn shown(id: Option<String>, preview: Preview) -> RatedeckImport {
+fn shown(id: Option<String>, preview: Preview, layout: ImportLayout) -> RatedeckImport {
     let Preview { currency, notes, prefixes, new, dearer, cheaper, gone, announced, .. } = preview;
     let columns = preview.columns.into_iter().map(|column| RatedeckColumn {
         heading: column.heading,
@@ -105,6 +122,7 @@ fn shown(id: Option<String>, preview: Preview) -> RatedeckImport {
         id,
         currency,
         columns: columns.collect(),
+        layout,
         notes,
         samples: samples.collect(),
         prefixes,
@@ -137,11 +155,6 @@ async fn replace(
     Ok(changed?)
 }
 
-fn flag(request: &AccountRequest, name: &str) -> Result<bool, Failure> {
-    let value = request.parameter(name).unwrap_or("false");
-    value.parse().map_err(|_| invalid(name, "must be true or false"))
-}
-
 fn options(request: &AccountRequest) -> Result<Options, Failure> {
     let given = |name: &str| request.parameter(name).map(str::trim).filter(|text| !text.is_empty());
     let time = |text: &str| {
@@ -158,11 +171,14 @@ fn options(request: &AccountRequest) -> Result<Options, Failure> {
     Ok(Options {
         now_s: u32::try_from(request.state.host.clock.unix_ms() / 1_000).unwrap_or(u32::MAX),
         from_s: given("from").map(time).transpose()?,
-        has_only_changes: flag(request, "changes")?,
+        has_only_changes: request.is_on("changes")?,
         dates: dates.map_err(|why| invalid("dates", why))?,
         steps: steps.map_err(|why: String| invalid("steps", &why))?,
         price_column: given("price").map(str::to_owned),
         currency: given("currency").map(currency).transpose()?,
+        choices: choices(request)?,
+        ignores_remarks: request.is_on("ignore_remarks")?,
+        prefixes_of_country: Some(prefixes_of_country),
     })
 }
 

@@ -64,7 +64,7 @@ pub(crate) async fn start(
     afterwards: Afterwards,
 ) -> Result<Commanded, Failure> {
     let listens = action == "listen";
-    let known = ["action", "api_key_id", "parameters", "url"];
+    let known = ["action", "api_key_id", "parameters", "reconnect", "url"];
     let is_known = |name: &str| known.contains(&name) || listens && name == "track";
     if let Some(name) = settings.keys().find(|name| !is_known(name)) {
         return Err(invalid(name, &format!("`{action}` has no such field")).into());

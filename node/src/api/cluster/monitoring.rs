@@ -13,6 +13,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::api::http::admin_key::{CHALLENGE_HEADER, KeyDigest, PROOF};
+use crate::api::http::headers::credentials;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::refusal::API_RETRY_AFTER_SECONDS;
 use crate::api::http::route::Content::{Data, Other};
@@ -128,9 +129,7 @@ async fn support(State(state): State<Arc<ApiState>>) -> Result<Success, Failure>
 
 /// Checks the key for `/metrics` and `/dispatcher`, if one is configured.
 pub(crate) fn check_metrics_key(state: &ApiState, headers: &HeaderMap) -> Result<(), Failure> {
-    let sent = headers
-        .get(header::AUTHORIZATION)
-        .and_then(|value| value.as_bytes().strip_prefix(b"Bearer "));
+    let sent = credentials(headers, "Bearer").map(str::as_bytes);
     if state.metrics_key.is_some_and(|key| sent.is_none_or(|sent| KeyDigest::of(sent) != key)) {
         let message = "Not authenticated. Send the key that is configured as metrics_key: \
                        Authorization: Bearer KEY.";

@@ -5,13 +5,15 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
 
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Gaps, Success};
-use crate::api::http::route::Access::AccountAdmin;
-use crate::api::http::route::Content::{List, ListWithGaps};
+use crate::api::http::route::Access::{AccountAdmin, Operator};
+use crate::api::http::route::Content::{Data, List, ListWithGaps};
 use crate::api::http::route::{Route, account_route, route};
 use crate::api::state::ApiState;
+use crate::base::outages::Kind;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -33,6 +35,10 @@ pub(crate) fn routes() -> Vec<Route> {
             "List what needs attention in the account",
         )
         .returns(List("Notice")),
+        account_route(Method::POST, "/v2/sinks/status", Operator, sink, "Report on an export")
+            .describe("For `fipple records follow`. A lasting problem raises a notice.")
+            .takes("SinkStatus")
+            .returns(Data("SinkStatus")),
     ]
 }
 
@@ -50,6 +56,19 @@ async fn listed(state: &ApiState, account: Option<String>) -> Result<Success, Fa
     let (notices, unanswered) = state.notices.list(account).await?;
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
     Ok(Success::ok(&notices)?.gaps(gaps))
+}
+
+/// `POST /v2/sinks/status`
+async fn sink(request: AccountRequest) -> Result<Response, Failure> {
+    #[derive(Deserialize, Serialize)]
+    struct Status {
+        name: String,
+        problem: Option<String>,
+    }
+    let status: Status = request.data()?;
+    let problem = status.problem.as_ref().map(|it| it as _);
+    request.state.notices.outages.note(Kind::Sink.of("", &status.name), problem);
+    Ok(Success::ok(&status)?.into_response())
 }
 
 /// `GET /v2/cluster/warnings`

@@ -1,4 +1,4 @@
-//! `/v2/accounts/{account_id}/resources/status`: whether carriers are up, and why not.
+//! Whether an account's carriers are up, and presets for new ones.
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
@@ -12,20 +12,29 @@ use crate::api::http::route::Content::List;
 use crate::api::http::route::{Route, account_route};
 use crate::api::switches::broadcast::{ask_all, ask_attached};
 use crate::pbx::accounts::{Place, Rights};
+use crate::pbx::carriers::presets;
 use crate::pbx::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/resources/status";
+    let presets = "/v2/accounts/{account_id}/resources/presets";
     vec![
         account_route(Method::GET, path, AccountAdmin, status, "List the states of the gateways")
             .returns(List("GatewayState"))
             .errors(&[503]),
+        account_route(Method::GET, presets, AccountAdmin, list_presets, "List carrier presets")
+            .returns(List("TrunkPreset")),
     ]
 }
 
-async fn status(request: AccountRequest) -> Result<Response, Failure> {
+async fn list_presets(_: AccountRequest) -> Result<Response, Failure> {
+    Ok(Success::ok(&presets::all())?.into_response())
+}
+
+/// The account's gateways on each attached switch that may serve it.
+pub(super) async fn switches_of(request: &AccountRequest) -> Result<Switches, Failure> {
     let (state, account) = (&request.state, request.account());
     let mut switches = Switches::new();
     let mut failures = ask_all(state, FAILURES).await;
@@ -42,6 +51,12 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
         }
         switches.insert(switch, gateways);
     }
+    Ok(switches)
+}
+
+async fn status(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let switches = switches_of(&request).await?;
     let fields = state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
     let emergency = Account::new(account, &fields).emergency_gateway();
     let mut states = Vec::new();

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_protocol::peer::ChannelInfo;
+use fipple_rates::Money;
 use serde::Serialize;
 
 use crate::pbx::history::{self, Outcome, Owners, assemble, user_of};
@@ -25,6 +26,9 @@ pub(super) struct Leg {
     pub(super) sound: Option<&'static str>,
     /// Whether the switch dropped it for lack of an ACK.
     pub(super) ack_timeout: bool,
+    /// The carrier's STIR/SHAKEN result for an outside caller, and the attestation.
+    pub(super) verstat: Option<String>,
+    pub(super) attestation: Option<String>,
     /// What the switch runs on a leg that is up.
     pub(super) application: Option<String>,
     /// Whether `user_id` is who used the phone at that time, and not its present owner.
@@ -48,6 +52,9 @@ pub(super) struct Call {
     /// Whether legs have no record yet.
     pub(super) is_partial: bool,
     pub(super) talk_ms: u64,
+    /// What its legs to carriers cost the account, and in which currency.
+    #[serde(skip)]
+    pub(super) price: Option<(Money, String)>,
     /// The caller first, then the others in the order in which they were called.
     pub(super) legs: Vec<Leg>,
 }
@@ -55,6 +62,7 @@ pub(super) struct Call {
 impl Leg {
     fn of(record: &Record, call: &history::Call, owners: &Owners) -> Self {
         let (name, number) = (record.party().0, record.party_number());
+        let facts = record.facts.clone().unwrap_or_default();
         Self {
             id: record.uuid.clone(),
             name: name.to_owned(),
@@ -67,6 +75,8 @@ impl Leg {
             has_talked: call.has_talked(record),
             sound: record.sound(),
             ack_timeout: record.ack_timeout,
+            verstat: Some(facts.verstat).filter(|it| !it.is_empty()),
+            attestation: Some(facts.attestation).filter(|it| !it.is_empty()),
             application: None,
             has_facts: record.facts.is_some(),
         }
@@ -85,6 +95,7 @@ impl Call {
         let parties = call.parties().into_iter().enumerate();
         // Whoever consults already has a leg in the call.
         let parties = parties.filter(|(index, leg)| *index == 0 || !call.is_consultation(leg));
+        let priced = call.legs.iter().filter_map(|leg| Some((leg.price?, leg.currency.clone())));
         let aliases = call.legs.iter().map(|leg| leg.call.clone()).filter(|id| id != call.id());
         Some(Self {
             id: call.id().to_owned(),
@@ -96,6 +107,7 @@ impl Call {
             missed_by: call.missed_by(owners).into_iter().map(str::to_owned).collect(),
             is_partial: !call.missing.is_empty(),
             talk_ms: call.talk_ms(),
+            price: priced.reduce(|(sum, currency), (more, _)| (sum + more, currency)),
             legs: parties.map(|(_, leg)| Leg::of(leg, call, owners)).collect(),
         })
     }

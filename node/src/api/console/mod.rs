@@ -5,6 +5,7 @@ mod browsers;
 mod calls;
 mod carriers;
 mod certificate;
+mod email;
 mod example;
 pub(super) mod files;
 mod hours;
@@ -17,6 +18,7 @@ mod phones;
 mod queues;
 mod session;
 mod spreadsheet;
+mod trunk_test;
 mod webhooks;
 
 use std::collections::BTreeMap;
@@ -28,7 +30,9 @@ use super::accounts::request::AccountRequest;
 use super::crossbar::kind;
 use super::http::outcome::Failure;
 use super::http::route::Route;
+use super::state::ApiState;
 use crate::pbx::accounts::{Place, Rights};
+use crate::services::outbox::Outbox;
 
 pub(super) fn routes() -> Vec<Route> {
     let all = [
@@ -43,6 +47,8 @@ pub(super) fn routes() -> Vec<Route> {
         hours::routes(),
         queues::routes(),
         carriers::routes(),
+        trunk_test::routes(),
+        email::routes(),
         webhooks::routes(),
         example::routes(),
     ];
@@ -55,6 +61,17 @@ async fn all_of(
     collection: &str,
 ) -> Result<BTreeMap<String, Map<String, Value>>, Failure> {
     Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind(collection)?).await?)
+}
+
+/// What a test of a webhook or of the mail server sends with.
+fn outbox(state: &ApiState) -> Outbox {
+    Outbox {
+        host: state.host.clone(),
+        documents: state.documents.clone(),
+        cluster: state.cluster.clone(),
+        log: state.log.clone(),
+        outages: state.notices.outages.clone(),
+    }
 }
 
 /// The time zone of the request's account.

@@ -7,7 +7,7 @@ use super::legs::{Call, Leg};
 use crate::pbx::history::Outcome;
 use crate::pbx::records::csv::{BYTE_ORDER_MARK, cell};
 
-const COLUMNS: [&str; 10] = [
+const COLUMNS: [&str; 12] = [
     "Time",
     "From",
     "From number",
@@ -18,6 +18,8 @@ const COLUMNS: [&str; 10] = [
     "Seconds",
     "Seconds of talk",
     "Call ID",
+    "Price",
+    "Currency",
 ];
 
 /// Spreadsheets expect commas in these countries. Where a comma marks decimals, they expect
@@ -56,6 +58,8 @@ impl Spreadsheet {
             Some(Outcome::Abandoned | Outcome::Failed) => "not answered",
             _ => "answered",
         };
+        let (price, currency) = call.price.as_ref().map(|it| (it.0.to_string(), &*it.1)).unzip();
+        let point = if self.separator == ";" { "," } else { "." };
         let cells = [
             local_time(caller.started_at_ms / 1_000 + GREGORIAN_1970_S, &self.timezone),
             text(&caller.name),
@@ -67,6 +71,8 @@ impl Spreadsheet {
             (length_ms / 1_000).to_string(),
             (call.talk_ms / 1_000).to_string(),
             text(&call.id),
+            price.unwrap_or_default().replace('.', point),
+            text(currency.unwrap_or_default()),
         ];
         cells.join(self.separator) + "\r\n"
     }
@@ -100,13 +106,14 @@ mod tests {
             dialled: "+4930123456".into(),
             dialled_name: "Müller; Söhne".into(),
             talk_ms: 61_000,
+            price: Some((fipple_rates::Money(125_000), "EUR".into())),
             legs: vec![leg("=1+1", true), leg("Bob", false), leg("Ann", true)],
             ..Call::default()
         };
         let sheet = Spreadsheet::new("DE", "Europe/Berlin".into());
         assert!(sheet.heading().starts_with("\u{feff}Time;From;"));
         let expected = "2027-01-01 01:00;'=1+1;\"=\"\"0301234567\"\"\";\"Müller; Söhne\";\
-                        \"=\"\"+4930123456\"\"\";Ann;answered;70;61;6f0e\r\n";
+                        \"=\"\"+4930123456\"\"\";Ann;answered;70;61;6f0e;0,125;EUR\r\n";
         assert_eq!(sheet.row(&call), expected);
         assert!(Spreadsheet::new("US", "UTC".into()).heading().contains("Time,From,"));
     }

@@ -12,7 +12,6 @@ use crate::api::http::route::Access::AccountAdmin;
 use crate::api::http::route::Content::Data;
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::webhook_events::{NOTICE, sample};
-use crate::services::outbox::Outbox;
 use crate::services::webhooks::WebClient;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -32,12 +31,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let mut event = event.and_then(|event| event.as_object().cloned()).unwrap_or_default();
     event.insert("account_id".into(), place.account.into());
     event.insert("test".into(), true.into());
-    let client = WebClient::new(Outbox {
-        host: state.host.clone(),
-        documents: state.documents.clone(),
-        cluster: state.cluster.clone(),
-        log: state.log.clone(),
-    });
+    let client = WebClient::new(super::outbox(state));
     let id = state.accounts.new_id()?;
     let problem = client.send(place.account, (place.id, &webhook), &id, &event).await.err();
     let problem = problem.map(|problem| problem.to_string());

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{FromRequestParts, Query, State};
-use axum::http::header::IF_MATCH;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use fipple_crdt::{Contested, Edit, Entry, PastChange, Revision, Write};
@@ -20,6 +19,7 @@ use serde_json::{Map, Value, json};
 use tokio::time::{Instant, timeout_at};
 
 use crate::api::http::body::{Data, RequestData};
+use crate::api::http::headers::expected;
 use crate::api::http::idempotency::NoKey;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::path::Names;
@@ -246,12 +246,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Expected {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, _state: &S) -> Result<Self, Failure> {
-        let Some(value) = parts.headers.get(IF_MATCH) else { return Ok(Self(None)) };
-        let text = value.to_str().unwrap_or_default().trim_matches('"');
-        if text == "*" {
-            return Ok(Self(None));
-        }
-        text.parse().map(|revision| Self(Some(revision))).map_err(|_| {
+        let Some(revision) = expected(&parts.headers) else { return Ok(Self(None)) };
+        revision.map(|revision| Self(Some(revision))).ok_or_else(|| {
             let message = "Invalid If-Match header. Send the `revision` from an earlier response.";
             Failure::new(StatusCode::BAD_REQUEST, "invalid_argument", message)
         })

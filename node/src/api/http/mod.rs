@@ -8,6 +8,7 @@ pub(crate) mod capacity;
 pub(super) mod cookie;
 pub(super) mod cors;
 pub(super) mod envelope;
+pub(super) mod headers;
 pub(super) mod idempotency;
 pub(super) mod idle;
 pub(super) mod metrics;

@@ -254,6 +254,7 @@ impl Connection {
     ) -> hyper::Result<()> {
         let router = TowerToHyperService::new(self.router);
         let service = service_fn(move |mut request: hyper::Request<Incoming>| {
+            drop_final_slash(&mut request);
             request.extensions_mut().insert(peer);
             let slot = Slot::new(open.clone());
             request.extensions_mut().insert(slot.clone());
@@ -275,5 +276,16 @@ impl Connection {
         }
         serving.as_mut().graceful_shutdown();
         serving.await
+    }
+}
+
+/// Makes `/v2/accounts/` the same as `/v2/accounts`. In a DELETE, the slash is more likely an ID
+/// that a script has left empty.
+fn drop_final_slash(request: &mut hyper::Request<Incoming>) {
+    let path = request.uri().path().strip_suffix('/').filter(|path| path.starts_with("/v2"));
+    let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
+    let path = path.filter(|_| request.method() != hyper::Method::DELETE);
+    if let Some(Ok(uri)) = path.map(|path| format!("{path}{query}").parse()) {
+        *request.uri_mut() = uri;
     }
 }

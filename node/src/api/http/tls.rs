@@ -2,14 +2,13 @@
 
 use std::sync::{Arc, PoisonError, RwLock};
 
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls::{ServerConfig, crypto};
 use tokio_rustls::TlsAcceptor;
 
 use crate::Error;
+use crate::base::pem;
 
 /// A certificate chain and its key, as PEM text.
 #[derive(Clone, PartialEq, Eq)]
@@ -69,13 +68,8 @@ pub(crate) fn acceptor(
 
 /// Parses a certificate and its key, and checks that they belong together.
 fn certified_key(material: &TlsMaterial) -> Result<CertifiedKey, Error> {
-    let chain: Vec<_> = CertificateDer::pem_slice_iter(&material.certificate_pem)
-        .collect::<Result<_, _>>()
-        .map_err(|error| unusable("the certificate of api_tls", error.to_string()))?;
-    let key = PrivateKeyDer::from_pem_slice(&material.key_pem)
-        .map_err(|error| unusable("the key of api_tls", error.to_string()))?;
-    CertifiedKey::from_der(chain, key, &crypto::ring::default_provider())
-        .map_err(|error| unusable("the certificate and key of api_tls", error.to_string()))
+    pem::certified_key(&material.certificate_pem, &material.key_pem)
+        .map_err(|why| unusable("the certificate and key of api_tls", why))
 }
 
 fn unusable(what: &str, detail: String) -> Error {

@@ -59,7 +59,7 @@ pub(crate) fn routes() -> Vec<Route> {
     };
     let send = account_route(Method::POST, &path("raw"), AccountAdmin, send, "Send a PDF as a fax")
         .describe("The body is the file. The fax is in `outgoing` until it is sent or has failed.")
-        .parameters(&["FaxTo", "FaxFrom", "FaxRetries"])
+        .parameters(&["FaxTo", "FaxFrom", "FaxFromName", "FaxRetries"])
         .creates("Fax");
     FOLDERS.into_iter().flat_map(of_folder).chain([send]).collect()
 }
@@ -72,7 +72,8 @@ fn shown(id: &str, fax: &Fields) -> Value {
     let mut shown =
         json!({ "id": id, "folder": Fax(fax).folder(), "created": Fax(fax).timestamp() });
     let names = ["status", "error", "pages", "attempts", "retries", "owner_id"];
-    for name in names.into_iter().chain(["from_number", "from_name", "to_number"]) {
+    for name in names.into_iter().chain(["from_number", "from_name", "to_number", "email_problem"])
+    {
         shown[name] = fax.get(name).cloned().unwrap_or_default();
     }
     shown
@@ -161,6 +162,7 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
     let order = Order {
         to_number: phone_number("to_number", "")?,
         from_number: phone_number("from_number", own.settings().caller_id("external").number)?,
+        from_name: request.parameter("from_name").unwrap_or(own.name()).to_owned(),
         retries,
         requester: request.requester()?.describe(),
     };

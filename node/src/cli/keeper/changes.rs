@@ -132,7 +132,12 @@ impl<'a> Changes<'a> {
             return Ok(true);
         }
         let mut outdated = status.profiles.clone();
-        outdated.retain(|old| !wanted.listeners.contains(old) || self.stale.contains(&old.profile));
+        let check = self.applied.as_ref().map(|plan| &plan.settings.trunk_tls_check);
+        outdated.retain(|old| {
+            !wanted.listeners.contains(old)
+                || self.stale.contains(&old.profile)
+                || old.profile == Profile::Trunks && check != Some(&wanted.settings.trunk_tls_check)
+        });
         for old in &outdated {
             let new = wanted.listener(old.profile);
             let is_cut_off = new.is_some_and(|new| has_moved(old.address, new.address));

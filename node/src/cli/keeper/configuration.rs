@@ -10,6 +10,7 @@ use super::plan::Plan;
 use crate::Error;
 use crate::base::embedded::packed;
 use crate::control::switch::files::{FRAGMENTS, SCRIPTS, SITE, VISITS};
+use crate::control::switch::trunk_tls::{self, Check};
 use crate::pbx::emergency_numbers;
 use crate::services::managed::folder::{Folder, Machine};
 use crate::services::managed::operator_files::FOLDERS;
@@ -24,6 +25,9 @@ pub(super) fn write(folder: &Folder, machine: &Machine, plan: &Plan) -> Result<(
     for name in ["certs/tls.pem", "certs/wss.pem"] {
         folder.put(name, pem)?;
     }
+    folder.put(&format!("conf/{}", trunk_tls::OWN_CERTIFICATE), pem)?;
+    // FreeSWITCH looks for its own chain among the authorities.
+    folder.put(&format!("conf/{}", trunk_tls::AUTHORITIES), &(trunk_tls::authorities() + pem))?;
     files(machine, plan)
         .iter()
         .try_for_each(|(name, text)| folder.put(&format!("conf/{name}"), text))
@@ -37,9 +41,12 @@ pub(super) fn write_scripts(folder: &Folder) -> Result<(), Error> {
 /// The main file is last, because a node may run `reloadxml` at any moment.
 fn files(machine: &Machine, plan: &Plan) -> Vec<(&'static str, String)> {
     let fragments = FRAGMENTS.into_iter().chain([VISITS]).map(|(name, file)| (name, file.text()));
+    let tls_port = plan.listener(Profile::Trunks).and_then(|trunks| trunks.tls_port);
+    let check = tls_port.and(Check::of(&plan.settings.trunk_tls_check));
     let generated = [
         ("dialplan/default/00_fipple.xml", packed!("fipple.xml").text()),
         (SITE, site(plan)),
+        (trunk_tls::FRAGMENT, trunk_tls::fragment(check)),
         ("timezones.xml", time_zones()),
         ("freeswitch.xml", main_file(machine, plan)),
     ];
@@ -136,6 +143,7 @@ fn variables(plan: &Plan) -> String {
         ("fipple_web_name", &web.map_or("", |certificate| &certificate.name)),
         ("internal_sip_port", &phones.map_or(settings.sip_port, |it| it.sip_port)),
         ("external_sip_port", &trunks.map_or(settings.trunk_port, |it| it.sip_port)),
+        ("external_tls_port", &trunks.and_then(|it| it.tls_port).unwrap_or_default()),
         ("internal_ssl_enable", &tls_port.is_some()),
         ("internal_tls_port", &tls_port.unwrap_or(settings.tls_port)),
         ("sound_prefix", &core.installation.sounds.join(PROMPTS).display()),
@@ -182,7 +190,7 @@ fn profile(plan: &Plan, listener: Listener) -> String {
         ]);
         settings.extend(plan.settings.proxies.iter().map(|it| params(&[("apply-proxy-acl", it)])));
     }
-    if let Some(port) = tls_port {
+    if let Some(port) = tls_port.filter(|_| profile != Profile::Trunks) {
         // This is the lowest version.
         settings +=
             &params(&[("tls", &true), ("tls-sip-port", &port), ("tls-version", &"tlsv1.2")]);
@@ -267,10 +275,12 @@ mod tests {
     }
 
     #[test]
-    fn secure_ports_open_only_with_a_certificate() {
+    fn secure_ports_for_phones_open_only_with_a_certificate() {
         for has_tls in [false, true] {
             let all = generated(Settings::default(), has_tls);
-            for part in ["tls-sip-port", ":7443", ":7444", "fipple_web_name=pbx.test"] {
+            for part in
+                ["tls-sip-port\" value=\"5061", ":7443", ":7444", "fipple_web_name=pbx.test"]
+            {
                 assert_eq!(all.contains(part), has_tls, "{part}");
             }
         }

@@ -54,7 +54,13 @@ impl Plan {
         self.listeners.extend(up);
         self.listeners.sort_by_key(|listener| listener.profile as u8);
         self.core = running.core.clone();
-        if up.iter().any(|listener| listener.secure_ports().next().is_some()) {
+        if up.iter().any(|listener| listener.profile == Profile::Trunks) {
+            self.settings.trunk_tls_check.clone_from(&running.settings.trunk_tls_check);
+        }
+        // Trunks can do without a certificate.
+        let needs_certificate =
+            |it: &Listener| it.profile != Profile::Trunks && it.secure_ports().next().is_some();
+        if up.iter().any(needs_certificate) {
             self.certificate = self.certificate.or_else(|| running.certificate.clone());
         }
         self
@@ -80,7 +86,10 @@ pub(crate) fn listeners(settings: &Settings, addresses: Addresses, has_tls: bool
     let all = [
         Some(phones),
         addresses.ipv6.map(|address| Listener { profile: Profile::PhonesIpv6, address, ..phones }),
-        Some(other(Profile::Trunks, settings.trunk_port, None)),
+        Some(Listener {
+            tls_port: settings.free_trunk_tls_port(),
+            ..other(Profile::Trunks, settings.trunk_port, None)
+        }),
         has_tls.then(|| other(Profile::Visitors, VISITOR_SIP_PORT, Some(VISITOR_WSS_PORT))),
     ];
     all.into_iter().flatten().collect()

@@ -48,8 +48,10 @@ pub(crate) async fn available(
             available.extend(current);
             continue;
         }
+        let flag =
+            if profile == Profile::Trunks { "--trunk-tls-port PORT" } else { "--tls-port PORT" };
         if let Some(port) = listener.tls_port
-            && is_busy(port, "--tls-port PORT", false).await
+            && is_busy(port, flag, false).await
         {
             listener.tls_port = current.and_then(|current| current.tls_port);
         }

@@ -1,8 +1,5 @@
 //! `fipple rates import`
 
-use std::path::PathBuf;
-
-use axum::body::Bytes;
 use clap::Args;
 use fipple_rest::account::{RateChange, RatedeckImport, RatedeckSample};
 use fipple_rest::read;
@@ -10,16 +7,15 @@ use fipple_rest::read;
 use super::{Seller, Users, rate_text};
 use crate::Error;
 use crate::cli::client::segment;
-use crate::cli::files::read_bytes;
 use crate::cli::output::{agrees, print, print_json};
+use crate::cli::spreadsheets::{self, Spreadsheet};
 use crate::cli::table::{Table, cell, or_dash};
-use crate::pbx::rates::FILE_MAX_BYTES;
 use crate::store::journal::time_text;
 
 #[derive(Args)]
 pub(super) struct Options {
-    /// The file, as the carrier has sent it
-    file: PathBuf,
+    #[command(flatten)]
+    spreadsheet: Spreadsheet,
     /// The name of the list. If there is one with this name, the file replaces its prices
     #[arg(long, value_name = "NAME")]
     deck: String,
@@ -49,11 +45,16 @@ pub(super) struct Options {
     /// The heading of the column with the price of a minute, if there are several
     #[arg(long, value_name = "HEADING")]
     price: Option<String>,
+    /// Go on although a remark in the file seems to be about prices
+    #[arg(long)]
+    ignore_remarks: bool,
 }
 
 impl Options {
-    fn query(&self) -> String {
-        let Self { from, currency, dates, steps, price, .. } = self;
+    fn query(&self) -> Result<String, Error> {
+        let Self { from, currency, dates, price, .. } = self;
+        // A part of an SMS costs what a minute does.
+        let steps = &self.steps.clone().or_else(|| self.users.sms.then(|| "60/60".to_owned()));
         let all = [
             ("from", from),
             ("currency", currency),
@@ -64,30 +65,39 @@ impl Options {
         let given = all
             .into_iter()
             .filter_map(|(name, value)| Some(format!("&{name}={}", segment(value.as_ref()?))));
-        format!(
-            "name={}&changes={}{}",
+        Ok(format!(
+            "name={}&changes={}&ignore_remarks={}&{}{}",
             segment(&self.deck),
             self.changes,
+            self.ignore_remarks,
+            self.spreadsheet.query()?,
             given.collect::<String>()
-        )
+        ))
     }
 }
 
 impl Seller<'_> {
     pub(super) async fn import(&self, wanted: Options) -> Result<(), Error> {
         let users = self.documents_of(&wanted.users).await?;
-        let file = Bytes::from(read_bytes(&wanted.file)?);
-        if file.len() > FILE_MAX_BYTES {
-            return Err(Error::Usage(format!(
-                "a file can have {} MB: split it, and import the other parts with --changes",
-                FILE_MAX_BYTES >> 20
-            )));
-        }
+        let (query, file) = (wanted.query()?, wanted.spreadsheet.read()?);
+        let upload = async |is_dry_run: bool| {
+            // A node of an earlier release knows only `dry_run`.
+            let mode = format!("dry_run={is_dry_run}&preview={is_dry_run}");
+            self.client
+                .upload(&format!("{}/ratedecks/raw?{query}&{mode}", self.path), file.clone())
+                .await
+        };
         let send = async |is_dry_run: bool| {
-            let path =
-                format!("{}/ratedecks/raw?{}&dry_run={is_dry_run}", self.path, wanted.query());
-            let sent = self.client.upload(&path, file.clone()).await?;
+            let sent = match upload(is_dry_run).await {
+                // The preview shows how the file was read.
+                Err(refusal @ Error::Answer { status: 400, .. }) if !is_dry_run => {
+                    let preview: RatedeckImport = read(&upload(true).await?)?;
+                    return spreadsheets::check(&preview.layout, self.json).and(Err(refusal));
+                }
+                sent => sent?,
+            };
             let import: RatedeckImport = read(&sent)?;
+            spreadsheets::check(&import.layout, self.json)?;
             match (self.json, is_dry_run || wanted.yes) {
                 (true, _) => print_json(&sent)?,
                 (false, true) => print(&described(&import))?,
@@ -108,10 +118,6 @@ impl Seller<'_> {
 
 /// How a file was read, and what it changes.
 fn described(import: &RatedeckImport) -> String {
-    let mut columns = Table::new(["COLUMN", "READ AS"]);
-    for column in &import.columns {
-        columns.row([cell(&column.heading), cell(&column.meaning)]);
-    }
     let mut samples = Table::new(["ROW", "PREFIX", "DESTINATION", "RATE", "FROM"]);
     for RatedeckSample { row, prefix, name, rate, from_ms } in &import.samples {
         let from = or_dash(from_ms.map(time_text));
@@ -129,7 +135,8 @@ fn described(import: &RatedeckImport) -> String {
     ));
     summary.extend((announced > 0).then(|| format!("Changes that apply later: {announced}.")));
     let increases = (dearer > 0).then(|| increases.render());
-    let parts = [columns.render(), samples.render()].into_iter().chain(increases);
+    let parts =
+        [spreadsheets::described(&import.layout), samples.render()].into_iter().chain(increases);
     let parts: Vec<_> =
         parts.map(|table| table.trim_end().to_owned()).chain([summary.join("\n")]).collect();
     parts.join("\n\n")

@@ -7,6 +7,7 @@
 mod files;
 mod ledger;
 mod postgres;
+mod postgres_server;
 mod web;
 
 use std::io;
@@ -18,7 +19,7 @@ use serde_json::Value;
 use tokio::time::timeout;
 
 use crate::Error;
-use crate::net::{BoxStream, Host};
+use crate::net::Host;
 use ledger::Ledger;
 
 /// How often a sink gets new records. A node gets them from its switch every five seconds.
@@ -84,22 +85,6 @@ pub(crate) fn open(
             )?))
         }
     }
-}
-
-/// Connects to the first address of a server that answers. Also says whether it is on this machine.
-async fn connect(host: &Host, server: &str) -> io::Result<(BoxStream, bool)> {
-    let mut result = Err(io::ErrorKind::NotFound.into());
-    for address in host.network.resolve(server).await? {
-        result = host
-            .network
-            .connect_tcp(address)
-            .await
-            .map(|stream| (stream, address.ip().is_loopback()));
-        if result.is_ok() {
-            break;
-        }
-    }
-    result
 }
 
 type Problem = Box<dyn std::error::Error + Send + Sync>;

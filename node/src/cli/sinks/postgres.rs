@@ -1,24 +1,19 @@
 //! Writes records into a table of PostgreSQL.
-
-use std::net::IpAddr;
+//!
+//! All statements are unnamed, because PgBouncer gives each transaction another connection.
 
 use async_trait::async_trait;
 use serde_json::Value;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio_postgres::config::{Host as Server, SslMode};
-use tokio_postgres::{Client, Config, NoTls};
+use tokio_postgres::Client;
+use tokio_postgres::types::Type;
 
-use super::{Problem, Sink, at_server, connect};
+use super::postgres_server::Server;
+use super::{Problem, Sink, at_server};
 use crate::Error;
-use crate::base::external::encrypt;
 use crate::net::Host;
 use crate::pbx::records::export::with_times;
 
 const USUAL_TABLE: &str = "fipple_records";
-const USUAL_PORT: u16 = 5432;
-
-/// The message with which a client asks for TLS.
-const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
 
 /// The columns, beside `record`, which has all fields. People may add their own.
 const COLUMNS: [(&str, &str); 24] = [
@@ -49,11 +44,7 @@ const COLUMNS: [(&str, &str); 24] = [
 ];
 
 pub(super) struct Postgres {
-    host: Host,
-    config: Config,
-    /// The server's name, and the same with its port.
-    name: String,
-    server: String,
+    server: Server,
     table: String,
     /// The row of the positions that belongs to this sink.
     sink: String,
@@ -68,25 +59,13 @@ impl Postgres {
         table: Option<String>,
         account: &str,
     ) -> Result<Self, Error> {
-        // The certificate is always checked.
-        let url = url.replace("sslmode=verify-full", "sslmode=require");
-        let config = url.parse::<Config>().ok().filter(|config| config.get_user().is_some());
-        let Some(([Server::Tcp(name)], config)) = config.as_ref().map(|one| (one.get_hosts(), one))
-        else {
-            let form = "postgres://USER:PASSWORD@HOST:PORT/DATABASE?sslmode=require";
-            return Err(Error::Usage(format!("--to: write a URL with one host, such as {form}")));
-        };
-        let port = config.get_ports().first().copied().unwrap_or(USUAL_PORT);
-        let server = match name.parse() {
-            Ok(IpAddr::V6(_)) => format!("[{name}]:{port}"),
-            _ => format!("{name}:{port}"),
-        };
+        let server = Server::new(host, url)?;
         let table = table.unwrap_or_else(|| USUAL_TABLE.to_owned());
         if !table.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.".contains(&byte)) {
             return Err(Error::Usage("--table takes a name such as billing.calls".to_owned()));
         }
-        let (name, sink) = (name.clone(), format!("{table} {account}").trim_end().to_owned());
-        Ok(Self { host, config: config.clone(), name, server, table, sink, client: None })
+        let sink = format!("{table} {account}").trim_end().to_owned();
+        Ok(Self { server, table, sink, client: None })
     }
 
     /// The connection. The caller puts it back after using it without a failure.
@@ -94,23 +73,7 @@ impl Postgres {
         if let Some(client) = self.client.take().filter(|client| !client.is_closed()) {
             return Ok(client);
         }
-        let (mut stream, is_local) = connect(&self.host, &self.server).await?;
-        let mode = self.config.get_ssl_mode();
-        if mode == SslMode::Require || mode == SslMode::Prefer && !is_local {
-            stream.write_all(&SSL_REQUEST).await?;
-            if stream.read_u8().await? == b'S' {
-                stream = encrypt(stream, &self.name).await.map_err(|error| {
-                    format!("{error}: name its CA in SSL_CERT_FILE, or add ?sslmode=disable")
-                })?;
-            } else if mode == SslMode::Require {
-                return Err("it offers no TLS".into());
-            }
-        }
-        let mut config = self.config.clone();
-        let (client, connection) =
-            config.ssl_mode(SslMode::Disable).connect_raw(stream, NoTls).await?;
-        // It ends when the server or the client does.
-        crate::spawn(connection);
+        let client = self.server.connect().await?;
         let columns: String =
             COLUMNS.iter().map(|(name, kind)| format!("{name} {kind}, ")).collect();
         for (table, columns) in [
@@ -118,7 +81,9 @@ impl Postgres {
             (self.positions(), "sink text PRIMARY KEY, position text NOT NULL".to_owned()),
         ] {
             // `IF NOT EXISTS` would need the right to create tables.
-            let found = client.query_one("SELECT to_regclass($1) IS NOT NULL", &[&table]).await?;
+            let found = client
+                .query_typed_one("SELECT to_regclass($1) IS NOT NULL", &[(&table, Type::TEXT)])
+                .await?;
             if !found.try_get::<_, bool>(0)? {
                 client.batch_execute(&format!("CREATE TABLE {table} ({columns})")).await?;
             }
@@ -134,7 +99,7 @@ impl Postgres {
     async fn read_position(&mut self) -> Result<Option<String>, Problem> {
         let client = self.take_client().await?;
         let query = format!("SELECT position FROM {} WHERE sink = $1", self.positions());
-        let row = client.query_opt(&query, &[&self.sink]).await?;
+        let row = client.query_typed_opt(&query, &[(&self.sink, Type::TEXT)]).await?;
         self.client = Some(client);
         Ok(row.map(|row| row.try_get(0)).transpose()?)
     }
@@ -157,8 +122,10 @@ impl Postgres {
         );
         let mut client = self.take_client().await?;
         let transaction = client.transaction().await?;
-        let count = transaction.execute(&insert, &[&rows]).await?;
-        transaction.execute(&settle, &[&self.sink, &position]).await?;
+        let count = transaction.execute_typed(&insert, &[(&rows, Type::TEXT)]).await?;
+        transaction
+            .execute_typed(&settle, &[(&self.sink, Type::TEXT), (&position, Type::TEXT)])
+            .await?;
         transaction.commit().await?;
         self.client = Some(client);
         Ok(count)
@@ -168,10 +135,10 @@ impl Postgres {
 #[async_trait]
 impl Sink for Postgres {
     async fn position(&mut self) -> Result<Option<String>, Error> {
-        at_server(&self.server.clone(), self.read_position()).await
+        at_server(&self.server.address.clone(), self.read_position()).await
     }
 
     async fn write(&mut self, records: &[Value], position: &str) -> Result<u64, Error> {
-        at_server(&self.server.clone(), self.insert(records, position)).await
+        at_server(&self.server.address.clone(), self.insert(records, position)).await
     }
 }

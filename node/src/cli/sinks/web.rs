@@ -6,8 +6,9 @@ use hyper::Uri;
 use serde_json::{Map, json};
 
 use super::ledger::{Batch, Receiver};
-use super::{Problem, at_server, connect};
+use super::{Problem, at_server};
 use crate::Error;
+use crate::base::external::connect;
 use crate::base::external::encrypt;
 use crate::base::http_client::send_once;
 use crate::net::Host;
@@ -37,7 +38,7 @@ impl Web {
         let body =
             Map::from_iter([("batch".into(), json!(name)), ("records".into(), json!(records))]);
         let request = request(Webhook(&manner), &self.secrets, &self.uri, name, &body)?;
-        let (mut stream, _) = connect(&self.host, &self.target.address).await?;
+        let (mut stream, _) = connect(&*self.host.network, &self.target.address).await?;
         if let Some(name) = &self.target.tls_name {
             stream = encrypt(stream, name).await?;
         }

@@ -39,6 +39,8 @@ pub(crate) mod shown;
 mod step_check;
 pub(crate) mod stored;
 pub(crate) mod takeover;
+#[cfg(feature = "console")]
+pub(crate) mod trunk_tls;
 #[doc(hidden)]
 pub mod tunnel;
 pub(crate) mod variables;

@@ -13,8 +13,8 @@ use super::lists::summary;
 use super::numbers::{MAY_ADD, PROVISIONAL, number_of};
 use super::rights::check_from_above;
 use super::types::{
-    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, TASK, TYPES, Type,
-    USER, WHITELABEL, type_of_collection, webhook_problem,
+    ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, SMS_OPT_OUT, TASK,
+    TYPES, Type, USER, WHITELABEL, type_of_collection, webhook_problem,
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
@@ -322,6 +322,7 @@ impl Accounts {
         check(place.kind, &Map::new(), &fields)?;
         check_claims(place.kind, &Map::new(), &fields)?;
         self.check_site(place.account, &Map::new(), &fields).await?;
+        self.check_effects(place, &Map::new(), &fields).await?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
         self.tidy_new_numbers(place, &Map::new(), &mut fields).await?;
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
@@ -415,6 +416,7 @@ impl Accounts {
             self.check_ratedeck(&requester.caller, place, &before, &after).await?;
             check_claims(place.kind, &before, &after)?;
             self.check_site(place.account, &before, &after).await?;
+            self.check_effects(place, &before, &after).await?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
             self.tidy_new_numbers(place, &before, &mut after).await?;
             self.complete(place.account, place.kind.name, Some(&before), &mut after).await?;
@@ -451,8 +453,8 @@ impl Accounts {
         expected: Option<Revision>,
     ) -> Result<Shown, Error> {
         let shown = self.read(rights, place).await?;
-        let is_fixed =
-            place.kind.naming == Naming::ReadOnly && ![RECORDING, TASK].contains(&place.kind.name);
+        let is_fixed = place.kind.naming == Naming::ReadOnly
+            && ![RECORDING, SMS_OPT_OUT, TASK].contains(&place.kind.name);
         if *rights != Rights::All || is_fixed {
             return Err(Rejection::Forbidden.into());
         }

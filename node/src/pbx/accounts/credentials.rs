@@ -14,10 +14,11 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::hmac;
 use serde_json::{Map, Value, json};
 use tokio::time::Instant;
+use unicode_normalization::UnicodeNormalization;
 
 use super::field::INHERIT;
 use super::types::{ACCOUNT, API_KEY, USER, WHITELABEL};
-use super::{Accounts, Problems, Rejection, webhook_login};
+use super::{Accounts, Problems, Rejection, recurrence, webhook_login};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::net::Locked;
@@ -52,8 +53,14 @@ const PLAIN_USERNAME: &str = "pvt_username";
 #[derive(Default)]
 pub(super) struct Keys(BTreeMap<String, (Arc<Vec<hmac::Key>>, Instant)>);
 
-/// An account's name as logins compare it: only letters and digits, in lower case.
+/// An account's name as logins compare it: only letters and digits, in lower case. An accent is
+/// part of its letter, also where macOS writes it apart.
 pub(super) fn plain_name(name: &str) -> String {
+    former_plain_name(&name.nfc().collect::<String>())
+}
+
+/// The same as earlier releases stored it, without an accent that is written apart.
+pub(super) fn former_plain_name(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
@@ -148,6 +155,7 @@ impl Accounts {
             "vmbox" if Mailbox::new("", after).pin().is_some_and(|pin| pin != HIDDEN) => {
                 after.retain(|name, _| name != "locked_until" && name != "wrong_pins");
             }
+            "temporal_rule" => recurrence::expand(before, after, self.now_ms()?)?,
             "webhook" => webhook_login::store(before, after)?,
             ACCOUNT => {
                 let account = Account::new(account, after);
@@ -245,5 +253,6 @@ mod tests {
         let capital = digests("Admin", "secret");
         assert_eq!((capital.len(), &capital[2..]), (4, &expected.map(str::to_owned)[..]));
         assert_eq!(plain_name("Office, North-1"), "officenorth1");
+        assert_eq!([plain_name("Ba\u{308}r"), plain_name("BÄR")], ["bär"; 2]);
     }
 }

@@ -69,6 +69,8 @@ pub enum Form {
     Realm,
     /// A username.
     Username,
+    /// The username of a phone.
+    SipUsername,
     /// An email address.
     Email,
     /// An HTTP or HTTPS URL.
@@ -85,6 +87,8 @@ pub enum Form {
     Region,
     /// A day.
     Date,
+    /// A time of day.
+    Time,
     /// A MAC address, or nothing.
     Mac,
 }
@@ -206,11 +210,15 @@ impl Form {
             text.bytes().all(|byte| byte.is_ascii_alphanumeric() || also.contains(&byte))
         };
         match self {
-            Self::Free | Self::Timezone | Self::Country | Self::Region | Self::Date | Self::Mac => {
-                true
-            }
+            Self::Free
+            | Self::Timezone
+            | Self::Country
+            | Self::Region
+            | Self::Date
+            | Self::Time
+            | Self::Mac => true,
             Self::Realm => all(b".-_") && text.split('.').all(|label| !label.is_empty()),
-            Self::Username => all(b"+@.-_"),
+            Self::Username | Self::SipUsername => all(b"+@.-_"),
             Self::Network => {
                 let (address, length) = text.split_once('/').unwrap_or((text, "0"));
                 let longest = address.parse().map(|ip: IpAddr| if ip.is_ipv4() { 32 } else { 128 });
@@ -241,6 +249,9 @@ impl Form {
             Self::Country => country_of(text) == text,
             Self::Region => text.is_empty() || REGIONS.iter().any(|(code, _)| *code == text),
             Self::Date => is_date(text),
+            Self::Time => text.contains(':') && text.parse::<jiff::civil::Time>().is_ok(),
+            // The switch would take what follows `@` for the realm.
+            Self::SipUsername => !text.contains('@') && !text.ends_with('.'),
             Self::Mac => text.is_empty() || mac(text).is_some(),
             Self::Free
             | Self::Realm
@@ -262,6 +273,8 @@ impl Form {
             Self::Country => "the code of a country, such as DE",
             Self::Region => "a region from GET /v2/accounts/ID/holidays, such as DE-BY",
             Self::Date => "a day such as 2026-12-24",
+            Self::Time => "a time such as 13:00",
+            Self::SipUsername => "made of letters, digits and + . - _, without @ or a final dot",
             Self::Mac => "a MAC address such as 80:5e:c0:12:34:56",
             Self::Url => "a URL that starts with http:// or https://",
             Self::WebSocket => "a URL that starts with ws:// or wss://, without a password",
@@ -273,7 +286,7 @@ impl Form {
     pub(super) const fn pattern(self) -> Option<&'static str> {
         match self {
             Self::Realm => Some(r"^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$"),
-            Self::Username => Some("^[A-Za-z0-9+@._-]*$"),
+            Self::Username | Self::SipUsername => Some("^[A-Za-z0-9+@._-]*$"),
             Self::Email => Some(r"^[^@\s]+@\S+$"),
             Self::Url => Some(r"^https?://\S+$"),
             Self::WebSocket => Some(r"^(wss?://\S+)?$"),

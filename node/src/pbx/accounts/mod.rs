@@ -9,6 +9,7 @@ pub(crate) mod audit;
 pub(crate) mod changes;
 pub(crate) mod collections;
 pub(crate) mod credentials;
+mod effects;
 #[cfg(feature = "console")]
 pub(crate) mod example;
 mod export;
@@ -33,6 +34,7 @@ pub(crate) mod rate_limits;
 mod ratedecks;
 mod recordings;
 mod recovery;
+mod recurrence;
 pub(crate) mod reviews;
 mod rights;
 pub(crate) mod sessions;

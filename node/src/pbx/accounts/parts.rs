@@ -1,5 +1,7 @@
 //! What belongs to a document but has paths of its own, such as the entries of a list.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use fipple_crdt::{Edit, Write};
 use serde_json::{Map, Value, json};
 
@@ -15,6 +17,9 @@ use crate::store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 
 /// The kind of documents with files, such as a logo.
 const ATTACHMENT: &str = "attachment";
+
+/// The field of an attachment whose text is sealed.
+const SECRET: &str = "secret";
 
 /// A file that belongs to a document.
 pub(crate) struct Attachment {
@@ -82,6 +87,11 @@ impl Accounts {
         let id = attachment_id(place, name);
         let found = self.documents().get(&database_of(place.account), &id).await?;
         let mut fields = found.map(|entry| entry.fields()).unwrap_or_default();
+        if let Some(sealed) = fields.remove(SECRET) {
+            let text = self.documents().open_secret(&database_of(place.account), &sealed).await?;
+            let text = text.ok_or(Error::SecretsLocked)?;
+            fields.insert("data".into(), STANDARD.encode(text.as_str().unwrap_or_default()).into());
+        }
         let mut text = |name: &str| match fields.remove(name) {
             Some(Value::String(text)) => Some(text),
             _ => None,
@@ -100,6 +110,23 @@ impl Accounts {
         let fields = Map::from_iter([("data".to_owned(), file.data.as_str().into())]);
         self.count_large(&requester.caller, &fields)?;
         self.count_new(&requester.caller, &fields)
+    }
+
+    /// Adds a CSV file that has passwords. It is sealed, as they are in documents.
+    #[cfg(feature = "console")]
+    pub(crate) async fn attach_sealed(
+        &self,
+        requester: &Requester,
+        place: Place<'_>,
+        name: &str,
+        text: &str,
+    ) -> Result<(), Error> {
+        let fields = [(TYPE_INDEX, ATTACHMENT), ("content_type", "text/csv"), (SECRET, text)];
+        let edit =
+            Edit::Create(fields.map(|(name, it)| (name.into(), it.into())).into_iter().collect());
+        let write = Write::new(database_of(place.account), attachment_id(place, name), edit);
+        let written = self.write_audited(requester, place, ("patch", vec![name.to_owned()]), write);
+        written.await.map_err(|error| refusal(error, place))
     }
 
     /// Replaces the file with this name, or deletes it.

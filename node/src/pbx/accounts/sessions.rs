@@ -14,7 +14,7 @@ use ring::hmac;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::credentials::{digests, plain_name};
+use super::credentials::{digests, former_plain_name, plain_name};
 use super::numbers::in_login;
 use super::rate_limits::{Attempt, source};
 use super::rights::Standing;
@@ -170,6 +170,9 @@ impl Accounts {
         if places.is_empty() && index == "realm" {
             let plain = value.to_lowercase();
             places = self.documents().claimants("plain_realm", "", &plain).await?;
+        }
+        if let Some(name) = login.account_name.as_deref().filter(|_| places.is_empty()) {
+            places = self.documents().claimants(index, "", &former_plain_name(name)).await?;
         }
         let accounts =
             places.iter().filter_map(|place| place.database.strip_prefix(ACCOUNT_DATABASE));

@@ -66,7 +66,15 @@ impl fmt::Display for Network {
 
 /// The extension of the context "public" that hands calls from a carrier's networks to fipple; none
 /// if there are none. `name` is that of the carrier's file.
-pub(super) fn extension(name: &str, networks: impl Iterator<Item = Network>) -> Option<String> {
+pub(super) fn extension(
+    name: &str,
+    networks: impl Iterator<Item = Network>,
+    requires_srtp: bool,
+) -> Option<String> {
+    let srtp = match requires_srtp {
+        true => "<action application=\"set\" data=\"rtp_secure_media=mandatory\"/>\n",
+        false => "",
+    };
     let networks: Vec<_> = networks.take(NETWORKS_MAX).map(|network| network.to_string()).collect();
     (!networks.is_empty()).then(|| {
         let networks = networks.join(",");
@@ -77,7 +85,7 @@ pub(super) fn extension(name: &str, networks: impl Iterator<Item = Network>) -> 
         format!(
             "<include>\n<extension name=\"{name}\">\n{sender}\n\
              <condition field=\"destination_number\" expression=\"{NUMBER}\">\n\
-             <action application=\"transfer\" data=\"$1 XML fipple_carriers\"/>\n\
+             {srtp}<action application=\"transfer\" data=\"$1 XML fipple_carriers\"/>\n\
              </condition>\n</extension>\n\
              <extension name=\"{name}.unknown\" continue=\"true\">\n{sender}\n\
              <condition field=\"destination_number\" expression=\"{HARMLESS}\">\n\
@@ -149,10 +157,10 @@ mod tests {
             (0..count)
                 .map(|number| Network(IpAddr::from((0x0a00_0000 + number).to_be_bytes()).into()))
         };
-        assert_eq!(extension("a", networks(0)), None);
-        let text = extension("a", networks(2)).unwrap();
+        assert_eq!(extension("a", networks(0), false), None);
+        let text = extension("a", networks(2), false).unwrap();
         assert!(text.contains("${acl(${sip_network_ip} 10.0.0.0/32,10.0.0.1/32)}"), "{text}");
-        let text = extension("a", networks(1_000)).unwrap();
+        let text = extension("a", networks(1_000), false).unwrap();
         assert_eq!(text.matches("/32").count(), 2 * NETWORKS_MAX);
     }
 }

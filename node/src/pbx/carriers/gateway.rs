@@ -4,15 +4,16 @@
 //! FreeSWITCH cannot read as anything but a value.
 
 use std::fmt::Write;
-use std::net::IpAddr;
 
 use fipple_callflow::gateway_name;
-use fipple_model::Trunk;
+use fipple_model::{Transport, Trunk};
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
 
+use self::Setting::{Param, Variable};
 use super::addresses::Network;
+use super::server::Server;
 use crate::base::hex::to_hex;
 use crate::base::percent;
 use crate::control::switch::{LIFELINE, PROBE};
@@ -26,7 +27,7 @@ const LOGIN_MAX: usize = 160;
 
 /// How often the switch registers, in seconds. If the carrier loses the registration, or the site's
 /// public address changes, no calls arrive until the next one.
-const REGISTER_SECONDS: u32 = 120;
+const REGISTER_SECONDS: u64 = 120;
 
 /// How often the switch asks a carrier for a sign of life, in seconds. A call to a carrier that is
 /// down waits for 32 seconds until the next gateway is tried, unless the switch knows it before.
@@ -50,9 +51,19 @@ pub(super) const VERIFIED: &str = "pvt_verified_servers";
 /// The variable of a gateway that says which settings it has.
 pub(super) const MARK: &str = "fipple_settings";
 
+/// SRTP with the two suites of RFC 4568 that carriers have. FreeSWITCH would offer a dozen.
+const SRTP: &str = "mandatory:AES_CM_128_HMAC_SHA1_80:AES_CM_128_HMAC_SHA1_32";
+
 /// What the mark has in place of the real timers. Nodes of all releases must compute the same mark,
 /// or each takeover during an upgrade would restart the gateways, the emergency one too.
 const TIMERS_IN_MARK: [(&str, &str); 2] = [("expire-seconds", "600"), ("ping", "30")];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Setting {
+    Param(&'static str, String),
+    /// For its calls in both directions.
+    Variable(&'static str, String),
+}
 
 /// A gateway that a switch has to have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -61,14 +72,14 @@ pub(super) struct Gateway {
     /// Changes with each setting.
     pub(super) mark: String,
     pub(super) xml: String,
-    /// `host` or `host:port`.
+    /// Where its requests go, as `host` or `host:port`.
     pub(super) server: String,
     /// The same gateway without its registration, if it has one and may do without it.
     pub(super) standby: Option<Box<Gateway>>,
     /// What finds out whether the server answers, if it registers there: see [`PROBE`].
     pub(super) probe: Option<Box<Gateway>>,
     /// Its parameters without registration and pings.
-    passive: Vec<(&'static str, String)>,
+    passive: Vec<Setting>,
 }
 
 impl Gateway {
@@ -76,7 +87,7 @@ impl Gateway {
     pub(super) fn lifeline(&self, acl: &str, password: (&Value, &str)) -> Self {
         let name = format!("{}{LIFELINE}", self.name);
         // FreeSWITCH can pick credentials by realm, and must not pick these for other calls.
-        let own = [("realm", name.clone()), ("gw-auth-acl", acl.to_owned())];
+        let own = [Param("realm", name.clone()), Param("gw-auth-acl", acl.to_owned())];
         written(&name, self.passive.iter().cloned().chain(own), password)
     }
 }
@@ -99,6 +110,9 @@ pub(crate) enum GatewayProblem {
     /// The server is neither a name nor an address.
     #[error("{0:?} is not the name or the address of a server")]
     Server(String),
+    /// Nor is the outbound proxy.
+    #[error("{0:?} is not an outbound proxy: write HOST or HOST:PORT")]
+    Proxy(String),
     /// It would register without a login.
     #[error("to register, it needs a username and a password")]
     NoLogin,
@@ -111,6 +125,9 @@ pub(crate) enum GatewayProblem {
     /// Only an operator can allow this.
     #[error("without a registration, it needs the operator: its server is not in {ADDRESSES}")]
     NotAllowed,
+    /// The same for the proxy, which gets the calls.
+    #[error("without a registration, it needs the operator: its proxy is not in {ADDRESSES}")]
+    ProxyNotAllowed,
 }
 
 impl GatewayProblem {
@@ -118,18 +135,6 @@ impl GatewayProblem {
     pub(crate) fn is_intended(&self) -> bool {
         *self == Self::Disabled
     }
-}
-
-/// The server's name or address as written in a SIP URI; none if it is neither.
-fn host(text: &str) -> Option<String> {
-    let address = text.trim_start_matches('[').trim_end_matches(']').parse();
-    if let Ok(IpAddr::V6(address)) = address {
-        return Some(format!("[{address}]"));
-    }
-    let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-    let is_name = text.len() <= 253
-        && text.split('.').all(|label| !label.is_empty() && label.bytes().all(fits));
-    is_name.then(|| text.to_ascii_lowercase())
 }
 
 /// A username as the user part of a SIP URI.
@@ -147,15 +152,6 @@ fn attribute(value: &str) -> String {
             false => write!(text, "&#{};", u32::from(letter)),
         };
         text
-    })
-}
-
-/// Whether the operator has allowed this server for calls without a registration.
-fn is_allowed(trunk: Trunk<'_>, server: &str) -> bool {
-    let address: Option<IpAddr> = server.trim_matches(['[', ']']).parse().ok();
-    trunk.trusted_addresses().any(|one| match (address, one.parse::<Network>()) {
-        (Some(address), Ok(network)) => network.contains(address),
-        _ => host(one).as_deref() == Some(server),
     })
 }
 
@@ -212,8 +208,7 @@ pub(super) fn gateway(
         return Err(GatewayProblem::TooMany);
     }
     let name = place.name()?;
-    let wrong_server = || GatewayProblem::Server(settings.server().trim().to_owned());
-    let server = host(settings.server().trim()).ok_or_else(wrong_server)?;
+    let (server, proxy) = Server::of(settings)?;
     let (username, registers) =
         (settings.username().unwrap_or_default().trim(), settings.registers());
     if registers && !settings.has_login() {
@@ -221,24 +216,30 @@ pub(super) fn gateway(
     }
     let is_safe = |text: &str| !text.contains(|c: char| c.is_control() || ":\"\\".contains(c));
     let secret = password.unwrap_or_default();
-    if !is_safe(username) || !is_safe(secret) || username.len() + secret.len() > LOGIN_MAX {
+    let login = settings.auth_username().unwrap_or_default();
+    if ![username, login, secret].into_iter().all(is_safe) || login.len() + secret.len() > LOGIN_MAX
+    {
         return Err(GatewayProblem::Login);
     }
-    if !registers && !is_allowed(trunk, &server) {
+    if !registers && !server.is_trusted_by(trunk) {
         return Err(GatewayProblem::NotAllowed);
     }
-    let port = settings.port().filter(|port| (1..=65_535).contains(port));
-    let proxy = port.map_or_else(|| server.clone(), |port| format!("{server}:{port}"));
-    let domain = settings.realms().map(str::trim).find_map(host);
+    if !registers && proxy.as_ref().is_some_and(|proxy| !proxy.is_trusted_by(trunk)) {
+        return Err(GatewayProblem::ProxyNotAllowed);
+    }
+    let next_hop = proxy.as_ref().unwrap_or(&server).to_string();
+    let domain = settings.realms().map(str::trim).find_map(Server::host);
     let (shows_caller, is_pinged) = (settings.has_caller_in_from(), settings.is_pinged());
+    let (transport, seconds) = (settings.transport(), settings.expire_seconds());
     let params = |logs_in: bool, is_pinged: bool| {
+        let proxy_uri = || proxy.as_ref().map(|proxy| proxy.uri(transport));
         // The mark depends on their order.
-        let all = [
-            Some(("proxy", proxy.clone())),
+        let params = [
+            Some(("proxy", server.to_string())),
             Some(("register", logs_in.to_string())),
-            Some(("expire-seconds", REGISTER_SECONDS.to_string())),
+            Some(("expire-seconds", seconds.unwrap_or(REGISTER_SECONDS).to_string())),
             (!username.is_empty()).then(|| ("username", user_part(username))),
-            (!username.is_empty()).then(|| ("auth-username", username.to_owned())),
+            (!login.is_empty()).then(|| ("auth-username", login.to_owned())),
             domain.clone().map(|domain| ("from-domain", domain)),
             Some(("caller-id-in-from", shows_caller.to_string())),
             // The dialled number is in the request, or else in the header To.
@@ -248,42 +249,62 @@ pub(super) fn gateway(
             is_pinged.then(|| ("ping-max", PINGS_LOST.to_string())),
             // With fewer answers than this, the switch sends no more calls there.
             (is_pinged && is_emergency && !registers).then(|| ("ping-min", "0".to_owned())),
+            (transport != Transport::Udp).then(|| ("register-transport", transport.word().into())),
+            proxy_uri().map(|uri| ("register-proxy", uri)),
+            proxy_uri().map(|uri| ("outbound-proxy", uri)),
+            // Otherwise each challenge makes mod_sofia look up the server, which may have no
+            // address, and all SIP waits while DNS is silent.
+            proxy.as_ref().and_then(Server::network).map(|own| ("gw-auth-acl", own)),
         ];
-        all.into_iter().flatten()
+        let variables = [
+            settings.requires_srtp().then(|| ("rtp_secure_media", SRTP.to_owned())),
+            // For `fipple_resolver.lua`.
+            proxy.as_ref().map(|proxy| ("fipple_proxy", proxy.to_string())),
+            // Only for the mark, which ignores the parameter.
+            seconds.map(|seconds| ("fipple_expires", seconds.to_string())),
+        ];
+        let params = params.into_iter().flatten().map(|(name, value)| Param(name, value));
+        params.chain(variables.into_iter().flatten().map(|(name, value)| Variable(name, value)))
     };
     let password = (settings.password().unwrap_or(&Value::Null), secret);
     let probe = (is_pinged && registers)
         .then(|| Box::new(written(&format!("{name}{PROBE}"), params(false, true), password)));
     let gateway = written(&name, params(registers, is_pinged && !registers), password);
-    let standby = (registers && trunk.is_verified(&proxy))
+    let standby = (registers && trunk.is_verified(&next_hop))
         .then(|| Box::new(written(&name, params(false, false), password)));
     let passive = params(false, false).collect();
-    Ok(Gateway { probe, standby, passive, server: proxy, ..gateway })
+    Ok(Gateway { probe, standby, passive, server: next_hop, ..gateway })
 }
 
 /// A gateway with these settings. The password is given as the document has it and in plain text.
 fn written(
     name: &str,
-    settings: impl Iterator<Item = (&'static str, String)>,
+    settings: impl Iterator<Item = Setting>,
     (sealed, secret): (&Value, &str),
 ) -> Gateway {
-    let (mut params, mut marked) = (String::new(), String::new());
-    for (name, value) in settings {
-        let line =
-            |value: &str| format!("<param name=\"{name}\" value=\"{}\"/>\n", attribute(value));
-        let fixed = TIMERS_IN_MARK.iter().find(|(timer, _)| *timer == name);
-        params += &line(&value);
-        marked += &line(fixed.map_or(value.as_str(), |(_, fixed)| *fixed));
+    let line = |tag: &str, name: &str, value: &str| {
+        format!("<{tag} name=\"{name}\" value=\"{}\"/>\n", attribute(value))
+    };
+    let (mut params, mut variables, mut marked) = (String::new(), String::new(), String::new());
+    for setting in settings {
+        match setting {
+            Param(name, value) => {
+                let fixed = TIMERS_IN_MARK.iter().find(|(timer, _)| *timer == name);
+                params += &line("param", name, &value);
+                marked += &line("param", name, fixed.map_or(&value, |(_, fixed)| fixed));
+            }
+            Variable(name, value) => variables += &line("variable", name, &value),
+        }
     }
     // The mark is no secret, so it depends on the password only as the document has it: encrypted.
-    let marked = format!("{marked}{sealed}");
+    let marked = format!("{marked}{variables}{sealed}");
     let mark = digest(&SHA256, marked.as_bytes());
     let mark = to_hex(&mark.as_ref()[..8]);
     let xml = format!(
         "<gateway name=\"{name}\">\n{params}<param name=\"password\" value=\"{}\"/>\n<variables>\n\
          <variable name=\"sip_cid_type\" value=\"pid\" direction=\"outbound\"/>\n\
          <variable name=\"{MARK}\" value=\"{mark}\" direction=\"inbound\"/>\n\
-         </variables>\n</gateway>\n",
+         {variables}</variables>\n</gateway>\n",
         attribute(secret)
     );
     Gateway { name: name.to_owned(), mark, xml, ..Gateway::default() }
@@ -382,6 +403,51 @@ mod tests {
     }
 
     #[test]
+    fn everything_goes_through_the_outbound_proxy_with_the_gateways_transport() {
+        let settings = json!({
+            "transport": "tls", "srtp": true, "outbound_proxy": "Edge.telco.example",
+            "auth_username": "a@telco.example", "expire_seconds": 600,
+        });
+        let found = gateway(&with_login(settings), PLACE, Some("x"), false).unwrap();
+        assert_eq!(found.server, "edge.telco.example");
+        let lifeline = found.lifeline("192.0.2.1/32", (&Value::Null, "x"));
+        for xml in [&found.xml, &found.probe.as_ref().unwrap().xml, &lifeline.xml] {
+            let proxy = attribute("sip:edge.telco.example:@edge.telco.example;transport=tls");
+            for expected in [
+                ("proxy", "sip.telco.example"),
+                ("register-transport", "tls"),
+                ("register-proxy", &proxy),
+                ("outbound-proxy", &proxy),
+                ("username", "4930123"),
+                ("auth-username", "a&#64;telco.example"),
+                ("expire-seconds", "600"),
+            ] {
+                assert!(params(xml).contains(&expected), "{expected:?} {xml}");
+            }
+            assert!(xml.contains("\"rtp_secure_media\" value=\"mandatory:"), "{xml}");
+        }
+    }
+
+    #[test]
+    fn a_proxy_with_an_address_needs_no_dns_for_its_challenges() {
+        let carrier = with_login(json!({ "outbound_proxy": "192.0.2.9:5070" }));
+        let found = gateway(&carrier, PLACE, Some("x"), false).unwrap();
+        assert!(params(&found.xml).contains(&("gw-auth-acl", &attribute("192.0.2.9/32"))));
+    }
+
+    #[test]
+    fn a_proxy_gets_no_calls_that_neither_a_registration_nor_the_operator_allows() {
+        let mut carrier = with_login(json!({ "outbound_proxy": "192.0.2.9:5070" }));
+        carrier.insert(VERIFIED.into(), json!(["sip.telco.example"]));
+        assert_eq!(gateway(&carrier, PLACE, Some("x"), false).unwrap().standby, None);
+        carrier["gateways"][0]["register"] = false.into();
+        carrier.insert(ADDRESSES.into(), json!(["sip.telco.example"]));
+        assert_eq!(problem(&carrier, PLACE, None), Some(GatewayProblem::ProxyNotAllowed));
+        carrier[ADDRESSES] = json!(["sip.telco.example", "192.0.2.0/24"]);
+        assert_eq!(problem(&carrier, PLACE, None), None);
+    }
+
+    #[test]
     fn an_upgrade_restarts_no_gateway() {
         // As the releases before probes had it.
         let found = gateway(&with_login(json!({})), PLACE, Some("x"), false).unwrap();
@@ -401,6 +467,11 @@ mod tests {
             json!({ "password": { "$sealed": "y" } }),
             json!({ "server": "sip2.telco.example" }),
             json!({ "format_from_uri": true }),
+            json!({ "transport": "tcp" }),
+            json!({ "srtp": true }),
+            json!({ "outbound_proxy": "192.0.2.9" }),
+            json!({ "auth_username": "other" }),
+            json!({ "expire_seconds": 600 }),
             json!({ "from_uri_realm": "telco.example" }),
         ] {
             assert_ne!(mark(change.clone(), "secret"), first, "{change}");
@@ -459,6 +530,9 @@ mod tests {
             (json!({ "server": "a..b" }), GatewayProblem::Server("a..b".into())),
             (json!({ "server": "" }), GatewayProblem::Server(String::new())),
             (json!({ "username": "a\r\nVia: b" }), GatewayProblem::Login),
+            (json!({ "outbound_proxy": "a;lr" }), GatewayProblem::Proxy("a;lr".into())),
+            (json!({ "outbound_proxy": "a:0" }), GatewayProblem::Proxy("a:0".into())),
+            (json!({ "auth_username": "a:b" }), GatewayProblem::Login),
             (json!({ "username": "a:b" }), GatewayProblem::Login),
             (json!({ "username": "x".repeat(LOGIN_MAX + 1) }), GatewayProblem::Login),
             (json!({ "username": "" , "register": true }), GatewayProblem::NoLogin),

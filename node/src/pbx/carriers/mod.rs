@@ -16,6 +16,10 @@ pub(crate) mod emergency;
 mod failover;
 mod gateway;
 mod lifeline;
+#[cfg(feature = "console")]
+pub(crate) mod ping;
+pub(crate) mod presets;
+mod server;
 mod service;
 mod standby;
 pub(crate) mod state;
@@ -38,6 +42,7 @@ use service::Duties;
 
 pub(crate) use addresses::Network;
 pub(crate) use gateway::{ADDRESSES, GatewayPosition, problem};
+pub(crate) use server::Server;
 
 /// The carriers of all accounts that this node keeps. Cloning is cheap: clones share what they
 /// know.

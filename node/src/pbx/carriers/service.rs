@@ -233,7 +233,9 @@ impl Carriers {
             let text = format!("<include>\n{elements}</include>\n");
             wanted.files.insert(format!("gateways.{account}-{carrier}"), text);
             let name = format!("addresses.{account}-{carrier}");
-            wanted.files.extend(extension(&name, networks(fields)).map(|text| (name, text)));
+            let mut enabled = Trunk::new(carrier, fields).gateways().filter(|it| it.is_enabled());
+            let text = extension(&name, networks(fields), enabled.all(|it| it.requires_srtp()));
+            wanted.files.extend(text.map(|text| (name, text)));
         }
         Ok(())
     }

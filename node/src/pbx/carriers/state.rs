@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_model::{Document, Trunk};
+use fipple_model::{Document, Transport, Trunk};
 use fipple_rest::account as rest;
 use serde_json::{Map, Value};
 
@@ -15,6 +15,11 @@ pub(crate) const GATEWAYS: &str = "sofia xmlstatus gateway";
 
 /// Asks it how often they have failed: see `fipple_outside.lua`.
 pub(crate) const FAILURES: &str = "hash_dump db fipple_failures";
+
+/// Why a gateway with TLS may be missing, or down. To the switch, a refused certificate is a 503.
+const NO_TLS: &str = "the switch does not have it yet. If it stays so, the switch has no TLS for \
+                      trunks: see docs/carriers.md";
+const CERTIFICATE: &str = "The switch may also have refused its certificate: test the trunk";
 
 /// A switch with the gateways that it has, by their names.
 pub(crate) type Switches = BTreeMap<String, BTreeMap<String, Running>>;
@@ -92,12 +97,20 @@ pub(crate) fn states_of_carrier(
         for (switch, running) in switches.iter().filter(|(name, _)| is_for(name, fields)) {
             let probe = running.get(&format!("{gateway}{PROBE}"));
             let is_silent = probe.is_some_and(|probe| !probe.state.is_up);
+            let is_tls = settings.transport() == Transport::Tls;
             let (state, why) = match running.get(&gateway) {
                 None if probe.is_some() => {
                     let why = "this switch gets it once the carrier has accepted a registration";
                     ("missing", Some(why.to_owned()))
                 }
+                None if is_tls => ("missing", Some(NO_TLS.to_owned())),
                 found => described(found, settings.registers(), is_silent),
+            };
+            let why = match why {
+                Some(why) if is_tls && state == "down" && why.contains("does not answer") => {
+                    Some(format!("{why}. {CERTIFICATE}"))
+                }
+                why => why,
             };
             states.push(row(Some(switch), state, why));
         }

@@ -42,7 +42,7 @@ impl Trunk {
 }
 
 /// Whether a carrier's settings let a switch use it.
-pub(super) fn is_for(switch: &str, carrier: &Map<String, Value>) -> bool {
+pub(crate) fn is_for(switch: &str, carrier: &Map<String, Value>) -> bool {
     let mut named = fipple_model::Trunk::new("", carrier).switches().peekable();
     named.peek().is_none() || named.any(|name| name == switch)
 }

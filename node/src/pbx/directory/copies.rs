@@ -1,6 +1,6 @@
 //! Keeps the switch's own copies of its phones up to date (`offline` says what they are for).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::future::pending;
 use std::mem::take;
 use std::time::Duration;
@@ -26,8 +26,8 @@ const GATHERING: Duration = Duration::from_millis(500);
 /// about phones. Phones that were disabled meanwhile are to be locked out within five seconds.
 const COPYING_FIRST: Duration = Duration::from_secs(2);
 
-/// How long the node pauses after each account, compared with how long it took to copy it. Without
-/// the pause, calls would wait while thousands of accounts are copied.
+/// How long the node pauses after each command, compared with how long it took. Without the pause,
+/// calls would wait while thousands of accounts are copied, or one with thousands of phones.
 const PAUSE_FACTOR: u32 = 5;
 
 /// The pause before an account is tried again whose key is missing, as on a node that has just
@@ -41,6 +41,8 @@ pub(super) struct Copies {
     outdated: BTreeSet<String>,
     /// Of these, those whose key this node lacks. They must not hold up the others.
     locked: BTreeSet<String>,
+    /// The account that is being copied, and the commands that are left.
+    sending: Option<(String, VecDeque<String>)>,
     /// The shared logins that it has; none until this node has written them.
     shared_logins: Option<String>,
     /// Whether the switch still has to read some of them.
@@ -59,6 +61,7 @@ impl Copies {
             accounts: BTreeSet::new(),
             outdated: BTreeSet::new(),
             locked: BTreeSet::new(),
+            sending: None,
             shared_logins: None,
             is_unread: false,
             round: None,
@@ -139,7 +142,7 @@ impl Directory {
         copies.read_by(api).await
     }
 
-    /// Copies one account, if one is left in this round, and sets when to go on.
+    /// Sends one part of an account, if one is left in this round, and sets when to go on.
     pub(super) async fn copy_next(
         &self,
         switch: &str,
@@ -188,6 +191,15 @@ impl Directory {
         api: &SwitchApi,
         copies: &mut Copies,
     ) -> Result<bool, Error> {
+        if let Some((account, mut commands)) = copies.sending.take() {
+            let answer = store(switch, api, &account, Vec::from_iter(commands.pop_front())).await?;
+            if answer.starts_with("+OK") && commands.is_empty() {
+                copies.is_unread |= !answer.contains("unchanged");
+            } else if answer.starts_with("+OK") {
+                copies.sending = Some((account, commands));
+            }
+            return Ok(true);
+        }
         let Some(account) = self.account_without_copy(switch, &copies.accounts) else {
             return Ok(false);
         };
@@ -208,9 +220,8 @@ impl Directory {
             );
             Vec::new()
         });
-        let answer = store(switch, api, &account, commands).await?;
-        copies.is_unread |= answer.starts_with("+OK") && !answer.contains("unchanged");
-        copies.accounts.insert(account);
+        copies.accounts.insert(account.clone());
+        copies.sending = Some((account, commands.into()));
         Ok(true)
     }
 }

@@ -7,8 +7,9 @@ use crate::Error;
 use crate::base::hex::to_hex;
 use crate::store::documents::database_of;
 
-/// How much of a file one command carries, in bytes. The command is twice as long.
-const PART_BYTES: usize = 16 * 1024;
+/// How much of a file one command carries, in bytes. The command is twice as long, the switch reads
+/// it byte by byte, and the commands of calls wait behind it.
+const PART_BYTES: usize = 4 * 1024;
 
 impl Directory {
     /// The API commands that store the phones of an account on a switch. Run them in order, and

@@ -9,6 +9,7 @@ use tokio::time::sleep;
 use super::Sounds;
 use super::disk::{SoundDisk, Step};
 use crate::Error;
+use crate::base::outages::Outages;
 use crate::net::Locked;
 
 /// How often the node checks for the upgrade, or for free space.
@@ -42,6 +43,11 @@ impl Sounds {
             state.migration.get_or_insert_default();
         }
         state
+    }
+
+    /// Says whether the S3 store keeps failing.
+    pub(crate) fn outages(&self) -> &Outages {
+        &self.inner.outages
     }
 
     /// Runs until the task is aborted.

@@ -85,6 +85,7 @@ struct Inner {
     /// None until something has to be read or stored.
     disk: Mutex<Option<SoundDisk>>,
     store_state: Mutex<maintenance::StoreState>,
+    outages: crate::base::outages::Outages,
     maintenance: Mutex<Option<AbortHandle>>,
     /// None until the node has joined its cluster.
     cluster: OnceLock<Cluster>,
@@ -143,6 +144,7 @@ impl Sounds {
             catalog,
             disk: Mutex::default(),
             store_state: Mutex::default(),
+            outages: Default::default(),
             maintenance: Mutex::default(),
             cluster: OnceLock::new(),
             retention: OnceLock::new(),

@@ -6,9 +6,13 @@ use tokio::time::{Instant, sleep};
 
 use super::Sounds;
 use crate::Error;
+use crate::base::outages::Kind;
 use crate::net::Locked;
 
 const MOVE_INTERVAL: Duration = Duration::from_secs(10 * 60);
+
+/// The pause after a failure.
+const RETRY_PAUSE: Duration = Duration::from_secs(60);
 
 /// How often a node looks for recordings in the store that nobody needs, and how long it must have
 /// heard all full members before.
@@ -17,10 +21,12 @@ const CLEAN_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
 impl Sounds {
     /// Runs until the task is aborted.
     pub(super) async fn keep_moving(self) {
-        let mut since_cleaning = Instant::now();
+        let (mut since_cleaning, mut pause) = (Instant::now(), MOVE_INTERVAL);
         loop {
-            sleep(MOVE_INTERVAL).await;
+            sleep(pause).await;
             let moved = self.move_to_store().await;
+            pause = if moved.is_ok() { MOVE_INTERVAL } else { RETRY_PAUSE };
+            self.inner.outages.note(Kind::Store.of("", ""), moved.as_ref().err().map(|it| it as _));
             self.inner.repair.locked().is_store_failing = moved.is_err();
             if let Err(error) = moved {
                 tracing::warn!(%error, "cannot move recordings to the store, retrying");

@@ -3,7 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_crdt::{Edit, Write};
-use fipple_rates::import::{Options, Preview, import};
+use fipple_rates::import::{Options, Preview, import_showing};
+use fipple_sheet::Layout;
 use serde_json::json;
 use tokio::sync::oneshot;
 
@@ -12,9 +13,6 @@ use super::{Fields, Rates, Stored, delete_parts};
 use crate::Error;
 use crate::base::fair_share::Who;
 use crate::store::documents::{TYPE_INDEX, database_of};
-
-/// The largest file: some 500,000 rows of CSV. It is in memory as a whole, as a sound is.
-pub(crate) const FILE_MAX_BYTES: usize = 32 * 1024 * 1024;
 
 /// The size of a part. In Base64, it is two thirds of the largest document.
 const PART_BYTES: usize = 128 * 1024;
@@ -37,25 +35,45 @@ impl Rates {
         list: Option<(&str, &Stored)>,
         file: Vec<u8>,
         options: Options,
-    ) -> Result<Result<Import, String>, Error> {
-        let turn = self.inner.importing.turn(Who::Account(owner.to_owned())).await;
+    ) -> Result<(Layout, Result<Import, String>), Error> {
         let before = match list {
             Some((id, list)) => self.current_deck(owner, id, list).await?,
             None => None,
         };
         if before.is_none() && options.has_only_changes {
-            return Ok(Err("there are no prices that it could change: import a whole list".into()));
+            let why = "there are no prices that it could change: import a whole list";
+            return Ok((Layout::default(), Err(why.into())));
         }
-        let (done, read) = oneshot::channel();
+        let read = move |layout: &mut Layout| {
+            let (deck, preview) =
+                import_showing(&file, &options, &before.unwrap_or_default(), layout)?;
+            drop(file);
+            Ok(Import { preview, bytes: deck.to_bytes() })
+        };
+        self.read_in_turn(owner, read).await
+    }
+
+    /// Reads one file at a time, behind all other work, so that imports share one limit on memory.
+    /// The inner error says what is wrong with the file.
+    ///
+    /// # Errors
+    /// If too much work is waiting.
+    pub(crate) async fn read_in_turn<T: Send + 'static>(
+        &self,
+        owner: &str,
+        read: impl FnOnce(&mut Layout) -> Result<T, String> + Send + 'static,
+    ) -> Result<(Layout, Result<T, String>), Error> {
+        let turn = self.inner.importing.turn(Who::Account(owner.to_owned())).await;
+        let (done, result) = oneshot::channel();
         let job = Box::new(move || {
-            let read = import(&file, &options, &before.unwrap_or_default());
-            let read = read.map(|(deck, preview)| Import { preview, bytes: deck.to_bytes() });
+            let mut layout = Layout::default();
+            let read = read(&mut layout);
             // The client may have gone.
-            let _ = done.send(read);
+            let _ = done.send((layout, read));
             drop(turn);
         });
         self.inner.host.store_thread.compute(job).map_err(|_| Error::StoreBusy)?;
-        Ok(read.await.unwrap_or_else(|_panic| Err("it is damaged".to_owned())))
+        Ok(result.await.unwrap_or_else(|_panic| (Layout::default(), Err("it is damaged".into()))))
     }
 
     /// Writes the parts of a new version. They apply once the list's document has the fields that

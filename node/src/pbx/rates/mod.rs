@@ -23,7 +23,7 @@ use crate::{Error, Shared};
 use cache::Cache;
 
 #[cfg(feature = "rates")]
-pub(crate) use importing::{FILE_MAX_BYTES, Import};
+pub(crate) use importing::Import;
 pub(crate) use stored::{Stored, delete_parts};
 
 /// The field of a carrier, or of an account's limits, that names a price list.

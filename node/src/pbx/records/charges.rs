@@ -37,7 +37,7 @@ impl Record {
             [self.price, self.tax(), self.cost].map(|it| it.unwrap_or_default().0);
         (
             Item { name, currency, cost_currency, has_price: self.price.is_some() },
-            Amounts([1, self.billing_seconds, price, tax, cost]),
+            Amounts([1, self.billing_seconds, price, tax, cost, self.charged_seconds.unwrap_or(0)]),
         )
     }
 

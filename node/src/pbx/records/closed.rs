@@ -26,9 +26,17 @@ const QUARTER_HOUR_MS: u64 = 900_000;
 /// Who has paid, and who has sold.
 pub(crate) type Parties = (String, String);
 
-/// Calls and seconds, then price, tax and cost in millionths.
+/// Calls and seconds, then price, tax and cost in millionths, then the billed seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Amounts(pub(crate) [u64; 5]);
+#[serde(from = "Vec<u64>")]
+pub(crate) struct Amounts(pub(crate) [u64; 6]);
+
+/// Older totals lack the last.
+impl From<Vec<u64>> for Amounts {
+    fn from(stored: Vec<u64>) -> Self {
+        Self(std::array::from_fn(|index| stored.get(index).copied().unwrap_or(0)))
+    }
+}
 
 /// The content of a ledger entry in the log.
 #[derive(Default, Deserialize)]
@@ -44,7 +52,7 @@ pub(crate) struct Booked {
 
 impl Booked {
     pub(crate) fn amounts(&self) -> Amounts {
-        Amounts([1, self.seconds, self.amount.0, 0, 0])
+        Amounts([1, self.seconds, self.amount.0, 0, 0, 0])
     }
 }
 
@@ -78,7 +86,7 @@ impl Day {
         self.0[index].1.entry(slot(at_ms).start).or_default().include(amounts);
     }
 
-    fn size(&self) -> [u64; 5] {
+    fn size(&self) -> [u64; 6] {
         let mut sum = Amounts::default();
         self.0.iter().flat_map(|(_, slots)| slots.values()).for_each(|one| sum.include(*one));
         sum.0
@@ -203,9 +211,9 @@ mod tests {
         let key = (("shop".to_owned(), "carrier".to_owned()), 20_000);
         for (node, calls) in [(1, 2), (2, 5), (2, 1), (3, 3)] {
             let mut day = Day::default();
-            day.add(Item::default(), start_of(key.1), Amounts([calls; 5]));
+            day.add(Item::default(), start_of(key.1), Amounts([calls; 6]));
             store(&documents, node_id(&[node; 32]), key.clone(), &day).await.unwrap();
         }
-        assert_eq!(read(&documents, "", &|_| true).await.unwrap()[&key].size(), [5; 5]);
+        assert_eq!(read(&documents, "", &|_| true).await.unwrap()[&key].size(), [5; 6]);
     }
 }

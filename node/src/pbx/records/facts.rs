@@ -10,7 +10,7 @@ use fipple_model::{CdrVariables, SwitchCdr};
 use serde::{Deserialize, Serialize};
 
 use super::record::Record;
-use super::steps;
+use super::{shaken, steps};
 
 /// The most `offered` events of a leg. A callflow that loops offers the call again and again.
 const OFFERS_MAX: usize = 32;
@@ -44,6 +44,11 @@ pub(crate) struct Facts {
     /// The phone's extension at that time, which need not be its username.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) extension: String,
+    /// The carrier's STIR/SHAKEN result for an outside caller, and the attestation.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) verstat: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) attestation: String,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,7 +106,11 @@ pub(super) fn read(record: &mut Record, cdr: SwitchCdr<'_>) {
     // A phone that withholds its number has a word there.
     let is_extension = |it: &&str| kind == LegKind::Phone && *it != "anonymous";
     let extension = Some(variables.party_number()).filter(is_extension).unwrap_or_default().into();
-    record.facts = Some(Facts { kind, parent, user, extension });
+    // A phone could claim anything.
+    let is_from_carrier = kind == LegKind::Pstn && !record.is_outbound();
+    let (verstat, level) = if is_from_carrier { shaken::verification(variables) } else { ("", "") };
+    let (verstat, attestation) = (verstat.to_owned(), level.to_owned());
+    record.facts = Some(Facts { kind, parent, user, extension, verstat, attestation });
     let offers = steps::offers(cdr, &record.uuid).take(OFFERS_MAX);
     let offers = offers.map(|(at_ms, user)| Event { user, ..event(EventKind::Offered, at_ms) });
     let mut events: Vec<_> = offers.chain(bridge(record, variables)).collect();

@@ -24,6 +24,7 @@ mod planted;
 mod record;
 mod script;
 mod service;
+mod shaken;
 pub(crate) mod steps;
 pub(crate) mod taxes;
 #[cfg(test)]

@@ -55,6 +55,8 @@ pub(crate) struct Total {
     pub(crate) calls: u64,
     /// How long people have talked.
     pub(crate) seconds: u64,
+    /// What the prices are for, with minimums and increments.
+    pub(crate) charged_seconds: u64,
     pub(crate) price: Money,
     pub(crate) tax: Money,
     pub(crate) cost: Money,
@@ -80,10 +82,11 @@ pub(crate) struct Totals(pub(crate) BTreeMap<Group, Total>);
 
 impl Totals {
     pub(crate) fn add(&mut self, group: Group, amounts: Amounts) {
-        let (total, [calls, seconds, price, tax, cost]) =
+        let (total, [calls, seconds, price, tax, cost, charged_seconds]) =
             (self.0.entry(group).or_default(), amounts.0);
         total.calls += calls;
         total.seconds += seconds;
+        total.charged_seconds += charged_seconds;
         total.price = total.price + Money(price);
         total.tax = total.tax + Money(tax);
         total.cost = total.cost + Money(cost);
@@ -109,7 +112,18 @@ impl From<Subtotal> for StoredTotal {
     fn from(Subtotal { slot, amounts: Amounts(amounts) }: Subtotal) -> Self {
         let Slot { at_ms, account, seller, item } = slot;
         let Item { name, currency, cost_currency, has_price } = item;
-        Self { at_ms, account, seller, name, currency, cost_currency, has_price, amounts }
+        let [amounts @ .., charged_seconds] = amounts;
+        Self {
+            at_ms,
+            account,
+            seller,
+            name,
+            currency,
+            cost_currency,
+            has_price,
+            amounts,
+            charged_seconds,
+        }
     }
 }
 
@@ -117,7 +131,8 @@ impl From<StoredTotal> for Subtotal {
     fn from(total: StoredTotal) -> Self {
         let StoredTotal { at_ms, account, seller, name, currency, cost_currency, .. } = total;
         let item = Item { name, currency, cost_currency, has_price: total.has_price };
-        Self { slot: Slot { at_ms, account, seller, item }, amounts: Amounts(total.amounts) }
+        let amounts = [&total.amounts[..], &[total.charged_seconds]].concat().into();
+        Self { slot: Slot { at_ms, account, seller, item }, amounts }
     }
 }
 

@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout};
 
 use super::Router;
 use crate::base::external::Problem;
+use crate::base::outages::{Kind, Outages};
 use crate::control::calls::AccountCall;
 use crate::net::Locked;
 
@@ -52,6 +53,7 @@ view! {
     struct Request {
         fields: Option<&'a Fields> = "fields";
         timeout_ms: u64 = "timeout_ms";
+        uri: &'a str = "uri";
     }
 }
 
@@ -62,6 +64,7 @@ pub(super) struct Pivots {
     /// None until the node has joined its cluster.
     client: OnceLock<Box<dyn PivotClient>>,
     recent: Mutex<Recent>,
+    outages: Outages,
 }
 
 #[derive(Default)]
@@ -106,9 +109,14 @@ impl Pivots {
         let limit = Request(&request).timeout_ms();
         let asked = client.ask(account, &request, id, &fields);
         let body = timeout(Duration::from_millis(limit), asked).await;
-        let body = body.map_err(|_| Problem::TimedOut)??;
-        self.note_length(id, body.len());
-        first_step(&body).map_err(Problem::Final)
+        let step = body.unwrap_or(Err(Problem::TimedOut)).and_then(|body| {
+            self.note_length(id, body.len());
+            first_step(&body).map_err(Problem::Final)
+        });
+        // A login in the URL is no part of a notice.
+        let server = Request(&request).uri().rsplit('@').next().unwrap_or_default();
+        self.outages.note(Kind::Pivot.of(account, server), step.as_ref().err().map(|it| it as _));
+        step
     }
 }
 
@@ -116,6 +124,11 @@ impl Router {
     /// Lets callflows ask web servers.
     pub(crate) fn ask_through(&self, client: Box<dyn PivotClient>) {
         let _ = self.pivots.client.set(client);
+    }
+
+    /// The servers that keep failing.
+    pub(crate) fn outages(&self) -> &Outages {
+        &self.pivots.outages
     }
 
     /// The first step with which a server answers. Programs of the account hear why there is none.

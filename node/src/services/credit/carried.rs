@@ -132,7 +132,7 @@ impl Credit {
                 service: OPENING_SERVICE,
                 at_ms,
                 description: "Earlier charges".to_owned(),
-                amounts: Amounts([0, 0, rest, 0, 0]),
+                amounts: Amounts([0, 0, rest, 0, 0, 0]),
             }));
         }
         Ok((all, listed.unanswered))

@@ -284,7 +284,11 @@ impl Deliveries {
         }
         let problem = problem.to_string();
         let is_noted = to.fails(&problem, now_ms, ATTEMPT_INTERVAL_MS);
-        tracing::debug!(account, receiver, problem, "something could not be delivered");
+        if is_noted && server == servers::mail_server() {
+            tracing::warn!(account, problem, "cannot send an email");
+        } else {
+            tracing::debug!(account, receiver, problem, "something could not be delivered");
+        }
         if is_noted || is_given_up {
             let attempt = attempt(&account, to.id(), &entry, &problem, is_given_up, now_ms);
             let log = self.outbox.log.clone();

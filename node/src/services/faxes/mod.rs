@@ -6,6 +6,7 @@
 //! `receive_fax` and `records/faxes.rs` receive them.
 
 mod converting;
+mod header;
 mod sending;
 
 use std::sync::Arc;
@@ -50,6 +51,7 @@ pub(crate) struct Faxes {
 /// A fax that somebody wants to send.
 pub(crate) struct Order {
     pub(crate) from_number: String,
+    pub(crate) from_name: String,
     pub(crate) to_number: String,
     pub(crate) retries: u64,
     /// Who asks, for the log of changes.
@@ -89,7 +91,7 @@ impl Faxes {
     pub(crate) async fn accept(
         &self,
         (account, id): (&str, &str),
-        Order { from_number, to_number, retries, requester }: Order,
+        Order { from_number, from_name, to_number, retries, requester }: Order,
         pdf: Vec<u8>,
     ) -> Result<String, Rejected> {
         let (database, documents) = (database_of(account), &self.outbox.documents);
@@ -115,6 +117,7 @@ impl Faxes {
             "direction": "outbound",
             "status": "pending",
             "from_number": from_number,
+            "from_name": from_name,
             "to_number": to_number,
             "pages": pages,
             "retries": retries,

@@ -7,17 +7,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_callflow::NO_CREDIT;
-use fipple_model::{Fax, SendRequest};
+use fipple_model::{Account, Fax, SendRequest};
 use futures_util::future::join_all;
 use serde_json::json;
 use tokio::time::{Instant, timeout};
 
-use super::{Faxes, ID_PREFIX, SEND, call_of, pages_of};
+use super::{Faxes, ID_PREFIX, SEND, call_of, header, pages_of};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::pbx::routing::outside::{limit_argument, reason_for};
 use crate::services::outbox::DocumentId;
-use crate::store::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX};
+use crate::store::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX, database_of};
 
 /// The name of the work for which one node is chosen.
 const SENDING: &str = "faxes";
@@ -178,7 +178,11 @@ impl Faxes {
         // without both.
         let manner = if fax.attempts().is_multiple_of(2) { "plain" } else { "t38" };
         let places = limit_argument(&legs);
-        let texts = [&*path, from].into_iter().chain(legs.dial_strings.iter().map(String::as_str));
+        let own = self.outbox.fields(&database_of(account), account).await?.unwrap_or_default();
+        let (zone, now_ms) = (Account::new(account, &own).timezone(), self.outbox.log.now_ms());
+        let sender = header::sender(from, fax.from_name(), zone, now_ms);
+        let texts =
+            [&*path, &sender].into_iter().chain(legs.dial_strings.iter().map(String::as_str));
         let texts: Vec<_> = texts.map(|text| to_hex(text.as_bytes())).collect();
         let command = format!(
             "lua fipple_fax.lua send {key} {account} {places} {manner} {}",

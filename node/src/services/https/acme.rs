@@ -4,11 +4,12 @@
 use std::time::Duration;
 
 use instant_acme::{
-    Account, AuthorizationStatus, ChallengeType, Identifier, NewAccount, NewOrder, OrderStatus,
-    RetryPolicy,
+    Account, AccountBuilder, AuthorizationStatus, CertificateIdentifier, ChallengeType, Identifier,
+    NewAccount, NewOrder, OrderStatus, RetryPolicy,
 };
 use tokio::time::sleep;
 
+use super::certificate::Certificate;
 use super::client::Client;
 use super::stored::{self, Order, Settings};
 use crate::Error;
@@ -21,6 +22,9 @@ const SPREADING: Duration = Duration::from_secs(3);
 
 /// How long the authority may take to check the name, and to issue the certificate.
 const WAITING: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(60));
+
+/// The ends of the error types with which an authority refuses an account.
+const ACCOUNT_GONE: [&str; 2] = [":accountDoesNotExist", ":unauthorized"];
 
 /// Why there is no certificate.
 #[derive(Debug, thiserror::Error)]
@@ -45,25 +49,58 @@ impl From<instant_acme::Error> for Failure {
     }
 }
 
-async fn account(
+fn builder(host: &Host) -> AccountBuilder {
+    Account::builder_with_http(Box::new(Client(host.network.clone())))
+}
+
+async fn known_account(
+    host: &Host,
+    documents: &Documents,
+    directory: &str,
+) -> Result<Option<Account>, Failure> {
+    let known = stored::account(documents, directory).await?;
+    match known.and_then(|json| serde_json::from_str(&json).ok()) {
+        Some(credentials) => Ok(Some(builder(host).from_credentials(credentials).await?)),
+        None => Ok(None),
+    }
+}
+
+/// From when the authority wants a certificate renewed (RFC 9773), in Unix milliseconds. That is
+/// earlier than usual if it is going to revoke it. None if it does not say.
+pub(super) async fn advised_ms(
+    host: &Host,
+    documents: &Documents,
+    certificate: &Certificate,
+) -> Option<u64> {
+    let id = CertificateIdentifier::try_from(certificate.key.cert.first()?).ok()?;
+    let account = known_account(host, documents, certificate.directory.as_ref()?).await.ok()??;
+    let (advice, _) = account.renewal_info(&id).await.ok()?;
+    u64::try_from(advice.suggested_window.start.unix_timestamp()).ok().map(|start| start * 1_000)
+}
+
+/// Opens an account if there is none, or the authority has forgotten or closed it.
+async fn new_order(
     host: &Host,
     documents: &Documents,
     settings: &Settings,
-) -> Result<Account, Failure> {
-    let builder = Account::builder_with_http(Box::new(Client(host.network.clone())));
+) -> Result<instant_acme::Order, Failure> {
+    let names = [Identifier::Dns(settings.name.clone())];
     let directory = settings.directory.clone().unwrap_or_default();
-    let known = stored::account(documents, &directory).await?;
-    if let Some(credentials) = known.and_then(|json| serde_json::from_str(&json).ok()) {
-        return Ok(builder.from_credentials(credentials).await?);
+    if let Some(account) = known_account(host, documents, &directory).await? {
+        let is_gone = |kind: &str| ACCOUNT_GONE.iter().any(|word| kind.ends_with(word));
+        match account.new_order(&NewOrder::new(&names)).await {
+            Err(instant_acme::Error::Api(it)) if it.r#type.as_deref().is_some_and(is_gone) => {}
+            order => return Ok(order?),
+        }
     }
     let email = settings.email.as_ref().map(|email| format!("mailto:{}", email.trim()));
     let contact = &Vec::from_iter(email.as_deref());
     let new = NewAccount { contact, terms_of_service_agreed: true, only_return_existing: false };
-    let (account, credentials) = builder.create(&new, directory.clone(), None).await?;
+    let (account, credentials) = builder(host).create(&new, directory.clone(), None).await?;
     // Strings always serialize.
     let credentials = serde_json::to_string(&credentials).unwrap_or_default();
     stored::write_account(documents, &credentials, &directory).await?;
-    Ok(account)
+    Ok(account.new_order(&NewOrder::new(&names)).await?)
 }
 
 /// Returns the chain and its key, as PEM.
@@ -73,9 +110,7 @@ pub(super) async fn order(
     settings: &Settings,
     mut noted: Order,
 ) -> Result<String, Failure> {
-    let names = [Identifier::Dns(settings.name.clone())];
-    let account = account(host, documents, settings).await?;
-    let mut order = account.new_order(&NewOrder::new(&names)).await?;
+    let mut order = new_order(host, documents, settings).await?;
     let mut authorizations = order.authorizations();
     while let Some(authorization) = authorizations.next().await {
         let mut authorization = authorization?;

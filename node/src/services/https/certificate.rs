@@ -5,10 +5,11 @@ use std::sync::Arc;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::client::verify_server_name;
 use rustls::crypto::ring::default_provider;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::pki_types::{PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
+
+use crate::base::pem::certified_key;
 
 /// A chain with its key.
 pub(super) struct Certificate {
@@ -28,15 +29,11 @@ pub(super) fn is_domain(name: &str) -> bool {
 impl Certificate {
     /// Reads a chain and a key from one text. The error is for people.
     pub(super) fn read(pem: &str, directory: Option<String>) -> Result<Self, String> {
-        let chain: Vec<_> = CertificateDer::pem_slice_iter(pem.as_bytes()).flatten().collect();
-        let first = chain.first().and_then(|first| x509_parser::parse_x509_certificate(first).ok());
+        let key = Arc::new(certified_key(pem.as_bytes(), pem.as_bytes())?);
+        let first = key.cert.first().and_then(|it| x509_parser::parse_x509_certificate(it).ok());
         let (_, first) = first.ok_or("the file has no certificate in the format PEM")?;
         let [begins_ms, expires_ms] = [first.validity().not_before, first.validity().not_after]
             .map(|time| u64::try_from(time.timestamp()).unwrap_or(0).saturating_mul(1_000));
-        let key = PrivateKeyDer::from_pem_slice(pem.as_bytes());
-        let key = key.map_err(|_| "the key must be in the format PEM, without a passphrase")?;
-        let key = CertifiedKey::from_der(chain, key, &default_provider());
-        let key = Arc::new(key.map_err(|_| "the key does not belong to the certificate")?);
         Ok(Self {
             key,
             #[cfg(managed)]

@@ -10,7 +10,7 @@ use hyper::Request;
 use hyper::header::{HOST, USER_AGENT};
 use instant_acme::{BodyWrapper, BytesResponse, HttpClient};
 
-use crate::base::external::encrypt;
+use crate::base::external::{connect, encrypt};
 use crate::base::http_client::{Body, send_once};
 use crate::net::Network;
 
@@ -37,13 +37,8 @@ async fn send(
     let uri = request.uri().clone();
     let server = uri.authority().ok_or("the URL names no server")?;
     let port = server.port_u16().unwrap_or(443);
-    let mut stream = Err(std::io::Error::other("the name has no address"));
-    for address in network.resolve(&format!("{}:{port}", server.host())).await? {
-        if stream.is_err() {
-            stream = network.connect_tcp(address).await;
-        }
-    }
-    let stream = encrypt(stream?, server.host().trim_matches(['[', ']'])).await?;
+    let (stream, _) = connect(network, &format!("{}:{port}", server.host())).await?;
+    let stream = encrypt(stream, server.host().trim_matches(['[', ']'])).await?;
     *request.uri_mut() = uri.path_and_query().map_or("/", |path| path.as_str()).parse()?;
     request.headers_mut().insert(HOST, server.as_str().parse()?);
     request

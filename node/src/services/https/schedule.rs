@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rustls::pki_types::CertificateDer;
 use tokio::time::{sleep, timeout};
 
 use super::stored::{self, Order, Settings, Stored};
@@ -24,13 +25,26 @@ const ORDER_TIMEOUT: Duration = Duration::from_secs(180);
 /// The longest sleep, after which the node looks at the clock and the members again.
 const SLEEP_MAX_MS: u64 = 600_000;
 
+/// How often the authority is asked when to renew, and how long it may take.
+const ADVICE_INTERVAL_MS: u64 = 6 * 3_600_000;
+const ADVICE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// What the authority has last said about a certificate.
+#[derive(Default)]
+struct Advice {
+    about: Option<CertificateDer<'static>>,
+    asked_ms: u64,
+    renew_ms: Option<u64>,
+}
+
 impl Stored {
-    /// When the next order is due, in Unix milliseconds.
-    fn due_ms(&self) -> Option<u64> {
+    /// When the next order is due, in Unix milliseconds. The authority may advise an earlier time.
+    fn due_ms(&self, advised_ms: Option<u64>) -> Option<u64> {
         let settings = self.settings.as_ref().filter(|settings| settings.directory.is_some())?;
         let present = self.fitting().filter(|present| present.directory == settings.directory);
         let wanted_ms = present.map_or(settings.asked_ms, |present| {
-            present.expires_ms - present.expires_ms.saturating_sub(present.begins_ms) / 3
+            let life_ms = present.expires_ms.saturating_sub(present.begins_ms);
+            (present.expires_ms - life_ms / 3).min(advised_ms.unwrap_or(u64::MAX))
         });
         let Order { attempted_ms, failures, .. } = self.order;
         let pause_ms = FIRST_PAUSE_MS << failures.saturating_sub(1).min(DOUBLINGS);
@@ -41,9 +55,11 @@ impl Stored {
 impl Https {
     pub(super) async fn keep_renewing(&self) {
         let mut changes = self.stored.subscribe();
+        let mut advice = Advice::default();
         loop {
             let stored = changes.borrow_and_update().clone();
-            let due_ms = stored.due_ms().map(|due_ms| due_ms + self.rank() * TURN_MS);
+            let advised_ms = self.advised_ms(&stored, &mut advice).await;
+            let due_ms = stored.due_ms(advised_ms).map(|due_ms| due_ms + self.rank() * TURN_MS);
             let times = due_ms.zip(self.documents.now_ms());
             let wait_ms = times.map(|(due_ms, now_ms)| due_ms.saturating_sub(now_ms));
             if let (Some(0), Some(settings)) = (wait_ms, &stored.settings) {
@@ -56,6 +72,18 @@ impl Https {
             let wait = Duration::from_millis(wait_ms.unwrap_or(u64::MAX).min(SLEEP_MAX_MS));
             let _changed_or_due = timeout(wait, changes.changed()).await;
         }
+    }
+
+    /// Asks the authority about the present certificate, if that is due.
+    async fn advised_ms(&self, stored: &Stored, advice: &mut Advice) -> Option<u64> {
+        let (certificate, now_ms) = (stored.fitting()?, self.documents.now_ms()?);
+        let own = certificate.key.cert.first();
+        if advice.about.as_ref() != own || now_ms >= advice.asked_ms + ADVICE_INTERVAL_MS {
+            let asked = Box::pin(acme::advised_ms(&self.host, &self.documents, certificate));
+            let renew_ms = timeout(ADVICE_TIMEOUT, asked).await.ok().flatten();
+            *advice = Advice { about: own.cloned(), asked_ms: now_ms, renew_ms };
+        }
+        advice.renew_ms
     }
 
     /// How many living full members come before this node.
@@ -117,12 +145,21 @@ mod tests {
     #[test]
     fn a_certificate_is_renewed_after_two_thirds_of_its_life() {
         assert_eq!(
-            stored("a.example", Some("x"), Some("x")).due_ms(),
+            stored("a.example", Some("x"), Some("x")).due_ms(None),
             Some(BEGINS_MS + 60 * DAY_MS)
         );
-        assert_eq!(stored("b.example", Some("x"), Some("x")).due_ms(), Some(7), "another name");
-        assert_eq!(stored("a.example", Some("x"), None).due_ms(), Some(7), "it was uploaded");
-        assert_eq!(stored("a.example", None, None).due_ms(), None);
+        assert_eq!(stored("b.example", Some("x"), Some("x")).due_ms(None), Some(7), "another name");
+        assert_eq!(stored("a.example", Some("x"), None).due_ms(None), Some(7), "it was uploaded");
+        assert_eq!(stored("a.example", None, None).due_ms(None), None);
+    }
+
+    #[test]
+    fn the_authority_can_only_bring_a_renewal_forward() {
+        let due = |day| stored("a.example", Some("x"), Some("x")).due_ms(Some(BEGINS_MS + day));
+        assert_eq!(
+            [due(DAY_MS), due(70 * DAY_MS)],
+            [1, 60].map(|it| Some(BEGINS_MS + it * DAY_MS))
+        );
     }
 
     #[test]
@@ -130,7 +167,7 @@ mod tests {
         let minutes = |failures| {
             let order = Order { attempted_ms: 60_000, failures, ..Order::default() };
             let stored = Stored { order, ..stored("b.example", Some("x"), None) };
-            stored.due_ms().unwrap() / 60_000 - 1
+            stored.due_ms(None).unwrap() / 60_000 - 1
         };
         assert_eq!([0, 1, 2, 3, 6, 100].map(minutes), [15, 15, 30, 60, 480, 480]);
     }

@@ -13,6 +13,7 @@ use rustls::pki_types::DnsName;
 
 use super::settings::{Choice, PhoneAddress, Settings};
 use crate::control::switch::files::site_number;
+use crate::control::switch::trunk_tls::Check;
 
 /// The codecs that FreeSWITCH's default modules can transcode.
 const CODECS: [&str; 5] = ["OPUS", "G722", "PCMU", "PCMA", "GSM"];
@@ -46,7 +47,7 @@ macro_rules! fields {
     };
 }
 
-pub(crate) const FIELDS: [Field; 22] = fields! {
+pub(crate) const FIELDS: [Field; 24] = fields! {
     address, "address", ipv4_address,
         "The local IPv4 address for SIP and RTP. `auto` follows the default route";
     ipv6_address, "ipv6-address", ipv6_address,
@@ -62,6 +63,10 @@ pub(crate) const FIELDS: [Field; 22] = fields! {
         "The networks that reach the switch without NAT, in addition to its own subnet";
     sip_port, "sip-port", port, "The UDP and TCP port for phones";
     trunk_port, "trunk-port", port, "The UDP and TCP port for SIP trunks";
+    trunk_tls_port, "trunk-tls-port", |text| optional(text, port),
+        "The TLS port for SIP trunks, or `none`";
+    trunk_tls_check, "trunk-tls-check", |text| one_of(text, &Check::WORDS),
+        "What a carrier's certificate needs: its exact `name`, or only a trusted `issuer`";
     tls, "tls", on_or_off,
         "Serve SIP over TLS and browser phones with the console's certificate: `on` or `off`";
     tls_port, "tls-port", port, "The TLS port for phones";

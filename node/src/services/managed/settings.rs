@@ -48,6 +48,8 @@ pub(crate) struct Settings {
     pub(crate) local_networks: Vec<IpNet>,
     pub(crate) sip_port: u16,
     pub(crate) trunk_port: u16,
+    pub(crate) trunk_tls_port: Option<u16>,
+    pub(crate) trunk_tls_check: String,
     pub(crate) tls: bool,
     pub(crate) tls_port: u16,
     pub(crate) rtp_start_port: u16,
@@ -76,6 +78,8 @@ impl Default for Settings {
             local_networks: private.into_iter().flat_map(str::parse).collect(),
             sip_port: 5060,
             trunk_port: 5080,
+            trunk_tls_port: Some(5081),
+            trunk_tls_check: "name".into(),
             tls: true,
             tls_port: 5061,
             rtp_start_port: 16_384,
@@ -154,6 +158,13 @@ impl Settings {
         }
     }
 
+    /// The TLS port for trunks. Older settings may use its default for something else.
+    pub(crate) fn free_trunk_tls_port(&self) -> Option<u16> {
+        let taken = [self.sip_port, self.trunk_port, self.tls_port];
+        let taken = [taken, [WSS_PORT, VISITOR_WSS_PORT, VISITOR_SIP_PORT]].concat();
+        self.trunk_tls_port.filter(|port| !taken.contains(port))
+    }
+
     /// Of two ports that collide, blames the one in `changes`.
     fn check_ports(&self, changes: &Map<String, Value>) -> Result<(), Invalid> {
         let mut ports = [
@@ -171,6 +182,12 @@ impl Settings {
                 return refuse(field, format!("port {port} is inside the RTP range"));
             }
             taken.push(port);
+        }
+        if let Some(port) = self.trunk_tls_port.filter(|port| taken.contains(port))
+            && changes.contains_key("trunk_tls_port")
+        {
+            let why = format!("the switch uses port {port} for something else");
+            return refuse("trunk_tls_port", why);
         }
         if self.rtp_end_port.saturating_sub(self.rtp_start_port) < RTP_PORTS_MIN {
             let why = format!("the RTP range needs at least {RTP_PORTS_MIN} ports");

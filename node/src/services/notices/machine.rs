@@ -43,13 +43,13 @@ impl Notices {
             ));
         }
         #[cfg(feature = "stewards")]
-        for ((account, carrier), problem) in self.sms.problems() {
+        for ((account, carrier), (label, problem)) in self.sms.problems() {
             let lost = Notice::new(
                 format!("smsc/{account}/{carrier}"),
                 format!("A carrier's SMSC is not connected: {problem}"),
                 "No SMS arrive through it. Those to be sent wait for a day, or use another \
                  carrier.",
-                format!("Check `smpp` of the carrier {carrier}, or ask the carrier."),
+                format!("Check `smpp` of the carrier {label}, or ask the carrier."),
             );
             found.push(lost.of_account(&account));
         }

@@ -31,6 +31,7 @@ mod machine;
 mod managed;
 mod members;
 mod namesakes;
+mod outages;
 mod outbound;
 #[cfg(feature = "stewards")]
 mod probes;
@@ -40,7 +41,10 @@ mod storage;
 mod switches;
 mod telling;
 mod ties;
+mod unalerted;
 pub(crate) mod warnings;
+#[cfg(feature = "console")]
+mod web_certificates;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -99,6 +103,7 @@ pub(crate) struct Notices {
     pub(crate) alerts: Alerts,
     pub(crate) directory: Directory,
     pub(crate) health: Health,
+    pub(crate) outages: crate::base::outages::Outages,
     #[cfg(feature = "server")]
     pub(crate) backups: crate::services::backup_schedule::Scheduler,
     #[cfg(feature = "stewards")]
@@ -125,6 +130,9 @@ struct Watch {
     was_lead: Option<bool>,
     /// What it found when it last looked thoroughly.
     thorough: Vec<Notice>,
+    /// When the switches' certificates are checked again; none if in the next thorough round.
+    #[cfg(feature = "console")]
+    certificates_due: Option<tokio::time::Instant>,
     /// The accounts that may have a fraud alarm.
     #[cfg(feature = "stewards")]
     alarmed: std::collections::BTreeSet<String>,
@@ -208,9 +216,15 @@ impl Notices {
             if is_lead {
                 watch.alarmed = self.alarmed().await?;
             }
+            #[cfg(feature = "console")]
+            if is_lead {
+                let found = self.about_web_certificates(&mut watch.certificates_due).await;
+                watch.thorough.extend(found);
+            }
             watch.was_lead = Some(is_lead);
         }
         let mut findings = self.about_machine();
+        findings.extend(self.about_outages());
         findings.extend(self.about_site().await);
         findings.extend(self.about_missing_policy().await);
         for finding in &mut findings {
@@ -259,6 +273,7 @@ impl Notices {
     async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
         let mut findings = self.about_accounts().await?;
         findings.extend(self.about_emergency_calls().await?);
+        findings.extend(self.about_unalerted_calls().await?);
         findings.extend(self.about_suspensions().await?);
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_branches().await);

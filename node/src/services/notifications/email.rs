@@ -2,11 +2,10 @@
 
 use fipple_callflow::local_time;
 use fipple_model::{Account, Audio, Folder, Mailbox as VoicemailBox, Message as Voicemail, User};
-use lettre::Message;
-use lettre::message::header::ContentType;
-use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
+use lettre::message::Mailbox;
 
-use super::mailer::{Letter, Letters};
+use super::letter::{File, Letter};
+use super::mailer::Letters;
 use super::template::fill;
 use crate::base::email_address::addresses;
 use crate::base::external::Problem;
@@ -27,7 +26,6 @@ pub(super) async fn letters(
     outbox: &Outbox,
     sounds: &Sounds,
     (database, document): (&str, &str),
-    sender: &Mailbox,
 ) -> Result<Option<Letters>, Problem> {
     let Some(message) = outbox.fields(database, document).await? else { return Ok(None) };
     let (audio, message) = (Audio(&message), Voicemail(&message));
@@ -47,14 +45,10 @@ pub(super) async fn letters(
         None => None,
     };
     let words = Words { account: Account::new(account_id, &account), mailbox, message };
-    let letter = |receiver: Mailbox| {
-        let message = words.email(sender, receiver.clone(), sound.clone())?;
-        Ok::<_, Problem>(Letter { receiver: receiver.email.to_string(), message })
-    };
-    let letters = receivers.into_iter().map(letter).collect::<Result<_, _>>()?;
+    let letters = receivers.into_iter().map(|to| words.email(to, sound.clone())).collect();
     let afterwards = mailbox.deletes_after_email().then(|| Folder::Deleted.patch().into());
-    let mailbox = Some(mailbox.id.to_owned());
-    Ok(Some(Letters { letters, unreadable, mailbox, afterwards }))
+    let shown_in = Some(mailbox.id.to_owned());
+    Ok(Some(Letters { letters, unreadable, shown_in, afterwards }))
 }
 
 fn no_sound() -> Problem {
@@ -82,27 +76,16 @@ struct Words<'a> {
 }
 
 impl Words<'_> {
-    fn email(
-        &self,
-        sender: &Mailbox,
-        receiver: Mailbox,
-        sound: Option<Vec<u8>>,
-    ) -> Result<Message, Problem> {
+    fn email(&self, receiver: Mailbox, sound: Option<Vec<u8>>) -> Letter {
         let own = self.account.voicemail_email();
         let length = sound.as_deref().and_then(seconds).unwrap_or(0);
         let subject = self.fill(own.subject().unwrap_or(SUBJECT), length);
         let usual =
             [TEXT, if self.message.transcript().is_empty() { "" } else { TRANSCRIPT }].concat();
-        let words = self.fill(own.text().unwrap_or(&usual), length);
-        let email = Message::builder().from(sender.clone()).to(receiver);
-        let email = email.subject(subject.replace(['\r', '\n'], " "));
-        let mut parts = MultiPart::mixed().singlepart(SinglePart::plain(words));
-        if let Some(sound) = sound {
-            let kind = ContentType::parse("audio/wav")
-                .map_err(|error| Problem::Final(error.to_string()))?;
-            parts = parts.singlepart(Attachment::new("message.wav".to_owned()).body(sound, kind));
-        }
-        email.multipart(parts).map_err(|error| Problem::Final(error.to_string()))
+        let text = self.fill(own.text().unwrap_or(&usual), length);
+        let file =
+            sound.map(|bytes| File { name: "message.wav", content_type: "audio/wav", bytes });
+        Letter { receiver, subject, text, file }
     }
 
     /// Replaces the words in braces.

@@ -2,11 +2,9 @@
 
 use fipple_callflow::local_time;
 use fipple_model::{Account, Audio, Fax, FaxStatus, User};
-use lettre::Message;
-use lettre::message::header::ContentType;
-use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
 
-use super::mailer::{Letter, Letters};
+use super::letter::{File, Letter};
+use super::mailer::Letters;
 use crate::base::email_address::addresses;
 use crate::base::external::Problem;
 use crate::pbx::media::{SoundId, Sounds};
@@ -36,7 +34,6 @@ pub(super) async fn letters(
     outbox: &Outbox,
     sounds: &Sounds,
     (database, document): (&str, &str),
-    sender: &Mailbox,
 ) -> Result<Option<Letters>, Problem> {
     let Some(fax) = outbox.fields(database, document).await? else { return Ok(None) };
     let (file, fax) = (Audio(&fax), Fax(&fax));
@@ -54,22 +51,15 @@ pub(super) async fn letters(
         .await?;
     let pages = pages.ok_or_else(|| Problem::Later("no node that works has the fax".to_owned()))?;
     let pdf = fipple_fax::to_pdf(&pages).ok_or_else(lost)?;
-    let (subject, body) = words(fax, Account::new("", &account).timezone());
-    let failed = |error: &dyn std::error::Error| Problem::Final(error.to_string());
-    let kind = ContentType::parse("application/pdf").map_err(|error| failed(&error))?;
-    let mut letters = Letters::default();
+    let (subject, text) = words(fax, Account::new("", &account).timezone());
+    let file = Some(File { name: "fax.pdf", content_type: "application/pdf", bytes: pdf });
+    let mut letters = Letters { shown_in: Some(document.to_owned()), ..Letters::default() };
     for address in all {
-        let Ok(receiver) = address.parse::<Mailbox>() else {
-            letters.unreadable.push(address.to_owned());
-            continue;
-        };
-        let attachment = Attachment::new("fax.pdf".to_owned()).body(pdf.clone(), kind.clone());
-        let parts = MultiPart::mixed().singlepart(SinglePart::plain(body.clone()));
-        let email = Message::builder().from(sender.clone()).to(receiver.clone());
-        let email = email.subject(subject.replace(['\r', '\n'], " "));
-        let message =
-            email.multipart(parts.singlepart(attachment)).map_err(|error| failed(&error))?;
-        letters.letters.push(Letter { receiver: receiver.email.to_string(), message });
+        let (subject, text, file) = (subject.clone(), text.clone(), file.clone());
+        match address.parse() {
+            Ok(receiver) => letters.letters.push(Letter { receiver, subject, text, file }),
+            Err(_) => letters.unreadable.push(address.to_owned()),
+        }
     }
     Ok(Some(letters))
 }

@@ -1,11 +1,9 @@
 //! Sends the emails that documents and notices ask for.
 
 use fipple_model::QueuedEmail;
-use lettre::Message;
-use lettre::message::Mailbox;
-use lettre::message::header::ContentType;
 use serde_json::{Value, json};
 
+use super::letter::Letter;
 use super::smtp::Server;
 use super::{email, recovery};
 use crate::Error;
@@ -18,20 +16,14 @@ use crate::store::journal::Entry;
 /// The longest `email_problem` of a mailbox, in characters: room for a few answers of a server.
 const PROBLEM_MAX: usize = 1_000;
 
-/// An email to one receiver.
-pub(super) struct Letter {
-    pub(super) receiver: String,
-    pub(super) message: Message,
-}
-
 /// The emails about a document.
 #[derive(Default)]
 pub(super) struct Letters {
     pub(super) letters: Vec<Letter>,
     /// What was meant as a receiver, and is no address.
     pub(super) unreadable: Vec<String>,
-    /// The mailbox that shows who did not get the email.
-    pub(super) mailbox: Option<String>,
+    /// The mailbox or fax that shows who did not get the email.
+    pub(super) shown_in: Option<String>,
     /// How the document changes when they have been sent.
     pub(super) afterwards: Option<Value>,
 }
@@ -55,27 +47,29 @@ impl Mailer {
         let Some(server) = Server::of_cluster(&self.outbox).await? else { return Ok(()) };
         let place = (&*database, document);
         let letters = if document.is_empty() {
-            Some(as_written(queued, &server.sender)?)
+            let letter = Letter::plain(queued.recipient(), queued.subject(), queued.text())?;
+            Some(Letters { letters: vec![letter], ..Letters::default() })
         } else if document.starts_with("recovery-") {
-            recovery::letters(&self.outbox, place, &server.sender).await?
+            recovery::letters(&self.outbox, place).await?
         } else if document.starts_with("fax-") {
             #[cfg(not(feature = "fax"))]
             return Err(Problem::Later("this program cannot turn a fax into a PDF".to_owned()));
             #[cfg(feature = "fax")]
-            super::fax::letters(&self.outbox, &self.sounds, place, &server.sender).await?
+            super::fax::letters(&self.outbox, &self.sounds, place).await?
         } else {
-            email::letters(&self.outbox, &self.sounds, place, &server.sender).await?
+            email::letters(&self.outbox, &self.sounds, place).await?
         };
-        let Some(Letters { mut letters, unreadable, mailbox, afterwards }) = letters else {
+        let Some(Letters { mut letters, unreadable, shown_in, afterwards }) = letters else {
             return Ok(());
         };
         let mut refusals: Vec<_> =
             unreadable.iter().map(|text| format!("{text}: not an email address")).collect();
         // Receivers that could not be reached last time.
         if let Some(only) = queued.remaining() {
-            letters.retain(|letter| only.clone().any(|receiver| receiver == letter.receiver));
+            letters.retain(|letter| only.clone().any(|receiver| receiver == letter.address()));
         }
-        let outcomes = server.send(&self.outbox.host, &letters).await;
+        let outcomes =
+            server.send(&self.outbox.host, &letters, &format!("{account} {}", entry.id)).await;
         let has_arrived = outcomes.iter().any(Result::is_ok);
         let (mut left, mut problem) = (Vec::new(), refusals.first().cloned().map(Problem::Final));
         for (letter, outcome) in letters.into_iter().zip(outcomes) {
@@ -84,21 +78,21 @@ impl Mailer {
                 // One wrong address must not keep the others from getting the message.
                 Err(refused @ Problem::Final(_)) => {
                     tracing::warn!(
-                        account, document, receiver = letter.receiver, problem = %refused,
+                        account, document, receiver = letter.address(), problem = %refused,
                         "an email was refused"
                     );
-                    refusals.push(format!("{}: {refused}", letter.receiver));
+                    refusals.push(format!("{}: {refused}", letter.address()));
                     problem.get_or_insert(refused);
                 }
                 Err(later) => {
-                    left.push(letter.receiver);
+                    left.push(letter.address().to_owned());
                     problem = Some(later);
                 }
             }
         }
         let is_complete = left.is_empty() && queued.remaining().is_none();
-        if let Some(mailbox) = mailbox.filter(|_| is_complete || !refusals.is_empty()) {
-            self.show_refusals(&database, &mailbox, &refusals).await?;
+        if let Some(shown_in) = shown_in.filter(|_| is_complete || !refusals.is_empty()) {
+            self.show_refusals(&database, &shown_in, &refusals).await?;
         }
         if has_arrived && !left.is_empty() {
             self.send_rest(entry, left).await?;
@@ -111,7 +105,17 @@ impl Mailer {
         Ok(())
     }
 
-    /// Writes into a mailbox who did not get its last message. The same again makes no history.
+    /// Sends one email at once, past the queue.
+    #[cfg(feature = "console")]
+    pub(crate) async fn test(&self, to: &str, occasion: &str) -> Result<(), Problem> {
+        let missing = || Problem::Final("no mail server is set up".to_owned());
+        let server = Server::of_cluster(&self.outbox).await?.ok_or_else(missing)?;
+        let text = "Your phone system can send voicemail, faxes and notices to this address.\n";
+        let letter = Letter::plain(to, "Test email from fipple", text)?;
+        server.send(&self.outbox.host, &[letter], occasion).await.into_iter().collect()
+    }
+
+    /// Notes in a mailbox or fax who did not get its email. The same again makes no history.
     async fn show_refusals(
         &self,
         database: &str,
@@ -135,16 +139,4 @@ impl Mailer {
         rest.content.insert("only".to_owned(), json!(left));
         self.outbox.log.send(&[rest]).await
     }
-}
-
-/// The email of an entry that has its words itself.
-fn as_written(queued: QueuedEmail<'_>, sender: &Mailbox) -> Result<Letters, Problem> {
-    let (to, subject, words) = (queued.recipient(), queued.subject(), queued.text());
-    let receiver: Mailbox =
-        to.parse().map_err(|_| Problem::Final(format!("{to:?} is not an email address")))?;
-    let email =
-        Message::builder().from(sender.clone()).to(receiver).header(ContentType::TEXT_PLAIN);
-    let message = email.subject(subject.replace(['\r', '\n'], " ")).body(words.to_owned());
-    let message = message.map_err(|error| Problem::Final(error.to_string()))?;
-    Ok(Letters { letters: vec![Letter { receiver: to.to_owned(), message }], ..Letters::default() })
 }

@@ -8,6 +8,8 @@ mod email;
 #[cfg(feature = "fax")]
 mod fax;
 #[cfg(feature = "email")]
+mod letter;
+#[cfg(feature = "email")]
 mod mailer;
 mod mwi;
 #[cfg(feature = "email")]

@@ -1,11 +1,11 @@
 //! Sends links for new passwords to new users, and to people who have forgotten theirs.
 
 use fipple_model::{Account, PasswordReset, User};
-use lettre::Message;
 use lettre::message::Mailbox;
 use serde_json::json;
 
-use super::mailer::{Letter, Letters};
+use super::letter::Letter;
+use super::mailer::Letters;
 use super::template::fill;
 use crate::base::external::Problem;
 use crate::services::outbox::Outbox;
@@ -27,7 +27,6 @@ const WELCOME_TEXT: &str = "Your username in {account} is {username}. To choose 
 pub(super) async fn letters(
     outbox: &Outbox,
     (database, document): (&str, &str),
-    sender: &Mailbox,
 ) -> Result<Option<Letters>, Problem> {
     let Some(request) = outbox.fields(database, document).await? else { return Ok(None) };
     let request = PasswordReset(&request);
@@ -43,8 +42,7 @@ pub(super) async fn letters(
     let receiver = user.email().and_then(|email| email.parse::<Mailbox>().ok());
     let Some((link, receiver)) = link.zip(receiver) else { return Ok(None) };
     let link = address(request.ui_url(), &link);
-    let message = email(sender, receiver.clone(), (account, user), (&link, request.is_welcome()))?;
-    let letters = vec![Letter { receiver: receiver.email.to_string(), message }];
+    let letters = vec![email(receiver, (account, user), (&link, request.is_welcome()))];
     // The link itself is only in the email.
     Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })), ..Letters::default() }))
 }
@@ -57,11 +55,10 @@ fn address(interface: &str, link: &str) -> String {
 }
 
 fn email(
-    sender: &Mailbox,
     receiver: Mailbox,
     (account, user): (Account<'_>, User<'_>),
     (link, is_new): (&str, bool),
-) -> Result<Message, Problem> {
+) -> Letter {
     let own = account.recovery_email();
     let value = |word: &str| match word {
         "account" => Some(account.name().to_owned()),
@@ -73,10 +70,8 @@ fn email(
         true => [WELCOME_SUBJECT, WELCOME_TEXT],
         false => [own.subject().unwrap_or(SUBJECT), own.text().unwrap_or(TEXT)],
     };
-    let [subject, words] = templates.map(|template| fill(template, value));
-    let email = Message::builder().from(sender.clone()).to(receiver);
-    let email = email.subject(subject.replace(['\r', '\n'], " ")).body(words);
-    email.map_err(|error| Problem::Final(error.to_string()))
+    let [subject, text] = templates.map(|template| fill(template, value));
+    Letter { receiver, subject, text, file: None }
 }
 
 #[cfg(test)]

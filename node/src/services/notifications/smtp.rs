@@ -8,15 +8,18 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use fipple_model::MailServer;
+use lettre::Message;
 use lettre::message::Mailbox;
+use lettre::transport::smtp::Error as SmtpError;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream, TlsParameters};
-use lettre::transport::smtp::extension::ClientId;
+use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
+use lettre::transport::smtp::extension::{ClientId, MailBodyParameter, MailParameter};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::timeout;
 
-use super::mailer::Letter;
-use crate::base::external::{Problem, encrypt};
+use super::letter::Letter;
+use crate::base::external::{self, Problem, encrypt};
 use crate::net::{BoxStream, Host};
 use crate::services::outbox::Outbox;
 use crate::store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
@@ -27,11 +30,23 @@ const SEND_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long it may take to say goodbye.
 const QUIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-impl From<lettre::transport::smtp::Error> for Problem {
-    fn from(error: lettre::transport::smtp::Error) -> Self {
-        let text = format!("the SMTP server: {error}");
-        if error.is_permanent() { Self::Final(text) } else { Self::Later(text) }
+/// Words with which servers refuse a recipient or a text because of who sends it.
+const ABOUT_THE_SENDER: [&str; 4] = ["authenticat", "relay", "sendas", "sender"];
+
+/// The operator can correct a login or a sender, so the email waits.
+impl From<SmtpError> for Problem {
+    fn from(error: SmtpError) -> Self {
+        Self::Later(format!("the SMTP server: {error}"))
     }
+}
+
+/// The same from RCPT TO on, where only this one email may be at fault.
+fn about_email(error: SmtpError) -> Problem {
+    let words = error.to_string().to_lowercase();
+    if error.is_permanent() && !ABOUT_THE_SENDER.iter().any(|word| words.contains(word)) {
+        return Problem::Final(Problem::from(error).to_string());
+    }
+    error.into()
 }
 
 /// How a connection is encrypted.
@@ -51,7 +66,7 @@ pub(super) struct Server {
     address: String,
     encryption: Encryption,
     credentials: Option<Credentials>,
-    pub(super) sender: Mailbox,
+    sender: Mailbox,
 }
 
 impl Server {
@@ -90,7 +105,12 @@ impl Server {
 
     /// Hands emails to the server, over one connection if none is refused. Returns what became of
     /// each.
-    pub(super) async fn send(&self, host: &Host, letters: &[Letter]) -> Vec<Result<(), Problem>> {
+    pub(super) async fn send(
+        &self,
+        host: &Host,
+        letters: &[Letter],
+        occasion: &str,
+    ) -> Vec<Result<(), Problem>> {
         let (mut connection, mut outcomes) = (None, Vec::new());
         for letter in letters {
             let sending = async {
@@ -98,8 +118,7 @@ impl Server {
                     Some(open) => open,
                     None => connect(host, self).await?,
                 };
-                let Letter { message, .. } = letter;
-                open.send(message.envelope(), &message.formatted()).await?;
+                submit(&mut open, &letter.message(&self.sender, occasion)?).await?;
                 connection = Some(open);
                 Ok(())
             };
@@ -120,9 +139,7 @@ impl Server {
 
 /// Connects to the server, and logs in.
 async fn connect(host: &Host, server: &Server) -> Result<AsyncSmtpConnection, Problem> {
-    let addresses = host.network.resolve(&server.address).await?;
-    let address = *addresses.first().ok_or_else(|| io::Error::other("it has no address"))?;
-    let mut stream = host.network.connect_tcp(address).await?;
+    let (mut stream, address) = external::connect(&*host.network, &server.address).await?;
     if server.encryption == Encryption::Tls {
         stream = encrypt(stream, server.name()).await?;
     }
@@ -131,16 +148,37 @@ async fn connect(host: &Host, server: &Server) -> Result<AsyncSmtpConnection, Pr
     let stream = Box::new(Connected(stream, address));
     let mut connection = AsyncSmtpConnection::connect_with_transport(stream, &own_name).await?;
     if server.encryption == Encryption::StartTls {
+        if !connection.can_starttls() {
+            let advice = "the SMTP server offers no STARTTLS: set `encryption` to none if you \
+                          trust the network";
+            return Err(Problem::Later(advice.to_owned()));
+        }
         let parameters = TlsParameters::new_rustls(server.name().to_owned())?;
         connection.starttls(parameters, &own_name).await?;
     }
     if let Some(credentials) = &server.credentials {
-        let mechanisms = [Mechanism::Plain, Mechanism::Login];
-        // A wrong password is the operator's, who can correct it.
-        let login = connection.auth(&mechanisms, credentials).await;
-        login.map_err(|error| Problem::Later(format!("the SMTP server: {error}")))?;
+        connection.auth(&[Mechanism::Plain, Mechanism::Login], credentials).await?;
     }
     Ok(connection)
+}
+
+/// Sends command by command, because it matters which one is refused.
+async fn submit(connection: &mut AsyncSmtpConnection, message: &Message) -> Result<(), Problem> {
+    let (envelope, bytes) = (message.envelope(), message.formatted());
+    // Only addresses can have other bytes than ASCII: everything else is encoded.
+    let options = match bytes.is_ascii() {
+        true => Vec::new(),
+        false => {
+            vec![MailParameter::SmtpUtfEight, MailParameter::Body(MailBodyParameter::EightBitMime)]
+        }
+    };
+    let sender = connection.command(Mail::new(envelope.from().cloned(), options)).await;
+    sender.map_err(|error| if bytes.is_ascii() { error.into() } else { about_email(error) })?;
+    for to in envelope.to() {
+        connection.command(Rcpt::new(to.clone(), Vec::new())).await.map_err(about_email)?;
+    }
+    connection.command(Data).await.map_err(about_email)?;
+    connection.message(&bytes).await.map(drop).map_err(about_email)
 }
 
 /// A connection to the server at this address.

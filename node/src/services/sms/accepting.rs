@@ -1,10 +1,11 @@
 //! Decides where a new message goes, and whether it may.
 
-use fipple_callflow::number::{Dialed, account_country, normalized, read};
+use fipple_callflow::number::{Class, Dialed, account_country, normalized, read};
 use fipple_callflow::policy::{Chain, Reason, check};
 use fipple_model::{Device, Fields, Limits, Party, User};
 
 use super::message::{Direction, SENT_OUT, State};
+use super::opt_outs::OPTED_OUT;
 use super::{Message, Sms, alphabet};
 use crate::Error;
 use crate::net::Locked;
@@ -13,6 +14,9 @@ use crate::store::journal::{Kind, Search, Term};
 
 /// The most parts of an SMS: 1,530 plain characters. Handsets fail with many more.
 const PARTS_MAX: usize = 10;
+
+/// The lengths of short codes. A shorter number is more likely a mistyped extension.
+const SHORT_CODE_DIGITS: [usize; 2] = [5, 6];
 
 /// The longest text, in bytes. Over UDP, phones fail with far less.
 const BODY_MAX_BYTES: usize = 4_000;
@@ -180,10 +184,22 @@ impl Sms {
 
     /// Applies the suspensions, restrictions and fraud alarms that a call would meet.
     async fn authorize(&self, message: &mut Message, sender: &Sender) -> Result<(), Refused> {
-        let Dialed::Public { e164, class } = read(&message.to, &sender.country()) else {
-            return Err(invalid("to", "it is no extension with a phone, and no public number"));
+        let is_short_code = SHORT_CODE_DIGITS.contains(&message.to.len())
+            && message.to.bytes().all(|byte| byte.is_ascii_digit());
+        let class = match read(&message.to, &sender.country()) {
+            Dialed::Public { e164, class } => {
+                message.to = e164;
+                class
+            }
+            Dialed::Short { cost, .. } if is_short_code => cost.class(),
+            Dialed::Unknown { .. } if is_short_code => Class::National,
+            _ => {
+                return Err(invalid("to", "it is no extension with a phone, and no public number"));
+            }
         };
-        message.to = e164;
+        if self.has_opted_out(&message.account, &message.to).await? {
+            return Err(invalid("to", OPTED_OUT));
+        }
         let refused = |reason: Reason| Refused::Invalid("to", reason.to_string());
         let accounts = self.chains.of(&message.account).await?;
         let chain = Chain::new(&message.account, &accounts).map_err(refused)?;
@@ -201,7 +217,11 @@ impl Sms {
         sender: &Sender,
     ) -> Result<(), Refused> {
         self.authorize(message, sender).await?;
-        let parts = alphabet::encode(&message.body).1.len();
+        let carriers = self.carriers_for(&message.account, &message.to).await?;
+        let none = || invalid("to", "no carrier takes SMS to this number");
+        let first = carriers.first().ok_or_else(none)?;
+        let (seller, is_latin1) = (&first.account, first.is_latin1());
+        let parts = alphabet::encode(&message.body, is_latin1).1.len();
         if parts > PARTS_MAX {
             return Err(invalid(
                 "body",
@@ -209,9 +229,6 @@ impl Sms {
             ));
         }
         (message.direction, message.parts) = (Direction::Outbound, parts as u8);
-        let carriers = self.carriers_for(&message.account, &message.to).await?;
-        let none = || invalid("to", "no carrier takes SMS to this number");
-        let seller = &carriers.first().ok_or_else(none)?.account;
         message.from = self.own_number(draft, sender, seller).await?;
         self.charge(message, seller, Some(&*draft.switch).filter(|it| !it.is_empty())).await
     }

@@ -3,15 +3,18 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use fipple_model::{Fields, Smpp, Trunk, is_enabled};
+use fipple_model::{Document, Fields, Smpp, Trunk, is_enabled};
+use rusmpp::CommandId;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::dispatching::Dispatcher;
 use super::link::{Link, Submission, WINDOW};
+use super::pace::Pace;
 use super::{Sms, pdu};
 use crate::Error;
 use crate::base::external::{Problem, encrypt};
+use crate::base::outages::Kind;
 use crate::net::Locked;
 use crate::services::webhooks::{Purpose, connect};
 use crate::store::documents::database_of;
@@ -28,6 +31,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 pub(super) struct Carrier {
     pub(super) account: String,
     pub(super) id: String,
+    /// What people call it.
+    pub(super) label: String,
     smpp: Fields,
 }
 
@@ -35,7 +40,13 @@ impl Carrier {
     /// None if it is disabled, or has no SMSC.
     pub(super) fn of(account: &str, id: &str, fields: &Fields) -> Option<Self> {
         let smpp = Trunk::new(id, fields).smpp()?.0.clone();
-        is_enabled(fields).then(|| Self { account: account.to_owned(), id: id.to_owned(), smpp })
+        let (account, id, label) = (account.into(), id.into(), Document(fields).name().into());
+        is_enabled(fields).then_some(Self { account, id, label, smpp })
+    }
+
+    /// Whether its default alphabet is Latin-1 instead of GSM.
+    pub(super) fn is_latin1(&self) -> bool {
+        Smpp(&self.smpp).default_alphabet() == "latin1"
     }
 
     pub(super) fn name(&self) -> String {
@@ -49,11 +60,22 @@ pub(super) struct Connection {
     pub(super) carrier: Carrier,
     /// None while it is not bound.
     sender: Arc<Mutex<Option<mpsc::Sender<Submission>>>>,
+    /// When it last refused a part, unless it has taken one since.
+    refused: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Connection {
     pub(super) fn new(carrier: Carrier) -> Self {
-        Self { carrier, sender: Arc::default() }
+        Self { carrier, sender: Arc::default(), refused: Arc::default() }
+    }
+
+    pub(super) fn set_refusing(&self, is_refusing: bool) {
+        *self.refused.locked() = is_refusing.then(Instant::now);
+    }
+
+    /// Whether other carriers should be tried first.
+    pub(super) fn is_refusing(&self) -> bool {
+        self.refused.locked().is_some_and(|since| since.elapsed() < PAUSE_MAX)
     }
 
     /// Takes submissions, if the connection is bound.
@@ -89,8 +111,6 @@ impl Sms {
         let smpp = Smpp(smpp);
         let password = self.outbox.secret(&database_of(account), smpp.password()).await?;
         let bind = pdu::bind(smpp.system_id(), &password.unwrap_or_default(), smpp.system_type());
-        let too_long = "SMPP allows 15 ASCII characters for system_id and 8 for the password";
-        let bind = bind.ok_or_else(|| Problem::Final(too_long.to_owned()))?;
         let (server, is_encrypted) = (smpp.server(), smpp.uses_tls());
         let connecting = async {
             let stream = connect(&self.outbox, Purpose::Server(account), &smpp.address()).await?;
@@ -103,8 +123,14 @@ impl Sms {
 }
 
 impl Dispatcher<'_> {
+    fn refused(&self, Carrier { account, label, .. }: &Carrier, command: CommandId) {
+        let problem = format!("{command:?} from {label}");
+        tracing::warn!(account, problem, "cannot take a PDU of an SMSC");
+        self.sms.outbox.outages.note(Kind::Pdu.of(account, &problem), Some(&problem));
+    }
+
     /// Keeps a connection bound until it is canceled.
-    pub(super) async fn stay_bound(&self, Connection { carrier, sender }: Connection) {
+    pub(super) async fn stay_bound(&self, Connection { carrier, sender, .. }: Connection) {
         let mut pause = PAUSE_MIN;
         loop {
             let since = Instant::now();
@@ -114,7 +140,9 @@ impl Dispatcher<'_> {
                     *sender.locked() = Some(submit);
                     self.sms.inbox.note_problem(&carrier, None);
                     self.hurry();
-                    link.run(&mut submissions, |delivered| self.take(&carrier, delivered)).await
+                    let pace = Pace::new(Smpp(&carrier.smpp).parts_per_second());
+                    let take = |delivered| self.take(&carrier, delivered);
+                    link.run((&mut submissions, pace), take, |id| self.refused(&carrier, id)).await
                 }
                 Err(problem) => Err(problem),
             };

@@ -63,8 +63,8 @@ struct Arrivals {
     /// With the node that each is from.
     messages: Mutex<Vec<(NodeId, Message)>>,
     bell: Notify,
-    /// Why SMSCs are not connected, by account and carrier.
-    problems: Mutex<BTreeMap<(String, String), String>>,
+    /// Why SMSCs are not connected, by account and carrier. Each has the carrier's name.
+    problems: Mutex<BTreeMap<(String, String), (String, String)>>,
 }
 
 impl Inbox {
@@ -86,13 +86,13 @@ impl Inbox {
         let (mut all, key) =
             (self.0.problems.locked(), (carrier.account.clone(), carrier.id.clone()));
         match problem {
-            Some(problem) => all.insert(key, problem),
+            Some(problem) => all.insert(key, (carrier.label.clone(), problem)),
             None => all.remove(&key),
         };
     }
 
     /// Why this node's SMSCs are not connected, by account and carrier.
-    pub(crate) fn problems(&self) -> BTreeMap<(String, String), String> {
+    pub(crate) fn problems(&self) -> BTreeMap<(String, String), (String, String)> {
         self.0.problems.locked().clone()
     }
 }

@@ -3,12 +3,14 @@
 use fipple_callflow::number::{account_country, normalized};
 
 use super::carriers::Carrier;
+use super::delivered::Delivered;
 use super::dispatching::{Dispatcher, Key, key_of};
 use super::message::{Direction, Pieces, State};
-use super::pdu::{Delivered, PartPosition};
+use super::pdu::PartPosition;
 use super::{Message, alphabet};
 use crate::Error;
 use crate::base::hex::{from_hex, to_hex};
+use crate::base::outages::Kind;
 use crate::net::Locked;
 
 /// How long the parts of a long message may take, in milliseconds. Then it is delivered with gaps.
@@ -43,6 +45,8 @@ impl Dispatcher<'_> {
             }
             Delivered::Text { from, to, coding, mut bytes, place } => {
                 bytes.truncate(PART_MAX_BYTES);
+                let is_latin1 = coding == alphabet::DEFAULT_CODING && carrier.is_latin1();
+                let coding = if is_latin1 { alphabet::LATIN1_CODING } else { coding };
                 self.take_text(carrier, [&from, &to], (coding, &bytes), place).await
             }
         };
@@ -57,7 +61,9 @@ impl Dispatcher<'_> {
         to: &str,
     ) -> Result<Option<(String, String)>, Error> {
         let country = account_country(&self.sms.fields(&carrier.account, &carrier.account).await?);
-        for number in [format!("+{}", to.trim_start_matches('+')), normalized(to, &country)] {
+        // Some SMSCs mark every number as international.
+        let digits = to.trim_start_matches('+');
+        for number in [format!("+{digits}"), normalized(digits, &country)] {
             if let Some(account) = self.sms.holder_of(&number, &carrier.account).await?
                 && self.sms.rates.line_of(&account).await?.contains(&carrier.account)
             {
@@ -76,8 +82,16 @@ impl Dispatcher<'_> {
     ) -> Result<(), Error> {
         let Some((account, to)) = self.addressee(carrier, to).await? else {
             tracing::warn!(carrier = carrier.name(), to, "no account has the number of an SMS");
+            let problem = format!("an SMS to {to}, which no account has");
+            self.sms
+                .outbox
+                .outages
+                .note(Kind::Pdu.of(&carrier.account, &carrier.id), Some(&problem));
             return Ok(());
         };
+        if place.is_none() {
+            self.sms.heed(&account, from, &alphabet::decode(coding, bytes)).await?;
+        }
         let PartPosition { reference, count, number } =
             place.unwrap_or(PartPosition { reference: 0, count: 1, number: 1 });
         let mut id = [0; 16];

@@ -3,17 +3,21 @@
 //! Any node accepts a message (`accepting`), from REST or from a switch (`collecting`), prices it
 //! (`pricing`) and stores it in the log (`message`). One node of the cluster delivers them all
 //! (`dispatching`): to `phones`, or over a `link` to a carrier's SMSC (`carriers`, `outbound`). It
-//! also takes what the SMSC delivers (`inbound`). `alphabet` has the encodings, and `pdu` SMPP.
+//! also takes what the SMSC delivers (`inbound`). `alphabet` has the encodings, and `pdu` and
+//! `delivered` SMPP.
 
 mod accepting;
 mod alphabet;
 mod carriers;
 mod collecting;
+mod delivered;
 mod dispatching;
 mod inbound;
 mod link;
 mod message;
+mod opt_outs;
 mod outbound;
+mod pace;
 mod pdu;
 mod phones;
 mod pricing;

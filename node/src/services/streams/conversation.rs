@@ -13,11 +13,13 @@ use tokio_tungstenite::tungstenite::protocol::CloseFrame;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
 
-use super::program::{Socket, is_done, open_for};
+use super::program::{Socket, has_returned, is_done, open_for, purpose_of};
 use super::stream::{Cause, Event, Stream};
 use crate::base::external::Problem;
+use crate::base::outages::Kind;
 use crate::pbx::stream_ticket::{Ticket, seal};
 use crate::services::outbox::Outbox;
+use crate::services::webhooks::connect;
 
 /// For how long, and how often, a program is called whose connection has broken.
 const RETRIES_FOR: Duration = Duration::from_secs(5);
@@ -49,6 +51,8 @@ enum End {
     Leg(Hangup),
     /// The program has closed.
     Closed,
+    /// The program has closed with an error code.
+    Failed(String),
     /// The program has sent too much.
     Overflow,
 }
@@ -61,10 +65,17 @@ impl Conversation {
     /// Returns false if the program could not be reached.
     pub(super) async fn run(self) -> bool {
         let (mut breaks, mut retries_until) = (0, Instant::now());
+        let service = Kind::Program.of(&self.ticket.account, &self.ticket.url);
         let problem = loop {
             let mut opened = None;
             let problem = match self.connect(breaks, &mut opened).await {
-                Ok(()) => return true,
+                Ok(()) => {
+                    // The caller may have hung up before the program answered.
+                    if opened.is_some() {
+                        self.outbox.outages.note(service, None);
+                    }
+                    return true;
+                }
                 Err(problem) => problem,
             };
             if opened.is_some_and(|since| since.elapsed() >= WORKS_AFTER) {
@@ -80,6 +91,7 @@ impl Conversation {
         };
         let Ticket { account, call, .. } = &self.ticket;
         tracing::warn!(account, call, %problem, "cannot reach the program of a stream");
+        self.outbox.outages.note(service, Some(&problem));
         self.stream.end(Cause::Unreachable, String::new());
         false
     }
@@ -100,16 +112,24 @@ impl Conversation {
         }
         let end = tokio::select! {
             biased;
-            end = self.read(&mut source) => end?,
-            end = self.write(&mut sink, &mut writer) => end?,
+            end = self.read(&mut source) => end,
+            end = self.write(&mut sink, &mut writer) => end,
             // A program that does not read must not keep the stream.
-            hangup = self.long_after_hangup() => End::Leg(hangup),
+            hangup = self.long_after_hangup() => Ok(End::Leg(hangup)),
+        };
+        let end = match end {
+            Ok(end) => end,
+            Err(_) if self.has_returned().await => End::Closed,
+            Err(broken) => return Err(broken),
         };
         let last = match end {
             // A relay takes this for the death of the node, and waits for the next one.
             End::Leg(Hangup::Moved) => return Ok(()),
             End::Leg(Hangup::Over) => Some(Message::text(writer.stop())),
             End::Closed => None,
+            End::Failed(code) => {
+                return Err(Problem::Later(format!("it closed with an error: {code}")));
+            }
             End::Overflow => {
                 let reason = "more than ten minutes of sound wait to be played".into();
                 self.stream.state().playout.clear();
@@ -127,6 +147,14 @@ impl Conversation {
         // The stream is over, whatever the program does.
         let _ = timeout(CLOSE_TIMEOUT, closing).await;
         Ok(())
+    }
+
+    async fn has_returned(&self) -> bool {
+        let Ticket { account, url, reconnect, .. } = &self.ticket;
+        let connect =
+            async |server: String| connect(&self.outbox, purpose_of(account), &server).await;
+        let is_over = self.stream.state().hangup.is_some();
+        !reconnect && !is_over && Box::pin(has_returned(url, connect)).await
     }
 
     async fn long_after_hangup(&self) -> Hangup {
@@ -198,8 +226,7 @@ impl Conversation {
                 Message::Text(text) => Order::read(&text),
                 Message::Close(close) if is_done(close.as_ref()) => return Ok(End::Closed),
                 Message::Close(close) => {
-                    let close = close.map(|close| close.to_string()).unwrap_or_default();
-                    return Err(Problem::Later(format!("it closed with an error: {close}")));
+                    return Ok(End::Failed(close.map(|it| it.to_string()).unwrap_or_default()));
                 }
                 _ => None,
             };

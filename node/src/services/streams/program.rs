@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use fipple_model::SigningKey;
 use hyper::header::HeaderValue;
 use ring::hmac;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, WebSocketConfig};
@@ -25,6 +25,9 @@ pub(super) const SIGNATURE: &str = "x-twilio-signature";
 
 /// How long a program has to accept a connection. The caller hears nothing meanwhile.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long a process that dies may take to close all its sockets.
+const DYING: Duration = Duration::from_millis(100);
 
 /// The longest message, in bytes: three minutes of sound.
 const MESSAGE_MAX_BYTES: usize = 2 << 20;
@@ -43,6 +46,21 @@ pub(super) fn is_done(close: Option<&CloseFrame>) -> bool {
     close.is_none_or(|close| !matches!(u16::from(close.code), 1001 | 1006 | 1011..=1014))
 }
 
+/// Whether a program that has dropped its connection without closing it is done, as when a FastAPI
+/// handler returns. It is if its server still listens: after a crash, `connect` fails.
+pub(super) async fn has_returned(
+    url: &str,
+    connect: impl AsyncFnOnce(String) -> Result<BoxStream, Problem>,
+) -> bool {
+    let Ok((server, _)) = target(&url.replacen("ws", "http", 1)) else { return false };
+    sleep(DYING).await;
+    matches!(timeout(CONNECT_TIMEOUT, connect(server.address)).await, Ok(Ok(_)))
+}
+
+pub(super) fn purpose_of(account: &str) -> Purpose<'_> {
+    if account.is_empty() { Purpose::Operator } else { Purpose::Stream(account) }
+}
+
 /// Connects for an account, if it may reach the address. `api_key_id` can be empty.
 pub(super) async fn open_for(
     outbox: &Outbox,
@@ -53,7 +71,7 @@ pub(super) async fn open_for(
         "" => None,
         id => Some(signature(&api_key(outbox, account, id).await?, url)),
     };
-    let purpose = if account.is_empty() { Purpose::Operator } else { Purpose::Stream(account) };
+    let purpose = purpose_of(account);
     let signature = signature.and_then(|signature| signature.parse().ok());
     open(url, signature, async |server| connect(outbox, purpose, &server).await).await
 }

@@ -22,9 +22,9 @@ use tokio_tungstenite::tungstenite::protocol::CloseFrame;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
 
-use super::program::{CONNECT_TIMEOUT, SIGNATURE, Socket, is_done, open, settings};
+use super::program::{CONNECT_TIMEOUT, SIGNATURE, Socket, has_returned, is_done, open, settings};
 use super::stream::PLAYS_OUT;
-use crate::base::external::Problem;
+use crate::base::external::{self, Problem};
 use crate::net::{BoxStream, Listener, Locked, Network};
 
 /// How long a stream waits for its next node. The switch gives up sooner.
@@ -161,17 +161,7 @@ impl Relay {
         Arrival { socket, start, signature }: Arrival,
         arrivals: &mut mpsc::Receiver<Arrival>,
     ) -> Result<(), Problem> {
-        let connect = async |server: String| {
-            let mut last = Err(Problem::Later(format!("{server} has no address")));
-            // `localhost` has two, and a program may listen on either.
-            for address in self.network.resolve(&server).await? {
-                last = self.network.connect_tcp(address).await.map_err(Problem::from);
-                if last.is_ok() {
-                    break;
-                }
-            }
-            last
-        };
+        let connect = async |server| self.connect(server).await;
         let mut carried = Carried {
             replay: Replay::new(sid),
             node: Some(Node::new(socket)),
@@ -183,7 +173,7 @@ impl Relay {
         let ended = async {
             carried.program = Some(open(&self.program, signature, connect).await?);
             carried.tell(vec![CONNECTED.to_owned(), start.to_string()]).await?;
-            carried.run(arrivals, &start).await
+            carried.run(self, arrivals, &start).await
         };
         let ended = ended.await;
         // With an error, the node calls again.
@@ -191,6 +181,10 @@ impl Relay {
         let reason = ended.as_ref().err().map(|_| "the relay cannot reach its program".into());
         carried.close(CloseFrame { code, reason: reason.unwrap_or_default() }).await;
         ended
+    }
+
+    async fn connect(&self, server: String) -> Result<BoxStream, Problem> {
+        Ok(external::connect(&*self.network, &server).await?.0)
     }
 }
 
@@ -266,6 +260,7 @@ struct Carried {
 impl Carried {
     async fn run(
         &mut self,
+        relay: &Relay,
         arrivals: &mut mpsc::Receiver<Arrival>,
         start: &Value,
     ) -> Result<(), Problem> {
@@ -286,7 +281,9 @@ impl Carried {
                     Some(message) => {
                         self.has_stopped |= NodeMessage::of(&message).event() == "stop";
                         let messages = self.replay.for_program(message);
-                        self.tell(messages).await?;
+                        if self.tell(messages).await.is_err() {
+                            self.lose_program(relay).await?;
+                        }
                     }
                     None if self.has_stopped => break,
                     None => {
@@ -294,7 +291,10 @@ impl Carried {
                         self.gives_up.get_or_insert(Instant::now() + PATIENCE);
                     }
                 },
-                said = async { program.as_mut()?.next().await }, if has_program => self.obey(said)?,
+                said = async { program.as_mut()?.next().await }, if has_program => match said {
+                    Some(Ok(message)) => self.obey(message)?,
+                    _ => self.lose_program(relay).await?,
+                },
             }
         }
         Ok(())
@@ -311,23 +311,35 @@ impl Carried {
         }
     }
 
-    fn obey(&mut self, said: Option<Result<Message, SocketError>>) -> Result<(), Problem> {
-        match said.unwrap_or(Err(SocketError::ConnectionClosed)) {
-            Ok(Message::Text(text)) => {
+    fn obey(&mut self, message: Message) -> Result<(), Problem> {
+        match message {
+            Message::Text(text) => {
                 let taken = Order::read(&text).map_or(Ok(()), |order| self.replay.order(order));
                 return taken.map_err(|overflow| Problem::Final(overflow.to_string()));
             }
-            Ok(Message::Close(close)) if is_done(close.as_ref()) => {}
-            Ok(Message::Close(_)) | Err(_) if self.has_stopped => {}
-            Ok(Message::Close(_)) => return Err(Problem::Later("the program has failed".into())),
-            Err(error) => return Err(std::io::Error::other(error).into()),
-            Ok(_) => return Ok(()),
+            Message::Close(close) if self.has_stopped || is_done(close.as_ref()) => self.play_out(),
+            Message::Close(_) => return Err(Problem::Later("the program has failed".into())),
+            _ => {}
         }
+        Ok(())
+    }
+
+    /// The connection to the program has dropped.
+    async fn lose_program(&mut self, relay: &Relay) -> Result<(), Problem> {
+        let connect = async |server| relay.connect(server).await;
+        if !self.has_stopped && !has_returned(&relay.program, connect).await {
+            return Err(Problem::Later("the program is down".into()));
+        }
+        self.play_out();
+        Ok(())
+    }
+
+    /// Lets the caller hear the rest of what a program has said that is done.
+    fn play_out(&mut self) {
         if let Some(program) = self.program.take() {
             crate::spawn(close(program));
         }
         self.gives_up = Some(Instant::now() + PLAYS_OUT);
-        Ok(())
     }
 
     async fn tell(&mut self, messages: Vec<String>) -> Result<(), Problem> {

@@ -22,6 +22,7 @@ use crate::Error;
 use crate::base::external::Problem;
 use crate::base::fair_share::{Shares, Who};
 use crate::base::hex::to_hex;
+use crate::base::outages::Kind;
 use crate::net::Locked;
 use crate::pbx::media::{SoundId, Sounds, telephone_sound};
 use crate::services::outbox::{DocumentId, Outbox, Preparation};
@@ -78,7 +79,11 @@ impl Transcriber {
     async fn transcribe(self, place: DocumentId, message: Fields, url: String) {
         let (database, document) = &place;
         let asked = timeout(PATIENCE, Box::pin(self.ask(&place, &message, &url))).await;
-        let result = match asked.unwrap_or(Err(Problem::TimedOut)) {
+        let asked = asked.unwrap_or(Err(Problem::TimedOut));
+        let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
+        let problem = asked.as_ref().err().map(|it| it as _);
+        self.outbox.outages.note(Kind::Program.of(account, &url), problem);
+        let result = match asked {
             Ok(text) => json!({ "result": "success", "text": text }),
             Err(problem) => {
                 tracing::warn!(database, document, %problem, "a message has no transcript");

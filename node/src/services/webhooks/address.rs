@@ -11,7 +11,7 @@ use fipple_model::AllowList;
 use serde_json::json;
 
 use crate::Error;
-use crate::base::external::Problem;
+use crate::base::external::{Problem, connect_to_any};
 use crate::net::BoxStream;
 use crate::pbx::carriers::Network;
 use crate::services::outbox::Outbox;
@@ -24,9 +24,6 @@ const FOR_ALL: &str = "webhooks";
 /// With an account's ID after it, the document there whose `allow` has addresses with ports. It is
 /// not in the account, because resellers can write that.
 const FOR_ONE: &str = "allowed.";
-
-/// How many addresses of a name are tried: one of each family, and a spare one.
-const ADDRESSES_MAX: usize = 3;
 
 /// For whom the node connects.
 #[derive(Clone, Copy, Debug)]
@@ -91,14 +88,15 @@ fn has_loopback(network: &str) -> bool {
     })
 }
 
-/// Connects to `HOST:PORT`, at an address that was checked, whatever the name means a moment later.
-pub(crate) async fn connect(
-    outbox: &Outbox,
+/// Those of these addresses that may be reached for a purpose.
+///
+/// # Errors
+/// If the documents cannot be read.
+pub(crate) async fn permitted(
+    documents: &Documents,
     purpose: Purpose<'_>,
-    server: &str,
-) -> Result<BoxStream, Problem> {
-    let Outbox { host, documents, .. } = outbox;
-    let mut addresses = host.network.resolve(server).await?;
+    mut addresses: Vec<SocketAddr>,
+) -> Result<Vec<SocketAddr>, Error> {
     let limits: Option<(_, Vec<Network>)> = match purpose {
         Purpose::Server(account) => Some((account, list(documents, FOR_ALL).await?)),
         #[cfg(feature = "streams")]
@@ -113,17 +111,23 @@ pub(crate) async fn connect(
             is_public(ip) || own.contains(address) || networks.iter().any(|it| it.contains(ip))
         });
     }
-    let mut connected = Err(Problem::Later(format!(
-        "{server} is not a public address: an operator can allow it with `fipple account allow`"
-    )));
-    // A server may listen on one address of its name only.
-    for address in addresses.into_iter().take(ADDRESSES_MAX) {
-        connected = host.network.connect_tcp(address).await.map_err(Problem::from);
-        if connected.is_ok() {
-            break;
-        }
+    Ok(addresses)
+}
+
+/// Connects to `HOST:PORT`, at an address that was checked, whatever the name means a moment later.
+pub(crate) async fn connect(
+    outbox: &Outbox,
+    purpose: Purpose<'_>,
+    server: &str,
+) -> Result<BoxStream, Problem> {
+    let Outbox { host, documents, .. } = outbox;
+    let addresses = permitted(documents, purpose, host.network.resolve(server).await?).await?;
+    if addresses.is_empty() {
+        return Err(Problem::Later(format!(
+            "{server} is not a public address: an operator can allow it with `fipple account allow`"
+        )));
     }
-    connected
+    Ok(connect_to_any(&*host.network, addresses).await?.0)
 }
 
 /// Whether an address belongs to the public internet.

@@ -53,6 +53,11 @@ impl<'a> Draft<'a> {
         Ok(id)
     }
 
+    /// The kinds and IDs of the documents so far.
+    pub(super) fn written(&self) -> Vec<(&'static Type, String)> {
+        self.written.iter().map(|(kind, id, _)| (*kind, id.clone())).collect()
+    }
+
     /// Takes everything back if the result is an error.
     pub(in crate::pbx::accounts) async fn finish<T>(
         self,

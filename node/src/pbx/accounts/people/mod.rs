@@ -4,11 +4,15 @@
 //! `saving` and `phones` write them, all or nothing by way of `draft`, and `removal` deletes them.
 
 pub(super) mod draft;
+#[cfg(feature = "console")]
+pub(crate) mod list;
 mod office;
 mod phones;
 mod removal;
 mod restriction;
 mod saving;
+#[cfg(feature = "console")]
+pub(crate) mod systems;
 #[cfg(test)]
 mod tests;
 
@@ -22,17 +26,23 @@ use crate::Error;
 use office::Office;
 
 pub(crate) use phones::PhoneLogin;
+#[cfg(feature = "console")]
+pub(crate) use saving::Roster;
 pub(crate) use saving::{PersonChange, Saved};
 
 fn kind(collection: &str) -> Result<&'static Type, Rejection> {
     type_of_collection(collection).ok_or_else(|| Rejection::Unknown(collection.to_owned()))
 }
 
-/// The first and the last name in `Ada Lovelace`, or in `van Gogh, Vincent`.
-pub(crate) fn split_name(name: &str) -> Option<(&str, &str)> {
+/// The first and the last name in `Ada Lovelace`, or in `van Gogh, Vincent`. `Kitchen` has no last
+/// name.
+pub(crate) fn split_name(name: &str) -> (&str, &str) {
     let reversed = name.split_once(',').map(|(last, first)| (first, last));
-    let (first, last) = reversed.or_else(|| name.trim().rsplit_once(' '))?;
-    Some((first.trim(), last.trim()))
+    let split = reversed.or_else(|| name.trim().rsplit_once(char::is_whitespace));
+    match split.map(|(first, last)| (first.trim(), last.trim())) {
+        Some(("", only)) => (only, ""),
+        split => split.unwrap_or((name.trim(), "")),
+    }
 }
 
 impl Accounts {

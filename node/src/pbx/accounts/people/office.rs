@@ -1,6 +1,6 @@
 //! Finds the documents that together are a person.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_model::{Account, Callflow, Device, Fields, Mailbox, Principal, Settings, Step, User};
 use fipple_rest::account::{self as rest, PersonPhone};
@@ -8,6 +8,7 @@ use fipple_rest::account::{self as rest, PersonPhone};
 use super::kind;
 use super::restriction::MayCall;
 use crate::Error;
+use crate::pbx::accounts::types::Type;
 use crate::pbx::accounts::{Accounts, Rejection, Rights};
 
 /// Documents of one kind, by their IDs.
@@ -110,6 +111,25 @@ impl Office {
                 .filter(|name| !name.is_empty())
                 .unwrap_or(id),
         )
+    }
+
+    /// Takes a document that has just been written.
+    pub(super) fn note(&mut self, kind: &Type, id: &str, fields: Fields) {
+        let all = match kind.collection {
+            "users" => &mut self.users,
+            "devices" => &mut self.devices,
+            "vmboxes" => &mut self.mailboxes,
+            _ => &mut self.callflows,
+        };
+        all.insert(id.to_owned(), fields);
+    }
+
+    /// What a new extension must differ from.
+    pub(super) fn numbers_and_logins(&self) -> BTreeSet<&str> {
+        let callflows = self.callflows.values().flat_map(|it| Callflow(it).numbers());
+        let mailboxes = self.mailboxes.iter().map(|(id, it)| Mailbox::new(id, it).number());
+        let logins = self.devices.iter().filter_map(|(id, it)| Device::new(id, it).sip_username());
+        callflows.chain(mailboxes).chain(logins).collect()
     }
 
     pub(super) fn has_sip_username(&self, name: &str) -> bool {

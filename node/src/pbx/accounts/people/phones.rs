@@ -24,26 +24,36 @@ pub(crate) struct PhoneLogin {
     pub(crate) realm: String,
 }
 
+/// What a client has chosen for a new phone.
+#[derive(Default)]
+pub(super) struct NewPhone<'a> {
+    pub(super) mac: Option<&'a str>,
+    pub(super) username: Option<&'a str>,
+    pub(super) password: Option<&'a str>,
+}
+
 impl Draft<'_> {
     fn phone_password(&self) -> Result<String, Error> {
         passwords::password(&*self.accounts.inner.host.random, passwords::PHONE_PASSWORD_LENGTH)
     }
 
-    /// Its username is the extension, a number if that is taken, and the node's suffix. Returns its
-    /// ID.
+    /// By default its username is the extension, a number if that is taken, and the node's suffix.
+    /// Returns its ID.
     pub(super) async fn add_phone(
         &mut self,
         office: &Office,
         (user, name): (&str, &str),
         extension: &str,
-        mac: Option<&str>,
+        NewPhone { mac, username, password }: NewPhone<'_>,
     ) -> Result<String, Error> {
         let further = (2..).map(|number: u32| format!("{extension}-{number}"));
         let suffix = self.accounts.documents().name_suffix();
         let mut usernames =
             std::iter::once(extension.to_owned()).chain(further).map(|name| name + &suffix);
-        let username = usernames.find(|name| !office.has_sip_username(name));
-        let sip = json!({ "username": username, "password": self.phone_password()? });
+        let free = || usernames.find(|name| !office.has_sip_username(name));
+        let password = password.map_or_else(|| self.phone_password(), |it| Ok(it.to_owned()))?;
+        let sip =
+            json!({ "username": username.map(str::to_owned).or_else(free), "password": password });
         let phone = json!({ "name": name, "owner_id": user, "sip": sip, "mac_address": mac });
         self.write("devices", None, phone).await
     }
@@ -67,7 +77,7 @@ impl Accounts {
             let missing = || invalid("extension", "required", "a phone or a mailbox needs one");
             let extension = person.extension().ok_or_else(missing)?;
             let name = label(&person.user.full_name());
-            return draft.add_phone(&office, (id, &name), extension, None).await;
+            return draft.add_phone(&office, (id, &name), extension, NewPhone::default()).await;
         };
         let present = person.phones.iter().find(|(own, _)| *own == phone);
         let present = present.ok_or_else(|| Rejection::Unknown(format!("phone {phone:?}")))?;

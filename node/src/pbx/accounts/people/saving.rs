@@ -1,5 +1,7 @@
 //! Adds and changes people.
 
+use std::collections::BTreeSet;
+
 use fipple_model::{Document, Fields, Mailbox, User, full_name};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -7,12 +9,13 @@ use serde_json::{Value, json};
 use super::draft::Draft;
 use super::kind;
 use super::office::{Office, Person, is_outside, rings};
+use super::phones::NewPhone;
 use super::restriction::MayCall;
 use crate::Error;
 use crate::base::passwords;
 use crate::pbx::accounts::numbers::is_number;
 use crate::pbx::accounts::passwords::check_password;
-use crate::pbx::accounts::{Accounts, Place, Problems, Rejection, Requester};
+use crate::pbx::accounts::{Accounts, Place, Problems, Rejection, Requester, Rights};
 use crate::pbx::emergency_numbers;
 
 /// The extensions from which a new person gets the first free one.
@@ -47,6 +50,9 @@ pub(crate) struct PersonChange {
     phone: Option<bool>,
     /// The MAC address of his new phone.
     mac_address: Option<String>,
+    /// The login of that phone, if it is to keep one. Otherwise the node chooses it.
+    sip_username: Option<String>,
+    sip_password: Option<String>,
     /// The zone of the phones; empty for the main zone.
     pub(crate) zone: Option<String>,
 }
@@ -63,6 +69,13 @@ pub(crate) struct Saved {
     pub(crate) unassigned: Vec<String>,
 }
 
+/// An account's people as they were read, with those that were saved since. A document that
+/// somebody else writes meanwhile is still protected by its unique fields.
+pub(crate) struct Roster {
+    office: Office,
+    reserved: BTreeSet<String>,
+}
+
 /// The numbers that a person is to have, after they were checked.
 struct Numbers {
     extension: Option<String>,
@@ -75,6 +88,10 @@ pub(super) fn invalid(field: &str, rule: &str, why: impl Into<String>) -> Error 
 
 fn is_digits(text: &str, lengths: std::ops::RangeInclusive<usize>) -> bool {
     lengths.contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+pub(super) fn is_pin(text: &str) -> bool {
+    is_digits(text, 4..=15)
 }
 
 /// A person's name, as far as it fits into another document.
@@ -105,13 +122,40 @@ impl Accounts {
         id: Option<&str>,
         wanted: PersonChange,
     ) -> Result<Saved, Error> {
-        let office = Office::read(self, account).await?;
-        let person = id.map(|id| office.person(id)).transpose()?;
-        let numbers = self.numbers_for(account, &office, person.as_ref(), &wanted).await?;
-        let saving = Saving { office: &office, person, wanted, numbers };
+        let mut roster = self.roster(account, BTreeSet::new()).await?;
+        self.save_in(&mut roster, requester, (account, id), wanted).await
+    }
+
+    /// Reads an account's people. Nobody gets a `reserved` extension without asking for it.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub(crate) async fn roster(
+        &self,
+        account: &str,
+        reserved: BTreeSet<String>,
+    ) -> Result<Roster, Error> {
+        Ok(Roster { office: Office::read(self, account).await?, reserved })
+    }
+
+    /// As [`Accounts::save_person`], without reading all people again.
+    ///
+    /// # Errors
+    /// [`Rejection`], or if the documents cannot be written.
+    pub(crate) async fn save_in(
+        &self,
+        roster: &mut Roster,
+        requester: &Requester,
+        (account, id): (&str, Option<&str>),
+        wanted: PersonChange,
+    ) -> Result<Saved, Error> {
+        let person = id.map(|id| roster.office.person(id)).transpose()?;
+        let numbers = self.numbers_for(account, roster, person.as_ref(), &wanted).await?;
+        let saving = Saving { office: &roster.office, person, wanted, numbers };
         saving.check()?;
         let mut draft = Draft::new(self, requester, account);
         let saved = saving.write(&mut draft).await;
+        let written = draft.written();
         let mut saved = draft.finish(saved).await?;
         if saving.wanted.numbers.is_some() {
             for id in &saving.numbers.outside {
@@ -121,13 +165,17 @@ impl Accounts {
                 }
             }
         }
+        for (kind, id) in &written {
+            let fields = self.stored(&Rights::All, Place { account, kind, id }).await?;
+            roster.office.note(kind, id, fields);
+        }
         Ok(saved)
     }
 
     async fn numbers_for(
         &self,
         account: &str,
-        office: &Office,
+        Roster { office, reserved }: &Roster,
         person: Option<&Person<'_>>,
         wanted: &PersonChange,
     ) -> Result<Numbers, Error> {
@@ -150,9 +198,10 @@ impl Accounts {
             }
             None if person.is_some() => present.map(str::to_owned),
             _ => present.map(str::to_owned).or_else(|| {
+                let taken = office.numbers_and_logins();
                 EXTENSIONS.map(|number| number.to_string()).find(|number| {
-                    office.holder(number, None).is_none()
-                        && !office.has_sip_username(number)
+                    !taken.contains(number.as_str())
+                        && !reserved.contains(number)
                         && !emergency_numbers::is_emergency(number, &country)
                 })
             }),
@@ -196,11 +245,19 @@ impl Saving<'_> {
     fn check(&self) -> Result<(), Error> {
         let PersonChange { pin, password, phone, .. } = &self.wanted;
         password.as_deref().map_or(Ok(()), check_password)?;
-        if pin.as_ref().is_some_and(|pin| !is_digits(pin, 4..=15)) {
+        if pin.as_ref().is_some_and(|pin| !is_pin(pin)) {
             return Err(invalid("pin", "pattern", "must have 4 to 15 digits"));
         }
-        if self.wanted.mac_address.is_some() && !self.wants_phone() {
-            return Err(invalid("mac_address", "forbidden", "is only for a new phone"));
+        let PersonChange { mac_address, sip_username, sip_password, .. } = &self.wanted;
+        let of_phone = [
+            ("mac_address", mac_address),
+            ("sip_username", sip_username),
+            ("sip_password", sip_password),
+        ];
+        if let Some((field, _)) =
+            of_phone.iter().find(|(_, it)| it.is_some() && !self.wants_phone())
+        {
+            return Err(invalid(field, "forbidden", "is only for a new phone"));
         }
         let person = self.person.as_ref();
         if pin.is_some() && !self.has_voicemail() && person.is_none_or(|one| one.mailbox.is_none())
@@ -248,9 +305,11 @@ impl Saving<'_> {
             }
         }
         if let Some(extension) = self.numbers.extension.as_ref().filter(|_| self.wants_phone()) {
-            let (owner, mac) = ((saved.id.as_str(), name.as_str()), &self.wanted.mac_address);
-            saved.phone =
-                Some(draft.add_phone(self.office, owner, extension, mac.as_deref()).await?);
+            let PersonChange { mac_address, sip_username, sip_password, .. } = &self.wanted;
+            let [mac, username, password] =
+                [mac_address, sip_username, sip_password].map(Option::as_deref);
+            let (owner, given) = ((&*saved.id, &*name), NewPhone { mac, username, password });
+            saved.phone = Some(draft.add_phone(self.office, owner, extension, given).await?);
         }
         Ok(saved)
     }

@@ -166,11 +166,16 @@ static WEEKDAY: Kind = Kind::Word(&[
     "saturday",
     "sunday",
 ]);
+static DATE: Kind = Kind::Text { min: 10, max: 10, form: Form::Date };
 static CLOSURE: Kind = Kind::Object(&[
     text_of("name", "Why the office is closed", 0, 128),
     formed("from", "The first day, such as 2026-12-24", 10, 10, Form::Date).required(),
     formed("until", "The last day, if there are several", 10, 10, Form::Date),
     flag("yearly", "Whether it is closed on these days each year"),
+    formed("start", "When it starts on the first day, such as 13:00", 5, 5, Form::Time),
+    formed("end", "When it ends on the last day", 5, 5, Form::Time),
+    text_of("rrule", "How it repeats, as in iCalendar, such as FREQ=MONTHLY;BYDAY=1MO", 0, 256),
+    list("except", "The first days of the repeats that are canceled", &DATE),
 ]);
 const OVERRIDE: Field = flag("enabled", "Overrides the times: always on or always off");
 const OVERRIDE_UNTIL: Field =

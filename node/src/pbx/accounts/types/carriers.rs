@@ -1,6 +1,7 @@
 //! Carriers, which connect accounts to the public telephone network.
 
 use fipple_callflow::NUMBER_FORMATS;
+use fipple_model::{IdentityHeader, Transport};
 
 use super::shared::{ANY_TEXT, ENABLED, ID, name};
 use super::{RESOURCE, Type, kind};
@@ -11,6 +12,9 @@ use crate::pbx::accounts::field::{
 static GATEWAY: Kind = Kind::Object(&[
     text_of("server", "The host name or IP address", 1, 253).required(),
     integer("port", "The port", 1, 65_535),
+    word("transport", "Whether SIP uses UDP, as it does by default, TCP or TLS", &Transport::WORDS),
+    flag("srtp", "Whether calls in both directions must use SRTP"),
+    text_of("outbound_proxy", "The proxy that gets all requests, as HOST or HOST:PORT", 0, 261),
     flag("enabled", "Whether calls may use it"),
     flag(
         "register",
@@ -19,7 +23,9 @@ static GATEWAY: Kind = Kind::Object(&[
     ),
     text_of("realm", "The domain in the From header, if it is not the server", 0, 253),
     text_of("username", "The username for registration", 0, 128),
-    text_of("password", "The password for registration (write-only)", 0, 128),
+    text_of("auth_username", "The name for authentication, if it is not the username", 0, 128),
+    text_of("password", "The password for registration and calls (write-only)", 0, 128),
+    integer("expire_seconds", "How long a registration lasts: 120 by default", 30, 86_400),
     text_of("prefix", "Added before the number", 0, 64),
     text_of("suffix", "Added after the number", 0, 64),
     integer("progress_timeout", "Seconds to wait for a first response", 1, 120),
@@ -42,7 +48,7 @@ static GATEWAY: Kind = Kind::Object(&[
 ]);
 const CALLER_ID_TYPES: &[&str] = &["internal", "external", "emergency"];
 static STATUS: Kind = Kind::Integer { min: 300, max: 699 };
-static RESOURCE_FIELDS: [Field; 28] = [
+static RESOURCE_FIELDS: [Field; 29] = [
     name("The name of the carrier"),
     ENABLED,
     list("gateways", "The carrier's gateways", &GATEWAY).required(),
@@ -71,6 +77,12 @@ static RESOURCE_FIELDS: [Field; 28] = [
     ),
     text_of("caller_id_number", "The only caller ID that it accepts", 0, 35),
     text_of("asserted_identity", "The number in P-Asserted-Identity, or `caller`", 0, 35),
+    word(
+        "identity_header",
+        "Where the caller's number goes: P-Asserted-Identity by default, P-Preferred-Identity, \
+         Remote-Party-ID or none of them",
+        &IdentityHeader::WORDS,
+    ),
     flag("diversion", "Whether forwarded calls have a Diversion header, as they do by default"),
     integer("calls", "How many calls it takes at a time from each switch; 0 for any", 0, 10_000),
     integer("calls_per_second", "How many a switch may begin in a second; 0 for any", 0, 1_000),
@@ -85,9 +97,11 @@ static RESOURCE_FIELDS: [Field; 28] = [
             text_of("server", "The host name or IP address", 1, 253).required(),
             integer("port", "The port: 2775, or 3550 with TLS", 1, 65_535),
             flag("tls", "Whether the connection is encrypted"),
-            text_of("system_id", "The login", 1, 15).required(),
-            text_of("password", "The password (write-only)", 0, 8),
+            text_of("system_id", "The login", 1, 64).required(),
+            text_of("password", "The password (write-only)", 0, 64),
             text_of("system_type", "What the carrier wants here, if anything", 0, 12),
+            word("default_alphabet", "What data_coding 0 means there", &["gsm", "latin1"]),
+            integer("parts_per_second", "The most that it takes", 1, 10_000),
         ],
     ),
     flag("allow_loss", "Whether it also takes calls that cost more than their price"),

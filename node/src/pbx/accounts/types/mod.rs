@@ -84,6 +84,8 @@ pub const RATE: &str = "rate";
 pub const RATEDECK: &str = "ratedeck";
 /// The kind for recordings of calls.
 pub const RECORDING: &str = "recording";
+/// The kind for numbers that have replied STOP.
+pub const SMS_OPT_OUT: &str = "sms_opt_out";
 /// The kind for entries of the audit log.
 pub const AUDIT: &str = "audit";
 
@@ -99,7 +101,7 @@ const fn kind(
 }
 
 /// All kinds.
-pub static TYPES: [Type; 31] = [
+pub static TYPES: [Type; 32] = [
     tenants::ACCOUNTS,
     people::USERS,
     people::DEVICES,
@@ -130,6 +132,7 @@ pub static TYPES: [Type; 31] = [
     programs::SWITCHES,
     tenants::API_KEYS,
     programs::RECORDINGS,
+    programs::SMS_OPT_OUTS,
     tenants::AUDIT_LOG,
 ];
 

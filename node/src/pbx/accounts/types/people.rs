@@ -12,7 +12,7 @@ use crate::pbx::accounts::field::{
 
 static USER_FIELDS: [Field; 22] = [
     text_of("first_name", "The first name", 1, 128).required(),
-    text_of("last_name", "The last name", 1, 128).required(),
+    text_of("last_name", "The last name; empty if there is none", 0, 128).required(),
     formed("username", "The name to log in with, unique in the account", 1, 256, Form::Username),
     text_of("password", "The password to log in with (write-only)", 1, 256),
     formed("email", "The email address", 3, 254, Form::Email),
@@ -97,7 +97,7 @@ static DEVICE_FIELDS: [Field; 23] = [
         "sip",
         "SIP settings",
         &[
-            formed("username", "The SIP username, unique in the account", 2, 64, Form::Username),
+            formed("username", "The SIP username, unique in the account", 2, 64, Form::SipUsername),
             text_of("password", "The SIP password (only admins read it)", 5, 64),
             word("method", "How the device authenticates", &["password", "ip"]),
             text_of("ip", "The device's address, for the method ip", 0, 45),

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::shared::{ANY_TEXT, ENABLED, INTEGER_MAX, name};
-use super::{CLICK_TO_CALL, Naming, RECORDING, TASK, Type, kind};
+use super::{CLICK_TO_CALL, Naming, RECORDING, SMS_OPT_OUT, TASK, Type, kind};
 use crate::pbx::accounts::field::{
     Field, Form, Preset, flag, formed, integer, list, map, text, text_of, word,
 };
@@ -149,6 +149,21 @@ pub(super) const RECORDINGS: Type = Type {
         "A call recording",
         &RECORDING_FIELDS,
         &["call", "caller_name", "caller_number", "dialled_number", "timestamp"],
+    )
+};
+
+static SMS_OPT_OUT_FIELDS: [Field; 2] = [
+    text("number", "The number"),
+    integer("timestamp", "When it replied, in Gregorian seconds", 0, INTEGER_MAX),
+];
+pub(super) const SMS_OPT_OUTS: Type = Type {
+    naming: Naming::ReadOnly,
+    ..kind(
+        (SMS_OPT_OUT, "sms_opt_outs"),
+        ("an SMS opt-out", "SMS opt-outs"),
+        "A number that has replied STOP, and gets no SMS",
+        &SMS_OPT_OUT_FIELDS,
+        &["number", "timestamp"],
     )
 };
 

@@ -68,6 +68,7 @@ impl Book {
                     ("variables", &invite.variables),
                     ("caller_format", &invite.caller_format),
                     ("fixed_caller", &invite.fixed_caller),
+                    ("identity", &invite.identity),
                 ];
                 add("trunk", &name_of(id, gateway), &lines);
             }

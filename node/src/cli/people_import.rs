@@ -1,0 +1,91 @@
+//! `fipple person import`
+
+use std::time::Duration;
+
+use clap::Args;
+use fipple_model::{Document, Task, TaskStatus};
+use fipple_rest::account::PeopleImport;
+use fipple_rest::read;
+use serde_json::json;
+use tokio::time::sleep;
+
+use super::client::Client;
+use super::lookup::find_account;
+use super::output::{agrees, print, print_json};
+use super::spreadsheets::{Spreadsheet, check, described, show_progress};
+use super::table::cell;
+use crate::Error;
+
+/// How often the task is asked how far it is.
+const POLL: Duration = Duration::from_millis(250);
+
+#[derive(Args)]
+pub(super) struct Options {
+    /// The account's name or ID
+    account: String,
+    #[command(flatten)]
+    spreadsheet: Spreadsheet,
+    /// Only show how the file is read
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask before adding the people
+    #[arg(long, conflicts_with = "dry_run")]
+    yes: bool,
+}
+
+pub(super) async fn import(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
+    let account = find_account(client, &wanted.account).await?.path();
+    let path = format!("{account}/people/raw?{}", wanted.spreadsheet.query()?);
+    let file = wanted.spreadsheet.read()?;
+    let answer = client.upload(&format!("{path}&preview=true"), file.clone()).await?;
+    let PeopleImport { people, notes, layout, .. } = read(&answer)?;
+    check(&layout, json)?;
+    if !json {
+        let notes: String = notes.iter().map(|note| cell(note) + "\n").collect();
+        print(&format!("{}\n\n{notes}People in the list: {people}.", described(&layout)))?;
+    } else if wanted.dry_run {
+        print_json(&answer)?;
+    }
+    if wanted.dry_run || !wanted.yes && !agrees("Add these people?", "add them")? {
+        return Ok(());
+    }
+    let started: PeopleImport = read(&client.upload(&path, file).await?)?;
+    let task = format!("{account}/tasks/{}", started.task_id.unwrap_or_default());
+    let added = follow(client, &task, people).await?;
+    let failures = failures(client, &task).await?;
+    if json {
+        let rows = failures.iter().map(|(row, error)| json!({ "row": row, "error": error }));
+        print_json(&json!({ "added": added, "notes": notes, "failures": Vec::from_iter(rows) }))?;
+    } else {
+        let rows =
+            failures.iter().map(|(row, error)| format!("row {}: {}\n", cell(row), cell(error)));
+        print(&format!("{}Added {added} of {people}.", rows.collect::<String>()))?;
+    }
+    match added < people as u64 {
+        true => Err(Error::Incomplete("not everybody in the list was added".to_owned())),
+        false => Ok(()),
+    }
+}
+
+/// Waits until the task has ended or stopped. Returns how many people it has added.
+async fn follow(client: &Client, path: &str, people: usize) -> Result<u64, Error> {
+    loop {
+        let answer = client.get(path).await?;
+        let task = Task(Document::of(&answer).0);
+        if task.status() != TaskStatus::Executing {
+            show_progress("\n");
+            return Ok(task.succeeded());
+        }
+        show_progress(&format!("\r{} of {people}", task.succeeded() + task.failed()));
+        sleep(POLL).await;
+    }
+}
+
+/// The rows that have failed, and why.
+async fn failures(client: &Client, task: &str) -> Result<Vec<(String, String)>, Error> {
+    let mut output = Vec::new();
+    client.download(&format!("{task}/output"), &mut output).await?;
+    let lines = csv::Reader::from_reader(&output[..]).into_deserialize().flatten();
+    let failed = lines.filter(|(_, id, _): &(String, String, String)| id.is_empty());
+    Ok(failed.map(|(row, _, error)| (row, error)).collect())
+}
