@@ -44,10 +44,14 @@ browserTest("hours and calendars", async ({ lab, open }) => {
   await lab.start(["alpha"]);
   const page = await open();
   await page.goto(lab.nodes[0].url);
-  const run = (name, text) =>
+  const run = (name, ...values) =>
     page.evaluate(
-      async ([name, text]) => JSON.stringify((await import("/console/hours.js"))[name](text)),
-      [name, text],
+      async ([name, values]) => {
+        const told = [];
+        const result = (await import("/console/hours.js"))[name](...values, (it) => told.push(it));
+        return JSON.stringify(told.length ? [...result, ...told] : result);
+      },
+      [name, values],
     );
   for (const [text, hours] of [
     ["9-12, 13.30–17", "9,12,13.5,17"],
@@ -61,14 +65,50 @@ browserTest("hours and calendars", async ({ lab, open }) => {
     const read = periods?.flat().map((seconds) => seconds / 3600);
     assert.equal(read?.join(), hours, text);
   }
-  const events = [
-    "SUMMARY:Stock\\, \r\n taking\r\nDTSTART;VALUE=DATE:20270104\r\nDTEND;VALUE=DATE:20270106",
-    "SUMMARY:Eve\r\nDTSTART;TZID=Europe/Berlin:20261224T090000\r\nRRULE:FREQ=YEARLY",
-    "SUMMARY:No day",
-  ];
-  const calendar = events.map((one) => `BEGIN:VEVENT\r\n${one}\r\nEND:VEVENT\r\n`).join("");
-  assert.deepEqual(JSON.parse(await run("readCalendar", calendar)), [
-    { name: "Stock, taking", from: "2027-01-04", until: "2027-01-05", yearly: false },
-    { name: "Eve", from: "2026-12-24", yearly: true },
-  ]);
+  const day = "DTSTART;VALUE=DATE:20310303";
+  const afternoon = { from: "2031-12-24", start: "13:00", end: "18:00" };
+  for (const [lines, ...expected] of [
+    [`${day} DTEND;VALUE=DATE:20310305`, { from: "2031-03-03", until: "2031-03-04" }],
+    [`${day} DURATION:P1W`, { from: "2031-03-03", until: "2031-03-09" }],
+    [`${day} RRULE:FREQ=YEARLY`, { from: "2031-03-03", yearly: true }],
+    [`${day} RDATE;VALUE=DATE:20310401`, { from: "2031-03-03" }, { from: "2031-04-01" }],
+    [`${day} BEGIN:VALARM DURATION:P9D END:VALARM`, { from: "2031-03-03" }],
+    ["DTSTART:20311224T120000Z DTEND:20311224T170000Z", afternoon],
+    ["DTSTART;TZID=America/New_York:20311224T070000 DURATION:PT5H", afternoon],
+    [
+      'DTSTART;TZID="Mars":20311224T130000 DURATION:PT5H',
+      afternoon,
+      "Times in Mars count as the office's time.",
+    ],
+    [
+      "DTSTART:20311224T130000 DURATION:PT5H RRULE:FREQ=DAILY;UNTIL=20311230T115959Z " +
+        "EXDATE:20311226T130000",
+      { ...afternoon, rrule: "FREQ=DAILY;UNTIL=20311229", except: ["2031-12-26"] },
+    ],
+    [
+      `${day} UID:1 RRULE:FREQ=WEEKLY END:VEVENT BEGIN:VEVENT UID:1 SUMMARY:A\\,b ` +
+        "RECURRENCE-ID;VALUE=DATE:20310310 DTSTART;VALUE=DATE:20310311",
+      { from: "2031-03-03", rrule: "FREQ=WEEKLY", except: ["2031-03-10"] },
+      { from: "2031-03-11" },
+    ],
+    [
+      `${day} RRULE:FREQ=WEEKLY;UNTIL=20310316T150000Z`,
+      { from: "2031-03-03", rrule: "FREQ=WEEKLY;UNTIL=20310317" },
+    ],
+    [
+      `${day} UID:1 RRULE:FREQ=WEEKLY END:VEVENT BEGIN:VEVENT UID:1 SUMMARY:A\\,b ` +
+        "RECURRENCE-ID;RANGE=THISANDFUTURE:20310310 DTSTART;VALUE=DATE:20310311",
+      { from: "2031-03-11" },
+      "A,b is left out: it repeats in a way that closures cannot.",
+    ],
+    [`${day} STATUS:CANCELLED`, "A,b is left out: it is canceled."],
+    ["DTSTART:20311224T130000", "A,b is left out: it has no end."],
+    ["UID:1", "A,b is left out: its dates cannot be read."],
+  ]) {
+    const own = lines.replaceAll(" ", "\r\n");
+    const event = `BEGIN:VEVENT\r\nSUMMARY:A\\,\r\n b\r\n${own}\r\nEND:VEVENT`;
+    const whole = (one) => (one.from ? { name: "A,b", yearly: false, ...one } : one);
+    const read = JSON.parse(await run("readCalendar", event, "Europe/Berlin"));
+    assert.deepEqual(read, expected.map(whole), lines);
+  }
 });

@@ -47,6 +47,9 @@ export async function buildPeople({ lab, step, page, real, node }) {
     await visit(page, "People");
     await press(page, "Import a list");
     await page.getByLabel("File").setInputFiles(spreadsheet());
+    await press(page, "Show how it is read");
+    await sees(page, "People: 12");
+    await audit(page);
     await press(page, "Import");
     await sees(page, "11 of 12 people were added.");
     await sees(page, /^Row 13: .*112 is an emergency number.* Choose another one/);

@@ -8,25 +8,36 @@ const NODE = fileURLToPath(new URL("../../node/", import.meta.url));
 const SOURCES = [
   "../callflow/src/holidays.rs",
   "../callflow/src/policy/denial.rs",
+  "../fax/src/omissions.rs",
+  "../fax/src/rendering.rs",
   "../rates/src/import/amounts.rs",
   "../rates/src/import/dates.rs",
+  "../rates/src/import/list.rs",
   "../rates/src/import/merging.rs",
   "../rates/src/import/prefixes.rs",
   "../rates/src/import/preview.rs",
   "../rates/src/import/rows.rs",
+  "../sheet/src/importer.rs",
+  "../sheet/src/text.rs",
+  "../sheet/src/workbook.rs",
   "api/calls/dry_run/caller.rs",
   "api/calls/dry_run/refusal.rs",
   "api/calls/dry_run/report.rs",
+  "api/console/trunk_test.rs",
   "api/crossbar/tasks/columns.rs",
   "api/crossbar/tasks/people.rs",
   "api/crossbar/tasks/sheet.rs",
   "api/data/erasure_status.rs",
+  "base/pem.rs",
   "base/rejection.rs",
   "control/switch/handwritten.rs",
+  "pbx/accounts/effects.rs",
   "pbx/accounts/operators.rs",
   "pbx/accounts/passwords.rs",
+  "pbx/accounts/people/list.rs",
   "pbx/accounts/people/saving.rs",
   "pbx/accounts/ratedecks.rs",
+  "pbx/accounts/recurrence.rs",
   "pbx/accounts/validation.rs",
   "pbx/accounts/zones.rs",
   "pbx/carriers/state.rs",
@@ -63,13 +74,16 @@ const SOURCES = [
   "services/notices/managed.rs",
   "services/notices/members.rs",
   "services/notices/namesakes.rs",
+  "services/notices/outages.rs",
   "services/notices/outbound.rs",
   "services/notices/sip.rs",
   "services/notices/sound.rs",
   "services/notices/storage.rs",
   "services/notices/switches.rs",
   "services/notices/ties.rs",
+  "services/notices/unalerted.rs",
   "services/notices/warnings.rs",
+  "services/notices/web_certificates.rs",
   "services/what_if/calls.rs",
   "services/what_if/data.rs",
   "services/what_if/outage.rs",
@@ -102,10 +116,11 @@ export function ofPages() {
 export function ofNode() {
   const texts = SOURCES.flatMap((source) => {
     const code = readFileSync(`${NODE}src/${source}`, "utf8")
-      .split("#[cfg(test)]")[0]
+      .split(/#\[cfg\((?:all\()?test\b/)[0]
       .replace(/^\s*\/\/.*$/gm, "")
       // Neither the log nor commands for the switch reach the console.
-      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*|"(sofia|hash|hash_dump|lua|uuid_kill) .*"/g, "")
+      .replace(/tracing::\w+!\([^;]*\);|\bask\(.*/g, "")
+      .replace(/"(sofia|global_getvar|hash|hash_dump|lua|uuid_kill) .*"/g, "")
       .replaceAll(`'"'`, "");
     return [...code.matchAll(/"((?:\\[^]|[^"\\])*)"/g)].map(([, text]) => {
       const plain = text.replace(/\\\n\s*/g, "").replaceAll('\\"', '"');

@@ -86,6 +86,10 @@ class Program:
         """Drops all connections without a word."""
         self.server.socket.shutdown(2)
         self.server.socket.close()
+        self.drop()
+
+    def drop(self):
+        """The same, but goes on listening: uvicorn does that when a handler returns."""
         for stream in self.open:
             with contextlib.suppress(OSError):
                 stream.socket.socket.shutdown(2)

@@ -85,7 +85,8 @@ class ManagedSwitch(Switch):
         first, last = RTP_PORTS[self.name]
         # A loopback address turns off STUN and IPv6.
         settings = {"address": HOST, "rtp_start_port": first, "rtp_end_port": last}
-        settings |= {name: free_port() for name in ["sip_port", "trunk_port", "tls_port"]}
+        ports = ["sip_port", "trunk_port", "tls_port", "trunk_tls_port"]
+        settings |= {name: free_port() for name in ports}
         settings["log_level"] = os.environ.get("FREESWITCH_LOG_LEVEL", "warning")
         self.desired = {
             "settings": settings,

@@ -192,6 +192,18 @@ def test_program_restarts(scene):
         scene.company.forget()
 
 
+def test_program_returns(scene):
+    """A program that drops the connection and still listens is done, and is not started again."""
+    for number in ["300", "301"]:
+        call, _ = scene.call(number)
+        time.sleep(1.5)
+        scene.program.streams.clear()
+        scene.program.drop()
+        wait_for("the call ends", lambda call=call: call.has_ended)
+        assert not scene.program.streams
+        scene.company.forget()
+
+
 def test_hand_over(scene):
     """The caller hears music while a colleague hears the summary. Then both talk."""
     call, stream = scene.call("301")
