@@ -31,6 +31,7 @@ import { People } from "./pages/people.js";
 import { Phones } from "./pages/phones.js";
 import { Prices } from "./pages/prices.js";
 import { Probes } from "./pages/probes.js";
+import { QueueReport } from "./pages/queue-report.js";
 import { Queues, Wallboard } from "./pages/queues.js";
 import { SwitchSettings } from "./pages/switch.js";
 import { Retention } from "./pages/retention.js";
@@ -71,6 +72,7 @@ function pages() {
     { path: "/faxes", icon: "fax", name: t`Faxes`, Content: Faxes },
     { path: "/groups", icon: "group", name: t`Groups`, Content: Groups },
     { path: "/queues", icon: "queue", name: t`Queues`, Content: Queues },
+    { path: "/queue-reports", icon: "sum", name: t`Queue reports`, Content: QueueReport },
     { path: "/conferences", icon: "room", name: t`Conferences`, Content: Conferences },
     { path: "/call-buttons", icon: "outside", name: t`Call buttons`, Content: CallButtons },
     { path: "/carriers", icon: "carrier", name: t`Carriers`, Content: Carriers },

@@ -16,6 +16,8 @@ def pytest_addoption(parser):
     parser.addoption("--shrink", action="store_true", help="shorten the histories that fail")
     parser.addoption("--lanes", type=int, default=5, help="how many histories run at once")
     parser.addoption("--cdrs", help="a file for the CDRs of the histories that pass")
+    parser.addoption("--queue-calls", type=int, default=30, help="the length of the queue's shift")
+    parser.addoption("--scatter", action="store_true", help="put each phone at a random switch")
     parser.addoption("--kills", action="store_true", help="kill nodes during the histories")
 
 

@@ -21,11 +21,8 @@ ONLY_BY = {
     "unanswered": ["blind", "early", "rest"],
 }
 
-# The phones that are at the second switch.
+# The phones that are at the second switch. `remote-1-7` stands for 101 and 107.
 REMOTE = {"even-remote": ("102", "104"), "odd-remote": ("101", "103", "105")}
-
-# Each switch has its own queues, parking lots and conferences, and pickup works within one.
-LOCAL_ONLY = {"queue", "pickup", "park", "recall", "conference"}
 
 # Without them, an account is prepaid, records all calls, and has no key that pauses a recording.
 ACCOUNT_SETTINGS = ["postpaid", "unrecorded", "record-key"]
@@ -52,6 +49,9 @@ def settings_of(history):
 
 
 def remote_phones(history):
+    for word in history.split():
+        if word.startswith("remote-"):
+            return tuple(f"10{digit}" for digit in word.split("-")[1:])
     return next((REMOTE[word] for word in history.split() if word in REMOTE), ())
 
 
@@ -71,8 +71,6 @@ def is_possible(history):
             return False
         if target == "conference" and index + 1 < len(moves):
             return False
-        if target in LOCAL_ONLY and remote_phones(history):
-            return False
         phones += (move != "in" if index == 0 else -1) + (target in PHONES + FAILING)
     return bool(moves)
 
@@ -91,10 +89,13 @@ def pairs():
     return list(filter(is_possible, found))
 
 
-def invent(dice):
-    """A history of two to four moves. Common ones are more likely."""
+def invent(dice, scatters=False):
+    """A history of two to four moves. Common ones are more likely. If it `scatters`, each phone is
+    at a random switch."""
     settings = [setting for setting in ACCOUNT_SETTINGS if dice.random() < 0.2]
-    if dice.random() < 0.25:
+    if scatters:
+        settings.append("-".join(["remote", *(it for it in "1234578" if dice.random() < 0.5)]))
+    elif dice.random() < 0.25:
         settings.append(dice.choice(list(REMOTE)))
     if dice.random() < 0.2:
         settings.append(f"quit-{dice.randrange(0, 4000, 50)}")

@@ -22,7 +22,9 @@ def pytest_generate_tests(metafunc):
     options = metafunc.config.option
     dice = random.Random(options.seed)
     found = [] if options.no_pairs else pairs()
-    found = options.history or found + [invent(dice) for _ in range(options.random)]
+    found = options.history or found + [
+        invent(dice, options.scatter) for _ in range(options.random)
+    ]
     names = [history.replace(" ", "+") for history in found]
     metafunc.parametrize("history", found, ids=names)
 

@@ -71,7 +71,7 @@ browserTest("an employee", async ({ lab, open, step }) => {
   });
 
   await step("she finds her call and its story, and no other", async () => {
-    await page.getByText("Jan Weber → Ute Müller").click();
+    await page.getByRole("link", { name: /Jan Weber → Ute Müller \d/ }).click();
     await sees(page, "Es klingelt bei Ute Müller");
     await sees(page, "Der Anruf dauerte");
     await audit(page);

@@ -1,5 +1,6 @@
 // The office test: calls through every part, judged by what each party hears. Needs a real switch.
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { audit, choose, fill, press, sees, tick, visit } from "./browser.mjs";
 import { eventually } from "./lab.mjs";
@@ -39,12 +40,26 @@ export async function callEveryPart({ step: part, page, real: { peers }, node })
     await sees(page, "on the phone");
     const second = await customerPresses("2");
     await peers("hears", second, "music");
-    await page.getByRole("list", { name: "Callers" }).getByText("491701111111").waitFor();
+    await page.getByRole("list", { name: "Waiting callers" }).getByText("491701111111").waitFor();
     await audit(page);
     await peers("forget");
     await sees(page, /^1answered today/);
     await sees(page, /^1lost today/);
     await page.goBack();
+    await press(page, "Pause Jan Weber");
+    await sees(page, "paused");
+    await press(page, "Resume Jan Weber");
+  });
+
+  await step("the queue's report has both calls, also as a spreadsheet", async () => {
+    await visit(page, "Queue reports");
+    await sees(page, /^2offered/);
+    await page.getByRole("region", { name: "Agent" }).getByText("Jan Weber").waitFor();
+    await page.getByRole("img", { name: "Calls by hour" }).waitFor();
+    await audit(page);
+    const saved = page.waitForEvent("download");
+    await press(page, "CSV: Queue");
+    assert.match(await readFile(await (await saved).path(), "utf8"), /\nSupport.2.1.1.0./);
   });
 
   await step("key 3 is recorded", async () => {

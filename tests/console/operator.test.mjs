@@ -114,7 +114,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
     await press(page, url);
     await fill(page, { Name: "root", Password: PASSWORD });
     await press(page, "Log in");
-    await sees(page, "One of");
+    await sees(page, "Machines");
     assert.equal(await page.evaluate(() => fetch("/metrics").then(({ status }) => status)), 403);
   });
 

@@ -77,7 +77,7 @@ browserTest("a seller", async ({ lab, open, step }) => {
     });
     await visit(page, "Charges");
     const row = page.getByRole("region", { name: "Carrier" }).locator("tbody tr");
-    const [carrier, calls, , price, , cost] = (await row.innerText()).split("\t");
+    const [carrier, calls, , , price, , cost] = (await row.innerText()).split("\t");
     const millionths = [price, cost].map((text) => Math.round(parseFloat(text) * 1e6));
     assert.deepEqual([carrier, ...millionths], ["telco", calls * 30_000, calls * 5000]);
     await page.getByRole("region", { name: "Customer" }).getByText("Harbour").waitFor();

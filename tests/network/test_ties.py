@@ -67,6 +67,7 @@ def test_notices_name_the_ports_to_forward(hq, east):
     notice = notices.raised(hq.pbx, "tie_down")
     assert "east" in notice["title"] and "5080" in notice["remedy"]
     hq.router.forward(hq.pbx.host, "5080")
+    hq.router.forward(hq.pbx.host, "5082", "tcp")
     assert "16384-32768" in notices.raised(hq.pbx, "tie_silent")["remedy"]
     hq.router.forward(hq.pbx.host, "16384-32768")
     notices.cleared(hq.pbx, "tie_")
@@ -74,6 +75,7 @@ def test_notices_name_the_ports_to_forward(hq, east):
 
 def test_a_branch_behind_nat_calls_and_is_called(hq, east):
     hq.router.forward(hq.pbx.host, "5080, 16384-32768")
+    hq.router.forward(hq.pbx.host, "5082", "tcp")
     wait_for_line(hq.pbx, east.pbx)
     near, far = (hq.office.phone(it.router, it.pbx.host.ip) for it in (hq, east))
     with (

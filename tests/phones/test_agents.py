@@ -199,7 +199,7 @@ def test_program_returns(scene):
         time.sleep(1.5)
         scene.program.streams.clear()
         scene.program.drop()
-        wait_for("the call ends", lambda call=call: call.has_ended)
+        scene.talks_to(call, "102")
         assert not scene.program.streams
         scene.company.forget()
 

@@ -85,6 +85,12 @@ def test_a_closure_repeats_and_has_hours(office):
     times = ["2031-04-07T12:59", "2031-04-07T13:00", "2031-04-14T13:00"]
     applying = [office.ask("GET", f"hours?at={time}")["applying"] for time in times]
     assert applying == [[], [rule["id"]], []]
-    for wrong in [{"until": "2031-03-01"}, {"to": "2031-03-09"}, {"start": "13:00", "end": "09:00"}]:
+    for wrong in [
+        {"until": "2031-03-01"},
+        {"to": "2031-03-09"},
+        {"start": "13:00", "end": "09:00"},
+    ]:
         with pytest.raises(Failed, match="closures.0"):
-            office.ask("PUT", "temporal_rules", rule | {"closures": [{"from": "2031-03-03"} | wrong]})
+            office.ask(
+                "PUT", "temporal_rules", rule | {"closures": [{"from": "2031-03-03"} | wrong]}
+            )

@@ -52,47 +52,6 @@ local function list(ending)
   return "+OK\n" .. table.concat(names)
 end
 
--- Opens a new file. FreeSWITCH does not always create the folder.
-local function create(path)
-  local file, problem = io.open(path, "wb")
-  if not file and Files.make_folder(folder) then
-    file, problem = io.open(path, "wb")
-  end
-  return file, problem
-end
-
-local function put(path, text)
-  if Files.read(path) == text then
-    return "+OK unchanged\n"
-  end
-  local new_path = path .. ".new"
-  local file, problem = create(new_path)
-  if not file then
-    return "-ERR " .. problem .. "\n"
-  end
-  -- It contains passwords. FreeSWITCH also copies its whole configuration into a file in its log
-  -- folder. On Windows, the permissions of the folders count.
-  if not Files.is_windows then
-    os.execute("chmod 600 " .. Files.quoted(new_path))
-    os.execute("chmod o-rwx " .. Files.quoted(api:execute("global_getvar", "log_dir")))
-  end
-  local done
-  done, problem = file:write(text)
-  -- A full disk can also show up here.
-  local closed, problem_closing = file:close()
-  if not done or not closed then
-    os.remove(new_path)
-    return "-ERR " .. tostring(problem or problem_closing) .. "\n"
-  end
-  done, problem = os.rename(new_path, path)
-  return done and "+OK\n" or "-ERR " .. problem .. "\n"
-end
-
--- fipple_ties.lua loads this file, and has files of its own.
-if ... == "library" then
-  return { put = put }
-end
-
 -- A full disk must not keep a new route from emergency calls. Without `hex`, this drops the copy.
 local function keep_in_memory(name, hex)
   if path_of(name):find("%.txt$") then
@@ -108,7 +67,7 @@ if command == "version" then
 elseif command == "list" then
   reply = list(name == "txt" and "txt" or "xml")
 elseif command == "put" and path_of(name) and hex and #hex % 2 == 0 and hex:match("^%x+$") then
-  reply = put(path_of(name), Common.from_hex(hex))
+  reply = Files.replace(path_of(name), Common.from_hex(hex))
   keep_in_memory(name, reply:find("^%-") and hex)
 elseif command == "delete" and path_of(name) then
   reply = "+OK\n"

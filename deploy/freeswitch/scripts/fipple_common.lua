@@ -55,6 +55,27 @@ function Common.with_lock(lock, action, wait_ms)
   return nil, "locked"
 end
 
+-- Whether this is the first claim to <realm>/<key> within so many seconds.
+function Common.claim(key, seconds)
+  if Common.hash("insert_ifempty", key, "1"):sub(1, 3) ~= "+OK" then
+    return false
+  end
+  api:execute("sched_api", "+" .. seconds .. " none hash delete/" .. key)
+  return true
+end
+
+-- The switch's channels, the oldest first, each as its UUID and a function that reads a column.
+function Common.channels()
+  local start = '{"uuid":"'
+  local rows = (api:execute("show", "channels as json") .. start):gmatch("(.-)" .. start)
+  return function()
+    local row = rows()
+    if row then
+      return row:match('^[^"]*'), function(name) return row:match('"' .. name .. '":"([^"]*)"') end
+    end
+  end
+end
+
 function Common.exists(uuid)
   return api:execute("uuid_exists", uuid) == "true"
 end
@@ -97,13 +118,26 @@ function Common.is_name(text)
   return text ~= nil and text ~= "" and not text:find("[%s%c;:,/|'\"\\$]")
 end
 
--- The script's arguments. mod_lua splits at most 128: the last one contains all remaining words.
-function Common.words_from(position)
+function Common.words(text)
   local words = {}
-  for word in table.concat(argv, " ", position):gmatch("%S+") do
+  for word in text:gmatch("%S+") do
     words[#words + 1] = word
   end
   return words
+end
+
+-- The script's arguments. mod_lua splits at most 128: the last one contains all remaining words.
+function Common.words_from(position)
+  return Common.words(table.concat(argv, " ", position))
+end
+
+-- Makes any text one word that fits into dial strings and SIP headers.
+function Common.escape(text)
+  return (text:gsub("[^%w_.@+*=:-]", function(byte) return ("~%02x"):format(byte:byte()) end))
+end
+
+function Common.unescape(word)
+  return (word:gsub("~(%x%x)", Common.from_hex))
 end
 
 function Common.to_hex(text)

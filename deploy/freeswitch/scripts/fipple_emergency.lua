@@ -3,6 +3,8 @@
 --   Application: lua fipple_emergency.lua dial
 --          Calls fipple_emergency_number through each route in turn, until one answers. If this
 --          script fails, the dialplan goes on and dials the bare gateways.
+--   Application: lua fipple_emergency.lua through <gateway>
+--          Tries one gateway for another switch.
 --   API: lua fipple_emergency.lua version
 --
 -- fipple_step.lua loads this file when a callflow dials an emergency number.
@@ -60,6 +62,9 @@ end
 
 local account = settings("routes", variable("fipple_account"))
 
+-- Whether the caller is at another switch, which has the CDR and has chosen the caller ID.
+local is_relayed = argv[1] == "through"
+
 -- The gateways in order, those of the caller's own site first. Nodes predict this order in
 -- carriers/emergency/mod.rs.
 local function routes()
@@ -82,9 +87,16 @@ local function routes()
   return all
 end
 
+-- Whether the gateway is registered at another switch, or only exists there.
+local function is_elsewhere(route)
+  local owner = settings("trunk", route.name).owner
+  return owner and not is_relayed
+    and Common.script("fipple_features.lua").read(owner).trunk[route.name]
+end
+
 local function has_gateway(all)
   for _, route in ipairs(all) do
-    if resolver.find(route.name) then
+    if resolver.find(route.name) or is_elsewhere(route) then
       return true
     end
   end
@@ -171,21 +183,11 @@ local function caller_id(route, trunk)
 end
 
 -- Returns whether the call is over.
-local function attempt(route, gateway, via)
-  local trunk, variables = settings("trunk", route.name), { LEG }
-  variables[#variables + 1] = trunk.variables
-  variables[#variables + 1] = via
-  local number = (trunk.prefix or "") .. variable("fipple_emergency_number") .. (trunk.suffix or "")
-  local caller = caller_id(route, trunk)
-  if trunk.identity and caller:find("^%+?%d+$") then
-    variables[#variables + 1] = trunk.identity:gsub("%%s", caller)
-  end
-  session:setVariable("effective_caller_id_number", caller)
+local function bridge(route, variables, target)
   session:setVariable("fipple_emergency_route", route.name)
   session:setVariable("sip_invite_failure_status", "")
   route.attempts = route.attempts + 1
-  session:execute("bridge",
-    COMMON .. "[" .. table.concat(variables, ",") .. "]sofia/gateway/" .. gateway .. "/" .. number)
+  session:execute("bridge", COMMON .. "[" .. variables .. "]" .. target)
   -- Early media counts as a success, and the gateway can still refuse the call after it.
   local cause, status = variable("originate_disposition"), variable("sip_invite_failure_status")
   if cause == "SUCCESS" and status == "" then
@@ -197,7 +199,35 @@ local function attempt(route, gateway, via)
   return not session:ready()
 end
 
--- Tries each route once. Returns whether the call is over.
+local function attempt(route, gateway, via)
+  local trunk, variables = settings("trunk", route.name), { LEG }
+  variables[#variables + 1] = trunk.variables
+  variables[#variables + 1] = via
+  variables[#variables + 1] = is_relayed and "process_cdr=false,sip_sticky_contact=false" or nil
+  local number = (trunk.prefix or "") .. variable("fipple_emergency_number") .. (trunk.suffix or "")
+  local caller = is_relayed and variable("emergency_caller_id_number") or caller_id(route, trunk)
+  if trunk.identity and caller:find("^%+?%d+$") then
+    variables[#variables + 1] = trunk.identity:gsub("%%s", caller)
+  end
+  session:setVariable("effective_caller_id_number", caller)
+  return bridge(route, table.concat(variables, ","), "sofia/gateway/" .. gateway .. "/" .. number)
+end
+
+-- The same through each switch that has the gateway.
+local function attempt_elsewhere(route)
+  local trunk, Trunk, tried = settings("trunk", route.name), Common.script("fipple_trunk.lua"), {}
+  local number = variable("fipple_emergency_number")
+  local words = { "emergency", route.name, number, caller_id(route, trunk) }
+  while true do
+    local variables, target, switch = Trunk.leg(trunk.owner, route.name, words, tried)
+    if not variables or bridge(route, LEG .. "," .. variables, target) then
+      return variables ~= nil
+    end
+    tried[switch] = true
+  end
+end
+
+-- Tries each route once, those of this switch first. Returns whether the call is over.
 local function round(all)
   local unresolved, has_others = nil, false
   for _, route in ipairs(all) do
@@ -209,6 +239,11 @@ local function round(all)
       if attempt(route, gateway, via) then
         return true
       end
+    end
+  end
+  for _, route in ipairs(all) do
+    if is_elsewhere(route) and attempt_elsewhere(route) then
+      return true
     end
   end
   -- With no other route to hold up, it may hang: FreeSWITCH could still have the name in its cache.
@@ -263,7 +298,12 @@ local function take_over(number, dial_string)
   return true
 end
 
-if argv[1] ~= "dial" then
-  return { take_over = take_over }
+if argv[1] == "dial" then
+  dial()
+elseif is_relayed then
+  session:execute("multiset", "continue_on_fail=true call_timeout=86400")
+  local route = { name = argv[2], result = "fipple_dns_0", attempts = 0 }
+  local is_over = resolver.find(route.name) and round({ route })
+  session:hangup(is_over and "NORMAL_CLEARING" or "NORMAL_TEMPORARY_FAILURE")
 end
-dial()
+return { take_over = take_over }

@@ -23,6 +23,39 @@ function Files.make_folder(path, is_private)
   return os.execute("mkdir " .. options .. Files.quoted(path))
 end
 
+-- Replaces a private file in one step. Returns a reply: +OK, "+OK unchanged" or -ERR.
+function Files.replace(path, text)
+  if Files.read(path) == text then
+    return "+OK unchanged\n"
+  end
+  local new_path = path .. ".new"
+  local file, problem = io.open(new_path, "wb")
+  -- FreeSWITCH does not always create the folder.
+  if not file and Files.make_folder(path:match("^(.*)/")) then
+    file, problem = io.open(new_path, "wb")
+  end
+  if not file then
+    return "-ERR " .. problem .. "\n"
+  end
+  -- It contains passwords. FreeSWITCH also copies its whole configuration into a file in its log
+  -- folder. On Windows, the permissions of the folders count.
+  if not Files.is_windows then
+    os.execute("chmod 600 " .. Files.quoted(new_path))
+    local logs = freeswitch.API():execute("global_getvar", "log_dir")
+    os.execute("chmod o-rwx " .. Files.quoted(logs))
+  end
+  local done
+  done, problem = file:write(text)
+  -- A full disk can also show up here.
+  local closed, problem_closing = file:close()
+  if not done or not closed then
+    os.remove(new_path)
+    return "-ERR " .. tostring(problem or problem_closing) .. "\n"
+  end
+  done, problem = os.rename(new_path, path)
+  return done and "+OK\n" or "-ERR " .. problem .. "\n"
+end
+
 -- Opens a pipe with one line for each name in a folder, which Lua cannot list by itself. With -f,
 -- ls does not sort, which takes long for many files.
 function Files.listing(path)

@@ -31,22 +31,11 @@ local function tell(profile, new, saved, address)
   event:fire()
 end
 
-local STATES = { early = "CS_ROUTING", confirmed = "CS_EXECUTE", terminated = "CS_HANGUP" }
+local STATES = { early = true, confirmed = true, terminated = true }
 
 local function show(state, address)
-  local event = freeswitch.Event("PRESENCE_IN")
-  event:addHeader("proto", "sip")
-  event:addHeader("login", address)
-  event:addHeader("from", address)
-  event:addHeader("event_type", "presence")
-  event:addHeader("alt_event_type", "dialog")
-  -- Without a name for the call, phones get no state.
-  event:addHeader("unique-id", address)
-  event:addHeader("status", STATES[state])
-  event:addHeader("channel-state", STATES[state])
-  event:addHeader("answer-state", state)
-  event:addHeader("presence-call-direction", "inbound")
-  event:fire()
+  local folder = freeswitch.API():execute("global_getvar", "script_dir")
+  dofile(folder .. "/fipple_presence.lua").show("sip", address, state)
   return "+OK\n"
 end
 

@@ -32,7 +32,8 @@ end
 -- Whether fipple_record.lua will record a new leg's conversation, here or at an earlier switch. The
 -- next switch has to know before it connects anybody.
 local function will_be_recorded(leg)
-  local caller, hook = get(leg, "originating_leg_uuid"), "execute_on_pre_bridge_fipple"
+  local caller = get(leg, "originating_leg_uuid") .. get(leg, "fipple_offer")
+  local hook = "execute_on_pre_bridge_fipple"
   local hooks = get(leg, hook) .. get(caller, hook) .. get(caller, hook .. "_follow")
   return hooks:find(" start ", 1, true)
     or headers_of(caller) and get(caller, RECORDED) ~= ""
@@ -110,6 +111,7 @@ function Link.prepare(login)
   session:setVariable("fipple_remote_phone", Common.variable("sip_h_X-fipple-phone"))
   local recorded = will_be_recorded(uuid) and " recorded" or ""
   session:setVariable("sip_h_X-fipple-leg", uuid .. " " .. call .. recorded)
+  session:setVariable("sip_h_X-fipple-offer", session:getVariable("fipple_offer") and "1" or "")
   -- If this leg is transferred, phones and carriers must not get its ticket.
   session:setVariable("sip_copy_custom_headers", "false")
   -- While the phone rings, the other switch calls it "Outbound Call".

@@ -28,12 +28,15 @@ local ANSWERED = "fipple_reminded"
 -- When a caller was parked, in Unix seconds.
 local PARKED_AT = "fipple_parked_at"
 
+-- The number of whoever was parked. A phone at another switch can put somebody else behind its leg.
+local PARKED_PARTY = "fipple_parked_party"
+
 -- What valet_park plays if there is nobody to retrieve.
 local EMPTY_TONE = "tone_stream://%(275,10,600);%(275,100,300)"
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
-local variable = Common.variable_of
+local Link, variable = Common.script("fipple_link.lua"), Common.variable_of
 
 -- Who is at a place, and where somebody is.
 local function places(lot)
@@ -85,6 +88,7 @@ end
 local function park(lot, place, ...)
   local uuid = session:get_uuid()
   session:setVariable(PARKED_AT, api:execute("strepoch"):match("%d+"))
+  session:setVariable(PARKED_PARTY, (Link.party_of(uuid)))
   session:setVariable("valet_hold_music", music())
   if ... then
     local command = table.concat({ "lua fipple_park.lua watch", uuid, lot, ... }, " ")
@@ -96,11 +100,21 @@ local function park(lot, place, ...)
   session:execute("unblock_dtmf")
 end
 
+-- Returns whether the call has been to the lot's home switch.
+local function keep_at_home(...)
+  local Home, words = Common.script("fipple_home.lua"), { ... }
+  local account, features = Home.account()
+  return Home.connect(account, features, features.homes, "park", function() return words end)
+end
+
 local function keep(lot, place, ...)
   Common.follow_party(session:get_uuid())
   local first, last = place:match("^auto%.out%.(%d+)%.(%d+)$")
   local slot = first and longest_wait(lot, tonumber(first), tonumber(last))
-  if slot then
+  -- A caller who was parked here during an outage is retrieved here.
+  if not (slot or places(lot)[place]) and keep_at_home(lot, place, ...) then
+    return session:setVariable("fipple_digits", "1")
+  elseif slot then
     retrieve(lot, slot)
   elseif first then
     session:execute("playback", EMPTY_TONE)
@@ -159,7 +173,7 @@ local function shown(text)
 end
 
 local function caller_id(caller, part)
-  local own = variable(caller, "fipple_party_" .. part)
+  local own = select(part == "number" and 1 or 2, Link.party_of(caller))
   return shown(own ~= "" and own or variable(caller, "caller_id_" .. part))
 end
 
@@ -168,7 +182,7 @@ local function remind(uuid, lot, place, seconds, rings, phone, own)
   if not caller then
     return
   end
-  if not (own and caller == uuid) then
+  if not (own and caller == uuid and Link.party_of(uuid) == variable(uuid, PARKED_PARTY)) then
     local leg = api:execute("create_uuid")
     -- The directory sets it only after the answer, which is too late for nodes and missed calls.
     local device = api:execute("user_data", phone .. " var fipple_device"):match("^%w[%w_.-]*$")

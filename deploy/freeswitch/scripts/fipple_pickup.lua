@@ -2,7 +2,8 @@
 --
 --   Application: lua fipple_pickup.lua <lamp>...
 --          Takes the call that has rung longest at these phones. They have the names that lamps
---          watch, such as 101@acme.example. If nothing rings there, the call continues.
+--          watch, such as 101@acme.example. If nothing rings there, on any switch, the call
+--          continues.
 --   API: lua fipple_pickup.lua version
 
 local VERSION = "fipple_pickup 1"
@@ -22,32 +23,15 @@ local HANDOVER_MS = 3000
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 
--- The switch's channels, the oldest first, each as its UUID and a function that reads a column.
-local function channels()
-  local start = '{"uuid":"'
-  local rows = (api:execute("show", "channels as json") .. start):gmatch("(.-)" .. start)
-  return function()
-    local row = rows()
-    if row then
-      return row:match('^[^"]*'), function(name) return row:match('"' .. name .. '":"([^"]*)"') end
-    end
-  end
-end
-
 -- Whether this call is the first to pick up the caller. Until the bridge stands, a second
 -- `intercept` would succeed too, and hang up on the first picker.
 local function claim(caller)
-  local key = "/fipplepickup/" .. caller
-  if api:execute("hash", "insert_ifempty" .. key .. "/1"):sub(1, 3) ~= "+OK" then
-    return false
-  end
-  api:execute("sched_api", "+" .. CLAIM_SECONDS .. " none hash delete" .. key)
-  return true
+  return Common.claim("fipplepickup/" .. caller, CLAIM_SECONDS)
 end
 
 -- Claims a caller whose call rings at one of these phones, and returns it with the phone's leg.
 local function find(lamps)
-  for leg, value in channels() do
+  for leg, value in Common.channels() do
     local caller = value("call_uuid") or ""
     if lamps[value("presence_id")] and value("direction") == "outbound"
       and RINGING[value("callstate")] and caller ~= "" and caller ~= leg and claim(caller) then
@@ -60,7 +44,7 @@ end
 -- can only be taken once they stop: see `again` in fipple_arrival.lua.
 local function take_transferred(transferor)
   local ringing, waiting = {}, nil
-  for leg, value in channels() do
+  for leg, value in Common.channels() do
     if api:execute("uuid_getvar", leg .. " att_xfer_kill_uuid") == transferor then
       waiting = leg
     elseif value("call_uuid") == transferor and leg ~= transferor then
@@ -76,6 +60,20 @@ local function take_transferred(transferor)
     session:execute("sleep", tostring(HANDOVER_MS))
   end
   return waiting
+end
+
+-- Carries the call to the switches where one of these phones rings, until one has a caller for it.
+local function pick_up_elsewhere(lamps)
+  local Home, Presence = Common.script("fipple_home.lua"), Common.script("fipple_presence.lua")
+  local account, features = Home.account()
+  local switches, seen = {}, {}
+  for _, lamp in ipairs(Common.variable("fipple_hosted") == "" and lamps or {}) do
+    local _, switch = Presence.elsewhere(lamp)
+    if switch and not seen[switch] then
+      switches[#switches + 1], seen[switch] = switch, true
+    end
+  end
+  Home.connect(account, features, switches, "pickup", function() return lamps end)
 end
 
 if argv[1] == "version" then
@@ -99,5 +97,7 @@ else
     -- Somebody may answer at this moment.
     session:setVariable("intercept_unbridged_only", "true")
     session:execute("intercept", caller)
+  else
+    pick_up_elsewhere(Common.words_from(1))
   end
 end

@@ -1,248 +1,204 @@
--- Lets callers wait for agents, in the queues of mod_fifo.
+-- Lets callers wait for agents. mod_fifo holds the callers and plays their music, and
+-- fipple_dispatcher.lua rings the agents.
 --
 --   Application: lua fipple_queue.lua wait <queue> <seconds> <most> any|agent|always <music>
 --                [<realm> [<misses>]]
---          The caller waits, and hears his position every so many seconds (0: never) and the music
---          ("-": the switch's own). He does not if <most> callers (0: no limit) wait already, or,
---          with `agent`, if none has logged in. Meanwhile, the phones of this realm that watch
---          queue+<queue> show a lamp. An agent who does not answer so many times in a row (0: no
---          limit) is logged out. If he was the last one, the callers leave the queue, except with
---          `always`.
---   Application: lua fipple_queue.lua join|leave <dial string> <queue>:<rings>:<rests>...
+--          The caller waits, at the account's home switch if that can be reached. They hear their
+--          position every so many seconds (0: never) and the music ("-": the switch's own). They do
+--          not wait if <most> callers (0: no limit) do already, or, with `agent`, if none has
+--          logged in. The phones of this realm that watch queue+<queue> show a lamp. An agent who
+--          does not answer so many times in a row (0: no limit) is logged out. If that was the last
+--          one, the callers leave the queue, except with `always`.
+--   Application: lua fipple_queue.lua enter <queue>
+--          The same without a node, with the settings in the account's file.
+--   Application or API: lua fipple_queue.lua join|leave <dial string> <queue>:<rings>:<rests>...
 --          From now on, or no longer, the queues call this phone. It rings for so many seconds, and
 --          rests for so many after a call.
+--   API: lua fipple_queue.lua agents <account>
+--          Answers +OK, then "<agent> ringing|talking|wrap_up" for each who is not free.
+--   API: lua fipple_queue.lua find <uuid>
+--          Answers the queue to which this call's number leads, or -ERR.
 --   API: lua fipple_queue.lua ring <queue> <dial string>
---          Writes whom mod_fifo calls for this agent at this moment.
---   API: lua fipple_queue.lua tell <uuid> <seconds>
---          Tells a caller his position, and again after so many seconds.
---   API: lua fipple_queue.lua light <queue> <realm>
---          Shows the lamp while callers wait.
+--          mod_fifo runs this for an agent who logged in before an upgrade.
 --   API: lua fipple_queue.lua version
 
 local VERSION = "fipple_queue 1"
 
--- How late a lamp may be, in seconds.
-local LAMP_SECONDS = 2
-
-local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
-local hash = Common.realm("fipplequeue")
-
 -- A switch without a limit of its own has Kazoo's.
 local MISSES = 3
 
--- No telephone has this key. It takes callers out of the queue.
-local LEAVE_KEY = "D"
+-- Each event of the channel carries its waits. A callflow that loops must not add to them forever.
+local WAITS_MAX_BYTES = 2000
 
--- What a caller has whom nobody will serve.
-local IS_OVER = "fipple_queue_over"
+-- With fewer digits, the end of a number could be that of another one.
+local NATIONAL_DIGITS_MIN = 8
 
--- <name>:<busy agents>:<callers>:<agents>:…
-local function count(queue)
-  local answer = api:execute("fifo", "count " .. queue)
-  if answer:sub(1, 4) == "none" then
-    -- After a restart, mod_fifo looks up who has logged in when somebody uses the queue.
-    api:execute("fifo_member", "del " .. queue .. " nobody")
-    answer = api:execute("fifo", "count " .. queue)
-  end
-  local _, callers, agents = answer:match(":(%d+):(%d+):(%d+)")
-  return tonumber(callers or 0), tonumber(agents or 0)
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Agents, Home = Common.script("fipple_agents.lua"), Common.script("fipple_home.lua")
+local Features, variable = Common.script("fipple_features.lua"), Common.variable
+local unpack = table.unpack or unpack -- luacheck: compat
+
+local function dispatch(account, queue, settings)
+  Common.hash("insert", "fipplequeue", queue, ("%s %.0f"):format(settings, Common.now_ms()))
+  api:execute("luarun", "fipple_dispatcher.lua " .. account)
 end
 
--- Lets everybody who waits continue in the callflow.
-local function close(queue)
-  for caller in api:execute("fifo", "list " .. queue):gmatch('<caller uuid="([^"]+)"') do
-    api:execute("uuid_setvar", caller .. " " .. IS_OVER .. " true")
-    api:execute("uuid_recv_dtmf", caller .. " " .. LEAVE_KEY)
-  end
-end
-
--- mod_fifo has lamps too, but only for phones whose realm is the switch's own domain.
-local function light(queue, realm)
-  local callers, agents = count(queue)
-  local is_on = callers > 0
-  if is_on and agents == 0 and hash("select", queue):match("^agent") then
-    close(queue)
-  end
-  local event = freeswitch.Event("PRESENCE_IN")
-  event:addHeader("proto", "queue")
-  event:addHeader("login", queue)
-  event:addHeader("from", queue .. "@" .. realm)
-  event:addHeader("event_type", "presence")
-  event:addHeader("alt_event_type", "dialog")
-  -- Without a name for the call, phones get no state.
-  event:addHeader("unique-id", queue)
-  event:addHeader("channel-state", is_on and "CS_ROUTING" or "CS_HANGUP")
-  event:addHeader("answer-state", is_on and "confirmed" or "terminated")
-  event:addHeader("presence-call-direction", "inbound")
-  event:fire()
-  local timer = "fipple-lamp-" .. queue
-  api:execute("sched_del", timer)
-  if is_on then
-    local command = table.concat({ "lua fipple_queue.lua light", queue, realm }, " ")
-    api:execute("sched_api", "+" .. LAMP_SECONDS .. " " .. timer .. " " .. command)
+-- Keeps what agents see of the caller.
+local function note_caller()
+  local withheld = Common.script("fipple_privacy.lua")(session)
+  for _, part in ipairs({ "name", "number" }) do
+    local name = "fipple_queue_caller_" .. part
+    local chosen = session:getVariable(name) or variable("caller_id_" .. part)
+    session:setVariable(name, withheld[part] or chosen)
   end
 end
 
-local function tell_later(uuid, seconds)
-  local command = "lua fipple_queue.lua tell " .. uuid .. " " .. seconds
-  api:execute("sched_api", "+" .. seconds .. " fipple-queue-" .. uuid .. " " .. command)
+-- Returns whether the caller has waited elsewhere. A queue stays here while it has agents whose
+-- logins no node has passed on to the other switches.
+local function wait_at_home(account, features, queue, entered_ms)
+  if not (features.homes[1] and features.queue[queue]) then
+    return false
+  end
+  for _, member in ipairs((Agents.list(queue))) do
+    if not features.login[queue .. "/" .. member.login] then
+      return false
+    end
+  end
+  -- The CDR of the leg there has the wait.
+  local entry = variable("fipple_queue")
+  session:setVariable("fipple_queue", "")
+  local is_over = Home.connect(account, features, features.homes, "queue", function()
+    return {
+      queue, ("%.0f"):format(Common.now_ms() - entered_ms), variable("fipple_queue_label"),
+      variable("fipple_queue_caller_name"), variable("fipple_queue_caller_number"),
+    }
+  end)
+  session:setVariable("fipple_queue", is_over and "" or entry)
+  return is_over
 end
 
-local function wait(queue, seconds, most, needs, music, realm, misses)
-  local callers, agents = count(queue)
-  local is_full = tonumber(most) > 0 and callers >= tonumber(most)
-  if is_full or needs == "agent" and agents == 0 then
-    return
-  end
-  if music == "-" then
-    music = session:getVariable("hold_music") or "local_stream://moh"
-  end
-  if seconds ~= "0" then
-    tell_later(session:getVariable("uuid"), seconds)
-  end
-  if realm then
-    -- When the caller is in the queue.
-    local command = table.concat({ "lua fipple_queue.lua light", queue, realm }, " ")
-    api:execute("sched_api", "+1 none " .. command)
-  end
-  hash("insert", queue, needs .. " " .. (misses or MISSES))
-  session:setVariable(IS_OVER, "")
+local function hold(queue, music)
+  session:setVariable("fipple_queue_over", "")
+  session:setVariable("fifo_caller_exit_key", Agents.LEAVE_KEY)
   Common.follow_party(session:get_uuid())
-  session:setVariable("fifo_caller_exit_key", LEAVE_KEY)
-  -- A transfer of the agent needs the same variables as a transfer of the caller.
-  session:setVariable("fifo_export", "force_transfer_context,execute_on_blind_transfer_fipple")
   session:execute("fifo", queue .. " in undef " .. music)
   -- A caller whose music is missing leaves the queue at once.
-  local has_left = session:ready() and session:getVariable("fifo_status") == "ABORTED"
-  if has_left and session:getVariable(IS_OVER) ~= "true" then
+  local has_left = session:ready() and variable("fifo_status") == "ABORTED"
+  if has_left and variable("fipple_queue_over") ~= "true" then
     session:execute("fifo", queue .. " in undef silence")
   end
 end
 
-local function tell(uuid, seconds)
-  local function variable(name)
-    return api:execute("uuid_getvar", uuid .. " " .. name)
+-- How a wait has ended that no agent has ended; nil if the caller has hung up.
+local function outcome()
+  local cause = session:hangupCause()
+  if cause == "MEDIA_TIMEOUT" and variable("fipple_hosted") ~= "" then
+    return "moved"
   end
-  local position = variable("fifo_position"):match("^%d+$")
-  if position and variable("fifo_status") == "WAITING" then
-    local digits = position:gsub("%d", "!digits/%0.wav")
-    api:execute("uuid_displace", uuid .. " start file_string://ivr/ivr-you_are_number.wav" .. digits
-      .. "!ivr/ivr-in_line.wav 0 mux")
-    tell_later(uuid, seconds)
+  return (session:ready() or cause == "NONE") and "left" or nil
+end
+
+local function wait(queue, seconds, most, needs, music, realm, misses)
+  local account, features = Home.account()
+  local entered_ms = Common.now_ms() - (tonumber(variable("fipple_queue_waited_ms")) or 0)
+  session:setVariable("fipple_queue_waited_ms", "")
+  note_caller()
+  if wait_at_home(account, features, queue, entered_ms) then
+    return
+  end
+  local longest = tonumber(variable("fifo_orbit_exten"):match("^_continue_:(%d+)$") or "")
+  if longest then
+    local left = longest - math.floor((Common.now_ms() - entered_ms) / 1000)
+    session:setVariable("fifo_orbit_exten", ("_continue_:%d"):format(math.max(1, left)))
+  end
+  local notes = Agents.waits_of(session:get_uuid())
+  local earlier = #variable(notes) < WAITS_MAX_BYTES and session:getVariable(notes)
+  local noted = ("%s%s:%.0f")
+    :format(earlier and earlier .. " " or "", queue:sub(#account + 2), entered_ms)
+  session:setVariable(notes, noted)
+  local members, callers = Agents.list(queue)
+  local is_full = tonumber(most) > 0 and #callers >= tonumber(most)
+  if not (is_full or needs == "agent" and not members[1]) then
+    session:setVariable("fipple_queue_entered_ms", ("%.0f"):format(entered_ms))
+    session:setVariable("fipple_queue_interval", seconds)
+    dispatch(account, queue, table.concat({ needs, misses or MISSES, realm or "-" }, " "))
+    hold(queue, music ~= "-" and music or session:getVariable("hold_music") or "local_stream://moh")
+  end
+  local how = variable(notes) == noted and outcome()
+  if how then
+    session:setVariable(notes, ("%s:%.0f:%s"):format(noted, Common.now_ms() or entered_ms, how))
   end
 end
 
--- The name by which mod_fifo knows an agent: by default, it is the hash of the dial string. So
--- agents can leave who joined before an update.
-local function agent_of(phone)
-  return api:execute("md5", phone):match("^%x+$")
-end
-
-local function change(verb, phone)
-  for index = 3, #argv do
-    local queue, rings, rests = argv[index]:match("^(.+):(%d+):(%d+)$")
-    -- The phone may be there with other times.
-    api:execute("fifo_member", "del " .. queue .. " " .. phone)
-    if verb == "join" then
-      -- mod_fifo runs this whenever it calls the agent.
-      local dial = "'{fifo_outbound_uuid=" .. (agent_of(phone) or "")
-        .. "}${lua(fipple_queue.lua ring " .. queue .. " " .. phone .. ")}'"
-      api:execute("fifo_member", table.concat({ "add", queue, dial, 1, rings, rests }, " "))
-      hash("delete", agent_of(phone) or "")
-    end
+local function enter(queue)
+  local account, features = Home.account()
+  local settings = features.queue[queue]
+  if settings then
+    local waited = math.floor((tonumber(variable("fipple_queue_waited_ms")) or 0) / 1000)
+    session:setVariable("fifo_orbit_exten", "_continue_:" .. settings[5])
+    local entry = ("%s:%.0f"):format(queue:sub(#account + 2), Common.now() - waited)
+    session:setVariable("fipple_queue", entry)
+    session:execute("answer")
+    wait(queue, unpack(settings, 6))
   end
 end
 
-local function log_out(phone)
-  for queue, members in api:execute("fifo", "list"):gmatch('<fifo name="([^"]+)"(.-)</fifo>') do
-    -- mod_fifo lists all agents in a queue of its own, too.
-    if queue ~= "manual_calls" and members:find(phone, 1, true) then
-      api:execute("fifo_member", "del " .. queue .. " " .. phone)
-      freeswitch.consoleLog("NOTICE", "fipple: " .. phone:match("[^/]*$")
-        .. " does not answer, and is logged out of the queue " .. queue .. "\n")
-      local _, agents = count(queue)
-      if agents == 0 and not hash("select", queue):match("^always") then
-        close(queue)
+-- Carriers write numbers with or without a country code.
+local function is_same_number(known, dialed)
+  local digits = dialed:match("^%+?0*(%d+)$") or ""
+  return known == dialed
+    or known:find("^%+") and #digits >= NATIONAL_DIGITS_MIN and known:sub(-#digits) == digits
+end
+
+local function find(uuid)
+  local own = Common.variable_of(uuid, "fipple_account")
+  local dialed = Common.variable_of(uuid, "destination_number")
+  for _, account in ipairs(own ~= "" and { own } or Features.accounts()) do
+    for number, words in pairs(Features.read(account).number) do
+      -- Until a node has looked, a carrier's call can be for any account's public number.
+      if is_same_number(number, dialed) and (own ~= "" or number:find("^%+")) then
+        Common.set(uuid, "fipple_account", account)
+        return words[1]
       end
     end
   end
+  return "-ERR no queue"
 end
 
--- How many calls in a row an agent has missed. mod_fifo counts failed attempts, but includes those
--- that never rang because the agent was busy. The count restarts when the agent answers.
-local function missed(queue, phone, is_busy)
-  local agent, failed = agent_of(phone), 0
-  local members = api:execute("fifo", "list " .. queue)
-  for attributes, text in members:gmatch("<member ([^>]*)>([^<]*)<") do
-    if text:find(phone, 1, true) then
-      failed = tonumber(attributes:match('outbound%-fail%-count="(%d+)"')) or 0
-    end
+local function activities(account)
+  local Presence, found, now_ms = Common.script("fipple_presence.lua"), {}, Common.now_ms()
+  local here = Presence.here()
+  for _, phone in pairs(Features.read(account).phone) do
+    local agent, call = phone[1], here[phone[2]] or Presence.elsewhere(phone[2])
+    local activity = Agents.state(agent, now_ms).activity
+    found[agent] = call == "confirmed" and "talking" or activity ~= "resting" and activity
+      or found[agent] or call and "ringing"
   end
-  local times, before, rang = hash("select", agent):match("^(%d+) (%d+) (%d)$")
-  times, before = tonumber(times) or 0, tonumber(before) or 0
-  if failed < before then
-    times = 0
-  elseif failed > before and rang == "1" then
-    times = times + 1
+  local lines = { "+OK\n" }
+  for agent, activity in pairs(found) do
+    lines[#lines + 1] = activity and agent .. " " .. activity .. "\n" or nil
   end
-  hash("insert", agent, times .. " " .. failed .. " " .. (is_busy and 0 or 1))
-  return times
-end
-
-local function ask(phone, variable)
-  local value = api:execute("user_data", phone .. " var " .. variable)
-  return value:sub(1, 4) ~= "-ERR" and value ~= "" and value or nil
-end
-
-local function talks(lamp)
-  for name in api:execute("show", "channels as json"):gmatch('"presence_id":"([^"]*)"') do
-    if name == lamp then
-      return true
-    end
-  end
-  return false
-end
-
--- What records the conversation, if the agent records his calls.
-local function recording(account, phone)
-  local settings = ask(phone, "fipple_call_recording")
-  if settings then
-    local path = api:execute("global_getvar", "recordings_dir") .. "/fipple/" .. account
-      .. "/recordings/" .. api:execute("create_uuid") .. "-1"
-    return ",execute_on_pre_bridge_fipple=lua fipple_record.lua " .. path .. " " .. settings
-  end
-  return ""
-end
-
-local function ring(queue, phone)
-  local account, target = phone:match("^{fipple_account=([^,}]*)}user/(.+)$")
-  local is_busy = talks(ask(target, "presence_id") or target)
-  local times = missed(queue, phone, is_busy)
-  local most = tonumber(hash("select", queue):match(" (%d+)$")) or MISSES
-  if most > 0 and times >= most then
-    log_out(phone)
-    is_busy = true
-  end
-  if is_busy then
-    -- mod_fifo joins legs in another way if one is not a user/.
-    return "{fipple_agent=user/" .. target .. "}error/USER_BUSY"
-  end
-  return "{fipple_account=" .. account .. ",fipple_device=" .. (ask(target, "fipple_device") or "")
-    .. ",outbound_redirect_fatal=true" .. recording(account, target) .. "}user/" .. target
+  return table.concat(lines)
 end
 
 local command = argv[1]
 if command == "version" then
   stream:write("+OK " .. VERSION .. "\n")
 elseif command == "wait" then
-  wait(argv[2], argv[3], argv[4], argv[5], argv[6], argv[7], argv[8])
+  wait(unpack(argv, 2))
+elseif command == "enter" then
+  enter(argv[2])
+elseif command == "agents" then
+  stream:write(activities(argv[2]))
+elseif command == "find" then
+  stream:write(find(argv[2]))
 elseif command == "ring" then
-  stream:write(ring(argv[2], argv[3]))
-elseif command == "light" then
-  light(argv[2], argv[3])
-elseif command == "tell" then
-  tell(argv[2], argv[3])
-else
-  change(command, argv[2])
+  dispatch(argv[3]:match("fipple_account=([^,}]*)"), argv[2], "any " .. MISSES .. " -")
+  stream:write("error/USER_BUSY")
+elseif command == "join" or command == "leave" then
+  for index = 3, #argv do
+    local queue, rings, rests = argv[index]:match("^(.+):(%d+):(%d+)$")
+    Agents[command](queue, argv[2], rings, rests)
+  end
 end

@@ -17,6 +17,8 @@
 --   API: lua fipple_record.lua pause|resume <uuid>
 --          A pause lasts through transfers. Resuming begins a new file. If another switch records
 --          the call, the answer names the leg there.
+--   API: lua fipple_record.lua yield <uuid>
+--          Stops recording a call from another switch if that one has begun to.
 --   API: lua fipple_record.lua next <uuid> <path> <number> <most>
 --          Begins a new file, if the file with this number is still being written.
 --   API: lua fipple_record.lua tell <uuid> <file>
@@ -228,12 +230,8 @@ end
 
 -- Whether this run is the first for a bridge. Both legs can have hooks.
 local function claim(legs)
-  local key = "fipplerecord/" .. (legs[1] < legs[2] and legs[1] .. legs[2] or legs[2] .. legs[1])
-  if Common.hash("insert_ifempty", key, "1"):sub(1, 3) ~= "+OK" then
-    return false
-  end
-  api:execute("sched_api", "+" .. CLAIM_SECONDS .. " none hash delete/" .. key)
-  return true
+  local pair = legs[1] < legs[2] and legs[1] .. legs[2] or legs[2] .. legs[1]
+  return Common.claim("fipplerecord/" .. pair, CLAIM_SECONDS)
 end
 
 -- The outer half of a loopback, if one of these legs is the inner one. Both carry the same audio.
@@ -325,6 +323,8 @@ elseif argv[1] == "leave" then
   local far = pair_of(outer)[2]
   -- If the loopback leaves the call, that leg has its new partner already.
   stop(far and get(far, "signal_bond") == outer and { far } or {})
+elseif argv[1] == "yield" then
+  stop(remote_writer({ argv[2] }) and pair_of(argv[2]) or {})
 elseif argv[1] == "tell" then
   tell(argv[2], argv[3])
 elseif argv[1] == "next" then

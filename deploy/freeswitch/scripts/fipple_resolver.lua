@@ -52,13 +52,7 @@ local function read(kind, name)
   return Files.read(folder .. "/fipple_" .. file_name(kind, name) .. ".txt") or ""
 end
 
-local function words(text)
-  local all = {}
-  for word in text:gmatch("%S+") do
-    all[#all + 1] = word
-  end
-  return all
-end
+local words = Common.words
 
 local configuration
 

@@ -4,14 +4,18 @@
 -- direction is a line. It proves who is at the other end, and keeps a NAT open. mod_sofia renews it
 -- without a node, also after a restart.
 --
+-- Two managed switches register over TLS too, and use SRTP with it (fipple_tie_tls.lua). Once that
+-- has worked, only emergency calls may use the plain line: whoever blocks TLS must gain nothing.
+--
 --   API: lua fipple_ties.lua secret <64 hex digits>
 --          Answers +OK and the switch's secret. The first one that it is offered stays.
 --   API: lua fipple_ties.lua put <own name> <peer>...
---          A peer is name/password/addresses/relays, with + between the items of a list. Without a
---          password, it has no tie line, and calls go straight to its address.
+--          A peer is name/password/addresses/relays[/certificate hash], with + between the items of
+--          a list. Without a password, it has no tie line, and calls go straight to its address.
 --   API: lua fipple_ties.lua check [<name>...]
 --          Retries the lines, and tests the audio of those named. Answers +OK, then for each peer a
---          line with its name and up, silent, relayed or down.
+--          line with its name and up, plain (without the TLS that it should have), silent, relayed
+--          or down.
 --   API: lua fipple_ties.lua dial <phone> <switches> <URL-encoded variables> [<{local variables}>]
 --          Answers the dial string for the first of the switches that can be reached.
 --   Dialplan: lua fipple_ties.lua admit
@@ -28,7 +32,10 @@ local EXPIRES_SECONDS, EXPIRES_SECONDS_MANY, MANY_PEERS = 20, 40, 30
 local LATE_SECONDS = 60
 
 -- mod_sofia waits longer after each failure, so `check` retries: soon if calls depend on it.
-local RETRY_SECONDS = { down = 5, relayed = 60, silent = 600, up = 600 }
+local RETRY_SECONDS = { down = 5, relayed = 60, plain = 15, silent = 600, up = 600 }
+
+-- How often TLS may be restarted while only the plain line is up.
+local RECONNECT_SECONDS = 30
 
 -- How long the result of an audio test counts, and how long a test may take.
 local HEARD_SECONDS, UNHEARD_SECONDS, TEST_SECONDS = 3600, 20, 60
@@ -39,11 +46,17 @@ local ROUTE_MAX = 4
 -- No dialplan has this context, so a line's login or gateway name lets nobody make a call.
 local NO_CALLS = "fipple_no_calls"
 
-local ECHO = "fipple~echo"
+local ECHO, EMERGENCY = "fipple~echo", "fipple~emergency"
+
+-- A peer has up to four lines: at its private and its public address, and the same with TLS.
+local LINES, FIRST_TLS = 4, 3
+
+local SRTP = "rtp_secure_media=mandatory:AES_CM_128_HMAC_SHA1_80"
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
+local Tls = Common.script("fipple_tie_tls.lua")
 local folder = api:execute("global_getvar", "storage_dir")
 local now = os.time()
 
@@ -64,8 +77,7 @@ local function write(name, text)
   if read(name) == text then
     return false
   end
-  local script = loadfile(api:execute("global_getvar", "script_dir") .. "/fipple_carriers.lua")
-  local reply = script("library").put(folder .. "/" .. name, text)
+  local reply = Files.replace(folder .. "/" .. name, text)
   return assert(reply:find("^%+OK"), reply)
 end
 
@@ -82,9 +94,14 @@ end
 -- Returns this switch's name, and its peers both as a list and by name.
 local function parse(text)
   local peers = {}
-  for name, password, addresses, relays in text:gmatch(" ([%w_.-]+)/(%x*)/([^/]*)/(%S*)") do
+  local form = " ([%w_.-]+)/(%x*)/([^/]*)/([^%s/]*)/?(%x*)"
+  for name, password, addresses, relays, certificate in text:gmatch(form) do
     local peer = { name = name, addresses = items(addresses), relays = items(relays) }
     peer.password = password ~= "" and password or nil
+    peer.certificate = certificate ~= "" and certificate or nil
+    for index = 1, peer.certificate and #peer.addresses or 0 do
+      peer.addresses[FIRST_TLS - 1 + index] = Tls.address(peer.addresses[index])
+    end
     peers[#peers + 1], peers[name] = peer, peer
   end
   return text:match("^%S+"), peers
@@ -118,9 +135,14 @@ local function outbound(peer, index)
   return address and gateway_status(peer, index):find("<status>UP<", 1, true) and address or nil
 end
 
+local function profile_of(index)
+  return index < FIRST_TLS and "external" or Tls.PROFILE
+end
+
 local function inbound(peer, index)
   local user = user_of(peer, peer.name, index)
-  local xml = api:execute("sofia", "xmlstatus profile external user " .. user .. "@")
+  local xml =
+    api:execute("sofia", ("xmlstatus profile %s user %s@"):format(profile_of(index), user))
   local seconds, ip, port = xml:match("expsecs%((%d+)%)</status>.-"
     .. "<network%-ip>([%x.:]+)<.-<network%-port>(%d+)<")
   if seconds then
@@ -132,25 +154,39 @@ local function inbound(peer, index)
   return counts and address or nil
 end
 
--- Where a peer takes calls at the moment. The private address is first, for the sake of a VPN.
-local function line_to(peer)
+-- The private address is first, for the sake of a VPN.
+local function line_from(peer, first)
+  return outbound(peer, first) or inbound(peer, first)
+    or outbound(peer, first + 1) or inbound(peer, first + 1)
+end
+
+local function needs_tls(peer)
+  return peer.certificate and read("fipple_ties.proven"):find(peer.certificate, 1, true)
+end
+
+-- Where a peer takes calls at the moment, and whether with TLS.
+local function line_to(peer, phone)
   if not (peer and peer.password) then
     return peer and peer.addresses[1]
   end
-  return outbound(peer, 1) or inbound(peer, 1) or outbound(peer, 2) or inbound(peer, 2)
+  local address = peer.certificate and line_from(peer, FIRST_TLS)
+  if address then
+    return address, true
+  end
+  return (phone == EMERGENCY or not needs_tls(peer)) and line_from(peer, 1) or nil
 end
 
--- Returns the peer that takes calls for a switch, and its address.
-local function next_hop(name, may_relay)
+-- Returns the peer that takes calls for a switch, its address, and whether it takes TLS there.
+local function next_hop(name, may_relay, phone)
   local peer = peers[name]
-  local address = line_to(peer)
+  local address, has_tls = line_to(peer, phone)
   if address then
-    return peer, address
+    return peer, address, has_tls
   end
   for _, relay in ipairs(peer and may_relay and peer.relays or {}) do
-    address = line_to(peers[relay])
+    address, has_tls = line_to(peers[relay], phone)
     if address and peers[relay].password then
-      return peers[relay], address
+      return peers[relay], address, has_tls
     end
   end
 end
@@ -166,12 +202,14 @@ local function onward(phone, route, variables, is_here, is_relay)
     if name == own and is_here then
       return nil
     end
-    local peer, address = next_hop(name, index > 1 or not is_relay)
+    local peer, address, has_tls = next_hop(name, index > 1 or not is_relay, phone)
     if peer and peer.password then
       local rest = table.concat(route, "+", index)
       -- With fs_nat, ACK and BYE also go to this address, and not to the peer's Contact.
-      return ("{%s,sip_h_X-fipple-tie=%s/%s/%s}sofia/external/sip:%s@%s;fs_nat=yes")
-        :format(variables, own, rest, signature(peer, own, phone, rest), phone, address)
+      return ("{%s,sip_h_X-fipple-tie=%s/%s/%s}sofia/%s/sip:%s@%s;fs_nat=yes"):format(
+        has_tls and variables .. "," .. SRTP or variables, own, rest,
+        signature(peer, own, phone, rest), has_tls and Tls.PROFILE or "external", phone,
+        has_tls and address .. ";transport=tls" or address)
     elseif peer then
       return ("{%s}sofia/external/%s@%s"):format(variables, phone, address)
     end
@@ -182,8 +220,11 @@ local function is_at(peer, ip)
   local function has_ip(address)
     return address and address:match("^%[?(.-)%]?:%d+$") == ip
   end
-  return has_ip(peer.addresses[1]) or has_ip(peer.addresses[2])
-    or has_ip(inbound(peer, 1)) or has_ip(inbound(peer, 2))
+  for index = 1, LINES do
+    if has_ip(peer.addresses[index]) or has_ip(inbound(peer, index)) then
+      return true
+    end
+  end
 end
 
 local function admit()
@@ -201,7 +242,8 @@ local function admit()
   -- Requests go back to where the call came from. Later legs must not inherit that.
   session:setVariable("sip_sticky_contact", "true")
   session:setVariable("execute_on_answer_fipple_tie", "unset sip_sticky_contact")
-  local is_here = phone == ECHO and route[1] == own
+  -- Such a name stands for the switch itself.
+  local is_here = phone:find("^fipple~") and route[1] == own
     or api:execute("sofia_contact", "*/" .. phone):find("^sofia/")
   local leg = onward(phone, route, "process_cdr=false", is_here, true)
   session:setVariable("fipple_onward", leg or not is_here and "error/USER_NOT_REGISTERED" or "")
@@ -222,6 +264,7 @@ local function gateway_xml(peer, index)
     "realm", realm_of(peer), "from-domain", realm_of(peer), "proxy", peer.addresses[index],
     "expire-seconds", #peers > MANY_PEERS and EXPIRES_SECONDS_MANY or EXPIRES_SECONDS,
     "retry-seconds", RETRY_SECONDS.down, "context", NO_CALLS,
+    "register-transport", index < FIRST_TLS and "udp" or "tls",
   }))
 end
 
@@ -257,28 +300,34 @@ function commands.put(...)
     return "+OK unchanged\n"
   end
   own, peers = parse(text)
-  local gateways, domains = "", ""
+  local gateways, domains = { external = "", [Tls.PROFILE] = "" }, ""
   for _, peer in ipairs(peers) do
-    if peer.password then
-      domains = domains .. ('<domain name="%s">\n%s%s</domain>\n')
-        :format(realm_of(peer), user_xml(peer, 1), user_xml(peer, 2))
-      for index in ipairs(peer.addresses) do
-        gateways = gateways .. gateway_xml(peer, index)
+    local users = ""
+    for index = 1, peer.password and LINES or 0 do
+      local profile = profile_of(index)
+      users = users .. user_xml(peer, index)
+      if peer.addresses[index] then
+        gateways[profile] = gateways[profile] .. gateway_xml(peer, index)
       end
+    end
+    if peer.password then
+      domains = domains .. ('<domain name="%s">\n%s</domain>\n'):format(realm_of(peer), users)
     end
   end
-  local before = read("fipple_gateways.ties.xml")
-  domains = "<include>\n" .. domains .. "</include>\n"
-  local are_users_new = write("fipple_phones.~ties.xml", domains)
-  gateways = "<include>\n" .. gateways .. "</include>\n"
-  if write("fipple_gateways.ties.xml", gateways) or are_users_new then
-    for name in before:gmatch('<gateway name="(.-)"') do
-      if not gateways:find(name, 1, true) then
-        api:execute("sofia", "profile external killgw " .. name)
+  local are_users_new = write("fipple_phones.~ties.xml", "<include>\n" .. domains .. "</include>\n")
+  local files =
+    { external = "fipple_gateways.ties.xml", [Tls.PROFILE] = "fipple_ties.gateways.xml" }
+  for profile, file in pairs(files) do
+    local before = read(file)
+    if write(file, "<include>\n" .. gateways[profile] .. "</include>\n") or are_users_new then
+      for name in before:gmatch('<gateway name="(.-)"') do
+        if not gateways[profile]:find(name, 1, true) then
+          api:execute("sofia", "profile " .. profile .. " killgw " .. name)
+        end
       end
+      api:execute("sofia", "profile " .. profile .. " rescan")
+      api:execute("xml_flush_cache", "")
     end
-    api:execute("sofia", "profile external rescan")
-    api:execute("xml_flush_cache", "")
   end
   write("fipple_ties.peers", text)
   return "+OK\n"
@@ -328,24 +377,47 @@ local function retry(peer, state)
     return
   end
   remember("retry." .. peer.name, state, RETRY_SECONDS[state])
-  for index in ipairs(peer.addresses) do
+  for index in pairs(peer.addresses) do
     if gateway_status(peer, index):find("<state>FAIL_WAIT<", 1, true) then
-      api:execute("sofia", "profile external register " .. gateway_of(peer, index))
+      local command = ("profile %s register %s"):format(profile_of(index), gateway_of(peer, index))
+      api:execute("sofia", command)
     end
+  end
+end
+
+-- Notes that TLS works with a peer, or tries to bring it back.
+local function review_tls(peer, has_tls)
+  if has_tls and not needs_tls(peer) then
+    local proven = peer.certificate .. "\n"
+    for _, other in ipairs(peers) do
+      proven = proven .. (needs_tls(other) and other.certificate .. "\n" or "")
+    end
+    write("fipple_ties.proven", proven)
+  elseif not has_tls and needs_tls(peer) and (outbound(peer, 1) or outbound(peer, 2)) then
+    -- The plain line may only be a moment ahead.
+    if select(2, recall("lacks." .. peer.name)) and not select(2, recall("reconnected")) then
+      remember("reconnected", "", RECONNECT_SECONDS)
+      Tls.reconnect()
+    end
+    remember("lacks." .. peer.name, "", RETRY_SECONDS.down * 2)
   end
 end
 
 function commands.check(...)
   local reply, to_test = "+OK\n", " " .. table.concat({ ... }, " ") .. " "
+  Tls.follow_address()
   for _, peer in ipairs(peers) do
-    local hop = next_hop(peer.name, true)
+    local hop, _, has_tls = next_hop(peer.name, true)
     local state = hop == peer and "up" or hop and "relayed" or "down"
-    retry(peer, state)
+    local is_plain = state == "up" and peer.certificate and not has_tls
+    review_tls(peer, hop == peer and has_tls)
+    retry(peer, is_plain and "plain" or state)
     if state == "up" and to_test:find(" " .. peer.name .. " ", 1, true) then
       state = tested(peer)
     elseif state ~= "up" then
       api:execute("hash", "delete/fipple_ties/test." .. peer.name)
     end
+    state = is_plain and state == "up" and "plain" or state
     reply = reply .. peer.name .. " " .. state .. "\n"
   end
   return reply

@@ -19,6 +19,7 @@ mod phones;
 pub mod policy;
 mod privacy;
 mod recording;
+mod roster;
 mod routing;
 mod sound;
 mod speech;
@@ -42,11 +43,12 @@ pub use fipple_protocol::limits::{
 };
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
-    FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change, has_conference_number,
-    queue_name, room_name,
+    AgentChange, FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change,
+    has_conference_number, queue_name, room_name,
 };
 pub use privacy::Privacy;
 pub use recording::queue_recording;
+pub use roster::{Roster, hold_music};
 pub use routing::{Routing, Selected, pattern};
 pub use speech::SPEECH_MAX;
 pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};

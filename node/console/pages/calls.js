@@ -2,6 +2,7 @@
 import { exchange } from "../api.js";
 import { calledOf, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
+import { download } from "../download.js";
 import { soundOfRecording, useLiveCalls, useMessages, usePastCalls } from "../lists.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
@@ -70,16 +71,7 @@ function Download() {
   const save = async () => {
     const today = new Date();
     const since = toGregorian(new Date(today.getFullYear(), today.getMonth() - 1, 1).getTime());
-    // The session does not count for a link that the browser follows.
-    const response = await fetch(below(`calls?accept=csv&created_from=${since}`));
-    if (!response.ok) {
-      const { message } = await response.json();
-      const isIncomplete = message.includes("partial=true");
-      throw new Error(isIncomplete ? t`Calls may be missing: a node does not answer.` : message);
-    }
-    const href = URL.createObjectURL(await response.blob());
-    Object.assign(document.createElement("a"), { href, download: "calls.csv" }).click();
-    URL.revokeObjectURL(href);
+    await download(`calls?accept=csv&created_from=${since}`, "calls.csv");
   };
   return html`
     <button onClick=${() => run(save)} title=${t`The calls of this month and the last one`}>

@@ -4,7 +4,7 @@ import { pathOf, save, useDocuments } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { EmailProblem } from "../forms/mailbox.js";
 import { usePastCalls, usePhoneStates } from "../lists.js";
-import { useBoard } from "../parts/board.js";
+import { AgentButtons, useBoard } from "../parts/board.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { CallBack, MessageList } from "../parts/messages.js";
@@ -49,8 +49,12 @@ export function Me() {
 
 /** @param {{ id: string }} properties */
 function BoardLink({ id }) {
-  const name = useBoard(id).data?.name;
-  return name && html`<a class="button" href="/wallboard/${id}">${t`Wallboard of ${name}`}</a>`;
+  const board = useBoard(id).data;
+  const agent = board?.agents.find((/** @type {Doc} */ one) => one.id === session.owner_id);
+  if (!agent) return undefined;
+  return html`
+    <a class="button" href="/wallboard/${id}">${t`Wallboard of ${board.name}`}</a>
+    <${AgentButtons} queue=${id} agent=${{ ...agent, name: board.name }} />`;
 }
 
 function Missed() {

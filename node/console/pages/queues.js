@@ -1,10 +1,8 @@
 // Queues, and their wallboards.
-import { ask } from "../api.js";
-import { pathOf, reread, useDocuments } from "../documents.js";
+import { useDocuments } from "../documents.js";
 import { QueueForm, agentsOf } from "../forms/queue.js";
-import { Board, useBoard } from "../parts/board.js";
+import { AgentButtons, Board, useBoard } from "../parts/board.js";
 import { Collection, Deletion } from "../parts/collection.js";
-import { Refused, useAction } from "../parts/form.js";
 import { Silence } from "../parts/frame.js";
 import { html, useEffect } from "../ui.js";
 import { t } from "../words.js";
@@ -28,23 +26,13 @@ export function Queues({ id }) {
 
 /** @param {FormProperties} properties */
 function Details({ document: queue, saved }) {
-  const { run, refusal } = useAction();
-  const actionFor = (/** @type {Doc} */ { id, name, status }) => {
-    const isOut = status === "logged_out";
-    const change = { status: isOut ? "login" : "logout", queue_id: queue.id };
-    const send = () =>
-      ask("POST", `${pathOf("agents", id)}/status`, change).then(() => reread("queues"));
-    return html`
-      <button onClick=${() => run(send)}
-        aria-label=${isOut ? t`Log in ${name}` : t`Log out ${name}`}>
-        ${isOut ? t`Log in` : t`Log out`}
-      </button>`;
-  };
+  const actionFor = (/** @type {Doc} */ agent) =>
+    html`<${AgentButtons} queue=${queue.id} agent=${agent} />`;
   return html`
     ${
       queue &&
       html`
-      <${Board} queue=${queue.id} actionFor=${actionFor} /><${Refused} refusal=${refusal} />
+      <${Board} queue=${queue.id} actionFor=${actionFor} />
       <div class="buttons"><a class="button" href="/wallboard/${queue.id}">${t`Wallboard`}</a></div>
       <h3>${t`Settings`}</h3>`
     }

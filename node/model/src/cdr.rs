@@ -137,7 +137,7 @@ impl<'a> CdrVariables<'a> {
 
     /// The gateway or address of the leg's carrier.
     pub fn carrier(self) -> Option<&'a str> {
-        self.first_of(&["fipple_carrier", "sip_gateway_name"])
+        self.first_of(&["fipple_carrier", "sip_gateway_name", "fipple_gateway"])
     }
 
     /// The headers in which carriers report their STIR/SHAKEN verification, best first.
@@ -164,6 +164,11 @@ impl<'a> CdrVariables<'a> {
     pub fn first_half(self) -> Option<&'a str> {
         let is_loopback = self.channel_name().starts_with("loopback/");
         self.first_of(&["other_loopback_leg_uuid"]).filter(|_| is_loopback).or(self.remote_leg())
+    }
+
+    /// Whether this leg carries its caller to a conference, queue or parking lot on another switch.
+    pub fn leads_to_home_switch(self) -> bool {
+        self.first_of(&["fipple_home"]).is_some()
     }
 
     /// Whether only another switch's leg tells applications about this one.

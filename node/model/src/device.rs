@@ -86,6 +86,8 @@ view! {
         last_switch: Option<&'a str> = "pvt_switch";
         /// For each switch that has seen it, whether it is still there.
         sightings: Entries<'a, bool> = "pvt_switches";
+        /// Its status as an agent, by the ID of the queue.
+        queue_logins: Entries<'a, crate::AgentLogin<'a>> = "pvt_queues";
         /// Whether its calls need SRTP, if that was chosen either way.
         encryption_choice: Option<bool> = "media.encryption.enforce_security";
         /// Whether it gets MWI without a subscription.

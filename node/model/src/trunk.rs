@@ -48,6 +48,11 @@ impl<'a> Trunk<'a> {
         self.smpp().is_none() || self.gateways().next().is_some()
     }
 
+    /// Whether its settings give it to this switch.
+    pub fn is_for(self, switch: &str) -> bool {
+        self.switches().next().is_none() || self.switches().any(|name| name == switch)
+    }
+
     /// Whether it is marked for emergency calls.
     pub fn takes_emergency_calls(self) -> bool {
         flag(self.fields, "emergency") == Some(true)

@@ -14,6 +14,7 @@ pub(crate) mod dispatcher;
 pub(crate) mod emergency_callback;
 pub(crate) mod emergency_numbers;
 pub(crate) mod events;
+pub(crate) mod features;
 pub(crate) mod history;
 pub(crate) mod location;
 pub(crate) mod media;

@@ -14,6 +14,7 @@ use super::changes::Changes;
 use super::directory::{Absences, Directory, Locations, Routes, Suspects};
 use super::directory_lookups::{LookupInbox, Lookups};
 use super::events::Events;
+use super::features::Features;
 use super::media::Sounds;
 use super::provisioning::Provisioning;
 use super::rates::Rates;
@@ -117,6 +118,12 @@ impl Pbx {
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
         calls.add_service(Arc::new(Suspects::new(directory.clone())));
+        calls.add_service(Arc::new(Features {
+            documents: self.store.documents.clone(),
+            router: self.router.clone(),
+            routes: self.routes.clone(),
+            clock: host.clock.clone(),
+        }));
         let ties = Ties { catalog: catalog.clone(), random: host.random.clone() };
         calls.add_service(Arc::new(Monitor::new(node, host.clone(), ties)));
     }

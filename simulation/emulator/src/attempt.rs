@@ -135,7 +135,7 @@ impl Switch {
         }
         let originator = match &purpose {
             DialPurpose::Bridge { originator } => self.channels.get(originator),
-            DialPurpose::Originate { .. } | DialPurpose::Fifo { .. } => None,
+            DialPurpose::Originate { .. } => None,
         };
         if let Some(originator) = originator {
             terms::inherit(&mut dial_string, originator);
@@ -327,7 +327,6 @@ impl Switch {
             (DialPurpose::Originate { job, .. }, _) => {
                 self.finish_job(job, &format!("-ERR {}\n", failure.cause.name()))
             }
-            (DialPurpose::Fifo { caller }, _) => self.agents_failed(&caller),
             (DialPurpose::Bridge { originator }, Some(held)) => {
                 self.take_callers_place(&held, &originator);
                 self.dialling_failed(&originator, id, failure, &causes);
@@ -374,7 +373,6 @@ impl Switch {
                     None => self.dialled_leg_won(&originator, id, uuid, &causes),
                 }
             }
-            DialPurpose::Fifo { caller } => self.agent_answered(&caller, id, uuid),
             DialPurpose::Originate { job, then } => {
                 self.flip_caller(uuid);
                 self.begin_originated(uuid, then);

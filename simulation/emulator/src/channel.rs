@@ -327,8 +327,6 @@ pub(crate) enum DialPurpose {
     Originate { job: JobId, then: Then },
     /// `bridge` of that channel.
     Bridge { originator: Uuid },
-    /// mod_fifo rings its agents for this caller.
-    Fifo { caller: Uuid },
 }
 
 /// What an originated leg does once it is answered.

@@ -21,6 +21,10 @@ impl Switch {
         if self.check_sessions().is_err() || !self.takes_calls(true) {
             return Err(Cause::named("SWITCH_CONGESTION"));
         }
+        // Emulated switches cannot call each other.
+        if target.destination.contains("fipple~home") {
+            return Err(Cause::named("NO_ROUTE_DESTINATION"));
+        }
         if leg.has_no_gateway() {
             self.stillborn_leg();
             return Err(Cause::named("INVALID_GATEWAY"));
@@ -125,7 +129,7 @@ impl Switch {
     fn caller_of(&self, variables: &[(String, String)], purpose: &DialPurpose) -> (String, String) {
         let originator = match purpose {
             DialPurpose::Bridge { originator } => self.channels.get(originator),
-            DialPurpose::Originate { .. } | DialPurpose::Fifo { .. } => None,
+            DialPurpose::Originate { .. } => None,
         };
         let profile = originator.and_then(|channel| channel.profile.as_ref());
         let effective =
@@ -153,7 +157,7 @@ impl Switch {
         let (name, number) = self.caller_of(given, purpose);
         let originator = match purpose {
             DialPurpose::Bridge { originator } => self.channels.get(originator),
-            DialPurpose::Originate { .. } | DialPurpose::Fifo { .. } => None,
+            DialPurpose::Originate { .. } => None,
         };
         let originator = originator.and_then(|channel| channel.profile.clone());
         let Some(channel) = self.channels.get_mut(uuid) else { return };

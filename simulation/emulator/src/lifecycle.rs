@@ -279,7 +279,6 @@ impl Switch {
         self.hash = Default::default();
         self.limits = Default::default();
         self.conferences = Default::default();
-        self.agents.restart();
         self.lots = Default::default();
         self.schedule = Default::default();
         self.scripts = Default::default();

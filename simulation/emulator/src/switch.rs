@@ -17,7 +17,7 @@ use crate::config::Config;
 use crate::database::{Database, Limits};
 use crate::disk::Disk;
 use crate::far_end::Step;
-use crate::fifo::Agents;
+use crate::fifo::Member;
 use crate::fire::Second;
 use crate::freeze::Unheard;
 use crate::hash::Hash;
@@ -133,8 +133,6 @@ pub(crate) enum Timer {
     Life,
     /// A conference's thread has its turn.
     Conference(String),
-    /// mod_fifo looks for free agents.
-    Fifo,
     /// sofia looks whether a registration is over.
     Registration(RegistrationKey),
     /// mod_voicemail answers sofia about a phone that has registered.
@@ -178,7 +176,7 @@ pub struct Switch {
     /// The addresses of phones that do not reply.
     pub(crate) vanished: BTreeSet<String>,
     pub(crate) conferences: Conferences,
-    pub(crate) agents: Agents,
+    pub(crate) members: Vec<Member>,
     pub(crate) lots: Lots,
     pub(crate) life: Life,
     pub(crate) paused: Paused,
@@ -268,7 +266,7 @@ impl Switch {
             registrations: Registrations::default(),
             vanished: BTreeSet::new(),
             conferences: Conferences::default(),
-            agents: Agents::default(),
+            members: Vec::new(),
             lots: Lots::default(),
             life: Life::default(),
             paused: Paused::default(),
@@ -442,7 +440,6 @@ impl Switch {
             Timer::FarEnd(uuid) => self.far_end_acts(&uuid),
             Timer::Schedule => self.run_tasks(),
             Timer::Conference(name) => self.turn_conference(&name),
-            Timer::Fifo => self.ring_agents(),
             Timer::Life => self.go_on_ending(),
             Timer::Silence(uuid) => self.silence_timeout(&uuid),
             Timer::Registration(key) => self.check_registration(&key),

@@ -23,6 +23,7 @@ mod no_step_twice;
 mod nobody_is_left;
 mod nodes_stay_up;
 mod one_controller;
+mod one_home;
 mod outages;
 mod programs_hear_of_calls;
 mod records_have_copies;
@@ -118,6 +119,7 @@ fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
         Box::new(records_have_copies::RecordsHaveCopies(control.clone())),
         Box::new(indexes_are_complete::IndexesAreComplete),
         Box::new(switches_get_answers::SwitchesGetAnswers(control.clone())),
+        Box::new(one_home::OneHome),
         Box::new(switches_return_home::SwitchesReturnHome::default()),
     ]
 }

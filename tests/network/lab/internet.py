@@ -61,6 +61,15 @@ class Internet(Gateway):
         self.publish("")
         self.start("stun", f"{sys.executable} {Path(__file__).with_name('stun.py')} {PUBLIC}.1")
 
+    def impair(self, host, delay_ms, loss):
+        """Gives a host's uplink a delay in each direction, and loses that share of its packets."""
+        port = f"port{host.ip.rpartition('.')[2]}"
+        self.sh(f"""ip link add far{port} type veth peer name near{port}
+                    ip link set {port} nomaster; ip link set far{port} up
+                    ip link set near{port} master lan up""")
+        relay = f"{Path(__file__).with_name('uplink.py')} {port} far{port} {delay_ms} {loss}"
+        self.start(f"uplink-{port}", f"{sys.executable} {relay}")
+
     def publish(self, zone_file):
         """Serves its SRV and A records, besides `NAMES`."""
         records = [f"--host-record={name},{PUBLIC}.{last}" for name, last in NAMES.items()]
@@ -104,9 +113,9 @@ class Router(Gateway):
         self.sh(f"ip route add {lan}.0/24 via {other.ip}")
         return other
 
-    def forward(self, host, ports):
-        """Forwards UDP ports, such as "5080, 16384-32768"."""
-        rule = f"iif eth0 udp dport {{ {ports} }} dnat to {host.ip}"
+    def forward(self, host, ports, protocol="udp"):
+        """Forwards ports, such as "5080, 16384-32768"."""
+        rule = f"iif eth0 {protocol} dport {{ {ports} }} dnat to {host.ip}"
         self.sh(f"nft 'add rule ip nat inbound {rule}'")
 
     def vpn(self, other):

@@ -35,7 +35,7 @@ pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program, text};
 pub use recall::RECALL_STEP;
 pub(crate) use recall::transferor;
 pub(crate) use state::{Last, Stored, fields_after, states, with_fields};
-pub(crate) use turn::Turn;
+pub(crate) use turn::{Turn, without_call};
 pub use values::{silent_member, useless_step};
 
 /// How many modules may follow each other without a step on the channel. Only a callflow that leads

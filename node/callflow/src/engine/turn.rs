@@ -1,11 +1,11 @@
 //! What a module sees when it decides.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_model::{Callflow, Device, Document, Party, User};
 
-use super::{Facts, Fields, Node, Outcome, Program, Route, Stored, Wanted};
+use super::{Account, Compiler, Facts, Fields, Node, Outcome, Program, Route, Stored, Wanted};
 use crate::policy::Verdict;
 
 /// One decision of one module.
@@ -150,4 +150,18 @@ impl<'a> Turn<'a> {
         let missing = Vec::from_iter(self.missing.into_inner());
         if missing.is_empty() { Ok(self.verdicts.into_inner()) } else { Err(missing) }
     }
+}
+
+/// Decides something for an account outside of any call, or returns what the facts lack.
+pub(crate) fn without_call<T>(
+    account: &Account,
+    facts: &Facts,
+    decide: impl FnOnce(&Turn<'_>) -> T,
+) -> Result<T, Vec<Wanted>> {
+    let program = Compiler::new(account.clone(), "", &Fields::new()).finish();
+    let node = Node { module: String::new(), data: Fields::new(), children: BTreeMap::new() };
+    let (route, outcome) = (Route::default(), Outcome::default());
+    let turn = Turn::new(&program, &node, &route, "", &outcome, facts, "");
+    let decided = decide(&turn);
+    turn.finish().map(|_| decided)
 }

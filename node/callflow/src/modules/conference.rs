@@ -203,7 +203,9 @@ fn join(turn: &Turn<'_>, room: Room<'_>, role: Role) -> Move {
     if !flags.is_empty() {
         argument += &format!("+flags{{{}}}", flags.join("|"));
     }
-    Move::run(Application::new("conference", argument), State::Over)
+    // The room's home switch has to count the callers of all switches.
+    let places = room.settings.capacity().map(|places| places.to_string()).unwrap_or_default();
+    Move::run(Application::new("conference", argument).with("fipple_seats", places), State::Over)
 }
 
 /// What the switch calls the room of a conference. All accounts share its rooms.

@@ -1,16 +1,18 @@
 //! `acdc_member`, `acdc_queue` and `acdc_agent`: callers wait in a queue until an agent is free.
-//! The switch has the queue, in mod_fifo, so that it works on while nodes die.
+//! The switch has the queue, so that it works on while nodes die.
 
-use fipple_model::{Queue, words};
+use fipple_model::{AgentStatus, Queue, User, words};
+use serde_json::{Value, json};
 
 use super::answer::answer;
 use super::do_not_disturb::{remember, say};
 use super::{Module, Refers, needs_id};
+use crate::caller::Caller;
 use crate::dial::Target;
 use crate::engine::{Application, Fields, Last, Move, Node, Turn, states};
 use crate::music::account_music;
 use crate::sound::sound;
-use crate::text::is_plain;
+use crate::text::{is_plain, name as shown_name};
 
 /// As many queues as fit into one step.
 const QUEUES_MAX: usize = 50;
@@ -69,6 +71,31 @@ impl Module for Member {
 }
 
 fn wait(turn: &Turn<'_>, queue: Queue<'_>, name: &str) -> Move {
+    let caller = Caller::inside(turn);
+    let label = shown_name(queue.name());
+    // FreeSWITCH cuts a caller's name off before its last colon.
+    let label = if queue.shows_name() && !label.is_empty() { label + " - " } else { String::new() };
+    let argument = format!("fipple_queue.lua wait {name} {}", wait_arguments(turn, queue));
+    let application = Application::new("lua", argument)
+        // The caller continues here after that time.
+        .with("fifo_orbit_exten", format!("_continue_:{}", longest_wait(queue)))
+        .with(QUEUE, format!("{}:{}", turn.node.id(), turn.facts.now_ms / 1_000))
+        .with("fipple_queue_label", label)
+        .with("fipple_queue_caller_name", caller.name)
+        .with("fipple_queue_caller_number", caller.number);
+    Move::run(application, Last::Waited)
+}
+
+/// In seconds.
+pub(crate) fn longest_wait(queue: Queue<'_>) -> u64 {
+    match queue.wait_seconds() {
+        0 => Queue::default().wait_seconds(),
+        seconds => seconds,
+    }
+}
+
+/// What `fipple_queue.lua wait` takes after the queue's name.
+pub(crate) fn wait_arguments(turn: &Turn<'_>, queue: Queue<'_>) -> String {
     let interval =
         if queue.announces_position() { queue.announcement_seconds().max(10) } else { 0 };
     let most = queue.capacity();
@@ -79,21 +106,10 @@ fn wait(turn: &Turn<'_>, queue: Queue<'_>, name: &str) -> Move {
     };
     let music = sound(turn, queue.music_id()).or_else(|| account_music(turn));
     let music = music.unwrap_or_else(|| "-".to_owned());
-    let longest = match queue.wait_seconds() {
-        0 => Queue::default().wait_seconds(),
-        seconds => seconds,
-    };
-    let mut argument =
-        format!("fipple_queue.lua wait {name} {interval} {most} {needs_agent} {music}");
     // For the lamps that watch the queue.
     let realm = Some(turn.program.account.realm.as_str()).filter(|realm| is_plain(realm, "._-"));
     let misses = turn.program.account.view().agent_misses_max();
-    argument += &format!(" {} {misses}", realm.unwrap_or("-"));
-    let application = Application::new("lua", argument)
-        // The caller continues here after that time.
-        .with("fifo_orbit_exten", format!("_continue_:{longest}"))
-        .with(QUEUE, format!("{}:{}", turn.node.id(), turn.facts.now_ms / 1_000));
-    Move::run(application, Last::Waited)
+    format!("{interval} {most} {needs_agent} {music} {} {misses}", realm.unwrap_or("-"))
 }
 
 /// The caller's phone as an agent: in the queue that `id` names (`acdc_queue`), or in all queues of
@@ -109,23 +125,24 @@ impl Module for Agent {
         if self.has_id() { &["action", "id"] } else { &["action"] }
     }
 
-    /// The switch comes last, because it may call the phone at once.
+    /// The document tells all switches within seconds, and the script this one at once.
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let action = Action::of(turn.node.action());
-        let change = change(turn, &self.queues(turn), action);
-        match (turn.state().unwrap_or(State::Over), change) {
+        let (words, status) = match Action::of(turn.node.action()) {
+            Some(Action::Login) => ("agent-logged_in", AgentStatus::Ready),
+            Some(Action::Resume) => ("agent-resume", AgentStatus::Ready),
+            Some(Action::Pause) => ("agent-pause", AgentStatus::Paused),
+            Some(Action::Logout) | None => ("agent-logged_out", AgentStatus::LoggedOut),
+        };
+        let change = change(turn, &self.queues(turn), status);
+        match (turn.state().unwrap_or(State::Over), change.zip(turn.facts.device.as_ref())) {
             (State::Arrived, _) => remember(turn, State::Answered),
             (State::Answered, None) => say(turn, "agent-not_call_center_agent", State::Over),
-            (State::Answered, Some(_)) => {
-                let words = match action {
-                    Some(Action::Logout) => "agent-logged_out",
-                    Some(Action::Pause) => "agent-pause",
-                    Some(Action::Resume) => "agent-resume",
-                    _ => "agent-logged_in",
-                };
-                say(turn, words, State::Told)
+            (State::Answered, Some((change, device))) => {
+                say(turn, words, State::Told).after_writing(device, change.patch)
             }
-            (State::Told, Some(change)) => Move::run(change, State::Over),
+            (State::Told, Some((change, _))) => {
+                Move::run(Application::new("lua", change.script), State::Over)
+            }
             _ => Move::next(),
         }
     }
@@ -158,14 +175,45 @@ impl Agent {
     }
 }
 
-/// Tells the switch where the caller's phone takes calls; none if that is nowhere.
-fn change(turn: &Turn<'_>, queues: &[String], action: Option<Action>) -> Option<Application> {
+/// None if the caller's phone is in no queue.
+fn change(turn: &Turn<'_>, queues: &[String], status: AgentStatus) -> Option<AgentChange> {
     let username = turn.calling_device()?.sip_username()?;
     let queues: Vec<_> =
         queues.iter().filter_map(|id| Some((id.as_str(), turn.document(id)?))).collect();
     let account = (turn.program.account.id.as_str(), turn.program.account.realm.as_str());
-    let is_there = matches!(action, Some(Action::Login | Action::Resume));
-    Some(Application::new("lua", agent_change(account, username, &queues, is_there)?))
+    AgentChange::new(
+        account,
+        (username, turn.calling_party().user),
+        &queues,
+        (status, turn.facts.now_ms),
+    )
+}
+
+/// A phone's new status in some queues.
+#[derive(Clone, Debug)]
+pub struct AgentChange {
+    /// For the phone's document.
+    pub patch: Value,
+    /// See [`agent_change`].
+    pub script: String,
+}
+
+impl AgentChange {
+    /// `account` is its ID and realm. None if there are no queues.
+    pub fn new(
+        account: (&str, &str),
+        (username, user): (&str, Option<User<'_>>),
+        queues: &[(&str, &Fields)],
+        (status, now_ms): (AgentStatus, u64),
+    ) -> Option<Self> {
+        let script = agent_change(account, username, queues, status == AgentStatus::Ready)?;
+        let login = |id: &str| {
+            let is_listed = user.is_some_and(|user| user.queue_ids().any(|own| own == id));
+            json!({ "status": status.word(), "at_ms": now_ms, "needs_roster": is_listed })
+        };
+        let logins: Fields = queues.iter().map(|(id, _)| ((*id).into(), login(id))).collect();
+        Some(Self { patch: json!({ "pvt_queues": logins }), script })
+    }
 }
 
 /// The script with which a switch lets a phone take the calls of queues, or no longer. `account` is

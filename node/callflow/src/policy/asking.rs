@@ -52,6 +52,7 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
         trunks,
         rates: Rates(look(Wanted::Tariffs(destination.rated_number()))),
         seed: turn.facts.call.bytes().map(usize::from).sum(),
+        switch: &turn.facts.switch,
         destination,
     };
     let mut verdict = authorize(&request);

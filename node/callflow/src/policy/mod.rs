@@ -104,6 +104,8 @@ struct Request<'a> {
     rates: Rates<'a>,
     /// Picks the first gateway for load balancing. It is the same on every node.
     seed: usize,
+    /// The name of the call's switch.
+    switch: &'a str,
 }
 
 fn authorize(request: &Request<'_>) -> Verdict {

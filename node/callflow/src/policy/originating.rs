@@ -1,9 +1,7 @@
 //! Calls that the switch makes without a caller: faxes and probes.
 
-use std::collections::BTreeMap;
-
 use super::{Actor, Call, Denial, Permit, Purpose, ask};
-use crate::engine::{Account, Compiler, Facts, Fields, Node, Outcome, Route, Turn, Wanted};
+use crate::engine::{Account, Facts, Wanted, without_call};
 
 /// A call without a caller.
 #[derive(Clone, Copy, Debug)]
@@ -38,14 +36,9 @@ pub fn originate(
     call: &Origination<'_>,
     facts: &Facts,
 ) -> Result<Result<Originated, Denial>, Vec<Wanted>> {
-    let program = Compiler::new(account.clone(), "", &Fields::new()).finish();
-    let node = Node { module: String::new(), data: Fields::new(), children: BTreeMap::new() };
-    let (route, outcome) = (Route::default(), Outcome::default());
-    let turn = Turn::new(&program, &node, &route, "", &outcome, facts, "");
     let trunk = Some(call.through).filter(|trunk| !trunk.is_empty());
     let call = Call::new(Actor::Service(call.device), Purpose::Unattended(call.from), call.to);
-    let verdict = ask(&turn, Call { trunk, ..call });
-    turn.finish()?;
+    let verdict = without_call(account, facts, |turn| ask(turn, Call { trunk, ..call }))?;
     Ok(verdict.map(|permit| {
         let legs = (0..).map_while(|index| permit.leg(index, Permit::TIMEOUT_S));
         let dial_strings = legs.filter_map(|leg| leg.dial_string(&account.realm, false)).collect();

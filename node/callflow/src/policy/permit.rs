@@ -61,6 +61,8 @@ pub struct TrunkRoute {
     pub price: Option<Tariff>,
     /// What the carrier charges.
     pub cost: Option<Tariff>,
+    /// Whether the call's switch has the gateway.
+    pub(super) is_local: bool,
     pub(super) progress_timeout: Option<u64>,
     pub(super) variables: Vec<String>,
     pub(super) codes: Codes,
@@ -127,7 +129,10 @@ impl Permit {
         }
         let limits = self.limits.iter().filter(|limit| is_plain(&limit.account, "-_."));
         let slots: Vec<_> = limits.map(|one| format!("{}/{}", one.account, one.calls)).collect();
+        // A site's own trunk comes before that of another switch.
+        let yields = !route.is_local && self.routes[index..].iter().any(|later| later.is_local);
         let variables = [
+            yields.then(|| "fipple_stays=true".to_owned()),
             // What phones show if this leg is transferred.
             is_number(&self.number).then(|| format!("fipple_party_number={}", self.number)),
             (!slots.is_empty()).then(|| format!("fipple_slots={}", slots.join("+"))),

@@ -15,6 +15,7 @@ mod operators;
 mod people;
 mod phone_setup;
 mod phones;
+mod queue_report;
 mod queues;
 mod session;
 mod spreadsheet;
@@ -46,6 +47,7 @@ pub(super) fn routes() -> Vec<Route> {
         phones::routes(),
         hours::routes(),
         queues::routes(),
+        queue_report::routes(),
         carriers::routes(),
         trunk_test::routes(),
         email::routes(),

@@ -1,27 +1,27 @@
 //! `/v2/accounts/{account_id}/queues/{id}/board`: who waits, who takes calls, and the day so far.
 
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::queue_name;
-use fipple_model::{Device, Document, User};
+use fipple_model::{AgentStatus, Device, Party, Queue, User, no_fields};
 use fipple_protocol::peer::ChannelInfo;
-use jiff::Timestamp;
 use jiff::civil::DateTime;
-use jiff::tz::TimeZone;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{all_of, kind, timezone};
+use super::queue_report::{Figures, Period};
+use super::{all_of, kind};
 use crate::api::accounts::request::AccountRequest;
-use crate::api::crossbar::agents::phones_in;
+use crate::api::crossbar::agent_states::{Staff, callers_in};
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::Data;
 use crate::api::http::route::{Route, account_route};
-use crate::api::switches::broadcast::{ask_all, ask_attached};
+use crate::api::switches::broadcast::ask_all;
 use crate::pbx::accounts::{Rejection, Rights};
+use crate::pbx::history::waits::waits_of;
 use crate::pbx::records::words;
 use crate::store::journal::Search;
 
@@ -41,120 +41,142 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
+#[derive(Serialize)]
+struct Caller<'a> {
+    call_id: &'a str,
+    name: &'a str,
+    number: &'a str,
+    seconds: u64,
+    /// Where the caller waits.
+    switch: &'a str,
+}
+
 async fn board(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("queues")?));
-    let mut agents = all_of(&request, "users").await?;
-    agents.retain(|id, user| User::new(id, user).queue_ids().any(|queue| queue == place.id));
-    let unknown = || Rejection::Unknown(format!("queue {:?}", place.id));
-    if matches!(request.rights()?, Rights::Own(user) if !agents.contains_key(user)) {
-        return Err(unknown().into());
+    let mut users = all_of(&request, "users").await?;
+    let devices = all_of(&request, "devices").await?;
+    let mut phones: BTreeMap<&str, Vec<Device<'_>>> = BTreeMap::new();
+    for device in devices.iter().map(|(id, fields)| Device::new(id, fields)) {
+        phones.entry(device.user_id().unwrap_or_default()).or_default().push(device);
+    }
+    let phones_of = |user: &str| phones.get(user).map_or(&[][..], Vec::as_slice);
+    let staff = Staff::ask(&request, place.id).await?;
+    // A feature code can log in somebody who is not on the roster.
+    users.retain(|id, user| {
+        User::new(id, user).queue_ids().any(|queue| queue == place.id)
+            || staff.status(phones_of(id)) != AgentStatus::LoggedOut
+    });
+    if matches!(request.rights()?, Rights::Own(user) if !users.contains_key(user)) {
+        return Err(Rejection::Unknown(format!("queue {:?}", place.id)).into());
     }
     let queue = state.accounts.stored(&Rights::All, place).await?;
-    let name = queue_name(place.account, place.id).ok_or_else(unknown)?;
-    let lists = ask_attached(state, &format!("fifo list {name}")).await?;
-    let clocks = ask_all(state, LOCAL_TIME).await;
-    let listing = state.ask_calls(|calls| async move { calls.list().await }).await;
-    let channels = listing.channels.iter();
-    let own: Vec<_> =
-        channels.filter(|one| one.account.as_deref() == Some(place.account)).collect();
-    let mut waiting = Vec::new();
-    for (switch, list) in &lists {
-        let clock = clocks.get(switch).and_then(|clock| clock.as_ref()?.as_deref().ok());
-        waiting.extend(callers_in(list, clock.unwrap_or_default()).filter_map(
-            |(uuid, seconds)| {
-                let caller = own.iter().find(|channel| channel.uuid == uuid)?;
-                let ChannelInfo { caller_id_name: name, caller_id_number: number, .. } = caller;
-                Some(json!({ "call_id": uuid, "name": name, "number": number, "seconds": seconds }))
-            },
-        ));
-    }
-    waiting.sort_by_key(|caller| std::cmp::Reverse(caller["seconds"].as_u64()));
-    let members: BTreeSet<_> = lists.iter().flat_map(|(_, list)| phones_in(list)).collect();
-    let devices = all_of(&request, "devices").await?;
-    let agents = agents.iter().map(|(id, user)| {
-        let phones = || {
-            let all = devices.iter().map(|(id, fields)| Device::new(id, fields));
-            all.filter(|device| device.user_id() == Some(id))
+    let channels = state.ask_calls(|calls| async move { calls.list().await }).await.channels;
+    let waiting = waiting(&request, &staff, &channels).await;
+    let activities = activities(&request, &staff).await;
+    let agents = users.iter().map(|(id, user)| {
+        let (user, phones) = (User::new(id, user), phones_of(id));
+        let activity = activities.as_ref().map(|all| all.get(id).map_or("ready", String::as_str));
+        let is_on_dnd = |phone: &Device<'_>| {
+            Party::of(phone.fields, Some(user.fields), no_fields()).is_on_dnd()
         };
-        let is_there = phones().filter_map(Device::sip_username).any(|name| members.contains(name));
-        let is_own =
-            |leg: &&&ChannelInfo| phones().any(|phone| leg.device.as_deref() == Some(phone.id));
-        let status = match own.iter().filter(is_own).map(|leg| leg.answered_at_ms).max() {
-            Some(Some(_)) => "talking",
-            _ if !is_there => "logged_out",
-            Some(None) => "ringing",
-            None => "ready",
-        };
-        let name = User::new(id, user).full_name();
-        json!({ "id": id, "name": name, "status": status })
+        let status =
+            match (activity.unwrap_or_else(|| seen(phones, &channels)), staff.status(phones)) {
+                ("talking", _) => "talking",
+                ("ready", AgentStatus::Ready) if phones.iter().all(is_on_dnd) => "dnd",
+                (activity, AgentStatus::Ready) => activity,
+                (_, away) => away.word(),
+            };
+        json!({ "id": id, "name": user.full_name(), "status": status })
     });
     let agents: Vec<Value> = agents.collect();
-    let today = today(&request, place.id).await?;
-    let name = Document(&queue).name();
-    let board = json!({ "name": name, "waiting": waiting, "agents": agents, "today": today });
+    let (figures, is_complete) = today(&request, place.id, Queue(&queue)).await?;
+    let mut today = json!(figures);
+    let longest_now = waiting.first().map_or(0, |caller| caller.seconds);
+    today["longest_wait_seconds"] = figures.longest_wait_seconds.max(longest_now).into();
+    today["lost"] = (figures.offered - figures.answered).into();
+    today["is_complete"] = is_complete.into();
+    let preference = state.catalog.preference(place.account);
+    let board = json!({
+        "name": Queue(&queue).name(), "waiting": waiting, "agents": agents, "today": today,
+        "home_switch": preference.order(None).first().map(|switch| &switch.name),
+        "switch": staff.lists.first().map(|(switch, _)| switch),
+    });
     Ok(Success::ok(&board)?.into_response())
 }
 
-/// The callers in a switch's description of a queue, and how many seconds each has waited.
-fn callers_in<'a>(list: &'a str, clock: &'a str) -> impl Iterator<Item = (&'a str, u64)> {
-    let callers = list.split_once("<callers>").and_then(|(_, rest)| rest.split_once("</callers>"));
-    callers.unwrap_or_default().0.split("<caller").filter_map(move |caller| {
-        let attribute = |name: &str| caller.split_once(&format!(" {name}=\""))?.1.split('"').next();
-        let time = |text: &str| text.trim().parse::<DateTime>().ok();
-        let waited = time(clock).zip(attribute("timestamp").and_then(time));
-        let seconds = waited.map_or(0, |(now, since)| now.duration_since(since).as_secs().max(0));
-        Some((attribute("uuid")?, seconds.cast_unsigned()))
-    })
+/// The longest wait first.
+async fn waiting<'a>(
+    request: &AccountRequest,
+    staff: &'a Staff<'_>,
+    channels: &'a [ChannelInfo],
+) -> Vec<Caller<'a>> {
+    let (clocks, mut waiting) = (ask_all(&request.state, LOCAL_TIME).await, Vec::new());
+    for (switch, list) in &staff.lists {
+        let clock = clocks.get(switch).and_then(|clock| clock.as_ref()?.as_deref().ok());
+        waiting.extend(callers_in(list).filter_map(|(call_id, since)| {
+            let caller = channels.iter().find(|channel| channel.uuid == call_id)?;
+            let (name, number) = (&caller.caller_id_name, &caller.caller_id_number);
+            let seconds = seconds_between(since, clock.unwrap_or_default()).unwrap_or(0);
+            Some(Caller { call_id, name, number, seconds, switch })
+        }));
+    }
+    waiting.sort_by_key(|caller| Reverse(caller.seconds));
+    waiting
 }
 
-/// The calls that have ended since midnight.
-#[derive(Default, Serialize)]
-struct Day {
-    answered: u64,
-    lost: u64,
-    /// Of the answered calls.
-    longest_wait_seconds: u64,
-    /// False if there were too many, or a node did not answer.
-    is_complete: bool,
+fn seconds_between(since: &str, now: &str) -> Option<u64> {
+    let time = |text: &str| text.trim().parse::<DateTime>().ok();
+    time(now)?.duration_since(time(since)?).as_secs().try_into().ok()
 }
 
-async fn today(request: &AccountRequest, queue: &str) -> Result<Day, Failure> {
-    let zone = TimeZone::get(&timezone(request).await?).unwrap_or(TimeZone::UTC);
-    let now = Timestamp::from_millisecond(request.state.host.clock.unix_ms().cast_signed());
-    let midnight = now.and_then(|now| now.to_zoned_datetime(zone).start_of_day());
+/// What keeps agents from taking a call, by their IDs. None if the switch has older scripts.
+async fn activities(
+    request: &AccountRequest,
+    staff: &Staff<'_>,
+) -> Option<BTreeMap<String, String>> {
+    let switch = staff.lists.first()?.0.clone();
+    let command = format!("lua fipple_queue.lua agents {}", request.account());
+    let ask = |calls: crate::control::calls::Calls| async move {
+        calls.switch_api(&switch, &command).await.ok()
+    };
+    let answer = request.state.ask_calls(ask).await?;
+    let lines = answer.strip_prefix("+OK")?.lines().filter_map(|line| line.split_once(' '));
+    Some(lines.map(|(agent, activity)| (agent.to_owned(), activity.to_owned())).collect())
+}
+
+/// An agent's activity as far as the channels show it.
+fn seen(phones: &[Device<'_>], channels: &[ChannelInfo]) -> &'static str {
+    let is_own = |leg: &&ChannelInfo| phones.iter().any(|it| leg.device.as_deref() == Some(it.id));
+    match channels.iter().filter(is_own).map(|leg| leg.answered_at_ms).max() {
+        Some(Some(_)) => "talking",
+        Some(None) => "ringing",
+        None => "ready",
+    }
+}
+
+/// The calls that have entered the queue since midnight and ended, and whether that is all of them.
+async fn today(
+    request: &AccountRequest,
+    id: &str,
+    queue: Queue<'_>,
+) -> Result<(Figures, bool), Failure> {
+    let period = Period::today(request).await?;
     let mut search = Search {
-        terms: vec![words::queue(queue)],
-        since_ms: midnight.map_or(0, |start| start.timestamp().as_millisecond().cast_unsigned()),
+        terms: vec![words::queue(id)],
+        since_ms: period.since_ms,
         ..Search::all(Some(request.account().to_owned()))
     };
-    let mut day = Day::default();
+    let mut figures = Figures::default();
     for _ in 0..PAGES_MAX {
         let page = request.state.records.page(search.clone()).await?;
-        for wait in page.records.iter().map(|record| record.queue_wait_seconds) {
-            *if wait.is_some() { &mut day.answered } else { &mut day.lost } += 1;
-            day.longest_wait_seconds = day.longest_wait_seconds.max(wait.unwrap_or(0));
+        let waits = page.records.iter().flat_map(|leg| waits_of(leg, None));
+        for wait in waits.filter(|wait| wait.queue == id && period.has(wait)) {
+            figures.add(&wait, queue.service_level_seconds());
         }
-        let Some(next) = page.next else {
-            day.is_complete = page.unanswered.is_empty();
-            break;
-        };
-        search.before = next;
+        match page.next {
+            Some(next) => search.before = next,
+            None => return Ok((figures, page.unanswered.is_empty())),
+        }
     }
-    Ok(day)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn those_who_wait_are_told_from_those_who_talk() {
-        let list = r#"<fifo name="a-q"><callers>
-            <caller uuid="one" status="WAITING" timestamp="2026-12-26 23:59:30" slot="0"></caller>
-            <caller uuid="two" status="WAITING" position="2"></caller></callers>
-            <bridges><bridge><caller uuid="talks"></caller></bridge></bridges></fifo>"#;
-        let callers: Vec<_> = callers_in(list, "2026-12-27 00:00:12\n").collect();
-        assert_eq!(callers, [("one", 42), ("two", 0)]);
-        assert_eq!(callers_in("-ERR no such fifo", "").count(), 0);
-    }
+    Ok((figures, false))
 }

@@ -41,6 +41,14 @@ impl Spreadsheet {
         format!("{BYTE_ORDER_MARK}{}\r\n", COLUMNS.join(self.separator))
     }
 
+    /// A whole file of other rows. Each column is a field and its heading.
+    pub(super) fn table(&self, columns: &[(&str, &str)], rows: &[serde_json::Value]) -> String {
+        let line = |cells: Vec<String>| cells.join(self.separator) + "\r\n";
+        let heading = line(columns.iter().map(|(_, heading)| (*heading).to_owned()).collect());
+        let rows = rows.iter().map(|row| line(columns.iter().map(|it| cell(&row[it.0])).collect()));
+        format!("{BYTE_ORDER_MARK}{heading}{}", rows.collect::<String>())
+    }
+
     /// The row for an entry of `GET /v2/accounts/{account_id}/calls`.
     pub(super) fn row(&self, call: &Call) -> String {
         let nobody = Leg::default();

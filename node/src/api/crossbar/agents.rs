@@ -4,33 +4,38 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::{GREGORIAN_1970_S, agent_change, queue_name};
-use fipple_model::{Account, Fields, Queue, User};
+use fipple_callflow::{AgentChange, GREGORIAN_1970_S};
+use fipple_crdt::Write;
+use fipple_model::{Account, AgentStatus, Device, Fields, Queue, User};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::registrations::{Devices, devices, owned_by};
+use super::agent_states::{Staff, best, callers_in};
+use super::registrations::{Devices, owned_by};
 use super::{below, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
-use crate::api::http::route::Access::AccountAdmin;
+use crate::api::http::route::Access::{AccountAdmin, AccountUser};
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{Route, account_route};
 use crate::api::switches::broadcast::ask_attached;
 use crate::pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
+use crate::store::documents::database_of;
 
 const GET: Method = Method::GET;
 const POST: Method = Method::POST;
 
 pub(super) fn routes() -> Vec<Route> {
     let status_route = |path: &str| {
-        account_route(GET, &below(path), AccountAdmin, status, "Get the status of an agent")
+        account_route(GET, &below(path), AccountUser, status, "Get the status of an agent")
+            .describe("For admins, and for that agent.")
             .returns(Data("AgentStatus"))
             .errors(&[503])
     };
     let change_route = |path: &str| {
-        let summary = "Log an agent in or out";
-        account_route(POST, &below(path), AccountAdmin, set_status, summary)
+        let summary = "Log an agent in or out, or pause them";
+        account_route(POST, &below(path), AccountUser, set_status, summary)
+            .describe("For admins, and for that agent.")
             .takes("AgentAction")
             .returns(Data("AgentStatus"))
             .errors(&[503])
@@ -80,9 +85,12 @@ fn queues_of(user: &Fields) -> Vec<&str> {
     User::new("", user).queue_ids().collect()
 }
 
+async fn users(request: &AccountRequest) -> Result<Users, Failure> {
+    Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind("users")?).await?)
+}
+
 async fn agents(request: &AccountRequest) -> Result<Users, Failure> {
-    let accounts = &request.state.accounts;
-    let mut users = accounts.all_of(request.rights()?, request.account(), kind("users")?).await?;
+    let mut users = users(request).await?;
     users.retain(|_, user| !queues_of(user).is_empty());
     Ok(users)
 }
@@ -91,9 +99,20 @@ async fn agents(request: &AccountRequest) -> Result<Users, Failure> {
 async fn agent(request: &AccountRequest) -> Result<(String, Fields), Failure> {
     let id = request.path.iter().skip(3).find(|part| *part != "status").cloned();
     let id = id.unwrap_or_default();
-    let found = agents(request).await?.remove(&id);
+    let is_other = matches!(request.rights()?, Rights::Own(own) if *own != id);
+    let devices = devices(request).await?;
+    let is_agent = |user: &Fields| !own_queues(&id, user, &devices).is_empty();
+    let found = users(request).await?.remove(&id).filter(|user| !is_other && is_agent(user));
     let unknown = || Rejection::Unknown(format!("agent {id:?}: name queues in the user"));
     Ok((id.clone(), found.ok_or_else(unknown)?))
+}
+
+/// Those on whose roster a user is, and those that a feature code has logged their phones in to.
+fn own_queues<'a>(id: &'a str, user: &'a Fields, devices: &'a Devices) -> BTreeSet<&'a str> {
+    let logins = owned_by(devices, id).flat_map(Device::queue_logins);
+    let joined =
+        logins.filter(|(_, it)| !it.needs_roster() && it.status() != AgentStatus::LoggedOut);
+    joined.map(|(queue, _)| queue).chain(queues_of(user)).collect()
 }
 
 fn shown(id: &str, user: &Fields) -> Value {
@@ -119,43 +138,35 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&shown(&id, &user))?.into_response())
 }
 
-/// The phones that the account's queues call, on all switches.
-async fn members(request: &AccountRequest, users: &Users) -> Result<BTreeSet<String>, Failure> {
-    let queues: BTreeSet<_> = users.values().flat_map(queues_of).collect();
-    let mut members = BTreeSet::new();
-    for name in queues.into_iter().filter_map(|id| queue_name(request.account(), id)) {
-        let answers = ask_attached(&request.state, &format!("fifo list {name}")).await?;
-        members.extend(answers.iter().flat_map(|(_, answer)| phones_in(answer)));
+async fn devices(request: &AccountRequest) -> Result<Devices, Failure> {
+    Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind("devices")?).await?)
+}
+
+/// The status of each of these agents.
+async fn states(request: &AccountRequest, users: &Users) -> Result<Map<String, Value>, Failure> {
+    let (devices, mut queues) = (devices(request).await?, BTreeMap::new());
+    let all = users.iter().flat_map(|(id, user)| own_queues(id, user, &devices));
+    for id in all.collect::<BTreeSet<_>>() {
+        queues.insert(id, Staff::ask(request, id).await?);
     }
-    Ok(members)
-}
-
-/// The usernames in a switch's description of a queue, where each phone is the text of an element:
-/// `>{...}user/101@acme.example</member>`.
-pub(in crate::api) fn phones_in(answer: &str) -> Vec<String> {
-    let phones = answer.split("</member>").filter_map(|part| part.rsplit_once("user/"));
-    phones.filter_map(|(_, phone)| Some(phone.split_once('@')?.0.to_owned())).collect()
-}
-
-fn state(user: &str, devices: &Devices, members: &BTreeSet<String>) -> Value {
-    let mut logins = owned_by(devices, user).filter_map(|device| device.sip_username());
-    let is_there = logins.any(|login| members.contains(login));
-    json!({ "agent_id": user, "status": if is_there { "ready" } else { "logged_out" } })
+    let state = |(id, user): (&String, &Fields)| {
+        let phones: Vec<_> = owned_by(&devices, id).collect();
+        let own = own_queues(id, user, &devices).into_iter().filter_map(|queue| queues.get(queue));
+        let status = best(own.map(|staff| staff.status(&phones)));
+        (id.clone(), json!({ "agent_id": id, "status": status.word() }))
+    };
+    Ok(users.iter().map(state).collect())
 }
 
 /// `GET /v2/accounts/{account_id}/agents/status`
 async fn all_status(request: AccountRequest) -> Result<Response, Failure> {
-    let (users, devices) = (agents(&request).await?, devices(&request).await?);
-    let members = members(&request, &users).await?;
-    let all = users.keys().map(|id| (id.clone(), state(id, &devices, &members)));
-    Ok(Success::ok(&all.collect::<Map<_, _>>())?.into_response())
+    Ok(Success::ok(&states(&request, &agents(&request).await?).await?)?.into_response())
 }
 
 /// `GET` on the status of an agent.
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
-    let (id, user) = agent(&request).await?;
-    let members = members(&request, &Users::from([(id.clone(), user)])).await?;
-    Ok(Success::ok(&state(&id, &devices(&request).await?, &members))?.into_response())
+    let states = states(&request, &Users::from([agent(&request).await?])).await?;
+    Ok(Success::ok(&states.values().next())?.into_response())
 }
 
 /// `POST` on the status of an agent.
@@ -169,9 +180,10 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
     }
     let (id, user) = agent(&request).await?;
     let AgentRequest { status, queue_id } = request.data()?;
-    let is_there = match status.as_str() {
-        "login" | "resume" => true,
-        "logout" | "pause" => false,
+    let status = match status.as_str() {
+        "login" | "resume" => AgentStatus::Ready,
+        "pause" => AgentStatus::Paused,
+        "logout" => AgentStatus::LoggedOut,
         _ => {
             let message = "must be login, logout, pause or resume";
             return Err(Rejection::Invalid(Problems::one("status", "enum", message)).into());
@@ -180,50 +192,53 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
     let queues = accounts.all_of(&Rights::All, account, kind("queues")?).await?;
     let is_wanted = |queue: &&str| queue_id.as_deref().is_none_or(|wanted| wanted == *queue);
-    let own = queues_of(&user).into_iter().filter(is_wanted);
+    let devices = devices(&request).await?;
+    let own = own_queues(&id, &user, &devices).into_iter().filter(is_wanted);
     let own: Vec<_> = own.filter_map(|queue| Some((queue, queues.get(queue)?))).collect();
     let fields = accounts.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
     let place = (account, Account::new(account, &fields).realm());
-    let devices = devices(&request).await?;
-    let phones = owned_by(&devices, &id).filter_map(|device| device.sip_username());
-    let changes: Vec<_> =
-        phones.filter_map(|phone| agent_change(place, phone, &own, is_there)).collect();
+    let now = (status, request.state.host.clock.unix_ms());
+    let change = |phone: Device<'_>| {
+        Some((
+            phone.id.to_owned(),
+            AgentChange::new(
+                place,
+                (phone.sip_username()?, Some(User::new(&id, &user))),
+                &own,
+                now,
+            )?,
+        ))
+    };
+    let changes: Vec<_> = owned_by(&devices, &id).filter_map(change).collect();
     if changes.is_empty() {
         let message = "the agent has no phone, or is in no such queue";
         return Err(Rejection::Invalid(Problems::one("status", "invalid", message)).into());
     }
-    for change in changes {
-        ask_attached(&request.state, &format!("lua {change}")).await?;
+    for (device, AgentChange { patch, script }) in changes {
+        let patch = fipple_crdt::Edit::Patch(patch.as_object().cloned().unwrap_or_default());
+        request.state.documents.write(Write::new(database_of(account), device, patch)).await?;
+        ask_attached(&request.state, &format!("lua {script}")).await?;
     }
-    let word = if is_there { "ready" } else { "logged_out" };
-    Ok(Success::ok(&json!({ "agent_id": id, "status": word }))?.into_response())
+    Ok(Success::ok(&json!({ "agent_id": id, "status": status.word() }))?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/queues/stats`
 async fn stats(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
     let queues = accounts.all_of(&Rights::All, account, kind("queues")?).await?;
-    let mut stats = Vec::new();
+    let (devices, mut stats) = (devices(&request).await?, Vec::new());
+    let devices: Vec<_> = devices.iter().map(|(id, fields)| Device::new(id, fields)).collect();
     for (id, queue) in &queues {
-        let Some(name) = queue_name(account, id) else { continue };
-        let answers = ask_attached(&request.state, &format!("fifo count {name}")).await?;
-        let counts = answers.iter().filter_map(|(_, answer)| counts_in(answer));
-        let (waiting, agents) = counts.fold((0, 0), |(a, b), (c, d)| (a + c, b + d));
-        stats.push(json!({
-            "queue_id": id, "name": Queue(queue).name(), "waiting": waiting, "agents": agents,
-        }));
+        let staff = Staff::ask(&request, id).await?;
+        let waiting = staff.lists.iter().flat_map(|(_, list)| callers_in(list)).count();
+        let (name, agents) = (Queue(queue).name(), staff.count(&devices));
+        stats.push(json!({ "queue_id": id, "name": name, "waiting": waiting, "agents": agents }));
     }
     let now_s = request.state.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
     Ok(Success::ok(&json!({ "current_timestamp": now_s, "stats": stats }))?.into_response())
 }
 
-/// The callers and agents in a switch's answer: `NAME:BUSY AGENTS:CALLERS:AGENTS:...`.
-fn counts_in(answer: &str) -> Option<(u64, u64)> {
-    let mut counts = answer.trim().split(':').skip(2).map(|count| count.parse().ok());
-    Some((counts.next()??, counts.next()??))
-}
-
-/// `GET`, `POST` and `DELETE` on the agents of a queue. Each user names his queues.
+/// `GET`, `POST` and `DELETE` on the agents of a queue. Users name their queues.
 async fn roster(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account, requester) =
         (&request.state.accounts, request.account(), request.requester()?);
@@ -249,20 +264,4 @@ async fn roster(request: AccountRequest) -> Result<Response, Failure> {
         accounts.change(&requester, &Rights::All, place, Edit::Patch, change, None).await?;
     }
     Ok(Success::ok(&wanted)?.with("page_size", wanted.len()).into_response())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn phones_are_found_in_what_the_switch_says_about_a_queue() {
-        let answer = "<fifo_report><fifo name=\"a-q\"><outbound><member timeout=\"15\">\
-                      {fipple_account=a}user/101@acme.example</member><member>{x=y}user/102@acme\
-                      .example</member></outbound></fifo></fifo_report>";
-        assert_eq!(phones_in(answer), ["101", "102"]);
-        assert!(phones_in("-ERR no such fifo").is_empty());
-        assert_eq!(counts_in("a-q:0:2:1:0:0:0\n"), Some((2, 1)));
-        assert_eq!(counts_in("none\n"), None);
-    }
 }

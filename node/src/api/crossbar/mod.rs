@@ -4,7 +4,8 @@
 // Builds for routers have the files, but not the routes.
 #![cfg_attr(not(feature = "crossbar"), allow(dead_code))]
 
-pub(super) mod agents;
+pub(super) mod agent_states;
+mod agents;
 mod apps;
 mod branding;
 mod carriers;

@@ -110,7 +110,7 @@ async fn start(
     let link = console.invite(&client).await?;
     let Office { staff, last_document } = Office::furnish(&client).await?;
     replicate(nodes, &last_document).await?;
-    // A queue's callers and agents have to be on the same switch.
+    // Emulated switches cannot call each other.
     let switch = &switches[0];
     callers::register(&switch.handle, &staff).await.map_err(|error| switch.failed(&error))?;
     screen.note(&format!(

@@ -75,6 +75,7 @@
       </global_settings>
       <profiles>
 {{profiles}}
+        <X-PRE-PROCESS cmd="include" data="$${storage_dir}/fipple_ties.profile*.xml"/>
       </profiles>
     </configuration>
     <configuration name="conference.conf">

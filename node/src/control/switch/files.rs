@@ -4,7 +4,7 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 39] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 47] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
@@ -18,10 +18,17 @@ pub(crate) const SCRIPTS: [(&str, Packed); 39] = [
     ("fipple_party.lua", packed!("fipple_party.lua")),
     ("fipple_tones.lua", packed!("fipple_tones.lua")),
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
-    ("fipple_legs.lua", packed!("fipple_legs.lua")),
     ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
+    ("fipple_features.lua", packed!("fipple_features.lua")),
+    ("fipple_home.lua", packed!("fipple_home.lua")),
+    ("fipple_trunk.lua", packed!("fipple_trunk.lua")),
+    ("fipple_legs.lua", packed!("fipple_legs.lua")),
+    ("fipple_presence.lua", packed!("fipple_presence.lua")),
+    ("fipple_agents.lua", packed!("fipple_agents.lua")),
+    ("fipple_dispatcher.lua", packed!("fipple_dispatcher.lua")),
     ("fipple_resolver.lua", packed!("fipple_resolver.lua")),
     ("fipple_emergency.lua", packed!("fipple_emergency.lua")),
+    ("fipple_tie_tls.lua", packed!("fipple_tie_tls.lua")),
     ("fipple_ties.lua", packed!("fipple_ties.lua")),
     ("fipple_command.lua", packed!("fipple_command.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
@@ -36,6 +43,7 @@ pub(crate) const SCRIPTS: [(&str, Packed); 39] = [
     ("fipple_pickup.lua", packed!("fipple_pickup.lua")),
     ("fipple_pins.lua", packed!("fipple_pins.lua")),
     ("fipple_queue.lua", packed!("fipple_queue.lua")),
+    ("fipple_host.lua", packed!("fipple_host.lua")),
     ("fipple_record.lua", packed!("fipple_record.lua")),
     ("fipple_records.lua", packed!("fipple_records.lua")),
     ("fipple_lamps.lua", packed!("fipple_lamps.lua")),

@@ -26,6 +26,9 @@ pub(crate) struct Trunk {
     pub(crate) active: Vec<String>,
     /// The order of failover: each of these registers while none before it can.
     pub(crate) succession: Vec<String>,
+    /// Whether the carrier is known to allow one registration only. Other switches then send their
+    /// calls to the one that has it.
+    pub(crate) is_single: bool,
 }
 
 impl Trunk {
@@ -43,8 +46,7 @@ impl Trunk {
 
 /// Whether a carrier's settings let a switch use it.
 pub(crate) fn is_for(switch: &str, carrier: &Map<String, Value>) -> bool {
-    let mut named = fipple_model::Trunk::new("", carrier).switches().peekable();
-    named.peek().is_none() || named.any(|name| name == switch)
+    fipple_model::Trunk::new("", carrier).is_for(switch)
 }
 
 /// Places a trunk that registers. `order` has the account's switches, best first, and `is_near`
@@ -77,6 +79,7 @@ fn place(
         switches: names(&|_| true),
         active: names(&is_active),
         succession: names(&may_succeed),
+        is_single: settings.registration() == Some(Registration::Single),
         ..Trunk::default()
     }
 }
@@ -94,7 +97,7 @@ impl Carriers {
     }
 }
 
-fn trunks_of(
+pub(crate) fn trunks_of(
     catalog: &Catalog,
     (account, carrier): (&str, &str),
     fields: &Map<String, Value>,

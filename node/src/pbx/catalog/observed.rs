@@ -26,6 +26,9 @@ pub(crate) struct Observed {
     pub(crate) sip: Sip,
     /// Its public key for tie lines, in hex; none if its scripts are too old for them.
     pub(crate) tie_key: Option<String>,
+    /// A managed switch's certificate for encrypted tie lines, as PEM.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) tie_certificate: Option<String>,
     /// Switches that have had a tie line to it, and can pass on the calls of others.
     pub(crate) relays: Vec<String>,
 }

@@ -105,6 +105,15 @@ impl Preference {
         primary.into_iter().chain(usable.find(|it| it.sip.phones.is_some())).collect()
     }
 
+    /// The switches that a call on this one tries in turn for a conference, a queue or a parking
+    /// lot. The first is the account's home switch. If none is left, the call stays.
+    pub(crate) fn homes(&self, switch: &str) -> Vec<&str> {
+        let zone = self.ranked.iter().find(|it| it.name == switch).map(|it| it.zone.as_str());
+        let all = [self.for_phones(None), self.for_phones(zone)].concat();
+        let (mut seen, names) = (BTreeSet::new(), all.into_iter().map(|it| it.name.as_str()));
+        names.take_while(|name| *name != switch).filter(|name| seen.insert(*name)).collect()
+    }
+
     /// Whether a switch is in the zone, or an operator has chosen it for the main zone's phones.
     fn is_near(&self, switch: &Listed, zone: Option<&str>) -> bool {
         match self.is_main(zone) {
@@ -180,6 +189,18 @@ pub(crate) mod tests {
         assert_eq!(names(preference.order(Some("gone"))), "z a w empty");
         assert_eq!(names(preference.order(Some("west"))), "w z a empty");
         assert_eq!(preference.zones(), ["hq", "west"]);
+    }
+
+    #[test]
+    fn every_switch_has_the_same_home_and_then_a_local_one() {
+        let all = [("a", "hq"), ("b", "hq"), ("c", "hq"), ("w", "west"), ("x", "west")];
+        let all: Vec<_> = all.iter().zip(1..).map(|(it, at)| switch(it.0, it.1, at)).collect();
+        let homes = |drained| {
+            let preference = preference(&all, &[], drained);
+            all.iter().map(|it| preference.homes(&it.name).concat()).collect::<Vec<_>>()
+        };
+        assert_eq!(homes(&[]), ["", "a", "ab", "ab", "abw"]);
+        assert_eq!(homes(&["a"]), ["bc", "", "b", "bc", "bcw"]);
     }
 
     #[test]

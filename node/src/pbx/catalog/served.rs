@@ -22,6 +22,8 @@ const PAGE_DATABASES: usize = 100;
 pub(crate) struct Served {
     catalog: Catalog,
     switch: String,
+    /// Whether the switch gets an account.
+    rule: fn(&Catalog, &str, &str) -> bool,
     switches: watch::Receiver<Arc<Switches>>,
     changes: watch::Receiver<u64>,
     /// Up to which change of the documents `accounts` is current.
@@ -32,7 +34,17 @@ pub(crate) struct Served {
 
 impl Catalog {
     pub(crate) fn served_by(&self, switch: &str) -> Served {
+        self.follow(switch, Self::expects)
+    }
+
+    /// The same for all accounts whose calls the switch may get.
+    pub(crate) fn servable_by(&self, switch: &str) -> Served {
+        self.follow(switch, Self::may_serve)
+    }
+
+    fn follow(&self, switch: &str, rule: fn(&Self, &str, &str) -> bool) -> Served {
         Served {
+            rule,
             catalog: self.clone(),
             switch: switch.to_owned(),
             switches: self.watch(),
@@ -105,7 +117,7 @@ impl Served {
             }
         };
         for account in databases.iter().filter_map(|it| it.strip_prefix(ACCOUNT_DATABASE)) {
-            if self.catalog.expects(&self.switch, account) && self.exists(account).await? {
+            if (self.rule)(&self.catalog, &self.switch, account) && self.exists(account).await? {
                 self.accounts.insert(account.to_owned());
                 self.unreported.insert(account.to_owned());
             } else {

@@ -33,10 +33,12 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// - The headers are cleared. Otherwise, they would reach the phone, and carriers after a transfer.
 /// - A phone that forwards the call with a 302 sends the caller on, as a transfer does.
 /// - Both legs' CDRs name the account, the call and the other switch's leg.
+/// - A queue does not ring a phone that is in use.
 ///
-/// The second extension is the far end of probes between switches. Its number is none that a
-/// carrier could send, because a switch may have the address of one. It sends silence first,
-/// because behind a NAT it receives nothing until it has sent.
+/// The second extension takes the calls of `fipple_home.lua`. The third is the far end of probes
+/// between switches. Their numbers are none that a carrier could send, because a switch may have
+/// the address of one. The echo sends silence first, because behind a NAT it receives nothing until
+/// it has sent.
 const EXTENSION: &str = r#"<extension name="fipple_switches">
 <condition field="${fipple_tie}/${sip_network_ip}" expression="^[^/]SOURCES"/>
 <condition field="destination_number" expression="^[\w.-]+\*[\w.-]+$"/>
@@ -85,12 +87,22 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set" inline="true"
   data="fipple_link=execute_on_originate_fipple=lua fipple_legs.lua link ${fipple_remote_phone}"/>
 </condition>
+<condition field="${sip_h_X-fipple-offer}" expression="." break="never">
+<action application="set" data="sip_h_X-fipple-offer=" inline="true"/>
+<action application="lua" data="fipple_agents.lua guard ${fipple_lamp}"/>
+</condition>
 <condition>
 <action application="set"
   data="fipple_leg=presence_id=${fipple_lamp},sip_auto_answer=${sip_auto_answer_detected}"/>
 <action application="set" data="fipple_leg=${fipple_leg},${fipple_of},${fipple_link}"/>
 <action application="bridge"
   data="{${fipple_leg},sip_sticky_contact=false,rtp_secure_media=${fipple_srtp}}${fipple_contacts}"/>
+</condition>
+</extension>
+<extension name="fipple_home">
+<condition field="${fipple_tie}/${sip_network_ip}" expression="^[^/]SOURCES"/>
+<condition field="destination_number" expression="^fipple~(?:home|emergency)$">
+<action application="lua" data="fipple_host.lua"/>
 </condition>
 </extension>
 <extension name="fipple_echo">
@@ -109,7 +121,7 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 /// and the phone's switch checks the ticket.
 const TIES: &str = r#"<extension name="fipple_ties">
 <condition field="${sip_h_X-fipple-tie}" expression="."/>
-<condition field="destination_number" expression="^(?:[\w.-]+\*[\w.-]+|fipple~echo)$">
+<condition field="destination_number" expression="^(?:[\w.-]+\*[\w.-]+|fipple~[a-z]+)$">
 <action application="lua" data="fipple_ties.lua admit" inline="true"/>
 </condition>
 <condition field="${fipple_onward}" expression=".">

@@ -41,7 +41,6 @@ use book::Book;
 use guessing::Guard;
 use phone::{Phone, is_name, name_of_device};
 use request::Request;
-use routes::Route;
 
 pub(crate) use absences::{
     Absences, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
@@ -54,7 +53,7 @@ pub(crate) use guessing::{LoginSettings, Suspects};
 pub(crate) use locations::Locations;
 pub(crate) use phone::{device_of_registration, registered_name};
 pub(crate) use request::FETCH_MAX_BYTES;
-pub(crate) use routes::Routes;
+pub(crate) use routes::{Route, Routes};
 
 /// The phones of all accounts that this node keeps. Cloning is cheap: clones share what they know.
 #[derive(Clone)]

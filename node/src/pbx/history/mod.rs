@@ -12,6 +12,8 @@ mod outcome;
 mod segments;
 #[cfg(test)]
 mod tests;
+#[cfg(feature = "console")]
+pub(crate) mod waits;
 
 pub(crate) use assembly::assemble;
 pub(crate) use call::{Call, Owners, user_of};

@@ -10,7 +10,7 @@ use fipple_model::{CdrVariables, SwitchCdr};
 use serde::{Deserialize, Serialize};
 
 use super::record::Record;
-use super::{shaken, steps};
+use super::{queue_visits, shaken, steps};
 
 /// The most `offered` events of a leg. A callflow that loops offers the call again and again.
 const OFFERS_MAX: usize = 32;
@@ -23,7 +23,7 @@ pub(crate) enum LegKind {
     Pstn,
     /// A node that relays audio to a voice agent.
     Bot,
-    /// One half of a loopback, or a leg that came from another switch.
+    /// One half of a loopback, or of a call between switches.
     Link,
     #[default]
     #[serde(other)]
@@ -63,6 +63,12 @@ pub(crate) enum EventKind {
     Voicemail,
     Conference,
     Fax,
+    /// It entered a queue. Unless one of the next two follows, the caller has hung up there.
+    Queued,
+    /// An agent took it from that queue.
+    Dequeued,
+    /// It left that queue without an agent, and the call went on.
+    Overflowed,
     /// From a later release.
     #[default]
     #[serde(other)]
@@ -75,12 +81,15 @@ pub(crate) enum EventKind {
 pub(crate) struct Event {
     pub(crate) at_ms: u64,
     pub(crate) kind: EventKind,
-    /// The other leg of a bridge, or the consultation leg of an attended transfer.
+    /// The other leg of a bridge, an agent's leg, or the consultation leg of an attended transfer.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) leg: String,
-    /// The user of an offer.
+    /// The user of an offer, or the agent.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) user: String,
+    /// The ID of the queue.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) queue: String,
 }
 
 /// Completes a record that has its parties and times.
@@ -93,6 +102,7 @@ pub(super) fn read(record: &mut Record, cdr: SwitchCdr<'_>) {
         record.call = origin.or(parent).unwrap_or(&record.uuid).to_owned();
     }
     let is_link = variables.channel_name().starts_with("loopback/")
+        || variables.leads_to_home_switch()
         || !record.is_outbound() && parent.is_some();
     let kind = if is_link {
         LegKind::Link
@@ -114,6 +124,7 @@ pub(super) fn read(record: &mut Record, cdr: SwitchCdr<'_>) {
     let offers = steps::offers(cdr, &record.uuid).take(OFFERS_MAX);
     let offers = offers.map(|(at_ms, user)| Event { user, ..event(EventKind::Offered, at_ms) });
     let mut events: Vec<_> = offers.chain(bridge(record, variables)).collect();
+    events.extend(queue_visits::events(variables, &record.uuid));
     let at_end = |kind| event(kind, record.ended_at_ms);
     let consultation = variables.consultation();
     if consultation.is_some() || variables.has_transferred_blind() {

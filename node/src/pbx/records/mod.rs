@@ -21,6 +21,7 @@ mod lost;
 mod messages;
 #[cfg(feature = "planted")]
 mod planted;
+mod queue_visits;
 mod record;
 mod script;
 mod service;
@@ -51,6 +52,8 @@ use crate::{Error, Shared};
 use lost::Lost;
 
 pub(crate) use events::ended;
+#[cfg(feature = "console")]
+pub(crate) use facts::Event;
 pub(crate) use facts::{EventKind, Facts, LegKind};
 pub(crate) use record::Record;
 

@@ -258,7 +258,8 @@ impl Record {
             &mut self.node,
         ];
         let facts = self.facts.iter_mut().flat_map(|it| [&mut it.parent, &mut it.user]);
-        let events = self.events.iter_mut().flat_map(|it| [&mut it.leg, &mut it.user]);
+        let events =
+            self.events.iter_mut().flat_map(|it| [&mut it.leg, &mut it.user, &mut it.queue]);
         for text in texts.into_iter().chain(facts).chain(events) {
             text.retain(|letter| !letter.is_control());
             let is_end = |end: &usize| text.is_char_boundary(*end);

@@ -63,9 +63,9 @@ fn of_record(record: &Record) -> Vec<String> {
     if !record.device.is_empty() {
         words.push(format!("d{}", record.device));
     }
-    if !record.queue.is_empty() {
-        words.push(format!("q{}", record.queue));
-    }
+    let queues = record.events.iter().map(|event| &event.queue).chain([&record.queue]);
+    let queues: std::collections::BTreeSet<_> = queues.filter(|id| !id.is_empty()).collect();
+    words.extend(queues.into_iter().map(|id| format!("q{id}")));
     let names = [&record.caller_id_name, &record.callee_id_name].map(|name| parts(name));
     let mut names: Vec<_> = names.into_iter().flatten().take(NAME_PARTS_MAX).collect();
     names.sort_unstable();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use fipple_callflow::engine::{Account, Fields, Wanted};
+use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_model::{Audio, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
@@ -22,16 +22,37 @@ use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
 const HOLD_MUSIC_WAIT: Duration = Duration::from_millis(500);
 
 impl Router {
-    /// The path of a recording's copy on the call's switch, if there is one.
-    async fn copy_of(
+    /// The path of a recording's copy on a switch, if there is one.
+    async fn copy_of(&self, account: &Account, hash: &str, switch: &str) -> Vec<(String, Fields)> {
+        let Some(sound) = SoundId::new(&database_of(&account.id), hash) else { return Vec::new() };
+        let path = self.sounds.place(switch, &sound).await;
+        path.map(|path| (path, Fields::new())).into_iter().collect()
+    }
+
+    /// Looks things up until the engine has decided something outside of any call. This ends,
+    /// because it asks each question once.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub(crate) async fn settle<T>(
         &self,
         account: &Account,
-        hash: &str,
-        call: &AccountCall<'_>,
-    ) -> Vec<(String, Fields)> {
-        let Some(sound) = SoundId::new(&database_of(&account.id), hash) else { return Vec::new() };
-        let path = self.sounds.place(&call.channel.switch, &sound).await;
-        path.map(|path| (path, Fields::new())).into_iter().collect()
+        facts: &mut Facts,
+        decide: impl Fn(&Facts) -> Result<T, Vec<Wanted>>,
+    ) -> Result<T, Error> {
+        loop {
+            let wanted = match decide(facts) {
+                Ok(decided) => return Ok(decided),
+                Err(wanted) => wanted,
+            };
+            for one in wanted {
+                let found = match &one {
+                    Wanted::Sound(hash) => self.copy_of(account, hash, &facts.switch).await,
+                    _ => self.look(account, &one, None).await?,
+                };
+                facts.live.insert(one, found);
+            }
+        }
     }
 
     /// The ticket for a stream; none if the switch could not use it.
@@ -60,9 +81,9 @@ impl Router {
         call: &AccountCall<'_>,
     ) -> Result<Vec<(String, Fields)>, Error> {
         Ok(match wanted {
-            Wanted::Sound(hash) => self.copy_of(account, hash, call).await,
+            Wanted::Sound(hash) => self.copy_of(account, hash, &call.channel.switch).await,
             Wanted::HoldMusic(hash) => {
-                let copy = self.copy_of(account, hash, call);
+                let copy = self.copy_of(account, hash, &call.channel.switch);
                 timeout(HOLD_MUSIC_WAIT, copy).await.unwrap_or_default()
             }
             Wanted::Variable(name) if name == Privacy::VARIABLE => {

@@ -127,7 +127,7 @@ impl Router {
     }
 
     /// What a callflow has to know of an account.
-    pub(super) async fn account(&self, id: &str) -> Result<Account, Error> {
+    pub(crate) async fn account(&self, id: &str) -> Result<Account, Error> {
         let entry = self.documents.get(&database_of(id), id).await?;
         let entry = entry.ok_or_else(|| Rejection::Unknown(format!("account {id:?}")))?;
         let fields = entry.fields();

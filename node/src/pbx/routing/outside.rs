@@ -55,18 +55,8 @@ impl Router {
     ) -> Result<Result<Originated, Denial>, Error> {
         let Outgoing { account, device, from, to, through } = *call;
         let (account, mut facts) = (self.account(account).await?, Facts::default());
-        // This ends, because the policy asks each question once.
-        loop {
-            let wanted =
-                match originate(&account, &Origination { device, from, to, through }, &facts) {
-                    Ok(verdict) => return Ok(verdict),
-                    Err(wanted) => wanted,
-                };
-            for one in wanted {
-                let found = self.look(&account, &one, None).await?;
-                facts.live.insert(one, found);
-            }
-        }
+        let call = Origination { device, from, to, through };
+        self.settle(&account, &mut facts, |facts| originate(&account, &call, facts)).await
     }
 
     /// What the account pays for such a call: the tariff of its own carrier, or else its price.

@@ -5,6 +5,7 @@
 //! lines stay up without a node. The private key is on the switch, because an edge and a full
 //! member that take turns there have no secret in common.
 
+mod certificate;
 mod discovery;
 mod peers;
 
@@ -23,6 +24,7 @@ use crate::pbx::catalog::observed::{Observed, RELAYS_MAX};
 use crate::pbx::catalog::{Catalog, Listed, Origin, Sip, Switches};
 use peers::{Peer, Secret};
 
+pub(crate) use certificate::PORT_OFFSET;
 pub(crate) use peers::{are_tied, direct_address};
 
 /// The extension that answers probes from other switches.
@@ -34,12 +36,14 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// The shortest time between two rounds, while many switches join.
 const ROUND_PAUSE: Duration = Duration::from_millis(300);
 
-/// Why calls to another switch fail.
+/// What is wrong with calls to another switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Fault {
     NoRoute,
     NoAudio,
+    /// They work, but both switches are managed, and TLS does not get through.
+    Unencrypted,
 }
 
 /// By the name of the other switch.
@@ -87,15 +91,25 @@ impl Ties {
         let (mut found, mut faults) = (Observed { sip, ..Observed::default() }, Faults::new());
         // The switch would log an error for each run of a script that it lacks.
         let features = api.run("lua fipple_step.lua features").await?;
-        if own.sip.trunks.is_some() && features.split_whitespace().any(|word| word == "ties") {
+        let has = |feature: &str| features.split_whitespace().any(|word| word == feature);
+        if own.sip.trunks.is_some() && has("ties") {
             let secret = self.secret(api).await?;
             let peers = peers::of(own, all, &secret);
             let list: String = peers.iter().map(|peer| format!(" {peer}")).collect();
             let command = format!("put {}{list}", own.name);
+            let has_tls = own.home().is_some() && has("tie_tls");
+            let tls = has_tls.then(|| secret.certificate()).transpose();
+            let tls = tls.map_err(|it| Error::Usage(format!("cannot make a certificate: {it}")))?;
             if *sent != command {
+                if let Some((key, certificate)) = &tls {
+                    let own = to_hex(format!("{key}{certificate}").as_bytes());
+                    let trusted: String = peers.iter().filter_map(Peer::trust).collect();
+                    run(api, &format!("lua fipple_tie_tls.lua {own}{trusted}")).await?;
+                }
                 script(api, &command).await?;
                 *sent = command;
             }
+            found.tie_certificate = tls.map(|(_, certificate)| certificate);
             let up;
             (up, faults) = check(api, &peers).await?;
             (found.tie_key, found.relays) = (Some(secret.public_key()), relays(known.relays, &up));
@@ -122,7 +136,11 @@ fn is_automatic(own: &Listed, all: &Switches) -> bool {
 }
 
 async fn script(api: &SwitchApi, command: &str) -> Result<String, Error> {
-    let answer = api.run(&format!("lua fipple_ties.lua {command}")).await?;
+    run(api, &format!("lua fipple_ties.lua {command}")).await
+}
+
+async fn run(api: &SwitchApi, command: &str) -> Result<String, Error> {
+    let answer = api.run(command).await?;
     let rest = answer.strip_prefix("+OK").map(|rest| rest.trim().to_owned());
     rest.ok_or_else(|| Error::Usage(format!("the switch answers {:?}", answer.trim())))
 }
@@ -134,12 +152,15 @@ async fn check<'a>(api: &SwitchApi, peers: &[Peer<'a>]) -> Result<(Vec<&'a str>,
     let states: BTreeMap<_, _> = answer.lines().filter_map(|line| line.split_once(' ')).collect();
     let (mut up, mut faults) = (Vec::new(), Faults::new());
     for peer in peers {
-        match states.get(peer.name).copied() {
-            Some("up") if peer.may_relay => up.push(peer.name),
-            Some("up" | "relayed") => {}
-            Some("silent") => drop(faults.insert(peer.name.to_owned(), Fault::NoAudio)),
-            _ => drop(faults.insert(peer.name.to_owned(), Fault::NoRoute)),
-        }
+        let state = states.get(peer.name).copied().unwrap_or_default();
+        up.extend((matches!(state, "up" | "plain") && peer.may_relay).then_some(peer.name));
+        let fault = match state {
+            "up" | "relayed" => continue,
+            "plain" => Fault::Unencrypted,
+            "silent" => Fault::NoAudio,
+            _ => Fault::NoRoute,
+        };
+        faults.insert(peer.name.to_owned(), fault);
     }
     Ok((up, faults))
 }

@@ -10,6 +10,7 @@ use std::net::SocketAddr;
 use curve25519_dalek::montgomery::MontgomeryPoint;
 use ring::hmac;
 
+use super::certificate::{self, PEM_MAX_BYTES, subject_hash};
 use crate::base::hex::{from_hex, to_hex};
 use crate::pbx::catalog::{Listed, Origin, Switches};
 
@@ -23,6 +24,12 @@ impl Secret {
 
     pub(super) fn public_key(&self) -> String {
         to_hex(MontgomeryPoint::mul_base_clamped(self.0).as_bytes())
+    }
+
+    /// The key and the certificate for TLS.
+    pub(super) fn certificate(&self) -> Result<(String, String), rcgen::Error> {
+        let seed = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &self.0), b"tls");
+        certificate::generate(seed.as_ref(), &self.public_key())
     }
 
     /// Only the two switches can compute it. The names keep one that copies a key apart from the
@@ -43,6 +50,8 @@ pub(super) struct Peer<'a> {
     /// Where to register or, without a password, where to send calls.
     addresses: Vec<SocketAddr>,
     relays: Vec<&'a str>,
+    /// The subject hash and the certificate, if both switches have TLS.
+    certificate: Option<(String, &'a str)>,
     pub(super) may_relay: bool,
     /// Whether this switch makes test calls to it.
     pub(super) is_tested: bool,
@@ -52,7 +61,16 @@ impl fmt::Display for Peer<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let addresses: Vec<_> = self.addresses.iter().map(ToString::to_string).collect();
         let password = self.password.as_deref().unwrap_or_default();
-        write!(f, "{}/{password}/{}/{}", self.name, addresses.join("+"), self.relays.join("+"))
+        write!(f, "{}/{password}/{}/{}", self.name, addresses.join("+"), self.relays.join("+"))?;
+        self.certificate.iter().try_for_each(|(hash, _)| write!(f, "/{hash}"))
+    }
+}
+
+impl Peer<'_> {
+    /// An argument of `fipple_tie_tls.lua`. Only a switch that registers there has to trust it.
+    pub(super) fn trust(&self) -> Option<String> {
+        let (hash, pem) = self.certificate.as_ref().filter(|_| !self.addresses.is_empty())?;
+        Some(format!(" {hash}:{}", to_hex(pem.as_bytes())))
     }
 }
 
@@ -94,6 +112,12 @@ pub(super) fn of<'a>(own: &Listed, all: &'a Switches, secret: &Secret) -> Vec<Pe
             let key = all.tie_key(&other.name);
             peer.password = key.and_then(|key| secret.password(key, [&own.name, &other.name]));
             peer.may_relay = may_relay(other, own);
+            let certificate_of = |it: &Listed| {
+                let pem = all.observed.get(&it.name)?.tie_certificate.as_deref();
+                pem.filter(|pem| pem.len() <= PEM_MAX_BYTES && !pem.is_empty())
+            };
+            let pem = certificate_of(own).and(certificate_of(other));
+            peer.certificate = key.filter(|_| peer.password.is_some()).map(subject_hash).zip(pem);
         }
         if peer.password.is_some() && registers(own, other) {
             // Two sites may use the same private addresses.

@@ -73,7 +73,8 @@ fn down(control: &Control<'_>) -> Notice {
             key,
             format!("Machine {name} is down or cut off, with its node and its switch"),
             "If it is down, its phones work only through a backup server. If it is cut off, local \
-             calls continue there.",
+             calls continue there. Until it is back, other switches serve the conferences, queues \
+             and parking lots whose home it is.",
             format!(
                 "Check its power and network, and run `fipple up` there. If it is gone for good: \
                  `fipple members remove {name}`."

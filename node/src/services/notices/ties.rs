@@ -1,4 +1,4 @@
-//! Notices about switches that are running, but cannot call each other.
+//! Notices about switches that are running, but cannot call each other, or not securely.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +6,7 @@ use super::Notice;
 use crate::pbx::accounts::reviews::Named;
 use crate::pbx::catalog::{Listed, Switches};
 use crate::pbx::sip_health::Report;
-use crate::pbx::tie_lines::Fault;
+use crate::pbx::tie_lines::{Fault, PORT_OFFSET};
 
 /// One notice for each switch whose ports have to be opened: of a pair, the more central one.
 pub(super) fn findings(all: &Switches, reports: &BTreeMap<String, Report>) -> Vec<Notice> {
@@ -41,15 +41,27 @@ fn rank(switch: &Listed) -> (bool, u64, &str) {
 fn notice(switch: &Listed, others: &Named, fault: Fault) -> Option<Notice> {
     let (name, address) = (&switch.name, switch.sip.trunks?);
     let (ip, port) = (address.ip(), address.port());
+    let tls_port = port.saturating_add(PORT_OFFSET);
     let notice = match fault {
+        Fault::Unencrypted => {
+            return Some(Notice::new(
+                format!("tie_plain/{name}"),
+                format!("Calls between switch {name} and {others} are not encrypted"),
+                "Anyone on the network between them can listen.",
+                format!(
+                    "In the router or firewall of {name}, forward TCP port {tls_port} to {ip}."
+                ),
+            ));
+        }
         Fault::NoRoute => Notice::new(
             format!("tie_down/{name}"),
             format!("Calls between switch {name} and {others} fail"),
-            "Phones on the other switch do not ring, and their callers get voicemail.",
+            "Phones on the other switch do not ring, and their callers get voicemail. Each side \
+             has its own conferences, queues and parked calls.",
             format!(
-                "In the router or firewall of {name}, forward UDP port {port} and the RTP ports \
-                 (by default 16384-32768) to {ip}, or connect the sites by a VPN. On a FreeSWITCH \
-                 that you manage, also run `fipple switch install`."
+                "In the router or firewall of {name}, forward UDP port {port}, TCP port \
+                 {tls_port} and the RTP ports (by default 16384-32768) to {ip}, or connect the \
+                 sites by a VPN. On a FreeSWITCH that you manage, also run `fipple switch install`."
             ),
         ),
         Fault::NoAudio => Notice::new(

@@ -43,8 +43,6 @@ pub(crate) enum ReplyTo {
     Background { connection: ConnectionId, job_uuid: String },
     /// To a script that waits for it.
     Script(Caller),
-    /// To mod_fifo, which expands a dial string for the round with this number.
-    Fifo(u64),
     /// To nobody: a scheduled task.
     Nobody,
 }
@@ -210,9 +208,6 @@ impl Switch {
         if let ReplyTo::Script(caller) = &job.reply_to {
             self.answer_waiting_script(caller, result);
         }
-        if let ReplyTo::Fifo(round) = job.reply_to {
-            self.agent_expanded(round, result);
-        }
         if let ReplyTo::Background { connection, job_uuid } = job.reply_to {
             let headers = [
                 ("Job-UUID", job_uuid.as_str()),
@@ -264,7 +259,7 @@ impl Job {
             ReplyTo::Connection(connection) | ReplyTo::Background { connection, .. } => {
                 Some(*connection)
             }
-            ReplyTo::Script(_) | ReplyTo::Fifo(_) | ReplyTo::Nobody => None,
+            ReplyTo::Script(_) | ReplyTo::Nobody => None,
         }
     }
 }

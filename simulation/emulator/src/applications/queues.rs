@@ -9,7 +9,7 @@ use crate::switch::Switch;
 use crate::time::Date;
 
 impl Switch {
-    /// `fifo <name> in`: waits for an agent. `out` finds nobody here: no consumer was recorded.
+    /// `fifo <name> in`: waits for an agent. `out` takes the caller in `fifo_bridge_uuid`.
     pub(super) fn start_fifo(&mut self, uuid: &Uuid, argument: &str) -> Started {
         let mut words = argument.split_ascii_whitespace();
         match (words.next(), words.next()) {
@@ -29,19 +29,39 @@ impl Switch {
                 self.set_variable(uuid, "fifo_push_timestamp", pushed.as_str());
                 self.set_variable(uuid, "fifo_status", "WAITING");
                 self.set_variable(uuid, "fifo_timestamp", pushed);
-                self.wake_fifo();
                 let orbit = self.variable(uuid, "fifo_orbit_exten");
                 let seconds =
                     orbit.and_then(|orbit| orbit.strip_prefix("_continue_:")?.parse().ok());
                 let until = seconds.map(|seconds| self.now + Duration::from_secs(seconds));
                 Started::Runs(Doing::Fifo { name: name.to_owned() }, until)
             }
+            (Some(name), Some("out")) => {
+                self.take_caller(uuid, name);
+                Started::Done(None)
+            }
             _ => Started::Done(None),
         }
     }
 
+    /// This follows the module's source, not a recording.
+    fn take_caller(&mut self, agent: &Uuid, queue: &str) {
+        let wanted = self.variable(agent, "fifo_bridge_uuid").unwrap_or_default();
+        let mut waiting = self.waiting_callers().into_iter();
+        let found = waiting.find(|(name, caller)| *name == queue && *caller.uuid == *wanted);
+        let Some(caller) = found.map(|(_, caller)| caller.uuid.clone()) else { return };
+        let now_s = self.wall_micros() / 1_000_000;
+        for (leg, other) in [(&caller, agent), (agent, &caller)] {
+            self.set_variable(leg, "fifo_status", "TALKING");
+            self.set_variable(leg, "fifo_target", &**other);
+            self.set_variable(leg, "fifo_epoch_start_bridge", now_s.to_string());
+        }
+        self.bridge_channels(&caller, agent);
+    }
+
     pub(super) fn leave_fifo(&mut self, uuid: &Uuid, name: &str, timed_out: bool) {
-        self.stop_ringing_agents(uuid);
+        if self.variable(uuid, "fifo_status").is_some_and(|status| status == "TALKING") {
+            return;
+        }
         let (status, action) =
             if timed_out { ("TIMEOUT", "timeout") } else { ("ABORTED", "abort") };
         let left = Date::from_unix_micros(self.wall_micros()).local();

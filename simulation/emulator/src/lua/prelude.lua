@@ -41,10 +41,11 @@ function event_of:getHeader(name)
   end
 end
 
--- The only consumer of events waits for the report about a text message. The phone accepts the
+-- The only event that a consumer gets is the report about a text message. The phone accepts the
 -- message after 50 ms, and mod_sms copies its headers into the report.
 local sent_text
 local consumer = {}
+function consumer:bind() end
 function consumer:pop(_, milliseconds)
   local report = sent_text
   sent_text = nil
@@ -92,6 +93,7 @@ function session_:read(least, most, file, ...)
   ask("set", "lua_digits", "")
   return digits or ""
 end
+function session_:hangupCause() return ask("get", "hangup_cause") or "NONE" end
 function session_:mediaReady() return ask("media") end
 function session_:setInputCallback(name) callback = name end
 function session_:sleep(milliseconds, syncs)

@@ -124,8 +124,16 @@ pub(super) const DIRECTORIES: Type = kind(
     &["name"],
 );
 
-static QUEUE_FIELDS: [Field; 8] = [
+static QUEUE_FIELDS: [Field; 12] = [
     name("The name"),
+    word(
+        "strategy",
+        "Who rings: all free agents, each in turn, the longest idle, or the first in agent_order",
+        &["ring_all", "round_robin", "most_idle", "agent_order"],
+    ),
+    list("agent_order", "The IDs of the users that ring first", &ID),
+    flag("show_queue_name", "Whether agents see the queue's name before the caller's"),
+    integer("service_level_seconds", "The longest wait that meets the service level", 1, 3_600),
     integer("agent_ring_timeout", "How long an agent's phone rings, in seconds", 1, 600)
         .or(Preset::Integer(15)),
     integer("agent_wrapup_time", "Wrap-up time after each call, in seconds", 0, 3_600)

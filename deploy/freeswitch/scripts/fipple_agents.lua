@@ -1,0 +1,282 @@
+-- The agents of queues: who is logged in, what each is doing, and the calls that ring them.
+-- fipple_queue.lua, fipple_dispatcher.lua and fipple_features.lua load this file.
+--
+--   API: luarun fipple_agents.lua offer <account> <agent> <queue> <caller> <ring time>
+--                                       <wrap-up time> <misses> <login>...
+--          Rings an agent's phones for a caller, and keeps the agent's state until the call ends.
+--   Application: lua fipple_agents.lua take <queue> <caller> <agent>
+--          Connects the phone that has answered with the caller, if nobody was faster.
+--   Dialplan: lua fipple_agents.lua guard <presence ID>
+--          Refuses another switch's offer if the phone is in use.
+--
+-- An agent is a user, or a phone that has none. Logins are the members of mod_fifo, whose database
+-- outlasts a restart. Each may have 0 calls, so that mod_fifo rings none by itself.
+
+-- How `guard` refuses. A phone's own 486 counts as a missed call.
+local IN_USE = "CHANNEL_UNACCEPTABLE"
+
+local MISSED = {
+  NO_ANSWER = true, ALLOTTED_TIMEOUT = true, NO_USER_RESPONSE = true, USER_BUSY = true,
+  CALL_REJECTED = true,
+}
+local CANCELED = { ORIGINATOR_CANCEL = true, LOSE_RACE = true, PICKED_OFF = true }
+
+-- The pause after an attempt that has failed, and after one that could not reach the phone.
+local RETRY_MS, UNREACHABLE_MS = 1000, 5000
+
+-- A state ends by itself this long after its thread should have changed it.
+local GRACE_MS = 30000
+local POLL_MS = 200
+
+-- The time to press 1 on a forwarded call. Keep in line with node/callflow/src/dial.rs.
+local CONFIRM_SECONDS = 15
+
+-- No telephone has this digit. It takes callers out of the queue.
+local LEAVE_KEY = "D"
+
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local states, misses = Common.realm("fippleagents"), Common.realm("fipplemisses")
+local get = Common.variable_of
+
+local Agents = { LEAVE_KEY = LEAVE_KEY }
+
+local function login_of(phone)
+  return phone:match("user/([^%s)]+)") or ""
+end
+
+function Agents.leave(queue, phone)
+  api:execute("fifo_member", "del " .. queue .. " " .. phone)
+end
+
+-- `phone` is {fipple_account=<account>}user/<login>. The times count if the account has no file.
+function Agents.join(queue, phone, rings, rests)
+  Agents.leave(queue, phone)
+  api:execute("fifo_member", table.concat({ "add", queue, phone, 0, rings or 15, rests or 0 }, " "))
+  misses("delete", login_of(phone))
+end
+
+-- A queue's members, each with `login`, `phone`, `rings` and `rests`, and the UUIDs of its callers.
+function Agents.list(queue)
+  local text, members, callers = api:execute("fifo", "list " .. queue), {}, {}
+  if not text:find("<fifo ") then
+    -- After a restart, mod_fifo looks up who has logged in when somebody uses the queue.
+    Agents.leave(queue, "nobody")
+    text = api:execute("fifo", "list " .. queue)
+  end
+  for attributes, dial_string in text:gmatch("<member ([^>]*)>([^<]*)<") do
+    local phone = dial_string:match("{fipple_account=[^}]*}user/[^%s)]+")
+    local rings, rests = attributes:match('timeout="(%d+)"'), attributes:match('lag="(%d+)"')
+    if phone and not attributes:find('simo="0"') then
+      -- An earlier release has left the ringing to mod_fifo.
+      Agents.join(queue, phone, rings, rests)
+    end
+    members[#members + 1] =
+      phone and { login = login_of(phone), phone = phone, rings = rings, rests = rests }
+  end
+  for caller in (text:match("<callers>(.-)</callers>") or ""):gmatch('<caller uuid="([^"]+)"') do
+    callers[#callers + 1] = caller
+  end
+  return members, callers
+end
+
+-- Lets these callers continue in their callflows.
+function Agents.dismiss(callers)
+  for _, caller in ipairs(callers) do
+    Common.set(caller, "fipple_queue_over", "true")
+    api:execute("uuid_recv_dtmf", caller .. " " .. LEAVE_KEY)
+  end
+end
+
+-- The variable with a caller's waits: see node/src/pbx/records/queue_visits.rs.
+function Agents.waits_of(caller)
+  return "fipple_waits_" .. caller:sub(-8)
+end
+
+-- `activity` is ringing, talking, wrap_up or resting; nil if the agent is free. `idle_ms` is when
+-- the last queue call ended, and `caller` whom the agent's phones ring for.
+function Agents.state(agent, now_ms)
+  local words = Common.words(states("select", agent))
+  local is_valid = now_ms < (tonumber(words[2] or "") or 0)
+  return {
+    activity = is_valid and words[1] or nil, idle_ms = tonumber(words[3] or "") or 0,
+    faults = tonumber(words[4] or "") or 0, caller = is_valid and words[5] or nil,
+  }
+end
+
+local function keep(agent, state, activity, for_ms)
+  local until_ms = (Common.now_ms() or 0) + for_ms
+  states("insert", agent, ("%s %.0f %.0f %d %s"):format(activity, until_ms, state.idle_ms,
+    state.faults, activity == "ringing" and state.caller or ""))
+end
+
+-- Reserves an agent, and rings them in a thread of its own.
+function Agents.offer(account, agent, queue, caller)
+  agent.state.caller = caller
+  keep(agent.id, agent.state, "ringing", (agent.rings + CONFIRM_SECONDS) * 1000 + GRACE_MS)
+  api:execute("luarun", table.concat({
+    "fipple_agents.lua offer", account, agent.id, queue.name, caller, agent.rings, agent.rests,
+    queue.misses, table.concat(agent.logins, " "),
+  }, " "))
+end
+
+-- Stops the phones that ring for a caller.
+function Agents.cancel(caller, cause)
+  api:execute("hupall", cause .. " fipple_offer " .. caller)
+end
+
+if argv[0] ~= "fipple_agents.lua" then
+  return Agents
+end
+
+local function ask(login, name)
+  local value = api:execute("user_data", login .. " var " .. name)
+  return value:sub(1, 4) ~= "-ERR" and value ~= "" and value or nil
+end
+
+-- The legs that ring these phones, as a node would write them. After a fault, a forwarded call
+-- tries the next gateway.
+local function legs_of(features, logins, rings, faults)
+  local may_forward = (Common.now() or 0) < (tonumber(features.permits[1] or "") or 0)
+  local legs, seen = {}, {}
+  local function add(leg, own)
+    if leg:find("]sofia/gateway/", 1, true) then
+      leg = may_forward and leg:gsub("%]", ",codec_string=^^:PCMU:PCMA]") or own
+    end
+    local target = leg:match("[^%]]*$")
+    if not seen[target] then
+      seen[target], legs[#legs + 1] = true, leg:gsub("leg_timeout=%d+", "leg_timeout=" .. rings)
+    end
+  end
+  for _, login in ipairs(logins) do
+    local words, own = features.phone[login] or {}, "[leg_timeout=0]user/" .. login
+    for index = 4, #words do
+      local gateways = Common.words((words[index]:gsub("|", " ")))
+      add(Common.unescape(gateways[faults % #gateways + 1]), own)
+    end
+    if not words[4] then
+      add(own)
+    end
+  end
+  return table.concat(legs, ",")
+end
+
+-- The variable that records the conversation, if the agent's calls are recorded.
+local function recording(account, login)
+  local settings = ask(login, "fipple_call_recording")
+  local folder = api:execute("global_getvar", "recordings_dir") .. "/fipple/" .. account
+  return settings and ("execute_on_pre_bridge_fipple=lua fipple_record.lua %s/recordings/%s-1 %s")
+    :format(folder, api:execute("create_uuid"), settings)
+end
+
+-- Returns the leg that has answered, or nil and the cause.
+local function ring(account, text, queue, caller, agent, rings, login)
+  local origin = get(caller, "fipple_origin")
+  local common = {
+    "ignore_early_media=true,outbound_redirect_fatal=true,force_transfer_context=fipple_phones",
+    "originate_timeout=" .. rings + CONFIRM_SECONDS, "fipple_account=" .. account,
+    "fipple_origin=" .. (origin ~= "" and origin or caller), "fipple_offer=" .. caller,
+    "fifo_bridge_uuid=" .. caller, "fifo_bridge_uuid_required=true", recording(account, login),
+  }
+  -- The caller's own variables must stay as they are.
+  local variables =
+    { fipple_account = account, destination_number = get(caller, "destination_number") }
+  local stand_in = {
+    getVariable = function(_, name) return variables[name] end,
+    setVariable = function(_, name, value) variables[name] = value end,
+    get_uuid = function() return caller end,
+  }
+  local shown = {
+    name = get(caller, "fipple_queue_label") .. get(caller, "fipple_queue_caller_name"),
+    number = get(caller, "fipple_queue_caller_number"),
+  }
+  local legs = Common.script("fipple_legs.lua").of(stand_in, shown)
+  local dial_string = legs:begin("{" .. table.concat(common, ",") .. "}" .. text, "")
+  local reply = api:execute("originate", ("'%s' '&lua(fipple_agents.lua take %s %s %s)'")
+    :format(dial_string:gsub("[\\']", "\\%0"), queue, caller, agent))
+  local leg = reply:match("^%+OK (%S+)")
+  if leg then
+    return leg
+  end
+  local cause = reply:match("^%-ERR ([%u_]+)") or "NO_ROUTE_DESTINATION"
+  variables.originate_disposition, variables.originate_causes = cause, ";" .. cause
+  legs:note_refused_offers()
+  legs:finish()
+  return nil, cause
+end
+
+local function log_out(phone)
+  for queue, members in api:execute("fifo", "list"):gmatch('<fifo name="([^"]+)"(.-)</fifo>') do
+    -- mod_fifo lists all agents in a queue of its own, too.
+    if queue ~= "manual_calls" and members:find(phone, 1, true) then
+      Agents.leave(queue, phone)
+      freeswitch.consoleLog("NOTICE", "fipple: " .. login_of(phone)
+        .. " does not answer, and is logged out of the queue " .. queue .. "\n")
+      local left, callers = Agents.list(queue)
+      if not left[1] and not Common.hash("select", "fipplequeue", queue):find("^always") then
+        Agents.dismiss(callers)
+      end
+    end
+  end
+end
+
+local function count_miss(account, logins, most)
+  for _, login in ipairs(logins) do
+    local times = (tonumber(misses("select", login)) or 0) + 1
+    misses("insert", login, string.format("%d", times))
+    if most > 0 and times >= most then
+      log_out(("{fipple_account=%s}user/%s"):format(account, login))
+    end
+  end
+end
+
+local function offer(account, agent, queue, caller, rings, rests, most)
+  local logins, state = Common.words_from(9), Agents.state(agent, 0)
+  local features = Common.script("fipple_features.lua").read(account)
+  local text = legs_of(features, logins, rings, state.faults)
+  local leg, cause = ring(account, text, queue, caller, agent, tonumber(rings), logins[1])
+  if leg then
+    for _, login in ipairs(logins) do
+      misses("delete", login)
+    end
+    repeat
+      keep(agent, state, "talking", GRACE_MS)
+      freeswitch.msleep(POLL_MS)
+    until not Common.exists(leg)
+    state.idle_ms, state.faults = Common.now_ms() or 0, 0
+    return keep(agent, state, "wrap_up", rests * 1000)
+  elseif CANCELED[cause] then
+    return keep(agent, state, "resting", 0)
+  end
+  -- An outage between switches must not log anybody out.
+  if MISSED[cause] or cause == "USER_NOT_REGISTERED" and not features.sites[1] then
+    count_miss(account, logins, tonumber(most))
+  elseif cause ~= IN_USE then
+    state.faults = state.faults + 1
+    -- A phone that refuses plain RTP gets SRTP in the next attempt.
+    local pause_ms = cause == "INCOMPATIBLE_DESTINATION" and RETRY_MS or UNREACHABLE_MS
+    return keep(agent, state, "resting", pause_ms)
+  end
+  keep(agent, state, "resting", (MISSED[cause] and rests * 1000 or 0) + RETRY_MS)
+end
+
+local function take(queue, caller, agent)
+  session:setVariable("fipple_offer", "")
+  if get(caller, "fifo_status") ~= "WAITING" or not Common.claim("fippletaken/" .. caller, 2) then
+    return session:hangup("LOSE_RACE")
+  end
+  Agents.cancel(caller, "LOSE_RACE")
+  local waits = Agents.waits_of(caller)
+  Common.set(caller, waits, ("%s:%.0f:answered:%s:%s")
+    :format(get(caller, waits), Common.now_ms(), agent:gsub(":", ""), session:get_uuid()))
+  session:execute("fifo", queue .. " out nowait")
+end
+
+if argv[1] == "offer" then
+  offer(argv[2], argv[3], argv[4], argv[5], argv[6], argv[7], argv[8])
+elseif argv[1] == "take" then
+  take(argv[2], argv[3], argv[4])
+elseif argv[1] == "guard" and Common.script("fipple_presence.lua").here()[argv[2] or ""] then
+  session:setVariable("process_cdr", "false")
+  session:hangup(IN_USE)
+end

@@ -1,0 +1,228 @@
+-- Chooses the agents that ring for an account's waiting callers. It also announces positions, and
+-- lights the lamps that watch queue+<queue>. fipple_queue.lua starts it.
+--
+--   API: luarun fipple_dispatcher.lua <account>
+--          Runs until no caller waits. There is one for each account, so that an agent in several
+--          queues gets the caller who has waited longest.
+
+-- A queue offers one more caller in each round. So an agent who turns out to be busy does not let a
+-- later caller go first.
+local ROUND_MS = 250
+
+-- How long after starting this script a caller may appear in mod_fifo's list.
+local ENTRY_MS = 3000
+
+-- A phone that subscribes gets a lit lamp after this time.
+local LAMP_MS = 2000
+
+-- The hash has the time of the last round. Older than this, its thread has died.
+local ALIVE_MS = 30000
+
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Agents, Features = Common.script("fipple_agents.lua"), Common.script("fipple_features.lua")
+local Presence, get = Common.script("fipple_presence.lua"), Common.variable_of
+local queues, turns, running =
+  Common.realm("fipplequeue"), Common.realm("fippleturns"), Common.realm("fippledispatch")
+
+-- The agents to ring, out of the `free` ones in the queue's order. Each has `id`, `rank` and
+-- `idle_ms`. `tried` are those who have not answered this caller, and `last` is the rank of whoever
+-- the queue has rung last.
+local function pick(strategy, free, tried, last)
+  if strategy == "ring_all" then
+    return free
+  end
+  local function key(agent)
+    return strategy == "most_idle" and agent.idle_ms
+      or strategy == "round_robin" and agent.rank <= last and 1 or 0
+  end
+  local best
+  for _, agent in ipairs(free) do
+    local times, best_times = tried[agent.id] or 0, best and tried[best.id] or 0
+    if not best or times < best_times or times == best_times and key(agent) < key(best) then
+      best = agent
+    end
+  end
+  return { best }
+end
+
+local account = argv[1]
+local features
+
+-- What this thread remembers: by UUID each caller, and by queue when its lamp was lit.
+local callers, lamps = {}, {}
+
+-- A queue's agents that take calls, in its order.
+local function agents_of(members, settings)
+  local order, all, by_id = settings[2] or "", {}, {}
+  for _, member in ipairs(members) do
+    local phone = features.phone[member.login] or {}
+    local id = phone[1] or member.login
+    if phone[3] ~= "dnd" and not by_id[id] then
+      local place = (order .. "+"):find("+" .. id .. "+", 1, true) or #order + 1
+      by_id[id] = {
+        id = id, rank = ("%06d%s"):format(place, id), logins = {}, lamps = {},
+        rings = tonumber(settings[3] or member.rings),
+        rests = tonumber(settings[4] or member.rests),
+      }
+      all[#all + 1] = by_id[id]
+    end
+    if phone[3] ~= "dnd" then
+      table.insert(by_id[id].logins, member.login)
+      table.insert(by_id[id].lamps,
+        phone[2] or api:execute("user_data", member.login .. " var presence_id"):match("^%w.*@.*")
+        or member.login)
+    end
+  end
+  table.sort(all, function(one, other) return one.rank < other.rank end)
+  return all
+end
+
+local function light(queue, is_on, now_ms)
+  if queue.realm ~= "-" and (not is_on and lamps[queue.name]
+    or is_on and math.abs(now_ms - (lamps[queue.name] or 0)) >= LAMP_MS) then
+    Presence.show("queue", queue.name .. "@" .. queue.realm, is_on and "confirmed" or "terminated")
+    lamps[queue.name] = is_on and now_ms or nil
+  end
+end
+
+local function caller_of(uuid, queue, now_ms)
+  local known = callers[uuid]
+  if known and known.queue.name == queue.name then
+    known.queue = queue
+    return known
+  end
+  local interval_ms = (tonumber(get(uuid, "fipple_queue_interval")) or 0) * 1000
+  return {
+    uuid = uuid, queue = queue, tried = {}, ringing = {}, interval_ms = interval_ms,
+    entered_ms = tonumber(get(uuid, "fipple_queue_entered_ms")) or 0, told_ms = now_ms,
+  }
+end
+
+-- The callers of all queues, the longest wait first, and whether any queue is in use.
+local function waiting(now_ms)
+  local all, is_active = {}, false
+  local form = "D/fipplequeue_(" .. account:gsub("%p", "%%%0") .. "%-[^/]+)/([^\n]*)"
+  for name, value in api:execute("hash_dump", "db fipplequeue"):gmatch(form) do
+    local words, settings = Common.words(value), features.queue[name] or {}
+    local queue = { name = name, misses = words[2] or 0, realm = words[3] or "-", size = 0 }
+    local members, uuids = Agents.list(name)
+    queue.strategy, queue.agents = settings[1] or "ring_all", agents_of(members, settings)
+    light(queue, uuids[1] ~= nil, now_ms)
+    if not members[1] and words[1] == "agent" then
+      Agents.dismiss(uuids)
+    end
+    for index, uuid in ipairs(uuids) do
+      all[#all + 1] = caller_of(uuid, queue, now_ms)
+      all[#all].index = index
+    end
+    is_active = uuids[1] or math.abs(now_ms - (tonumber(words[4] or "") or 0)) < ENTRY_MS
+      or queues("delete_ifmatch", name, value):sub(1, 3) ~= "+OK" or is_active
+  end
+  table.sort(all, function(one, other)
+    return one.entered_ms < other.entered_ms
+      or one.entered_ms == other.entered_ms and one.index < other.index
+  end)
+  return all, is_active
+end
+
+local function announce(caller, now_ms)
+  caller.queue.size = caller.queue.size + 1
+  if caller.interval_ms > 0 and math.abs(now_ms - caller.told_ms) >= caller.interval_ms then
+    caller.told_ms = now_ms
+    local digits = ("%d"):format(caller.queue.size):gsub("%d", "!digits/%0.wav")
+    api:execute("uuid_displace", caller.uuid .. " start file_string://ivr/ivr-you_are_number.wav"
+      .. digits .. "!ivr/ivr-in_line.wav 0 mux")
+  end
+end
+
+-- Whether any of these phones has a call. `round` keeps the list of channels.
+local function is_in_use(addresses, round)
+  round.calls = round.calls or Presence.here()
+  for _, address in ipairs(addresses) do
+    if round.calls[address] or Presence.elsewhere(address) then
+      return true
+    end
+  end
+end
+
+local function is_rung(caller, now_ms)
+  for id in pairs(caller.ringing) do
+    if Agents.state(id, now_ms).caller == caller.uuid then
+      return true
+    end
+    caller.ringing[id] = nil
+  end
+end
+
+local function serve(caller, round, now_ms)
+  local queue, free = caller.queue, {}
+  if queue.is_served or queue.strategy ~= "ring_all" and is_rung(caller, now_ms) then
+    return
+  end
+  queue.is_served = true
+  for _, agent in ipairs(queue.agents) do
+    agent.state = Agents.state(agent.id, now_ms)
+    agent.idle_ms = agent.state.idle_ms
+    if not (agent.state.activity or is_in_use(agent.lamps, round)) then
+      free[#free + 1] = agent
+    end
+  end
+  for _, agent in ipairs(pick(queue.strategy, free, caller.tried, turns("select", queue.name))) do
+    caller.tried[agent.id], caller.ringing[agent.id] = (caller.tried[agent.id] or 0) + 1, true
+    turns("insert", queue.name, agent.rank)
+    Agents.offer(account, agent, queue, caller.uuid)
+  end
+end
+
+-- Returns whether there is more to do.
+local function dispatch(now_ms)
+  features = Features.read(account, features)
+  local all, is_active = waiting(now_ms)
+  local present, round = {}, {}
+  for _, caller in ipairs(all) do
+    present[caller.uuid] = caller
+    announce(caller, now_ms)
+    serve(caller, round, now_ms)
+  end
+  for uuid, caller in pairs(callers) do
+    if not present[uuid] and is_rung(caller, now_ms) then
+      -- Again in the next round, because a leg may be about to be created.
+      local is_taken = get(uuid, "fifo_status") == "TALKING"
+      Agents.cancel(uuid, is_taken and "LOSE_RACE" or "ORIGINATOR_CANCEL")
+      present[uuid], is_active = caller, true
+    end
+  end
+  callers = present
+  return is_active
+end
+
+local function take_turn(now_ms)
+  local last = running("select", account)
+  if math.abs(now_ms - (tonumber(last) or now_ms)) > ALIVE_MS then
+    running("delete_ifmatch", account, last)
+  end
+  return running("insert_ifempty", account, ("%.0f"):format(now_ms)):sub(1, 3) == "+OK"
+end
+
+local function run()
+  local is_running = take_turn(Common.now_ms())
+  while is_running do
+    local now_ms = Common.now_ms()
+    if not now_ms then
+      return
+    end
+    running("insert", account, ("%.0f"):format(now_ms))
+    local has_run, is_active = pcall(dispatch, now_ms)
+    if not has_run then
+      freeswitch.consoleLog("ERR", "fipple_dispatcher.lua: " .. tostring(is_active) .. "\n")
+    elseif not is_active then
+      -- A caller who has just come may have found this thread still running.
+      running("delete", account)
+      is_running = select(2, waiting(now_ms)) and take_turn(now_ms)
+    end
+    freeswitch.msleep(ROUND_MS)
+  end
+end
+
+run()

@@ -1,0 +1,108 @@
+-- Runs the SIP profile for encrypted tie lines on a managed switch. It has only TLS, and trusts
+-- only the switches that this one registers with. fipple_ties.lua loads this file.
+--
+--   API: lua fipple_tie_tls.lua <own key and certificate> [<subject hash>:<certificate>]...
+--          All PEM is in hex. Starts the profile, and answers +OK.
+--
+-- OpenSSL looks for <subject hash>.0 when it needs a certificate, so a new switch takes no restart.
+
+local PROFILE = "fipple_ties"
+
+-- Above the trunk port and its TLS port. Keep in line with node/src/pbx/tie_lines/certificate.rs.
+local PORT_OFFSET = 2
+
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
+
+local function global(name)
+  return api:execute("global_getvar", name)
+end
+
+local folder = global("storage_dir") .. "/fipple_ties.tls"
+
+local function profile_xml()
+  local port = tostring(tonumber(global("external_sip_port")) + PORT_OFFSET):match("^%d+")
+  local settings = {
+    "context public", "dialplan XML", "user-agent-string fipple", "nonce-ttl 60",
+    "sip-ip $${local_ip_v4}", "rtp-ip $${local_ip_v4}", "ext-sip-ip $${external_sip_ip}",
+    "ext-rtp-ip $${external_rtp_ip}", "local-network-acl fipple_local", "sip-port " .. port,
+    "tls true", "tls-only true", "tls-sip-port " .. port, "tls-version tlsv1.2",
+    "tls-cert-dir " .. folder, "tls-verify-policy out", "bind-attempts 0",
+    "inbound-codec-prefs G722,PCMU,PCMA,OPUS", "outbound-codec-prefs G722,PCMU,PCMA",
+    "inbound-late-negotiation true", "rfc2833-pt 101", "rtp-timer-name soft",
+    "hold-music $${hold_music}",
+    -- As in sip_profiles/fipple/external.xml.
+    "disable-transfer true", "timer-T1X64 5000", "inbound-reg-in-new-thread true",
+  }
+  for index, setting in ipairs(settings) do
+    settings[index] = ('<param name="%s" value="%s"/>\n'):format(setting:match("^(%S+) (.*)$"))
+  end
+  return ('<include>\n<profile name="%s">\n<gateways>\n'):format(PROFILE)
+    .. '<X-PRE-PROCESS cmd="include" data="$${storage_dir}/fipple_ties.gateways*.xml"/>\n'
+    .. "</gateways>\n<settings>\n" .. table.concat(settings)
+    .. "</settings>\n</profile>\n</include>\n"
+end
+
+-- Returns whether the file has changed.
+local function write(path, text)
+  local reply = Files.replace(path, text)
+  return not assert(reply:find("^%+OK") and reply, reply):find("unchanged")
+end
+
+local Tls = { PROFILE = PROFILE }
+
+function Tls.address(plain)
+  local host, port = plain:match("^(.*):(%d+)$")
+  return ("%s:%d"):format(host, tonumber(port) + PORT_OFFSET)
+end
+
+-- Drops all its connections, unless it has a call. After an outage, TCP waits for up to two minutes
+-- before it tries again.
+function Tls.reconnect()
+  if not api:execute("show", "channels as delim |"):find("|sofia/" .. PROFILE .. "/", 1, true) then
+    api:execute("bgapi", "sofia profile " .. PROFILE .. " restart")
+  end
+end
+
+-- The keeper tells only its own profiles of a new public address.
+function Tls.follow_address()
+  local address = global("external_rtp_ip")
+  if Common.hash("select", "fipple_ties", "address") ~= address then
+    Common.hash("insert", "fipple_ties", "address", address)
+    api:execute("sofia", "profile " .. PROFILE .. " rescan")
+  end
+end
+
+local function install(own, ...)
+  local trusted = {}
+  for _, word in ipairs({ ... }) do
+    local hash, hex = word:match("^(%x+):(%x+)$")
+    trusted[hash .. ".0"] = true
+    write(folder .. "/" .. hash .. ".0", Common.from_hex(hex))
+  end
+  local pem = Common.from_hex(own)
+  local is_new = write(folder .. "/tls.pem", pem)
+  write(folder .. "/cafile.pem", pem:match("%-+BEGIN CERTIFICATE.*"))
+  local listing = Files.listing(folder)
+  for file in listing:lines() do
+    if file:find("^%x+%.0$") and not trusted[file] then
+      os.remove(folder .. "/" .. file)
+    end
+  end
+  listing:close()
+  is_new = write(global("storage_dir") .. "/fipple_ties.profile.xml", profile_xml()) or is_new
+  if not api:execute("sofia", "xmlstatus profile " .. PROFILE):find("<profile>") then
+    api:execute("sofia", "profile " .. PROFILE .. " start")
+  elseif is_new then
+    api:execute("sofia", "profile " .. PROFILE .. " restart")
+  end
+  return "+OK\n"
+end
+
+if argv[0] ~= "fipple_tie_tls.lua" then
+  return Tls
+end
+local unpack = table.unpack or unpack -- luacheck: compat
+local has_run, reply = pcall(install, unpack(Common.words_from(1)))
+stream:write(has_run and reply or "-ERR " .. tostring(reply) .. "\n")

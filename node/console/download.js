@@ -1,0 +1,17 @@
+// Saves a spreadsheet of the office.
+import { below } from "./session.js";
+import { t } from "./words.js";
+
+/** @param {string} path Below the account. @param {string} name That of the file. */
+export async function download(path, name) {
+  // The session does not count for a link that the browser follows.
+  const response = await fetch(below(path));
+  if (!response.ok) {
+    const { message } = await response.json();
+    const isIncomplete = message.includes("partial=true");
+    throw new Error(isIncomplete ? t`Calls may be missing: a node does not answer.` : message);
+  }
+  const href = URL.createObjectURL(await response.blob());
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}

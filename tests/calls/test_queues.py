@@ -1,0 +1,314 @@
+"""Queues whose callers and agents are at two switches. fs1 is the home switch."""
+
+import csv
+import io
+import random
+import threading
+import time
+
+import pytest
+
+from media import SOUNDS
+from office import Office
+from peer import answers
+from provider import address
+from tenant import step
+from test_histories import Killer
+from waiting import wait_for
+
+SWITCHES = 2
+
+AGENTS = ["101", "102", "103", "104", "105"]
+
+# Longer than a change takes to reach the switches, and than a queue takes to ring a free agent.
+SETTLES_S = 2.5
+
+
+class Center(Office):
+    """The even phones are at the second switch. 300 leads to the queue, and on to 108."""
+
+    def __init__(self, provider, agents=AGENTS[:3], **settings):
+        super().__init__(provider, remote=("102", "104", "108"), call_recording=None)
+        self.queue = self.add("queues", name="Support", **settings)
+        self.flow(step("acdc_member", self.ring("108"), id=self.queue), "300")
+        self.rest("POST", f"queues/{self.queue}/roster", self.ids(agents))
+        for name in agents:
+            self.status(name, "login")
+        time.sleep(SETTLES_S)
+
+    def ids(self, names):
+        listed = ",".join(f'"{self.users[name]}"' for name in names)
+        return f'{{"data": [{listed}]}}'.encode()
+
+    def status(self, name, status):
+        return self.rest("POST", f"agents/{self.users[name]}/status", {"status": status})
+
+    def configure_queue(self, **settings):
+        self.rest("PATCH", f"queues/{self.queue}", settings)
+        time.sleep(SETTLES_S)
+
+    def board(self):
+        return self.rest("GET", f"queues/{self.queue}/board")
+
+    def shows(self, name, status):
+        def shown():
+            return next(it["status"] for it in self.board()["agents"] if it["name"].endswith(name))
+
+        wait_for(f"the wallboard has {name} as {status}", lambda: shown() == status)
+
+    def ringing(self):
+        return sorted(
+            name for name in AGENTS if any(not it.has_ended for it in self.phones[name].received)
+        )
+
+    def first_rung(self):
+        wait_for("an agent rings", self.ringing)
+        time.sleep(0.5)
+        return self.ringing()
+
+    def serve_one(self):
+        """Returns the agent who rings for a customer, after they have talked."""
+        caller = self.dial("customer", "300")
+        [name] = self.first_rung()
+        self.talk(caller, self.answer(self.rung(name)))
+        caller.hang_up()
+        self.shows(name, "ready")
+        return name
+
+    def report(self, offered):
+        def complete():
+            report = self.rest("GET", "queues/report")
+            return report if report["total"]["offered"] >= offered else None
+
+        return wait_for("the report has all calls", complete, 60)
+
+
+@pytest.fixture
+def center(provider):
+    yield lambda *agents, **settings: Center(provider, *agents, **settings)
+    provider.cluster.settle()
+    provider.end_calls()
+
+
+def test_all_free_agents_ring_and_only_one_gets_the_caller(center):
+    office = center()
+    caller = office.dial("104", "300")
+    assert office.first_rung() == ["101", "102", "103"]
+    office.talk(caller, office.answer(office.rung("102")))
+    assert not office.ringing()
+    office.shows("102", "talking")
+
+
+def test_round_robin_takes_turns(center):
+    office = center(strategy="round_robin")
+    served = [office.serve_one() for _ in range(4)]
+    assert sorted(served[:3]) == AGENTS[:3] and served[3] == served[0]
+
+
+def test_the_longest_idle_agent_rings(center):
+    office = center(strategy="agent_order")
+    for name in ("102", "103", "101"):
+        office.configure_queue(agent_order=[office.users[name]])
+        assert office.serve_one() == name
+    office.configure_queue(strategy="most_idle")
+    assert [office.serve_one() for _ in range(2)] == ["102", "103"]
+
+
+def test_a_fixed_order_goes_on_when_nobody_answers(center):
+    office = center(strategy="agent_order", agent_ring_timeout=2)
+    office.configure_queue(agent_order=[office.users[name] for name in ("103", "102", "101")])
+    office.dial("customer", "300")
+    for name in ("103", "102", "101", "103"):
+        office.rung(name, 5)
+        assert not office.ringing()
+
+
+def test_dnd_pause_and_other_calls_keep_agents_from_ringing(center):
+    office = center(AGENTS[:4])
+    office.change(f"users/{office.users['101']}", do_not_disturb={"enabled": True})
+    assert office.status("103", "pause")["status"] == "paused"
+    # The home switch has no part in this call.
+    busy, _ = office.connect("102", "104")
+    time.sleep(SETTLES_S)
+    office.dial("customer", "300")
+    time.sleep(SETTLES_S)
+    assert not office.ringing()
+    for name, status in {"101": "dnd", "102": "talking", "103": "paused"}.items():
+        office.shows(name, status)
+    assert office.board()["today"]["longest_wait_seconds"] >= 2
+    busy.hang_up()
+    wait_for("both ring", lambda: office.ringing() == ["102", "104"])
+
+
+def test_wrap_up_delays_the_next_caller(center):
+    office = center(["102"], agent_wrapup_time=4)
+    first, _ = office.connect("customer", "300", "102")
+    office.dial("104", "300")
+    first.hang_up()
+    ended = time.monotonic()
+    office.shows("102", "wrap_up")
+    office.rung("102")
+    assert time.monotonic() - ended >= 4
+
+
+def test_a_feature_code_logs_in_at_every_switch(center):
+    office = center([])
+    for action in ("login", "logout"):
+        code = office.flow(step("acdc_queue", id=office.queue, action=action), f"31{len(action)}")
+        call = office.dial("102", code)
+        wait_for("the prompt is over", lambda call=call: call.has_ended)
+        caller = office.dial("customer", "300")
+        time.sleep(SETTLES_S)
+        assert office.ringing() == (["102"] if action == "login" else [])
+        caller.hang_up()
+        wait_for("nobody rings", lambda: not office.ringing())
+
+
+def test_an_agent_who_leaves_the_roster_is_logged_out(center):
+    office = center(["101", "102"])
+    office.rest("POST", f"queues/{office.queue}/roster", office.ids(["102"]))
+    time.sleep(SETTLES_S)
+    office.dial("customer", "300")
+    assert office.first_rung() == ["102"]
+
+
+def test_a_forwarded_agent_pays_for_the_call(center):
+    office = center(["101"])
+    mobile = f"{office.mobile}1"
+    forward = {"enabled": True, "number": mobile, "require_keypress": False}
+    office.change(f"users/{office.users['101']}", call_forward=forward)
+    time.sleep(SETTLES_S)
+    caller, agent = office.connect("104", "300", mobile)
+    caller.hang_up()
+    office.check_money(agent)
+    assert [(it["name"], it["answered"]) for it in office.report(1)["agents"]] == [("User 101", 1)]
+
+
+def test_agents_see_the_queue_and_the_callflows_prefix(center):
+    office = center(["101", "102"], show_queue_name=True)
+    waits = step("acdc_member", id=office.queue)
+    office.dial("104", office.flow(step("prepend_cid", waits, caller_id_name_prefix="VIP ")))
+    for name in ("101", "102"):
+        assert office.rung(name).request.header("From").startswith('"Support - VIP User 104"')
+
+
+@pytest.mark.parametrize("caller", ["103", "104"])
+def test_overflow_by_length_and_by_wait(center, caller):
+    office = center([], max_queue_size=1, connection_timeout=6)
+    first = office.dial(caller, "300")
+    entered = time.monotonic()
+    wait_for("it waits", lambda: office.board()["waiting"])
+    second, overflow = office.dial("102", "300"), office.rung("108")
+    assert overflow.request.header("From").startswith('"User 102"')
+    office.talk(second, office.answer(overflow))
+    second.hang_up()
+    office.talk(first, office.answer(office.rung("108")))
+    assert time.monotonic() - entered > 5
+    office.hang_up()
+    total = office.report(2)["total"]
+    assert (total["offered"], total["overflowed"], total["service_level"]) == (2, 2, 0)
+
+
+def test_callers_are_served_in_order_while_all_nodes_are_dead(center, provider):
+    office = center(["102"])
+
+    def knows_the_agent():
+        copies = (provider.cluster.folder / "fs1").rglob(f"fipple_phones.{office.id}.xml")
+        return any(f"external/{office.devices['102']}" in file.read_text() for file in copies)
+
+    wait_for("the home switch has its copy of the phones", knows_the_agent, 70)
+    first, agent = office.connect("customer", "300", "102")
+    second = office.dial("104", "300")
+    wait_for("it waits", lambda: office.board()["waiting"])
+    provider.cluster.kill(*provider.cluster.nodes)
+    third = office.dial("customer", "300")
+    wait_for("the switch answers by itself", third.is_up, 20)
+    for caller in (second, third):
+        agent.hang_up()
+        agent = office.answer(office.rung("102"))
+        office.talk(caller, agent)
+    assert first.has_ended and second.has_ended
+
+
+def test_a_caller_stays_when_the_home_switch_dies(center, provider):
+    office = center(["102"])
+    busy, _ = office.connect("102", "108")
+    caller = office.dial("104", "300")
+    wait_for("it waits", lambda: [it["switch"] for it in office.board()["waiting"]] == ["fs1"])
+    with provider.switch.dead():
+        busy.hang_up()
+        office.talk(caller, office.answer(office.rung("102", 20)))
+        board = office.board()
+        assert (board["home_switch"], board["switch"]) == ("fs1", "fs2")
+        caller.hang_up()
+    assert office.report(1)["total"]["average_wait_seconds"] >= 6
+
+
+class Shift:
+    """Five agents who answer after a second, and talk for one to two."""
+
+    def __init__(self, office, dice):
+        self.office, self.dice, self.talks, self.is_over = office, dice, [], False
+
+    def work(self, name):
+        phone = self.office.phones[name]
+        phone.script = answers(after=1)
+        while not self.is_over:
+            if not phone.received:
+                time.sleep(0.05)
+                continue
+            rang, leg = time.monotonic(), phone.received.pop(0)
+            wait_for("it is answered", lambda leg=leg: leg.status)
+            number = leg.request.header("From").split("sip:")[1].split("@")[0]
+            time.sleep(self.dice.uniform(1, 2))
+            heard = leg.sound.story()
+            leg.hang_up()
+            self.talks.append((rang, number, name, leg.sound.ended - leg.answered, heard))
+
+
+def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(
+    center, provider, request
+):
+    count, dice = request.config.option.queue_calls, random.Random(request.config.option.seed)
+    office = center(AGENTS, strategy="most_idle", service_level_seconds=3600)
+    shift, killer, callers = Shift(office, dice), Killer(provider.cluster), {}
+    threads = [threading.Thread(target=shift.work, args=[name]) for name in AGENTS]
+    threads.append(threading.Thread(target=killer.run))
+    for thread in threads:
+        thread.start()
+    try:
+        for serial in range(count):
+            wait_for("there is room", lambda: len(callers) - len(shift.talks) < 9, 30)
+            number, switch = f"+49160555{serial:04}", dice.choice(provider.cluster.switches)
+            provider.trunk.switch = address(switch.external)
+            tone = dice.choice(list(SOUNDS)[11:])
+            call = callers[number] = provider.trunk.call(f"{office.did}300", None, number, tone)
+            # The order of arrival is only defined once a caller is in the queue.
+            wait_for("the queue answers", lambda call=call: call.status == 200, 20)
+            wait_for(
+                "it has entered",
+                lambda number=number: (
+                    number[1:] in provider.switch.ask("fifo list")
+                    or any(it[1] == number for it in shift.talks)
+                ),
+            )
+        wait_for("all are served", lambda: len(shift.talks) >= count, 60)
+    finally:
+        shift.is_over = True
+        killer.is_over.set()
+        for thread in threads:
+            thread.join()
+        provider.trunk.switch = provider.backup.switch
+    print(f"{provider.cluster.killed} nodes were killed")
+    assert [number for _, number, *_ in sorted(shift.talks)] == list(callers)
+    for _, number, _, _, heard in shift.talks:
+        assert callers[number].sound.plays in heard, f"{number}: {heard}"
+    report = office.report(count)
+    assert (report["total"]["offered"], report["total"]["answered"]) == (count, count)
+    for row in report["agents"]:
+        own = [seconds for _, _, name, seconds, _ in shift.talks if row["name"].endswith(name)]
+        assert row["answered"] == len(own)
+        assert abs(row["talk_seconds"] - sum(own)) <= 1 + 0.2 * len(own)
+    text = provider.ask("GET", f"accounts/{office.id}/queues/report?accept=csv&by=hour")
+    rows = csv.DictReader(io.StringIO(text.decode("utf-8-sig")), delimiter=";")
+    assert sum(int(row["Answered"]) for row in rows) == count
