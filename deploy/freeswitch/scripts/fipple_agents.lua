@@ -9,8 +9,8 @@
 --   Dialplan: lua fipple_agents.lua guard <presence ID>
 --          Refuses another switch's offer if the phone is in use.
 --
--- An agent is a user, or a phone that has none. Logins are the members of mod_fifo, whose database
--- outlasts a restart. Each may have 0 calls, so that mod_fifo rings none by itself.
+-- An agent is a user, or a phone that has none. Logins are the members of mod_fifo, where nodes
+-- read them. Each may have 0 calls, so that mod_fifo rings none by itself.
 
 -- How `guard` refuses. A phone's own 486 counts as a missed call.
 local IN_USE = "CHANNEL_UNACCEPTABLE"

@@ -96,8 +96,16 @@ local function apply_logins(account, old, new)
   end
 end
 
+-- Logs agents in again once after each start: a managed switch has mod_fifo's database in memory.
+function Features.restore_logins(account, features)
+  if Common.hash("insert_ifempty", "fipplelogins", account, "1"):sub(1, 3) == "+OK" then
+    apply_logins(account, parse(""), features)
+  end
+end
+
 local function put(account, hex)
   local old, new = Features.read(account), parse(Common.from_hex(hex or ""))
+  Features.restore_logins(account, old)
   local reply = "+OK\n"
   if hex then
     reply = Files.replace(path_of(account), new.text)

@@ -104,6 +104,7 @@ local function wait(queue, seconds, most, needs, music, realm, misses)
   local entered_ms = Common.now_ms() - (tonumber(variable("fipple_queue_waited_ms")) or 0)
   session:setVariable("fipple_queue_waited_ms", "")
   note_caller()
+  Features.restore_logins(account, features)
   if wait_at_home(account, features, queue, entered_ms) then
     return
   end
